@@ -1,4 +1,4 @@
-// Single bits, and all of them: SETBIT, GETBIT, BITCOUNT, BITPOS.
+// Implements SETBIT, GETBIT, BITCOUNT and BITPOS.
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/bitmaps/specs.h>
 #include <skein/keyspace/values/bits.h>
@@ -80,7 +80,8 @@ constexpr CommandSpec kGetbit{
     .handler = getbit,
 };
 
-// BYTE or BIT: how many bits an index counts. Nothing once it was refused.
+// Parses the optional BYTE or BIT argument and returns the number of bits per index. Replies with an error
+// and returns nullopt if it is invalid.
 std::optional<std::int64_t> read_unit(Call& call, std::size_t position) {
   if (position >= call.size() || call.is_word(position, "byte")) return 8;
   if (call.is_word(position, "bit")) return 1;
@@ -88,12 +89,12 @@ std::optional<std::int64_t> read_unit(Call& call, std::size_t position) {
   return std::nullopt;
 }
 
-// A part of a string, in bits.
 struct BitRange {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
 };
-// From `start` to `end`, both included; below zero they are counted from the end.
+// Converts the inclusive indexes `start` and `end` to a range of bits in a string of `size` bytes. Negative
+// indexes count from the end.
 BitRange range_of(std::size_t size, std::int64_t start, std::int64_t end, std::int64_t unit) {
   const auto total = static_cast<std::int64_t>(size) * 8 / unit;
   const auto from_front = [&](std::int64_t index) {
@@ -112,8 +113,8 @@ struct BitIndexes {
   std::int64_t unit = 8;
 };
 
-// Looks up the string and parses the indexes, in the order of the selected Redis version. Returns null if the
-// call has been answered, with an error or with `if_missing`.
+// Looks up the string and parses the range arguments. `redis-compat-version` decides which happens first.
+// Returns null after replying with an error, or with `if_missing` if the key does not exist.
 template <typename Parse>
 const Entry* read_with_indexes(Call& call, std::int64_t if_missing, Parse&& parse) {
   const bool parses_first = call.compat().checks_bit_ranges_of_missing_keys;
@@ -192,7 +193,7 @@ void bitpos(Call& call) {
   const auto bit = call.integer(2);
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return call.reply.error("ERR The bit argument must be 1 or 0.");
-  // A missing key counts as zeros without end.
+  // A missing key is treated as an infinite string of zero bits.
   BitIndexes given;
   const Entry* entry = read_with_indexes(call, *bit != 0 ? -1 : 0, [&] { return parse_bitpos(call, given); });
   if (entry == nullptr) return;
@@ -201,7 +202,7 @@ void bitpos(Call& call) {
   const bool has_end = call.size() > 4;
   const BitRange range = range_of(bytes.size(), given.start, given.end, given.unit);
   const auto found = find_bit(bytes, *bit != 0, range.first, range.count);
-  // Zeros follow the string, unless it was said where to end.
+  // Without an explicit end index, the string is treated as padded with zeros on the right.
   const bool is_behind = *bit == 0 && !has_end && range.count > 0;
   call.reply.integer(found       ? static_cast<std::int64_t>(*found)
                      : is_behind ? static_cast<std::int64_t>(bytes.size() * 8)

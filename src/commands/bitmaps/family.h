@@ -1,4 +1,4 @@
-// Declarations that the files of the bitmap family share.
+// Helpers shared by the bitmap commands.
 #pragma once
 
 #include <skein/command/handling/room.h>
@@ -7,18 +7,17 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList bit_commands();        // bits.cc
-[[nodiscard]] SpecList bit_op_commands();     // op.cc
-[[nodiscard]] SpecList bit_field_commands();  // field.cc
+[[nodiscard]] SpecList bit_commands();
+[[nodiscard]] SpecList bit_op_commands();
+[[nodiscard]] SpecList bit_field_commands();
 
-// The place of a bit. "#n" is the n-th number of so many bits, where there are such. Nothing once it was
-// refused.
-[[nodiscard]] std::optional<std::uint64_t> read_offset(Call& call, std::size_t position,
-                                                       unsigned width = 0);  // bits.cc
+// Parses a bit offset. If `width` is not 0, BITFIELD's "#n" form is also accepted and means n * width.
+// Replies with an error and returns nullopt if the offset is invalid.
+[[nodiscard]] std::optional<std::uint64_t> read_offset(Call& call, std::size_t position, unsigned width = 0);
 
-// Has `change(std::span<char> bytes, bool has_grown)` write to the string, which has `size` bytes at least
-// then; it returns how many changes it made. False when the key holds something else or there is no room,
-// which has been said.
+// Creates the string or grows it to at least `size` bytes, then calls `change(bytes, has_grown)`, which
+// returns the number of changes it made. Replies with an error and returns false if the key has the wrong
+// type or there is not enough memory.
 template <typename Change>
 bool edit_bits(Call& call, std::size_t size, Change&& change) {
   const KeyRef key = call.key(1);

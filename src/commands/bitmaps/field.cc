@@ -1,4 +1,4 @@
-// Whole numbers of any width inside a string: BITFIELD, BITFIELD_RO.
+// Implements BITFIELD and BITFIELD_RO.
 #include "family.h"
 
 #include <skein/base/text.h>
@@ -24,7 +24,7 @@ struct FieldStep {
   Overflow overflow = Overflow::kWrap;
 };
 
-// Any sum of two numbers with 64 bits.
+// This type holds the sum of any two 64-bit integers without overflow.
 using Wide = __int128;
 
 Wide value_of(FieldType type, std::uint64_t bits) {
@@ -32,7 +32,8 @@ Wide value_of(FieldType type, std::uint64_t bits) {
   return Wide{bits} - (is_negative ? Wide{1} << type.bits : 0);
 }
 
-// The nearest number that the type can hold, or what is left of its bits; nothing where it must not go over.
+// Applies the OVERFLOW mode if `value` does not fit in `type`: WRAP truncates it, SAT clamps it, and FAIL
+// returns nullopt.
 std::optional<Wide> fit(FieldType type, Wide value, Overflow overflow) {
   const Wide most = (Wide{1} << (type.bits - (type.is_signed ? 1 : 0))) - 1;
   const Wide least = type.is_signed ? -most - 1 : 0;
@@ -103,7 +104,7 @@ void reply_field(Call& call, const FieldStep& step, std::string_view bytes) {
       static_cast<std::int64_t>(value_of(step.type, read_bits(bytes, step.offset, step.type.bits))));
 }
 
-// True when the number is another now.
+// Executes one SET or INCRBY operation and writes its reply. Returns whether the field's value changed.
 bool write_field(Call& call, const FieldStep& step, std::span<char> bytes) {
   const std::string_view old{bytes.data(), bytes.size()};
   const Wide before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
@@ -124,7 +125,7 @@ bool write_field(Call& call, const FieldStep& step, std::span<char> bytes) {
 void bitfield(Call& call, bool only_reads) {
   const auto steps = read_steps(call);
   if (!steps) return;
-  std::uint64_t end = 0;  // behind the last bit that is written
+  std::uint64_t end = 0;  // The offset just past the last bit to write, or 0 if there are only GETs.
   for (const FieldStep& step : *steps) {
     if (step.op != FieldOp::kGet) end = std::max(end, step.offset + step.type.bits);
   }
@@ -184,7 +185,8 @@ constexpr ArgSpec kBitfieldOperation[] = {ArgSpec{.name = "encoding_offset",
                                                   .arguments = kBitfieldOperationEncodingOffset},
                                           block_arg("write", kBitfieldOperationWrite)};
 constexpr ArgSpec kBitfieldArgs[] = {key_arg(), optional(multiple(one_of("operation", kBitfieldOperation)))};
-// GET and OVERFLOW change nothing. A call that does not hold together counts as a write.
+// Returns BITFIELD's key flags: read-only if it has only GET and OVERFLOW operations, otherwise read-write. A
+// malformed command counts as a write.
 std::uint32_t bitfield_use(std::span<const std::string_view> arguments) {
   for (std::size_t i = 2; i < arguments.size();) {
     const std::size_t words = equals_ignore_case(arguments[i], "get")        ? 3

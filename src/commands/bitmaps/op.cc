@@ -1,4 +1,4 @@
-// Bits of several strings combined: BITOP.
+// Implements BITOP.
 #include <array>
 #include <cstring>
 
@@ -8,16 +8,16 @@ namespace skein {
 
 namespace {
 
-// Operations from kDiff on are from Redis 8.2.
+// DIFF, DIFF1, ANDOR and ONE were added in Redis 8.2.
 enum class BitOp : std::uint8_t {
   kAnd,
   kOr,
   kXor,
   kNot,
-  kDiff,   // in the first, and in none of the others
-  kDiff1,  // in one of the others, and not in the first
-  kAndOr,  // in the first, and in one of the others
-  kOne,    // in exactly one
+  kDiff,   // Selects bits that are set in the first source and in no other.
+  kDiff1,  // Selects bits that are clear in the first source and set in any other.
+  kAndOr,  // Selects bits that are set in the first source and in at least one other.
+  kOne,    // Selects bits that are set in exactly one source.
 };
 
 std::optional<BitOp> read_op(Call& call) {
@@ -48,8 +48,8 @@ void combine_words(char* into, std::string_view with, Combine combine) {
         static_cast<char>(combine(static_cast<std::uint8_t>(into[at]), static_cast<std::uint8_t>(with[at])));
 }
 
-// A shorter string counts as padded with zeros. kDiff, kDiff1 and kAndOr take `with` for the first source,
-// and `into` for the union of the others.
+// Applies `op` to `into` and `with`, treating a shorter `with` as padded with zeros. For DIFF, DIFF1 and
+// ANDOR, `with` must be the first source and `into` the OR of all other sources.
 void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
   switch (op) {
     case BitOp::kAnd:
@@ -69,12 +69,12 @@ void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
     case BitOp::kDiff1:
       combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a & ~b; });
       break;
-    case BitOp::kOne: SKEIN_ASSERT(false);  // takes more than two at a time
+    case BitOp::kOne: SKEIN_ASSERT(false);  // BITOP ONE is computed by keep_single_bits().
   }
 }
 
 void keep_single_bits(char* into, std::size_t size, std::span<const std::string_view> sources) {
-  // In pieces, so that the bits which were seen twice need no memory of the result's size.
+  // Work in chunks, so that the scratch buffer of bits seen twice stays small.
   constexpr std::size_t kPiece = 4096;
   for (std::size_t from = 0; from < size; from += kPiece) {
     std::array<char, kPiece> twice{};
@@ -87,7 +87,7 @@ void keep_single_bits(char* into, std::size_t size, std::span<const std::string_
   }
 }
 
-// `into` has `size` zeros.
+// Computes the result of BITOP in `into`, which must hold `size` zero bytes.
 void combine_all(char* into, std::size_t size, std::span<const std::string_view> sources, BitOp op) {
   if (op == BitOp::kOne) return keep_single_bits(into, size, sources);
   if (op == BitOp::kNot) return combine(into, size, sources[0], op);
@@ -126,7 +126,8 @@ void bitop(Call& call) {
   }
   Entry::Scratch scratch;
   const std::string_view result = made != nullptr ? made->bytes(scratch) : std::string_view{};
-  // Older replicas do not know the newer operations, so they get the result.
+  // Propagate the Redis 8.2 operations as a SET or DEL of the result, because older replicas do not support
+  // them.
   if (store_value(call, call.key(2), std::move(made), KeyEvent::kSet) && *op >= BitOp::kDiff)
     size > 0 ? call.propagate({"SET", call.arg(2), result}) : call.propagate({"DEL", call.arg(2)});
   call.reply.integer(static_cast<std::int64_t>(size));

@@ -135,8 +135,8 @@ constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFini
 
 }  // namespace
 
-// SYNCSLOTS subcommands that do not affect which keys are valid have no spec and are ignored. See
-// is_passed_over.
+// The form of CLUSTER SYNCSLOTS that a replica accepts from its primary. Subcommands that are not listed do
+// not affect the replica's keys, and are ignored (see is_passed_over).
 constexpr CommandSpec kClusterSyncslotsInStream{
     .name = "SYNCSLOTS",
     .group = Group::kCluster,

@@ -22,7 +22,7 @@ std::optional<SlotBitmap> read_slotsrange(Call& call, std::size_t& at) {
     call.reply.error(error);
     return std::nullopt;
   };
-  // valkey-cli 9.1 sends the word with a trailing zero byte.
+  // valkey-cli 9.1 sends SLOTSRANGE with a trailing NUL byte.
   std::string_view word = at < call.size() ? call.arg(at++) : "";
   if (!equals_ignore_case(take_until('\0', word), "slotsrange")) return refuse(errors::kSyntax);
   SlotBitmap slots;
@@ -144,7 +144,8 @@ void getslotmigrations(Call& call, ClusterNode& member) {
 }
 
 void establish_import(Call& call, ClusterNode& member) {
-  // The link handles all later messages, so this connection has none.
+  // After ESTABLISH, the slot migration takes over the connection, so later subcommands never reach this
+  // handler.
   if (!call.is_word(2, "establish"))
     return call.reply.error(
         "ERR CLUSTER SYNCSLOTS is sent by the source of a slot migration, and must begin with ESTABLISH");

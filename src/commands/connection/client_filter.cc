@@ -12,10 +12,11 @@ namespace skein {
 
 namespace {
 
-// One filter that is being parsed. A parser returns an empty test after it has replied with an error.
+// The input to the parser of one client filter. On invalid input, the parser replies with an error and
+// returns an empty predicate.
 struct FilterValue {
   Call& call;
-  std::size_t& at;  // The position of the value. A filter with several values moves it to the last.
+  std::size_t& at;  // The argument index of the value. The parser advances it to the last value it uses.
   std::string_view name;
 
   [[nodiscard]] std::string_view text() const { return call.arg(at); }
@@ -54,7 +55,8 @@ ClientFilter::Test filter_by_user(const FilterValue& value) {
   return [user](const Session& session) { return session.user.get() == user; };
 }
 
-// A client that has no name matches no name, not even an empty one.
+// Matches clients whose field equals the filter's value. An empty value matches no client, not even an
+// unnamed one.
 template <std::string Session::*kField>
 ClientFilter::Test filter_by_text(const FilterValue& value) {
   return [text = value.text()](const Session& session) { return !text.empty() && session.*kField == text; };
@@ -98,7 +100,7 @@ ClientFilter::Test filter_by_ip(const FilterValue& value) {
   };
 }
 
-// Matches the clients that have all of the given letters.
+// Matches clients that have all the flag or capability letters in the filter's value.
 ClientFilter::Test filter_by_letters(const FilterValue& value, std::string_view what, std::string_view known,
                                      std::string (*letters_of)(const Session&)) {
   if (value.text().find_first_not_of(known) != std::string_view::npos) {

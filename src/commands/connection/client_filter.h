@@ -26,7 +26,8 @@ class ClientFilter {
   [[nodiscard]] bool matches(const Session& session) const;
 
  private:
-  // By the filter's name. A repeated filter replaces the first, except that each NOT-ID applies.
+  // Maps each filter name to its predicate. A repeated filter replaces the earlier one, except that NOT-ID
+  // filters accumulate.
   std::multimap<std::string_view, Test> tests_;
 };
 

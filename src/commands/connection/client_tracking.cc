@@ -1,4 +1,4 @@
-// CLIENT TRACKING and its relatives: what a client caches, and who is told when that changes.
+// Implements the client-side caching commands: CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
 #include "client_specs.h"
 
 #include <algorithm>
@@ -34,7 +34,7 @@ bool read_redirect(Call& call, std::size_t position, TrackingSession& wish) {
   return false;
 }
 
-// Writes the refusal and returns nothing where the words are no options.
+// Parses the options of CLIENT TRACKING. Replies with an error and returns nullopt if they are invalid.
 std::optional<TrackingSession> read_options(Call& call) {
   TrackingSession wish;
   for (std::size_t i = 3; i < call.size(); ++i) {
@@ -59,7 +59,8 @@ std::optional<TrackingSession> read_options(Call& call) {
   return wish;
 }
 
-// Why these cannot be what the session wants from now on; empty: they can.
+// Returns an error if the options conflict with each other or with the client's current tracking mode,
+// `before`. Returns an empty string if they are valid.
 std::string_view refusal_of(const TrackingSession& wish, const TrackingSession* before) {
   if (!wish.prefixes.empty() && !wish.broadcasts)
     return "ERR PREFIX option requires BCAST mode to be enabled";
@@ -76,16 +77,16 @@ bool overlap(std::string_view one, std::string_view other) {
   return one.starts_with(other) || other.starts_with(one);
 }
 
-// The first of the wanted ones that overlaps with another or with one there was before; their number if none
-// does. Looked for in their order, as there may be very many.
+// Returns the index of the first prefix in `wanted` that overlaps another new or existing prefix, or
+// wanted.size() if none does. The prefixes are sorted to avoid comparing every pair.
 std::size_t find_overlap(std::span<const std::string> wanted, std::span<const std::string> before) {
-  std::vector<std::pair<std::string_view, std::size_t>> all;  // with its place among those wanted
+  std::vector<std::pair<std::string_view, std::size_t>> all;  // Each prefix with its index in `wanted`.
   all.reserve(wanted.size() + before.size());
   for (std::size_t i = 0; i < wanted.size(); ++i) all.emplace_back(wanted[i], i);
   for (const std::string& prefix : before) all.emplace_back(prefix, wanted.size());
   std::sort(all.begin(), all.end());
   std::size_t first = wanted.size();
-  // Whatever begins with one of them stands right behind it.
+  // After sorting, all strings that start with a given prefix directly follow that prefix.
   for (std::size_t i = 1, shortest = 0; i < all.size(); ++i) {
     if (!all[i].first.starts_with(all[shortest].first)) {
       shortest = i;
@@ -96,12 +97,13 @@ std::size_t find_overlap(std::span<const std::string> wanted, std::span<const st
   return first;
 }
 
-// A key must not be told of twice. False where that could be, which has been said.
+// Replies with an error and returns false if two prefixes overlap, because the client would get two
+// invalidations for one key.
 bool are_apart(Call& call, std::span<const std::string> wanted, std::span<const std::string> before) {
   const std::size_t at = find_overlap(wanted, before);
   if (at == wanted.size()) return true;
   const std::string& prefix = wanted[at];
-  // Of the existing ones redis names the first by their order.
+  // Like Redis, report the lexicographically smallest existing prefix that overlaps.
   const std::string* other = nullptr;
   for (const std::string& existing : before) {
     if (overlap(prefix, existing) && (other == nullptr || existing < *other)) other = &existing;

@@ -1,4 +1,4 @@
-// DEBUG MALLCTL and MALLCTL-STR: the allocator's settings and figures by name.
+// Implements DEBUG MALLCTL and MALLCTL-STR, which access jemalloc's settings and statistics.
 #include <skein/base/allocator_settings.h>
 #include <skein/command/call.h>
 
@@ -26,7 +26,7 @@ void debug_allocator_number(Call& call) {
 
 void debug_allocator_text(Call& call) {
   const std::string name(call.arg(2));
-  // Names that stand for something to do take no value, and the word says so.
+  // VOID invokes a mallctl that performs an action and has no value, such as a purge.
   if (call.size() > 3 && call.is_word(3, "void")) {
     if (const auto done = allocator_act(name); !done) return refuse(call, done.error());
     return call.reply.ok();

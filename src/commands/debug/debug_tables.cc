@@ -1,4 +1,4 @@
-// How tables and packed values look inside: DEBUG HTSTATS, HTSTATS-KEY, LISTPACK, QUICKLIST-PACKED-THRESHOLD.
+// Implements DEBUG HTSTATS, HTSTATS-KEY, LISTPACK and QUICKLIST-PACKED-THRESHOLD.
 #include "debug_commands.h"
 
 #include <skein/base/text.h>
@@ -11,7 +11,8 @@ namespace skein {
 
 namespace {
 
-// The lines that redis begins with. Chains there are none: what finds no room in its bucket goes to the next.
+// Formats the first lines of Redis's hash table statistics. The chain statistics are omitted, because Skein's
+// tables use open addressing.
 std::string table_lines(std::size_t places, std::size_t elements) {
   if (elements == 0)
     return "Hash table 0 stats (main hash table):\nNo stats available for empty dictionaries\n";
@@ -35,7 +36,7 @@ void debug_htstats(Call& call) {
   if (!index) return;
   if (*index < 0 || *index >= call.keyspace.count()) return call.reply.error("ERR Out of range database");
   const Database& db = call.keyspace.db(static_cast<int>(*index));
-  // When a key expires stands with the key.
+  // Expiry times are stored with the keys, so the expires table is reported as empty.
   call.reply.verbatim("txt", fmt::format("[Dictionary HT]\n{}[Expires HT]\n{}",
                                          table_lines(db.bucket_count() * kPlacesInBucket, db.size()),
                                          table_lines(0, 0)));
@@ -66,7 +67,7 @@ void debug_listpack(Call& call) {
 }
 
 void debug_packed_threshold(Call& call) {
-  // A number with a unit, up to 4 GB.
+  // The argument must be a memory size below 4 GB. It is validated for compatibility, but has no effect.
   const std::string_view text = call.arg(2);
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {

@@ -1,4 +1,4 @@
-// Declarations that the files of the geo family share.
+// Helpers shared by the geospatial commands.
 #pragma once
 
 #include <skein/command/call.h>
@@ -8,19 +8,20 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList geo_place_commands();   // places.cc
-[[nodiscard]] SpecList geo_search_commands();  // search.cc
+[[nodiscard]] SpecList geo_place_commands();
+[[nodiscard]] SpecList geo_search_commands();
 
-// Each of these writes the refusal.
-[[nodiscard]] std::optional<geo::Point> read_point(Call& call, std::size_t position);  // places.cc
-// Metres in a unit.
-[[nodiscard]] std::optional<double> read_unit(Call& call, std::size_t position);  // places.cc
+// Parses a longitude and a latitude. Replies with an error and returns nullopt if they are invalid.
+[[nodiscard]] std::optional<geo::Point> read_point(Call& call, std::size_t position);
+// Parses M, KM, FT or MI and returns the unit's length in metres. Replies with an error and returns nullopt
+// for any other unit.
+[[nodiscard]] std::optional<double> read_unit(Call& call, std::size_t position);
 [[nodiscard]] std::optional<double> read_float(Call& call, std::size_t position,
-                                               std::string_view refusal = errors::kNotFloat);  // places.cc
+                                               std::string_view refusal = errors::kNotFloat);
 
-// With four digits behind the point.
-void reply_distance(ReplyWriter& reply, double distance);  // places.cc
-void reply_point(ReplyWriter& reply, geo::Point point);    // places.cc
+// Replies with the distance rounded to four decimal places.
+void reply_distance(ReplyWriter& reply, double distance);
+void reply_point(ReplyWriter& reply, geo::Point point);
 
 inline constexpr ArgSpec kUnits[] = {word_arg("m", "M"), word_arg("km", "KM"), word_arg("ft", "FT"),
                                      word_arg("mi", "MI")};

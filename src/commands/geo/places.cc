@@ -1,4 +1,4 @@
-// Places by name: GEOADD, GEOPOS, GEODIST, GEOHASH.
+// Implements GEOADD, GEOPOS, GEODIST and GEOHASH.
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/geo/specs.h>
@@ -52,7 +52,7 @@ struct AddOptions {
   bool only_new = false;
   bool only_old = false;
   bool counts_changes = false;
-  std::size_t first = 2;  // of the places
+  std::size_t first = 2;  // The argument index of the first longitude.
 };
 
 std::optional<AddOptions> read_add_options(Call& call) {
@@ -127,7 +127,8 @@ constexpr CommandSpec kGeoadd{
     .handler = geoadd,
 };
 
-// Has `reply(score)` answer for each member that is asked for, nothing where it is not there.
+// Starts an array reply and calls `reply(score)` for each requested member. The score is nullopt if the
+// member does not exist.
 template <typename Reply>
 void reply_members(Call& call, Reply&& reply) {
   const Entry* entry = call.db().find(call.key(1), Use::kRead);

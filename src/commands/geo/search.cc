@@ -1,4 +1,4 @@
-// Places within an area: GEOSEARCH and GEOSEARCHSTORE, and the older GEORADIUS with its relatives.
+// Implements GEOSEARCH, GEOSEARCHSTORE and the GEORADIUS commands.
 #include "family.h"
 #include "search_options.h"
 
@@ -14,12 +14,12 @@ struct GeoMatch {
   std::string member;
   double score;
   geo::Point point;
-  double distance;  // from the centre, in metres
+  double distance;  // The distance from the centre of the search, in metres.
 };
 
 std::vector<GeoMatch> find_places(const ZsetView& places, const GeoSearchOptions& wish) {
   const std::size_t enough = wish.takes_any ? wish.count : SIZE_MAX;
-  // Between two looks at whether there are enough.
+  // Scan members in small batches, so that COUNT with ANY can stop early.
   const std::size_t step = std::min<std::size_t>(enough, 64);
   std::vector<GeoMatch> found;
   found.reserve(step);
@@ -180,9 +180,9 @@ constexpr ArgSpec kGeoradiusArgs[] = {
     optional(ArgSpec{.name = "key", .type = ArgType::kKey, .token = "STOREDIST", .key_spec = 2})};
 constexpr HistoryEntry kGeoradiusHistory[] = {{"6.2.0", "The option `ANY` of `COUNT`."},
                                               {"7.0.0", "Names of units may be in upper case."}};
-// The key itself, and the last one behind STORE or STOREDIST; redis looks for both from the same argument on,
-// whether a point or a member stands before, so that a call which lacks its radius goes to the same node, and
-// is refused there.
+// Finds the source key and the key of the last STORE or STOREDIST option. Like Redis, it scans from argument
+// 5 for both GEORADIUS and GEORADIUSBYMEMBER, so that a malformed command is routed to the same cluster node
+// as in Redis.
 bool find_radius_keys(std::span<const std::string_view> arguments, std::vector<FoundKey>& keys) {
   keys.push_back({1, key_use::kReadOnly | key_use::kAccess});
   std::size_t target = 0;

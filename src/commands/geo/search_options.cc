@@ -23,7 +23,7 @@ class SearchReader {
     if (kind_.from != SearchKind::From::kOptions) {
       const bool is_read = kind_.from == SearchKind::From::kPoint ? read_centre(at) : read_centre_member(at);
       at += kind_.from == SearchKind::From::kPoint ? 2 : 1;
-      // Without places nobody looks whether a circle around one of them makes sense.
+      // GEORADIUSBYMEMBER does not validate the radius if the key does not exist.
       const bool is_needed = kind_.from == SearchKind::From::kPoint || places_ != nullptr;
       if (!is_read || (is_needed && !read_radius(at))) return std::nullopt;
       at += 2;
@@ -33,7 +33,7 @@ class SearchReader {
       if (!read_option(at)) return std::nullopt;
     }
     if (!is_sound()) return std::nullopt;
-    // The nearest ones are meant.
+    // COUNT without ANY implies ASC, so that the nearest members are returned.
     if (wish_.count != 0 && wish_.order == GeoSearchOptions::Order::kNone && !wish_.takes_any)
       wish_.order = GeoSearchOptions::Order::kNearest;
     return wish_;
@@ -90,7 +90,8 @@ class SearchReader {
     return true;
   }
 
-  // A word of Valkey 9, for its replicas alone. `at` goes on to the last corner.
+  // Parses Valkey 9's BYPOLYGON option, which is accepted only from a primary or the AOF. Advances `at` to
+  // the last coordinate.
   bool read_polygon(std::size_t& at) {
     const auto count = parse_int64(call_.arg(++at));
     if (!count || *count < 3 || static_cast<std::size_t>(*count) > (call_.size() - at - 1) / 2)
@@ -105,7 +106,7 @@ class SearchReader {
     return wish_.has_centre = wish_.has_shape = true;
   }
 
-  // `at` goes on to the last argument that belongs to it.
+  // Parses the option at argument `at`, and advances `at` to the option's last argument.
   bool read_option(std::size_t& at) {
     const auto is = [&](std::string_view word) { return call_.is_word(at, word); };
     if (is("withdist")) return wish_.with_distance = true;

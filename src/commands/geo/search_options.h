@@ -1,4 +1,4 @@
-// GeoSearchOptions: the area and options of a search for places, read from the arguments of its call.
+// Parses the search area and the options of the GEOSEARCH and GEORADIUS commands.
 #pragma once
 
 #include <cstdint>
@@ -10,17 +10,17 @@
 
 namespace skein {
 
-// The part of a search that the command's name fixes; the rest is said by options.
+// Describes which variant of GEOSEARCH or GEORADIUS is being parsed.
 struct SearchKind {
   enum class From : std::uint8_t { kOptions, kPoint, kMember };
   From from = From::kOptions;
-  bool stores = false;     // GEOSEARCHSTORE
-  bool may_store = false;  // with the options STORE and STOREDIST
+  bool stores = false;     // True for GEOSEARCHSTORE.
+  bool may_store = false;  // Whether the command accepts "STORE key" and "STOREDIST key".
 };
 
 struct GeoSearchOptions {
   geo::Area area;
-  double unit = 1;  // in metres
+  double unit = 1;  // The length of the requested distance unit, in metres.
   bool has_centre = false;
   bool has_shape = false;
   bool with_distance = false;
@@ -28,14 +28,15 @@ struct GeoSearchOptions {
   bool with_point = false;
   enum class Order : std::uint8_t { kNone, kNearest, kFarthest };
   Order order = Order::kNone;
-  std::size_t count = 0;  // 0: all
+  std::size_t count = 0;  // The COUNT option, or 0 for no limit.
   bool takes_any = false;
-  std::size_t target_at = 0;  // position of the key to store at; 0: they are returned
+  std::size_t target_at = 0;  // The argument index of the destination key, or 0 if there is none.
   bool stores_distance = false;
   OddNumbers odd;
 };
 
-// `places` is null where there are none. Nothing once the call was refused.
+// Parses the command's arguments. `places` is the source sorted set, or null if the key does not exist.
+// Replies with an error and returns nullopt if the arguments are invalid.
 [[nodiscard]] std::optional<GeoSearchOptions> read_search(Call& call, const SearchKind& kind,
                                                           const Entry* places);
 

@@ -1,4 +1,4 @@
-// Many fields at once: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
+// Implements HGETALL, HKEYS, HVALS, HSCAN and HRANDFIELD.
 #include "family.h"
 
 #include <skein/command/handling/sampling.h>

@@ -1,4 +1,4 @@
-// Declarations that the files of the hash family share.
+// Helpers shared by the hash commands.
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
@@ -7,36 +7,38 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList hash_set_commands();          // set.cc
-[[nodiscard]] SpecList hash_get_commands();          // get.cc
-[[nodiscard]] SpecList hash_all_commands();          // all.cc
-[[nodiscard]] SpecList hash_number_commands();       // numbers.cc
-[[nodiscard]] SpecList hash_expiry_commands();       // field_expiry.cc
-[[nodiscard]] SpecList hash_with_expiry_commands();  // with_expiry.cc
+[[nodiscard]] SpecList hash_set_commands();
+[[nodiscard]] SpecList hash_get_commands();
+[[nodiscard]] SpecList hash_all_commands();
+[[nodiscard]] SpecList hash_number_commands();
+[[nodiscard]] SpecList hash_expiry_commands();
+[[nodiscard]] SpecList hash_with_expiry_commands();
 
 using FieldNames = std::span<const std::string_view>;
 
-// The hash to read, or null once the call has been answered: by `missing` where there is none, or refused.
+// Looks up the hash for reading. Returns null after calling `missing` if the key does not exist, or after
+// replying with WRONGTYPE.
 template <typename Missing>
 [[nodiscard]] const Entry* read_hash(Call& call, Missing&& missing) {
   return read_typed(call, call.key(1), ValueType::kHash, std::forward<Missing>(missing));
 }
 
-// `change(HashEditor&)` returns how many changes it made. False when the key holds something else, which has
-// been said.
+// Calls `change(HashEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
+// returns false if the key has another type.
 template <typename Change>
 bool edit_hash(Call& call, KeyEvent event, Change&& change) {
   return edit_typed<HashEditor>(call, call.key(1), ValueType::kHash, event, std::forward<Change>(change));
 }
 
-// As `edit_hash`, for a change of the fields that every `step`th word names: none of them has expired then.
+// Like edit_hash(), but first deletes those of the given fields that have expired. `step` is 1 if `words`
+// lists field names, and 2 if it lists field-value pairs.
 template <typename Change>
 bool edit_fields(Call& call, KeyEvent event, FieldNames words, std::size_t step, Change&& change) {
   if (call.db().expiring_hashes() > 0) call.db().expire_fields(call.key(1), words, step);
   return edit_hash(call, event, std::forward<Change>(change));
 }
 
-// Gives a field a value, and returns the expiry that it keeps.
+// Sets a field's value without clearing its TTL. Returns the field's expiry time, if it has one.
 inline std::optional<UnixMillis> update_field(HashEditor& hash, std::string_view field,
                                               std::string_view value) {
   const auto expiry = hash.expiry_of(field);

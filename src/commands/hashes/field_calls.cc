@@ -44,7 +44,8 @@ FieldMoment field_moment(const Call& call, const TimeArgument& time) {
   const std::int64_t unit = time.form.in_seconds ? 1000 : 1;
   const std::int64_t from = time.form.from_now ? call.now.wall.value : 0;
   if (*given <= (kLatestFieldExpiry.value - from) / unit) return {.time = {from + *given * unit}};
-  // A Valkey primary has taken a later time than we keep.
+  // Valkey allows later expiry times than Skein can store, so clamp a time that comes from the primary
+  // instead of rejecting it.
   if (call.origin == CallOrigin::kPrimary) return {.time = kLatestFieldExpiry};
   return {.refusal = errors::invalid_expire_time(call.command.name)};
 }

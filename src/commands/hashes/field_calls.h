@@ -1,7 +1,5 @@
-// What the commands with a list of fields behind the word FIELDS share: reading it, and giving expiries.
-//
-// Where Redis and Valkey refuse a call in different words, the words are Redis's. An option that only one of
-// them has is taken.
+// Parsing and propagation for the hash commands that take a FIELDS list, such as HEXPIRE and HGETEX. They
+// accept the options of both Redis and Valkey, and use Redis's error messages where the two differ.
 #pragma once
 
 #include <optional>
@@ -33,38 +31,41 @@ inline constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument"
 inline constexpr std::string_view kTooFewFields = "ERR wrong number of arguments";
 [[nodiscard]] std::string unknown_argument(std::string_view word);
 
-// A key of another type is refused before a call's words are. Returns nothing, for the caller to return.
+// Replies with `refusal`, or with WRONGTYPE if the key is not a hash, because that error takes precedence.
+// Always returns nullopt, for the caller to return.
 std::nullopt_t refuse_field_call(Call& call, std::string_view refusal);
 
-// Of `key FIELDS n field...`. Nothing once the call was refused.
+// Parses "key FIELDS numfields field..." and returns the fields. Replies with an error and returns nullopt if
+// the syntax is invalid.
 [[nodiscard]] std::optional<FieldNames> read_fields_alone(Call& call);
 
-// The moment that an argument tells, or the words to refuse it with.
+// The result of parsing an expiry argument: an absolute time, or a non-empty error message.
 struct FieldMoment {
   UnixMillis time;
   std::string refusal;
 };
 [[nodiscard]] FieldMoment field_moment(const Call& call, const TimeArgument& time);
 
-// Replicas and the file are sent HSET, HDEL, HPEXPIREAT and HPERSIST alone: all servers with expiring fields
-// know them. Without fields nothing is sent.
+// These functions propagate field changes to replicas and the AOF using only HSET, HDEL, HPEXPIREAT and
+// HPERSIST, which every server with field expiry supports. An empty field list propagates nothing.
 void propagate_removal(Call& call, FieldNames fields);
 void propagate_expiry(Call& call, FieldNames fields, std::optional<UnixMillis> expiry);
-// A new value for a field that keeps its expiry.
+// Propagates a field's new value as HSET, followed by HPEXPIREAT if the field has a TTL.
 void propagate_value(Call& call, std::string_view field, std::string_view value,
                      std::optional<UnixMillis> expiry);
 
-// The new expiry of some fields: none, a time to come, or a past one, which removes them.
+// Applies one expiry time to hash fields and propagates the change. A time in the past deletes the fields,
+// and nullopt removes their TTL.
 class ExpiryChange {
  public:
   ExpiryChange(Call& call, std::optional<UnixMillis> expiry)
       : call_(call), expiry_(expiry), removes_(expiry && is_over(call, *expiry)) {}
 
-  // False once the call was refused, because a replica could not hold the expiry.
+  // Replies with an error and returns false if this would set a field TTL that a replica does not support.
   [[nodiscard]] bool is_allowed() const;
   [[nodiscard]] bool removes() const { return removes_; }
   [[nodiscard]] KeyEvent event() const;
-  // To a field that is there. False when it has no expiry to take away.
+  // Applies the change to an existing field. Returns false if asked to persist a field that has no TTL.
   bool apply(HashEditor& hash, std::string_view field);
   [[nodiscard]] std::size_t changes() const { return changes_; }
   void propagate();
@@ -74,7 +75,7 @@ class ExpiryChange {
   std::optional<UnixMillis> expiry_;
   bool removes_;
   std::size_t changes_ = 0;
-  std::vector<std::string_view> changed_;  // only while effects are heard
+  std::vector<std::string_view> changed_;  // The fields to propagate. Empty if propagation is off.
 };
 
 }  // namespace skein

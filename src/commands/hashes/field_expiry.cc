@@ -1,4 +1,4 @@
-// When fields expire: HEXPIRE and HTTL with their relatives, HPERSIST.
+// Implements the hash field expiry commands: HPERSIST and all variants of HEXPIRE and HTTL.
 #include "field_calls.h"
 
 #include <skein/base/text.h>
@@ -7,7 +7,7 @@ namespace skein {
 
 namespace {
 
-// What is answered for each field.
+// The per-field reply codes of HEXPIRE, HTTL and HPERSIST.
 constexpr std::int64_t kNoSuchField = -2;
 constexpr std::int64_t kHasNoExpiry = -1;
 constexpr std::int64_t kConditionUnmet = 0;
@@ -25,7 +25,8 @@ struct HexpireOptions {
   FieldNames fields;
 };
 
-// Conditions may stand behind the fields, too. Nothing once the call was refused.
+// Parses the arguments of HEXPIRE and its variants. NX, XX, GT and LT may come before or after the FIELDS
+// list. Replies with an error and returns nullopt on invalid input.
 std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
   const FieldMoment moment = field_moment(call, {.position = 2, .form = form});
   if (!moment.refusal.empty()) return refuse_field_call(call, moment.refusal);
@@ -61,7 +62,8 @@ std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
   return wish;
 }
 
-// `change_field(HashEditor&, field)` gives the answer for a field that is there.
+// Calls `change_field(hash, field)` for each existing field, and replies with the codes that it returns. A
+// missing field gets -2.
 template <typename ChangeField>
 void change_expiries(Call& call, FieldNames fields, ExpiryChange& change, ChangeField&& change_field) {
   const bool done = edit_fields(call, change.event(), fields, 1, [&](HashEditor& hash) {
@@ -147,7 +149,8 @@ constexpr CommandSpec kHpersist{
     .handler = hpersist,
 };
 
-// Seconds are rounded up: a field is there for as long as it has any.
+// Replies with each field's TTL or expiry time. Seconds are rounded up, so a field with a few milliseconds
+// left has a TTL of 1.
 void tell_field_expiries(Call& call, TimeForm form) {
   const auto fields = read_fields_alone(call);
   if (!fields) return;

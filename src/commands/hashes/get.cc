@@ -1,4 +1,4 @@
-// Single fields read: HGET, HMGET, HEXISTS, HSTRLEN, HLEN.
+// Implements HGET, HMGET, HEXISTS, HSTRLEN and HLEN.
 #include "family.h"
 
 #include <skein/command/table/grammar.h>
@@ -67,7 +67,7 @@ constexpr CommandSpec kHmget{
     .handler = hmget,
 };
 
-// A number about the hash; 0 where there is none.
+// Replies with the integer `count(hash)`, or with 0 if the key does not exist.
 template <typename Count>
 void reply_count(Call& call, Count&& count) {
   const Entry* entry = read_hash(call, [&] { call.reply.integer(0); });

@@ -1,4 +1,4 @@
-// Fields as numbers: HINCRBY, HINCRBYFLOAT.
+// Implements HINCRBY and HINCRBYFLOAT.
 #include <cmath>
 
 #include "field_calls.h"
@@ -11,7 +11,6 @@ namespace skein {
 
 namespace {
 
-// A missing field counts from zero.
 void hincrby(Call& call) {
   const auto amount = call.integer(3);
   if (!amount) return;
@@ -32,7 +31,8 @@ void hincrby(Call& call) {
     call.reply.integer(sum);
     return 1;
   });
-  // A replica of another make might take the field for expired by its own clock, and count from zero.
+  // If the field has a TTL, propagate the result instead of the increment. A Redis or Valkey replica might
+  // consider the field expired by its own clock, and increment from zero.
   if (expiry) propagate_value(call, call.arg(2), Digits{sum}, expiry);
 }
 
@@ -51,7 +51,8 @@ constexpr CommandSpec kHincrby{
     .handler = hincrby,
 };
 
-// The sum is stored as text, and replicas get the sum: floating point differs between machines.
+// HINCRBYFLOAT is propagated as an HSET of the result, because floating-point arithmetic differs between
+// machines.
 void hincrbyfloat(Call& call) {
   const auto amount = parse_long_double(call.arg(3));
   if (!amount) return call.reply.error(errors::kNotFloat);

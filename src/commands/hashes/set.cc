@@ -1,4 +1,4 @@
-// Fields set and removed: HSET, HMSET, HSETNX, HDEL.
+// Implements HSET, HMSET, HSETNX and HDEL.
 #include "family.h"
 
 #include <skein/command/table/grammar.h>
@@ -7,7 +7,7 @@ namespace skein {
 
 namespace {
 
-// How many fields are new; nothing once the call was refused.
+// Sets the fields and returns how many of them are new. Returns nullopt after replying with an error.
 std::optional<std::int64_t> set_fields(Call& call) {
   if (call.size() % 2 != 0) {
     call.reply.error(errors::wrong_arity(call.command.name));

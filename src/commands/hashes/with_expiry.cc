@@ -1,4 +1,4 @@
-// Fields read or set, and their life changed, in one call: HGETEX, HSETEX, HGETDEL.
+// Implements HGETEX, HSETEX and HGETDEL.
 #include <algorithm>
 
 #include "field_calls.h"
@@ -9,13 +9,13 @@ namespace skein {
 
 namespace {
 
-// The words of HGETEX or HSETEX, which may stand in any order.
+// The options of HGETEX or HSETEX, which may be given in any order.
 struct FieldOptions {
   enum class If : std::uint8_t { kAlways, kMissing, kPresent };
 
-  FieldNames words;  // fields; for HSETEX each with its value
+  FieldNames words;  // Field names for HGETEX, or field-value pairs for HSETEX.
   std::optional<UnixMillis> expiry;
-  bool has_life_word = false;  // PERSIST or KEEPTTL
+  bool has_life_word = false;
   If fields_are = If::kAlways;
   If key_is = If::kAlways;
 };
@@ -24,7 +24,7 @@ class FieldOptionsReader {
  public:
   FieldOptionsReader(const Call& call, bool sets) : call_(call), sets_(sets) {}
 
-  // The words to refuse the call with; none where `wish` is whole.
+  // Parses the arguments into `wish`. Returns an error message, or an empty string on success.
   std::string read(FieldOptions& wish) {
     std::string refusal;
     for (at_ = 2; at_ < call_.size() && refusal.empty(); ++at_) refusal = read_option(wish);
@@ -38,7 +38,8 @@ class FieldOptionsReader {
     if (is("fields")) return read_fields(wish);
     const bool is_time = is("ex") || is("px") || is("exat") || is("pxat");
     if (is_time || is(sets_ ? "keepttl" : "persist")) {
-      // Valkey takes one twice, and hands on `PX 1 PX 2` as `PX 1 PXAT <moment>`: the last one counts.
+      // A Valkey primary accepts a repeated expiry option, and propagates "PX 1 PX 2" as "PX 1 PXAT <time>".
+      // Accept that from a primary, and use the last one.
       if ((wish.expiry || wish.has_life_word) && call_.origin != CallOrigin::kPrimary) {
         return fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
                            sets_ ? "KEEPTTL" : "PERSIST");
@@ -85,8 +86,8 @@ class FieldOptionsReader {
   std::size_t at_ = 0;
 };
 
-// Answers with the values of `fields`; `then(HashEditor&, field)` follows for each that is there, and says
-// whether it has changed something.
+// Replies with the values of `fields`, and calls `then(hash, field)` for each one that exists. The callback
+// returns whether it changed the hash.
 template <typename Then>
 bool get_fields_and(Call& call, KeyEvent event, FieldNames fields, Then&& then) {
   return edit_fields(call, event, fields, 1, [&](HashEditor& hash) {
@@ -180,7 +181,7 @@ void propagate_pairs(Call& call, FieldNames pairs) {
   call.propagate(words);
 }
 
-// Fields with the expiry that they keep.
+// The fields whose TTL was preserved by KEEPTTL, with their expiry times.
 using KeptExpiries = std::vector<std::pair<std::string_view, UnixMillis>>;
 
 KeptExpiries put_keeping_expiries(HashEditor& hash, FieldNames pairs) {
@@ -200,7 +201,8 @@ void hsetex(Call& call) {
   bool is_met = false;
   KeptExpiries kept;
   const bool done = edit_fields(call, KeyEvent::kHset, wish.words, 2, [&](HashEditor& hash) -> std::size_t {
-    // A primary has judged them already, and has not seen the expired fields that its replica still has.
+    // A replica skips the conditions, which its primary has already checked. It could get a different result,
+    // because it still sees expired fields.
     is_met = call.origin == CallOrigin::kPrimary || meets_conditions(hash, wish);
     if (!is_met) return 0;
     if (wish.has_life_word) {

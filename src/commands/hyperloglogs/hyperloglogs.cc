@@ -1,5 +1,4 @@
-// How many different elements there were, about: PFADD, PFCOUNT, PFMERGE; and what lies behind: PFDEBUG,
-// PFSELFTEST.
+// Implements the HyperLogLog commands: PFADD, PFCOUNT, PFMERGE, PFDEBUG and PFSELFTEST.
 #include <skein/commands/hyperloglogs/specs.h>
 
 #include <cmath>
@@ -15,7 +14,7 @@ namespace {
 
 constexpr std::string_view kDamaged = "INVALIDOBJ Corrupted HLL object detected";
 
-// Refuses a value that is none.
+// Replies with WRONGTYPE and returns false if the value is not a HyperLogLog.
 bool is_hyperloglog(Call& call, const Entry& entry) {
   if (!is_of_type(call, entry, ValueType::kString)) return false;
   Entry::Scratch scratch;
@@ -25,7 +24,7 @@ bool is_hyperloglog(Call& call, const Entry& entry) {
 }
 
 std::string_view bytes_of(const Entry& entry) {
-  Entry::Scratch unused;  // it is no number
+  Entry::Scratch unused;  // Only integer-encoded strings need this buffer, and a HyperLogLog is never one.
   return entry.bytes(unused);
 }
 
@@ -34,17 +33,16 @@ Entry* assign_bytes(std::string_view key, Entry* before, std::string_view bytes)
                            : Entry::assign(before, Encoding::kRaw, bytes, true);
 }
 
-// True when it is there and one of registers, which are changed where they lie.
 bool is_dense(const Entry* entry) { return entry != nullptr && !hll::is_sparse(bytes_of(*entry)); }
 
-// How many of the elements changed something. Nothing where it is damaged; `bytes` are the new ones then,
-// unless they are empty.
+// Adds elements to a sparse HyperLogLog. Returns the number of register updates, or nullopt if the value is
+// corrupt. Updates are made in `bytes`; if it is empty, `before` is copied into it at the first update.
 std::optional<std::size_t> add_to_sparse(std::string_view before, std::span<const std::string_view> elements,
                                          std::size_t sparse_bytes, std::string& bytes) {
   std::size_t changes = 0;
   for (const std::string_view element : elements) {
     const hll::Mark mark = hll::mark_of(element);
-    // Most have been seen, and then nothing is copied.
+    // Most elements change no register, so copy the value only when one does.
     hll::Raised raised = bytes.empty() ? hll::would_raise(before, mark) : hll::Raised::kYes;
     if (raised == hll::Raised::kYes) {
       if (bytes.empty()) bytes = before;
@@ -98,7 +96,7 @@ constexpr CommandSpec kPfadd{
     .handler = pfadd,
 };
 
-// Of several: nothing is kept of what they are together.
+// Implements PFCOUNT for several keys. The cardinality of their union is not cached.
 void count_together(Call& call) {
   hll::Registers registers{};
   for (std::size_t i = 1; i < call.size(); ++i) {
@@ -121,7 +119,8 @@ void pfcount(Call& call) {
     hll::Registers registers{};
     if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
     estimate = hll::estimate(registers);
-    // The next one need not count; and replicas are to have equal bytes.
+    // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
+    // identical value.
     hll::keep_estimate(entry->mutable_bytes(), *estimate);
     call.db().edited(key, *entry, KeyEvent::kRecounted);
   }
@@ -161,7 +160,7 @@ void pfmerge(Call& call) {
   const KeyRef key = call.key(1);
   call.db().edit(key, KeyEvent::kPfadd, [&](Entry* before) {
     std::string bytes = before != nullptr ? std::string(bytes_of(*before)) : hll::make();
-    // The target's value was sound when it was merged.
+    // These calls cannot fail, because the merge above has validated the destination.
     if (makes_dense) (void)hll::make_dense(bytes);
     for (std::size_t i = 0; i < registers.size(); ++i) {
       if (registers[i] != 0)
@@ -189,7 +188,8 @@ constexpr CommandSpec kPfmerge{
     .handler = pfmerge,
 };
 
-// False when it is damaged, which has been said. `has_changed` tells whether there was anything to do.
+// Converts the HyperLogLog to the dense encoding, and sets `has_changed` if it was sparse. Replies with an
+// error and returns false if it is corrupt.
 bool use_registers(Call& call, const KeyRef& key, const Entry& entry, bool& has_changed) {
   has_changed = hll::is_sparse(bytes_of(entry));
   if (!has_changed) return true;
@@ -243,10 +243,10 @@ constexpr CommandSpec kPfdebug{
     .handler = pfdebug,
 };
 
-// Both forms have to agree at every step, and the estimate has to be near.
+// Checks that the sparse and dense encodings agree, and that the estimate is close to the true cardinality.
 void pfselftest(Call& call) {
   constexpr std::size_t kElements = 100'000;
-  constexpr double kMostWrong = 0.04;  // five times what is usual
+  constexpr double kMostWrong = 0.04;  // About five times the HyperLogLog's standard error.
   std::string sparse = hll::make();
   std::string dense = hll::make();
   if (!hll::make_dense(dense)) return call.reply.error("TESTFAILED cannot convert an empty HyperLogLog");

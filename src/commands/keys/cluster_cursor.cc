@@ -14,7 +14,7 @@ namespace skein {
 
 namespace {
 
-// Returns the first alphanumeric tag of each slot, ordered by length and then by ASCII.
+// Returns, for each slot, the shortest alphanumeric hash tag that maps to it. Ties are broken by ASCII order.
 std::vector<std::array<char, 4>> find_slot_tags() {
   constexpr std::string_view kLetters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
   std::vector<std::array<char, 4>> tags(kSlotCount);

@@ -16,8 +16,8 @@ struct ClusterCursor {
   std::uint64_t fingerprint = 0;  // Identifies the hash function for which `position` is valid.
   Slot slot{};
   std::uint64_t position = 0;
-  std::uint64_t scanned_source =
-      0;  // The fingerprint of the source whose part of the slot has been scanned, or 0.
+  // For a migrating slot, the fingerprint of the source node once its keys have been scanned. Otherwise 0.
+  std::uint64_t scanned_source = 0;
 
   // Also accepts Valkey's cursors, whose fingerprint then counts as 0.
   [[nodiscard]] static std::optional<ClusterCursor> parse(std::string_view text);

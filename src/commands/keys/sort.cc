@@ -1,4 +1,4 @@
-// Elements of lists, sets and sorted sets in order: SORT, SORT_RO.
+// Implements SORT and SORT_RO.
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
@@ -30,15 +30,16 @@ namespace skein {
 namespace {
 
 struct SortOptions {
-  std::optional<std::string_view> by;  // a pattern with a star in it
-  bool keeps_order = false;            // BY a word without one
+  std::optional<std::string_view> by;  // The BY pattern, if it contains a "*".
+  bool keeps_order = false;            // True if the BY pattern has no "*", which skips sorting.
   std::vector<std::string_view> gets;
-  bool has_patterns = false;  // any GET, or a BY with a star, also one that a later BY has replaced
+  // True if there is a GET, or a BY with a "*", even one that a later BY overrides.
+  bool has_patterns = false;
   bool is_descending = false;
-  bool by_text = false;  // ALPHA
+  bool by_text = false;
   std::int64_t offset = 0;
   std::int64_t count = -1;
-  std::size_t target_at = 0;  // position of the key to store at; 0: they are returned
+  std::size_t target_at = 0;  // The argument index of the STORE key, or 0 if there is none.
 
   [[nodiscard]] bool reads_other_keys() const {
     return by || std::any_of(gets.begin(), gets.end(), [](std::string_view get) { return get != "#"; });
@@ -48,10 +49,10 @@ struct SortOptions {
 struct SortElement {
   std::string_view text;
   double weight = 0;
-  std::uint32_t place = 0;  // in the value
+  std::uint32_t place = 0;  // The element's index before sorting.
 };
 
-// The texts of a call, in few allocations. Each ends with a zero, for strcoll.
+// An arena that holds copies of the elements in few allocations. Each copy is NUL-terminated for strcoll().
 class Texts {
  public:
   std::string_view add(std::string_view text) {
@@ -78,12 +79,14 @@ class Texts {
 struct SortElements {
   Texts texts;
   std::vector<SortElement> all;
-  std::vector<std::optional<std::string>> words;  // what BY led to, with ALPHA, by place
+  // The sort keys that BY looked up for an ALPHA sort, in the elements' original order.
+  std::vector<std::optional<std::string>> words;
   bool is_set = false;
   bool has_odd_weights = false;
 };
 
-// Whether all keys that a pattern may name lie in the slot of `key`: a hash tag in front of the star says so.
+// Returns whether every key that `pattern` can produce is in the same slot as `key`. This requires a complete
+// hash tag before the "*".
 bool stays_in_slot(std::string_view pattern, std::string_view key) {
   const std::string_view fixed = pattern.substr(0, pattern.find('*'));
   return hash_tag(fixed).size() < fixed.size() && slot_of_key(fixed) == slot_of_key(key);
@@ -141,8 +144,8 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
   return wish;
 }
 
-// The value that a pattern leads to for an element: the string at the key whose name has the element in place
-// of the star, or behind "->" a field of the hash there. "#" is the element itself.
+// Resolves a BY or GET pattern: substitutes `element` for the "*" and returns the string at that key, or the
+// hash field named after "->". The pattern "#" returns the element itself.
 std::optional<std::string> look_up(Call& call, std::string_view pattern, std::string_view element) {
   if (pattern == "#") return std::string(element);
   const std::size_t star = pattern.find('*');
@@ -164,7 +167,7 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
   return value ? std::optional<std::string>(*value) : std::nullopt;
 }
 
-// The range that LIMIT leaves of `size` elements.
+// The offset and count of LIMIT, clamped to a collection of `size` elements.
 struct Range {
   Range(const SortOptions& wish, std::size_t size) {
     const auto all = static_cast<std::int64_t>(size);
@@ -184,7 +187,8 @@ std::size_t size_of(const Entry& entry) {
   }
 }
 
-// Reads the elements of a range in the value's own order, or its reverse where it has one.
+// Copies the elements in `range` in the collection's own order. `backwards` reverses the order of a list or
+// sorted set.
 void read_elements(const Entry& entry, const Range& range, bool backwards, SortElements& into) {
   if (range.count == 0) return;
   into.all.reserve(range.count);
@@ -209,7 +213,8 @@ void read_elements(const Entry& entry, const Range& range, bool backwards, SortE
   }
 }
 
-// As strtod reads it; nothing where more follows. A zero stands behind the text.
+// Parses a sort weight with strtod(), and returns nullopt unless the whole text is a valid number. `text`
+// must be NUL-terminated.
 std::optional<double> weight_of(std::string_view text) {
   if (const auto number = parse_int64(text)) return static_cast<double>(*number);
   errno = 0;
@@ -219,7 +224,8 @@ std::optional<double> weight_of(std::string_view text) {
   return weight;
 }
 
-// False when an element has no weight that is a number.
+// Computes each element's sort key, using the BY pattern if there is one. Returns false if a numeric sort
+// meets a value that is not a number.
 bool weigh(Call& call, const SortOptions& wish, SortElements& elements) {
   bool are_numbers = true;
   if (wish.by_text && wish.by) elements.words.resize(elements.all.size());
@@ -240,13 +246,13 @@ bool weigh(Call& call, const SortOptions& wish, SortElements& elements) {
   return are_numbers;
 }
 
-// As the locale has it, unless the result is kept: then all servers must come to the same. Zeros stand behind
-// both.
+// Compares two NUL-terminated strings using the locale. SORT with STORE compares bytes instead, so that
+// replicas get the same order whatever their locale.
 int compare_text(std::string_view a, std::string_view b, bool by_bytes) {
   return by_bytes ? a.compare(b) : std::strcoll(a.data(), b.data());
 }
 
-// Leaves the elements within LIMIT, in order. Equal elements keep the order they had.
+// Sorts the elements and discards those outside LIMIT. The sort is stable.
 void put_in_order(SortElements& elements, const SortOptions& wish) {
   const Range range(wish, elements.all.size());
   const bool by_bytes = wish.target_at != 0;
@@ -286,9 +292,9 @@ void reply_sorted(Call& call, const SortOptions& wish, const std::vector<SortEle
   }
 }
 
-// Whether replicas are sent the list in place of the call. A redis-server 7.0 refuses patterns in a cluster,
-// later servers refuse odd numbers, and every replica would read the fields that have expired and are not
-// removed yet.
+// Returns whether SORT with STORE must be propagated as DEL and RPUSH, because a replica could not reproduce
+// the result. Redis 7.0 rejects BY and GET patterns in cluster mode, later versions reject weights such as
+// hexadecimal floats, and any replica would read expired hash fields that have not been deleted yet.
 bool is_told_as_list(const Call& call, const SortOptions& wish, const SortElements& elements) {
   if (call.effects == nullptr) return false;
   // Ties keep the order of the set's hash table, which differs between servers.
@@ -330,7 +336,8 @@ void store_sorted(Call& call, const SortOptions& wish, const SortElements& eleme
 void sort(Call& call, bool may_store) {
   auto wish = read_sort_options(call, may_store);
   if (!wish) return;
-  // Keys that have gone ahead would count as missing.
+  // While the slot is being migrated, BY and GET would miss the keys on the other node, so ask the client to
+  // retry.
   const Router* const router = call.node.facts.router;
   if (router != nullptr && call.origin != CallOrigin::kPrimary && wish->reads_other_keys() &&
       router->is_moving(slot_of_key(call.arg(1))))
@@ -342,7 +349,8 @@ void sort(Call& call, bool may_store) {
     if (type != ValueType::kList && type != ValueType::kSet && type != ValueType::kZset)
       return call.reply.error(errors::kWrongType);
     elements.is_set = type == ValueType::kSet;
-    // A set has no order of its own that every server would know.
+    // A set's iteration order differs between servers, so force an ALPHA sort if the result is stored or used
+    // by a script.
     if (wish->keeps_order && type == ValueType::kSet && (wish->target_at != 0 || call.is_of_script())) {
       wish->keeps_order = false;
       wish->by_text = true;
@@ -359,7 +367,7 @@ void sort(Call& call, bool may_store) {
   wish->target_at != 0 ? store_sorted(call, *wish, elements) : reply_sorted(call, *wish, elements.all);
 }
 
-// The key itself, and the last one behind STORE.
+// Finds SORT's source key and the key of its last STORE option.
 bool find_sort_keys(std::span<const std::string_view> arguments, std::vector<FoundKey>& keys) {
   keys.push_back({1, key_use::kReadOnly | key_use::kAccess});
   std::size_t target = 0;
@@ -378,7 +386,7 @@ bool find_sort_keys(std::span<const std::string_view> arguments, std::vector<Fou
 
 void sort(Call& call) { sort(call, true); }
 
-// The patterns of BY and GET name keys, too; the second key spec says that those cannot be found.
+// BY and GET patterns also access keys. They refer to the second key spec, which marks those keys as unknown.
 constexpr ArgSpec kByPattern{.name = "pattern", .type = ArgType::kPattern, .token = "BY", .key_spec = 1};
 constexpr ArgSpec kGetPattern{.name = "pattern", .type = ArgType::kPattern, .token = "GET", .key_spec = 1};
 constexpr ArgSpec kSortOffsetCount[] = {int_arg("offset"), int_arg("count")};

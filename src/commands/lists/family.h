@@ -1,4 +1,4 @@
-// Declarations that the files of the list family share.
+// Helpers shared by the list commands.
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
@@ -7,29 +7,30 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList list_push_commands();    // push.cc
-[[nodiscard]] SpecList list_read_commands();    // read.cc
-[[nodiscard]] SpecList list_remove_commands();  // remove.cc
-[[nodiscard]] SpecList list_pop_commands();     // pop.cc
-[[nodiscard]] SpecList list_move_commands();    // move.cc
+[[nodiscard]] SpecList list_push_commands();
+[[nodiscard]] SpecList list_read_commands();
+[[nodiscard]] SpecList list_remove_commands();
+[[nodiscard]] SpecList list_pop_commands();
+[[nodiscard]] SpecList list_move_commands();
 
 using ListEnd = List::End;
 
-// The list to read, or null once the call has been answered: by `missing` where there is none, or refused.
+// Looks up the list for reading. Returns null after calling `missing` if the key does not exist, or after
+// replying with WRONGTYPE.
 template <typename Missing>
 [[nodiscard]] const Entry* read_list(Call& call, Missing&& missing) {
   return read_typed(call, call.key(1), ValueType::kList, std::forward<Missing>(missing));
 }
 
-// `change(ListEditor&)` returns how many changes it made. False when the key holds something else, which has
-// been said.
+// Calls `change(ListEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
+// returns false if the key has another type.
 template <typename Change>
 bool edit_list(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<ListEditor>(call, key, ValueType::kList, event, std::forward<Change>(change));
 }
 
-// LEFT or RIGHT. Nothing once it was refused.
-[[nodiscard]] std::optional<ListEnd> read_end(Call& call, std::size_t position);  // pop.cc
+// Parses LEFT or RIGHT. Replies with an error and returns nullopt for anything else.
+[[nodiscard]] std::optional<ListEnd> read_end(Call& call, std::size_t position);
 
 [[nodiscard]] inline KeyEvent pop_event(ListEnd end) {
   return end == ListEnd::kHead ? KeyEvent::kLpop : KeyEvent::kRpop;
@@ -38,12 +39,12 @@ bool edit_list(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return end == ListEnd::kHead ? KeyEvent::kLpush : KeyEvent::kRpush;
 }
 
-// An index from the end becomes one from the head; below zero where there is none.
+// Converts a negative list index to an offset from the head. The result may still be out of range.
 [[nodiscard]] inline std::int64_t from_head(std::int64_t index, std::size_t size) {
   return index < 0 ? index + static_cast<std::int64_t>(size) : index;
 }
 
-// The elements between two places, both included, either of which may be counted from the end.
+// The elements selected by the inclusive start and stop indexes of LRANGE or LTRIM.
 struct ListRange {
   std::size_t first = 0;
   std::size_t count = 0;

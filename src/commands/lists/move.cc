@@ -1,4 +1,4 @@
-// Elements that go from one list to another: LMOVE, RPOPLPUSH, and what waits for one: BLMOVE, BRPOPLPUSH.
+// Implements LMOVE, RPOPLPUSH and their blocking forms, BLMOVE and BRPOPLPUSH.
 #include "family.h"
 
 #include <skein/command/handling/blocking.h>
@@ -13,7 +13,8 @@ struct Ends {
   ListEnd to;
 };
 
-// Both are lists, or the second is not there; the first has an element.
+// Moves one element and replies with it. The source must be a list, and the destination must be a list or not
+// exist.
 void move_element(Call& call, const Ends& ends) {
   const KeyRef source = call.key(1);
   const KeyRef target = call.key(2);
@@ -22,7 +23,7 @@ void move_element(Call& call, const Ends& ends) {
   const std::size_t at = ends.from == ListEnd::kHead ? 0 : from.size() - 1;
   ListView::Scratch scratch;
   const std::string element(from.at(at, scratch));
-  // Listeners hear of the push first.
+  // The keyspace notification for the push comes before the one for the pop.
   edit_list(call, target, push_event(ends.to), [&](ListEditor& list) {
     if (goes_round) list.erase(at, 1);
     list.push(ends.to, element);
@@ -31,7 +32,7 @@ void move_element(Call& call, const Ends& ends) {
   if (goes_round) {
     call.db().tell(source, pop_event(ends.from));
   } else {
-    // redis counts the move once, and not in each list.
+    // Redis counts the move as one change since the last save, so the pop is not counted.
     const auto uncounted = call.keyspace.context().unsaved.uncounted();
     edit_list(call, source, pop_event(ends.from), [&](ListEditor& list) {
       list.erase(at, 1);
@@ -106,7 +107,8 @@ constexpr CommandSpec kRpoplpush{
     .handler = rpoplpush,
 };
 
-// Replicas hear of it as of what does not wait.
+// Moves an element, or blocks the client if the source is empty. The move is propagated as `effect`, the
+// non-blocking form of the command.
 void wait_to_move(Call& call, const Ends& ends, MonoTime until, std::span<const std::string_view> effect) {
   switch (move_if_any(call, ends)) {
     case Moved::kYes: return call.propagate(effect);

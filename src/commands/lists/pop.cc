@@ -1,4 +1,4 @@
-// Elements taken from the ends: LPOP, RPOP, LMPOP, and what waits for some: BLPOP, BRPOP, BLMPOP.
+// Implements LPOP, RPOP, LMPOP and their blocking forms, BLPOP, BRPOP and BLMPOP.
 #include "family.h"
 
 #include <skein/command/handling/blocking.h>
@@ -15,7 +15,7 @@ std::optional<ListEnd> read_end(Call& call, std::size_t position) {
 
 namespace {
 
-// Takes `count` elements, which are there, and has each told.
+// Pops `count` elements and adds each to the reply. The list must have at least that many.
 void take(Call& call, ListEditor& list, ListEnd end, std::size_t count) {
   const bool from_tail = end == ListEnd::kTail;
   const std::size_t size = list.size();
@@ -84,7 +84,7 @@ constexpr CommandSpec kRpop{
 
 std::string_view pop_name(ListEnd end) { return end == ListEnd::kHead ? "LPOP" : "RPOP"; }
 
-// Replicas hear which list it was.
+// Implements BLPOP and BRPOP, which are propagated as an LPOP or RPOP of the key that was served.
 void blocking_pop(Call& call, ListEnd end) {
   const std::size_t last = call.size() - 1;
   const auto until = read_timeout(call, last);
@@ -138,7 +138,8 @@ constexpr CommandSpec kBrpop{
     .handler = brpop,
 };
 
-// False when no list has any, and nothing has been said.
+// Pops from the first non-empty list for LMPOP or BLMPOP. Returns false without replying if all lists are
+// empty.
 bool pop_some(Call& call, const MultiPopOptions& wish) {
   const ListEnd end = wish.is_second_end ? ListEnd::kTail : ListEnd::kHead;
   const std::size_t behind = wish.first_key + wish.keys;

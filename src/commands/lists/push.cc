@@ -1,4 +1,4 @@
-// Elements that come in: LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LSET.
+// Implements LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT and LSET.
 #include "family.h"
 
 #include <skein/command/table/grammar.h>
@@ -93,7 +93,7 @@ constexpr CommandSpec kRpushx{
     .handler = rpushx,
 };
 
-// Where the first element equal to `text` is; `size` where there is none.
+// Returns the index of the first element equal to `text`, or the list's length if there is none.
 std::size_t find_element(const ListView& list, std::string_view text) {
   const packed::Wanted wanted(text);
   std::size_t index = 0;

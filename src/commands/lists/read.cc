@@ -1,4 +1,4 @@
-// Lists read: LLEN, LRANGE, LINDEX, LPOS.
+// Implements LLEN, LRANGE, LINDEX and LPOS.
 #include <vector>
 
 #include "family.h"
@@ -88,9 +88,9 @@ constexpr CommandSpec kLindex{
 };
 
 struct Wish {
-  std::int64_t rank = 1;                  // which match comes first; below zero: from the end
-  std::optional<std::size_t> count = {};  // 0: all; without it the answer is one place
-  std::size_t most = 0;                   // elements to look at; 0: all
+  std::int64_t rank = 1;                  // The first match to return. Negative ranks search backwards.
+  std::optional<std::size_t> count = {};  // COUNT 0 means all matches. Without COUNT, reply with one index.
+  std::size_t most = 0;                   // The maximum number of elements to compare, or 0 for no limit.
 };
 
 constexpr ArgSpec kLposArgs[] = {key_arg(), text_arg("element"), optional(int_arg("rank", "RANK")),
@@ -98,7 +98,7 @@ constexpr ArgSpec kLposArgs[] = {key_arg(), text_arg("element"), optional(int_ar
                                  optional(int_arg("len", "MAXLEN"))};
 constexpr OptionTable kLposOptions(kLposArgs);
 
-// Nothing once it was refused.
+// Parses the options of LPOS. Replies with an error and returns nullopt if they are invalid.
 std::optional<Wish> read_wish(Call& call) {
   Wish wish;
   const auto natural = [&](std::size_t position, std::string_view refusal) -> std::optional<std::size_t> {
@@ -147,10 +147,10 @@ void lpos(Call& call) {
   if (entry == nullptr) return;
   const ListView list(*entry);
   const bool backwards = wish->rank < 0;
-  // The smallest number has no positive twin.
+  // Negate the rank as an unsigned number, because negating INT64_MIN would overflow.
   std::uint64_t to_skip =
       (backwards ? -static_cast<std::uint64_t>(wish->rank) : static_cast<std::uint64_t>(wish->rank)) - 1;
-  if (wish->rank == INT64_MIN) to_skip = 0;  // as redis takes it
+  if (wish->rank == INT64_MIN) to_skip = 0;  // Redis skips no matches for this rank.
   const std::size_t wanted = wish->count ? (*wish->count == 0 ? SIZE_MAX : *wish->count) : 1;
   const packed::Wanted element(call.arg(2));
   std::vector<std::size_t> places;

@@ -1,4 +1,4 @@
-// Elements removed in place: LREM, LTRIM.
+// Implements LREM and LTRIM.
 #include "family.h"
 
 #include <skein/command/table/grammar.h>
@@ -7,7 +7,8 @@ namespace skein {
 
 namespace {
 
-// Removes up to `count` elements equal to `text`, those nearest to one end first; how many there were.
+// Removes up to `count` elements equal to `text`, starting at the tail if `backwards` is set. Returns the
+// number removed.
 std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t count, bool backwards) {
   const packed::Wanted wanted(text);
   std::vector<std::size_t> places;
@@ -17,7 +18,8 @@ std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t co
     backwards ? --index : ++index;
     return places.size() < count;
   });
-  // From behind, so that the others stay where they were found; neighbours at once.
+  // Erase from the highest index down, so that the other indexes stay valid. Adjacent matches are erased
+  // together.
   if (!backwards) std::reverse(places.begin(), places.end());
   for (std::size_t i = 0; i < places.size();) {
     std::size_t run = 1;
@@ -75,7 +77,7 @@ void ltrim(Call& call) {
     return size - kept.count;
   });
   if (!done) return;
-  // It counts as no change, and yet it is told of, as by redis.
+  // Like Redis, send the keyspace notification even if nothing was trimmed.
   if (is_whole) call.db().tell(call.key(1), KeyEvent::kLtrim);
   call.reply.ok();
 }

@@ -1,4 +1,4 @@
-// The specs of this family that stand in files of their own.
+// Declares the spec of the PUBSUB command, which is defined in pubsub.cc.
 #pragma once
 
 #include <skein/command/table/spec.h>

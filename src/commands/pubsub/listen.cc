@@ -1,4 +1,4 @@
-// Listening to channels and leaving them, and publishing. PUBSUB, which reports on them, is in pubsub.cc.
+// Implements SUBSCRIBE, UNSUBSCRIBE, PUBLISH and their pattern and shard variants.
 #include <skein/base/wire_words.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
@@ -14,7 +14,8 @@ namespace skein {
 
 namespace {
 
-// Confirmations are pushes, which CLIENT REPLY does not silence.
+// Writes subscribe and unsubscribe confirmations. They are push messages, so CLIENT REPLY OFF does not
+// suppress them.
 class Confirmations {
  public:
   Confirmations(Call& call, std::string_view word, ChannelKind kind)
@@ -45,7 +46,8 @@ void join(Call& call, std::string_view word, ChannelKind kind) {
   }
 }
 
-// Leaves the channels named, or all of the kind. There is an answer even if there was nothing to leave.
+// Unsubscribes from the given channels or, without arguments, from all of this kind. The client gets a
+// confirmation even if it had no subscriptions.
 void leave(Call& call, std::string_view word, ChannelKind kind) {
   Confirmations confirmations(call, word, kind);
   const auto one = [&](std::string_view name) {
@@ -75,7 +77,8 @@ void ssubscribe(Call& call) {
   join(call, "ssubscribe", ChannelKind::kShard);
 }
 
-// Replicas hear by the stream, or in a cluster by the bus, as other members do.
+// Forwards a published message over the cluster bus in cluster mode, and over the replication stream
+// otherwise.
 void tell_others(Call& call, bool to_shard) {
   if (ClusterActions* const cluster = services_of(call).cluster_actions) {
     cluster->publish(call.arg(1), call.arg(2), to_shard);
@@ -89,7 +92,8 @@ void publish(Call& call) {
   const std::size_t reached = services_of(call).channels.publish(call.arg(1), call.arg(2));
   const bool is_hello = call.arg(1) == wire_words::kHelloChannel && call.origin != CallOrigin::kPrimary;
   if (is_hello) services_of(call).process.on_sentinel_hello(call.arg(2));
-  // A hello is not paused, and nothing enters the stream meanwhile. Sentinels greet replicas themselves.
+  // Sentinel hello messages are accepted while writes are paused, but are not replicated then, because the
+  // replication offset must not advance. Sentinels also send them directly to replicas.
   if (!is_hello || (call.node.facts.gates & gate::kPauseWrite) == 0) tell_others(call, false);
   call.reply.integer(static_cast<std::int64_t>(reached));
 }
@@ -102,7 +106,7 @@ void spublish(Call& call) {
 
 constexpr std::uint32_t kListenFlags = flag::kPubsub | flag::kNoScript | flag::kLoading | flag::kStale;
 constexpr CommandTraits kListenTraits{.runs_while_listening = true, .in_sentinel = true};
-// A Sentinel has no shards.
+// Sharded Pub/Sub is not available in Sentinel mode.
 constexpr CommandTraits kShardListenTraits{.runs_while_listening = true};
 
 constexpr CommandTraits naming(NamedChannels channels, CommandTraits traits) {

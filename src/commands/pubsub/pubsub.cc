@@ -1,4 +1,4 @@
-// PUBSUB: which channels there are, and how many listen to them.
+// Implements the PUBSUB command, which lists channels and counts their subscribers.
 #include <vector>
 
 #include <skein/base/text.h>

@@ -1,4 +1,4 @@
-// The specs of the reports family, each of which stands in a file of its own.
+// Declares the specs of the statistics commands, such as INFO and SLOWLOG.
 #pragma once
 
 #include <skein/command/table/spec.h>

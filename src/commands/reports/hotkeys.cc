@@ -16,7 +16,8 @@ namespace {
 
 CpuTime read_cpu_time(const Call& call) { return cpu_time_of(services_of(call).process.info_facts()); }
 
-// Each function returns false after it has replied with an error.
+// Parses the arguments of HOTKEYS START. On invalid input, each method replies with an error and returns
+// false.
 class HotKeysParser {
  public:
   explicit HotKeysParser(Call& call) : call_(call) {}
@@ -124,7 +125,8 @@ void hotkeys_reset(Call& call) {
   call.reply.ok();
 }
 
-// Without SLOTS, a cluster node lists the slots of its shard.
+// Replies with the slot ranges that HOTKEYS tracks. Without the SLOTS option, a cluster node lists its
+// shard's slots.
 void reply_selected_slots(Call& call, const HotKeys& session) {
   const ClusterNode* const cluster = services_of(call).cluster;
   std::vector<std::pair<int, int>> ranges;

@@ -1,4 +1,4 @@
-// INFO's section of a Sentinel: whom it watches, and how they are.
+// Writes the Sentinel section of INFO, which shows the monitored primaries and their status.
 #include <algorithm>
 
 #include <skein/services/sentinel_actions.h>

@@ -1,4 +1,4 @@
-// Where memory goes: what INFO and MEMORY STATS have in common.
+// Memory usage calculations shared by INFO and MEMORY STATS.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,6 @@ namespace skein {
 
 struct InfoSource;
 
-// A ratio of figures of which the second may not be known.
 [[nodiscard]] inline double ratio(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
 }
@@ -18,11 +17,12 @@ struct InfoSource;
   return static_cast<std::int64_t>(larger) - static_cast<std::int64_t>(smaller);
 }
 
-// Of normal clients: replicas and the link to the primary are counted elsewhere.
+// Returns the memory used by clients, excluding replicas and the connection to the primary.
 [[nodiscard]] std::uint64_t clients_memory(const Services& services);
-// Of the table that has a database's keys.
+// Returns the memory used by the buckets of a database's main hash table.
 [[nodiscard]] std::uint64_t table_memory(const Database& db);
-// Memory that holds no data: tables, clients, links, replication. No more than there is in use.
+// Returns the memory overhead: startup memory, clients, cluster links, replication buffers, scripts and hash
+// table buckets. The result is capped at used_memory.
 [[nodiscard]] std::uint64_t memory_beside_data(const InfoSource& from);
 
 }  // namespace skein

@@ -15,7 +15,8 @@ std::optional<std::vector<std::string>> ClientLine::read() {
   return request;
 }
 
-// The first rest comes before the first look at the input, which still holds the call itself until then.
+// Waits for the next debugger command in SYNC mode. It must yield to the event loop before the first read,
+// because the EVAL itself is still in the input buffer until then.
 std::optional<std::vector<std::string>> ClientLine::read_in_place() {
   constexpr std::size_t kMostOwed = 1024 * 1024;
   while (watch_.rest()) {

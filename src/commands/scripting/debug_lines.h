@@ -1,5 +1,5 @@
-// The debugger's line to its client (SCRIPT DEBUG): through the node's own connection, or from a copy of the
-// node.
+// Connects the Lua debugger (SCRIPT DEBUG) to its client: directly in SYNC mode, or through a pipe if the
+// script runs in a forked child.
 #pragma once
 
 #include <string>
@@ -12,15 +12,16 @@ namespace skein {
 
 class ClientLine final : public DebugLine {
  public:
-  // The script is the call's first argument, which outlasts pauses. With a pipe in `watch`, that is the way
-  // to the client.
+  // `call` is the EVAL being debugged, and its arguments must stay valid while the script is paused. If
+  // `watch.pipe` is set, all client I/O uses that pipe.
   ClientLine(Call& call, ScriptWatch& watch) : call_(call), watch_(watch), source_(call.arg(1)) {}
 
   [[nodiscard]] std::string_view source() const override { return source_; }
   [[nodiscard]] std::optional<std::vector<std::string>> read() override;
   void answer(std::vector<std::string> lines, bool is_last) override;
   [[nodiscard]] bool has_run_long() override;
-  // The session's last lines and the call's reply; the client is closed behind them.
+  // Ends the debugging session: sends the remaining debugger output and the EVAL's reply, after which the
+  // client is disconnected.
   void end(std::string_view reply);
 
  private:

@@ -1,4 +1,4 @@
-// EVAL and EVALSHA, and the forms of both that only read.
+// Implements EVAL, EVALSHA, EVAL_RO and EVALSHA_RO.
 #include <skein/dispatch/dispatcher.h>
 #include <skein/pubsub/monitors.h>
 #include <skein/scripting/first_line.h>
@@ -40,7 +40,8 @@ void run_source(Call& call, ScriptWatch& watch, const Sha1& name, DebugLine* deb
     if (!added) return call.reply.error("ERR " + added.error().message());
     entry = *added;
   }
-  // A server that writes down EVAL goes on with EVALSHA, and never hears of NOSCRIPT.
+  // Never evict a script that came from the primary or the AOF. An EVALSHA may follow, and a NOSCRIPT error
+  // would lose its writes.
   cache.note_use(*entry, call.origin == CallOrigin::kPrimary ? ScriptUse::kLoaded : ScriptUse::kBySource);
   run_script(call, watch, {cache.engine(), entry->second.code, entry->second.flags, *keys, debug});
 }
@@ -51,7 +52,8 @@ void evaluate_source(Call& call) {
   run_source(call, watch, name, nullptr);
 }
 
-// The reply comes behind the session's last lines, also where the script never runs.
+// Runs EVAL under the Lua debugger. The reply is buffered and sent after the debugger's final output, even if
+// the script fails to compile.
 void debug_source(Call& call, DebugPipe* pipe) {
   const Sha1 name = Sha1::of(call.arg(1));
   const std::vector<std::string> kept(call.arguments.begin(), call.arguments.end());

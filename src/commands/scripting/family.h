@@ -13,9 +13,9 @@ namespace skein {
 [[nodiscard]] SpecList eval_commands();
 [[nodiscard]] SpecList function_commands();
 
-// SCRIPT KILL and FUNCTION KILL.
+// Implements SCRIPT KILL and FUNCTION KILL.
 void kill_script(Call& call, bool of_function);
-// SCRIPT FLUSH and FUNCTION FLUSH: whether nothing but a mode follows.
+// Returns whether the arguments of SCRIPT FLUSH or FUNCTION FLUSH are valid: none, SYNC or ASYNC.
 [[nodiscard]] inline bool has_flush_mode(const Call& call) {
   return call.size() == 2 || (call.size() == 3 && (call.is_word(2, "sync") || call.is_word(2, "async")));
 }
@@ -26,7 +26,7 @@ inline constexpr ArgSpec kScriptCallArgs[] = {text_arg(kFirst), int_arg("numkeys
                                               optional(multiple(key_arg())),
                                               optional(multiple(text_arg("arg")))};
 
-// The spec of a command that runs a script, with all that the six have in common.
+// Fills in the spec fields shared by EVAL, EVALSHA, FCALL and their read-only variants.
 constexpr CommandSpec running_script(CommandSpec spec, bool is_read_only, std::string_view key_notes = {}) {
   spec.complexity = "That of the script.";
   spec.group = Group::kScripting;

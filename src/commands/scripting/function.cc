@@ -1,4 +1,4 @@
-// FCALL, and FUNCTION with its subcommands.
+// Implements FCALL, FCALL_RO and the FUNCTION subcommands.
 #include <bit>
 
 #include <skein/base/text.h>
@@ -60,7 +60,8 @@ constexpr CommandSpec kFcallRo = running_script({.name = "FCALL_RO",
                                                  .declared_flags = declared_by_function},
                                                 true, kMayReadKeys);
 
-// A subcommand's spec, with what all have in common. One that writes is for every shard.
+// Fills in the spec fields shared by the FUNCTION subcommands. Write subcommands get tips that tell cluster
+// clients to send them to all shards.
 constexpr CommandSpec of_function(CommandSpec spec) {
   spec.since = "7.0.0";
   spec.group = Group::kScripting;
@@ -70,14 +71,16 @@ constexpr CommandSpec of_function(CommandSpec spec) {
   return spec;
 }
 
-// A change that is made inside run_long gives its effect itself.
+// Propagates the command to replicas and the AOF. This must be done explicitly, because run_long() turns off
+// automatic propagation.
 void propagate_call(Call& call, std::span<const std::string_view> words) {
   const NestedCalls unit(services_of(call).dispatcher, call);
   if (unit.effects() != nullptr) unit.effects()->add_call(call.session.db, words);
 }
 void propagate_call(Call& call) { propagate_call(call, call.arguments); }
 
-// A library that the primary has loaded is loaded here, however long it takes.
+// Sets the timeout for loading libraries. Commands from the primary or the AOF have no timeout, because they
+// must not fail.
 void limit_loading(const Call& call, ScriptWatch& watch, std::size_t libraries) {
   constexpr milliseconds kEach{500};
   if (call.origin != CallOrigin::kPrimary)
@@ -256,7 +259,8 @@ void function_restore(Call& call) {
   auto codes = restore_libraries(call.arg(2));
   if (!codes) return call.reply.error("ERR " + codes.error().message());
   if (!may_add_functions(call)) return;
-  // Replicas refuse the payload of a later version than theirs, whatever is in it.
+  // Older replicas reject a payload with a newer RDB version, so re-encode it in the Redis 7.0 format before
+  // propagating it.
   std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
   std::string payload;
   if (!is_payload_for_all(call.arg(2), PeerAge::kRedis70))

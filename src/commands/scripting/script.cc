@@ -1,4 +1,4 @@
-// SCRIPT and its subcommands.
+// Implements the SCRIPT subcommands.
 #include <skein/command/handling/help.h>
 #include <skein/command/table/spec_list.h>
 

@@ -15,7 +15,8 @@ namespace skein {
 
 namespace {
 
-// The effects of calls behind redis.set_repl.
+// Implements redis.set_repl() by propagating a script's writes only to the AOF, only to replicas, or to
+// neither.
 class EffectsForSome final : public EffectSink {
  public:
   EffectsForSome(EffectSink& all, EffectReaders readers) : all_(all), readers_(readers) {}
@@ -39,7 +40,8 @@ class EffectsForSome final : public EffectSink {
   EffectReaders readers_;
 };
 
-// The calls are made by the client's own session, with a reply of their own.
+// Executes a script's redis.call() commands. They run in the calling client's session, but their replies go
+// to a separate buffer.
 class CallsOfScript final : public ScriptCalls {
  public:
   CallsOfScript(Call& call, ScriptWatch& watch, const ScriptStanding& standing, std::size_t keys)
@@ -87,13 +89,14 @@ class CallsOfScript final : public ScriptCalls {
   }
 
  private:
-  // Scripts in files and streams of other servers use the original names.
+  // Scripts from the primary or the AOF use the original command names, regardless of rename-command.
   [[nodiscard]] const Command* find_command(ScriptWords words) const {
     return call_.origin == CallOrigin::kPrimary ? services_.commands.resolve_original(words)
                                                 : services_.commands.resolve(words);
   }
 
-  // A copy of the node moves no key. Tests may allow what administrators do, as far as a transaction could.
+  // Returns whether scripts may not run `command`. A forked debugging session also may not migrate keys.
+  // DEBUG SET-DISABLE-DENY-SCRIPTS permits the admin commands that are allowed in MULTI.
   [[nodiscard]] bool is_forbidden(const Command& command) const {
     if (services_.is_copy) return command.is(flag::kNoScript) || command.traits.moves_slot;
     return command.is(flag::kNoScript) && !(services_.scripts.allows_administration &&
@@ -144,7 +147,7 @@ class CallsOfScript final : public ScriptCalls {
   }
 
   void run(const Command& command, ScriptWords words) {
-    services_.dispatcher.begin_batch();  // the script's own time is not this call's
+    services_.dispatcher.begin_batch();  // Exclude the time spent in Lua from this command's duration.
     if (readers_ == EffectReaders::kAll || nested_.effects() == nullptr) [[likely]]
       return nested_.run(command, words, writer_, nested_.effects());
     EffectsForSome effects(*nested_.effects(), readers_);
@@ -204,8 +207,8 @@ void run_script(Call& call, ScriptWatch& watch, const ScriptToRun& script) {
                                 .gates = watch.gates};
   if (const std::string refusal = refuse_script(standing, call.node.facts.file_trouble); !refusal.empty())
     return call.reply.error(refusal);
-  // Many short scripts let the node breathe as one long one does. Where this one is to end it does at its
-  // first step.
+  // Yield to the event loop if it is due, so that a series of short scripts cannot starve it. The result can
+  // be ignored, because a script that must abort does so at its first check.
   (void)watch.interruption();
   Output output;
   output.set_bound(call.node.settings.lua_memory_limit);

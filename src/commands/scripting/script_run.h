@@ -1,5 +1,4 @@
-// One run of a script or function: its calls go the one call path, and its reply is written when it has
-// ended.
+// Runs a Lua script or function, and executes the commands that it calls through the normal dispatcher.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +8,8 @@
 
 namespace skein {
 
-// Of a call with the arguments of EVAL. Writes the refusal where they do not hold together.
+// Parses the numkeys argument of EVAL or FCALL. Replies with an error and returns nullopt if it is invalid.
+// `no_number` is the error for a non-integer.
 [[nodiscard]] std::optional<std::size_t> read_key_count(Call& call, std::string_view no_number);
 
 struct ScriptToRun {
@@ -20,7 +20,7 @@ struct ScriptToRun {
   DebugLine* debug = nullptr;
 };
 
-// Answers the call.
+// Runs the script and replies with its result or error.
 void run_script(Call& call, ScriptWatch& watch, const ScriptToRun& script);
 
 }  // namespace skein

@@ -13,7 +13,8 @@ constexpr double kMicrosBetweenLooks = 200;
 std::uint32_t gates_for_script(const Call& call) {
   if (call.origin == CallOrigin::kPrimary) return 0;
   const NodeFacts& facts = call.node.facts;
-  // Room may be made now, but not between the calls of a transaction.
+  // Try to evict keys before treating the server as out of memory. This is skipped inside MULTI, where
+  // nothing may be evicted between commands.
   const bool asks =
       (facts.gates & gate::kMemory) != 0 && call.origin == CallOrigin::kClient && facts.is_memory_short;
   return asks && !facts.is_memory_short() ? facts.gates & ~gate::kMemory : facts.gates;

@@ -1,5 +1,5 @@
-// The host of a script, or of a source that is being compiled: it lets the node serve others from time to
-// time, and says when the work has to end.
+// Supervises a script while it is compiled or run: yields to the event loop periodically, and aborts the
+// script on SCRIPT KILL, a timeout or shutdown.
 #pragma once
 
 #include <string_view>
@@ -14,7 +14,8 @@ namespace skein {
 
 class DebugPipe;
 
-// As LongCalls::run, where there is an event loop. The call itself is no effect, whatever its work changes.
+// Runs the handler `work` so that it can yield to the event loop, if there is one. The command itself is not
+// propagated, so `work` must propagate its own writes.
 inline void run_long(Call& call, Handler work) {
   call.effects = nullptr;
   LongCalls* const long_calls = services_of(call).long_calls;
@@ -23,7 +24,7 @@ inline void run_long(Call& call, Handler work) {
 
 class ScriptWatch final : public ScriptHost {
  public:
-  // `name` has to outlast pauses.
+  // `name` must stay valid while the script yields to the event loop.
   ScriptWatch(const Call& call, bool is_function, std::string_view name);
 
   [[nodiscard]] std::string_view interruption() override {
@@ -33,15 +34,18 @@ class ScriptWatch final : public ScriptHost {
   }
   void log(int level, std::string_view text) override;
 
-  // The work ends with this error when it has taken so long.
+  // Sets a timeout: the script is aborted with `error` after `time`.
   void limit(milliseconds time, std::string_view error);
-  // For the debugger's waits. False: the work has to end, or cannot pause.
+  // Yields to the event loop while the debugger waits for input. Returns false if the script must abort or
+  // cannot yield.
   [[nodiscard]] bool rest();
 
   LongWork work;
   const std::uint32_t
-      gates;  // that were shut before its first pause; none for a call of the primary's stream
-  DebugPipe* pipe = nullptr;  // of the copy of the node that it runs in
+      // The restrictions (such as out of memory or read-only replica) that applied when the script started,
+      // as a mask of gate:: bits. It is 0 for scripts from the primary or the AOF.
+      gates;
+  DebugPipe* pipe = nullptr;  // The pipe to the parent process, if this is a forked debugging session.
 
  private:
   [[nodiscard]] std::string_view look();

@@ -1,4 +1,5 @@
-// What an operator changes: whom a Sentinel watches, and how. The same words and errors as redis-sentinel's.
+// Implements the SENTINEL subcommands that change state, such as MONITOR, SET and FAILOVER. Their syntax and
+// errors match redis-sentinel's.
 #include <array>
 
 #include <fmt/format.h>
@@ -85,11 +86,11 @@ void simulate_failure(Call& call) {
   call.reply.ok();
 }
 
-// SENTINEL SET: an option, and how its value is taken. False: the value is none.
+// An option of SENTINEL SET. `take` parses and stores the value, and returns false if it is invalid.
 struct SetOption {
   std::string_view name;
   bool (*take)(ShardSettings& settings, std::string_view value);
-  bool calls_anew = false;  // servers know us by it
+  bool calls_anew = false;  // True for credentials, whose change requires reconnecting to the servers.
   bool is_secret = false;
 };
 
@@ -141,7 +142,7 @@ class Setter {
  public:
   Setter(Call& call, Shard& shard) : call_(call), shard_(shard) {}
 
-  // What has been taken before a refusal stays.
+  // Applies the options in order. If one is invalid, the earlier ones stay applied and are saved.
   void run() {
     for (std::size_t i = 3; i < call_.size();) {
       const std::size_t taken = take(i);
@@ -156,7 +157,8 @@ class Setter {
   }
 
  private:
-  // How many words it was; 0 once it has been refused.
+  // Applies the option at argument `at`. Returns the number of arguments consumed, or 0 after replying with
+  // an error.
   std::size_t take(std::size_t at) {
     const std::size_t more = call_.size() - 1 - at;
     if (more > 0) {
@@ -238,12 +240,12 @@ void set(Call& call) {
   if (Shard* const shard = find_shard(call)) Setter(call, *shard).run();
 }
 
-// SENTINEL CONFIG: those for all primaries.
+// An option of SENTINEL CONFIG, which applies to the whole Sentinel instead of one primary.
 struct GlobalOption {
   std::string_view name;
   std::string (*text)(const sentinel::Settings& settings);
   bool (*take)(sentinel::Settings& settings, std::string_view value);
-  bool calls_anew = false;  // other Sentinels know us by it
+  bool calls_anew = false;  // True for credentials, whose change requires reconnecting to other Sentinels.
 };
 
 template <auto kMember>

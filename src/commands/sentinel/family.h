@@ -1,4 +1,4 @@
-// The SENTINEL family: declarations that its files share.
+// Helpers shared by the SENTINEL subcommands.
 #pragma once
 
 #include <skein/command/table/grammar.h>
@@ -7,20 +7,21 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList sentinel_views();    // views.cc
-[[nodiscard]] SpecList sentinel_changes();  // changes.cc
+[[nodiscard]] SpecList sentinel_views();
+[[nodiscard]] SpecList sentinel_changes();
 
 [[nodiscard]] inline SentinelActions& actions_of(Call& call) { return *services_of(call).sentinel; }
 [[nodiscard]] inline sentinel::Sentinel& sentinel_of(Call& call) { return actions_of(call).sentinel(); }
 
-// The primary of that name with those around it; null once the call has been refused.
+// Looks up the monitored primary named by argument 2. Replies with an error and returns null if it is
+// unknown.
 [[nodiscard]] inline sentinel::Shard* find_shard(Call& call) {
   sentinel::Shard* const shard = sentinel_of(call).find(call.arg(2));
   if (shard == nullptr) call.reply.error("ERR No such master with that name");
   return shard;
 }
 
-// OK once what has changed is on the disk.
+// Saves the Sentinel's configuration file, and replies with OK or with an error if that fails.
 inline void reply_saved(Call& call) {
   if (actions_of(call).save_state()) return call.reply.ok();
   call.reply.error("ERR Failed to save config file. Check server logs.");
@@ -29,7 +30,7 @@ inline void reply_saved(Call& call) {
 inline constexpr std::uint32_t kSentinelFlags = flag::kAdmin;
 inline constexpr ArgSpec kShardArgs[] = {text_arg("master-name")};
 
-// One without options.
+// Builds the spec of a SENTINEL subcommand.
 constexpr CommandSpec sentinel_sub(std::string_view name, std::string_view summary, int arity,
                                    Handler handler, std::span<const ArgSpec> args = {}) {
   return {.name = name,

@@ -1,4 +1,4 @@
-// SENTINEL itself, and what PUBLISH and ROLE are to a Sentinel.
+// Defines the SENTINEL container command, and the Sentinel versions of PUBLISH and ROLE.
 #include <skein/command/handling/help.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/sentinel/specs.h>
@@ -32,7 +32,7 @@ const CommandSpec& container() {
   return spec;
 }
 
-// Servers carry hello messages to whoever listens; another Sentinel sends its own directly.
+// In Sentinel mode, PUBLISH accepts only the hello messages that other Sentinels send directly.
 void publish(Call& call) {
   if (call.arg(1) != sentinel::kHelloChannel)
     return call.reply.error("ERR Only HELLO messages are accepted by Sentinel instances.");

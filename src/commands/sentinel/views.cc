@@ -1,4 +1,5 @@
-// What a Sentinel tells: of whom it watches, of itself, and of what it thinks when another asks.
+// Implements the SENTINEL subcommands that report state, such as MASTERS, REPLICAS and
+// IS-MASTER-DOWN-BY-ADDR.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -25,7 +26,7 @@ void reply_fields(Call& call, const Instance& instance) {
 }
 
 void reply_members(Call& call, const Shard::Members& members) {
-  // A replica may ask not to be told of.
+  // Replicas with "replica-announced no" are left out.
   const auto is_shown = [](const auto& member) {
     return member->kind != Instance::Kind::kReplica || member->is_announced;
   };
@@ -61,7 +62,7 @@ void get_master_addr_by_name(Call& call) {
 
 void myid(Call& call) { call.reply.bulk(sentinel_of(call).run_id()); }
 
-// The reply of a server to INFO, and how old it is.
+// Replies with the age and the text of a server's cached INFO output.
 void reply_cached(Call& call, const Instance& server) {
   call.reply.array(2);
   const auto age = server.info_at ? call.now.mono - *server.info_at : nanoseconds{0};
@@ -104,7 +105,8 @@ void ckquorum(Call& call) {
       fmt::format("OK {} usable Sentinels. Quorum and failover authorization can be reached", usable));
 }
 
-// What another Sentinel asks: whether we think so too, and for its own vote or our own.
+// Tells another Sentinel whether this one considers the primary down, and votes for a failover leader if a
+// vote is requested.
 void is_master_down_by_addr(Call& call) {
   const auto port = call.integer(3);
   const auto epoch = port ? call.integer(4) : std::nullopt;
@@ -114,7 +116,8 @@ void is_master_down_by_addr(Call& call) {
   const auto word =
       sentinel_of(call).ask({host, host, static_cast<int>(*port)}, {static_cast<std::uint64_t>(*epoch)},
                             std::string(call.arg(5)), call.now, effects);
-  // A vote that a crash would forget might be given twice.
+  // Report the vote only if it was saved to disk. Otherwise this Sentinel could vote again in the same epoch
+  // after a crash.
   const bool is_kept = actions_of(call).carry_out(std::move(effects));
   call.reply.array(3);
   call.reply.integer(word.is_down ? 1 : 0);
@@ -176,7 +179,7 @@ constexpr CommandSpec kIsMasterDownByAddr =
 constexpr CommandSpec kPendingScripts =
     sentinel_sub("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
 
-// Valkey has these names as well.
+// Builds the spec of one of Valkey's aliases, such as PRIMARIES for MASTERS.
 constexpr CommandSpec also_named(std::string_view name, CommandSpec spec) {
   spec.name = name;
   spec.since = "8.0.0";

@@ -1,4 +1,4 @@
-// The subcommands of ACL that change users, or their file.
+// Implements ACL SETUSER, DELUSER, LOAD and SAVE.
 #include <skein/acl/rules.h>
 #include <skein/command/table/grammar.h>
 #include <skein/config/edited_text.h>
@@ -16,7 +16,8 @@ namespace skein {
 void settle_sessions(Call& call) {
   Services& services = services_of(call);
   for (Session* session : services.access.judge_sessions(services.sessions)) {
-    // The caller stays until it has read its reply, and must not be sent a message meanwhile.
+    // The calling client is disconnected only after its reply is sent. Unsubscribe it now, so that it gets no
+    // Pub/Sub messages until then.
     const bool is_caller = session == &call.session;
     if (is_caller) services.channels.forget(*session);
     services.clients.close_session(*session, is_caller);
@@ -27,7 +28,7 @@ namespace {
 
 constexpr std::uint32_t kChangeFlags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale;
 
-// All rules or none.
+// The rules are applied to a copy of the user, so an invalid rule leaves the user unchanged.
 void acl_setuser(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i) call.keep_secret(i);
   const std::string_view name = call.arg(2);
@@ -48,7 +49,7 @@ void acl_setuser(Call& call) {
   }
   users.put(std::move(user));
   call.reply.ok();
-  // Thousands of new users must not each cost a look at all clients.
+  // Scan the clients only if this user has connections, so that creating many users stays cheap.
   if (users.has_sessions(name)) settle_sessions(call);
 }
 
@@ -67,7 +68,7 @@ void acl_deluser(Call& call) {
   if (had_sessions) settle_sessions(call);
 }
 
-// False once the call has been refused.
+// Replies with an error and returns false if no aclfile is configured.
 bool has_user_file(Call& call) {
   if (!call.node.settings.aclfile.empty()) return true;
   call.reply.error(

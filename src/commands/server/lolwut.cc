@@ -1,4 +1,4 @@
-// LOLWUT: the version, and with VERSION 5 or 6 a picture made of chance and characters.
+// Implements LOLWUT, which prints the server version. VERSION 5 and 6 also draw random text art.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -20,7 +20,7 @@ namespace {
 constexpr std::int64_t kMostColumns = 1000;
 constexpr std::int64_t kMostSquares = 200;
 
-// Two by four dots a character, as Unicode has them for Braille.
+// A canvas that is rendered as Unicode Braille characters, each of which holds 2 by 4 pixels.
 class DotCanvas {
  public:
   DotCanvas(int columns, int rows)
@@ -40,7 +40,7 @@ class DotCanvas {
   [[nodiscard]] std::string text() const {
     std::string text;
     for (std::size_t i = 0; i < cells_.size(); ++i) {
-      // U+2800 and the dots as its low byte.
+      // Encode the Braille character U+2800 + cells_[i] as UTF-8.
       text +=
           {'\xe2', static_cast<char>(0xa0 + (cells_[i] >> 6)), static_cast<char>(0x80 + (cells_[i] & 0x3f))};
       if ((i + 1) % static_cast<std::size_t>(columns_) == 0) text += '\n';
@@ -51,7 +51,7 @@ class DotCanvas {
  private:
   void dot(int x, int y) {
     if (x < 0 || y < 0 || x >= 2 * columns_ || y >= 4 * rows_) return;
-    // The lowest row was added to the alphabet later than the others.
+    // The bit for each dot of a Braille character. Unicode gives the bottom row the two highest bits.
     constexpr std::array<std::array<std::uint8_t, 2>, 4> kDots{
         {{0x01, 0x08}, {0x02, 0x10}, {0x04, 0x20}, {0x40, 0x80}}};
     cells_[static_cast<std::size_t>(y) / 4 * static_cast<std::size_t>(columns_) +
@@ -68,7 +68,7 @@ double between(Random& random, double low, double high) {
   return low + (high - low) * static_cast<double>(random.below(1'000'000)) / 1'000'000;
 }
 
-// Squares in rows that lose their order from row to row, after a drawing by Georg Nees.
+// Draws a grid of squares that become more disordered with each row, after Georg Nees's "Schotter".
 std::string gravel(int columns, int across, int down) {
   Random random = Random::from_system();
   const double side = 2.0 * columns / (across + 1);
@@ -95,7 +95,7 @@ std::string gravel(int columns, int across, int down) {
   return canvas.text();
 }
 
-// A town at night: towers of chance before one another, the nearer the darker, and some windows lit.
+// Draws a random skyline in ANSI colours. The nearer buildings are darker and have lit windows.
 std::string town(int columns, int rows) {
   enum Shade : std::uint8_t { kSky, kFar, kNear, kWindow };
   constexpr std::array<std::string_view, 4> kColours{"104", "47", "100", "103"};
@@ -131,7 +131,7 @@ std::string town(int columns, int rows) {
 
 void lolwut(Call& call) {
   std::int64_t version = 0;
-  std::array<std::optional<std::int64_t>, 3> options;  // what they mean is the picture's
+  std::array<std::optional<std::int64_t>, 3> options;  // The picture's dimensions, which depend on VERSION.
   if (call.size() >= 3 && call.is_word(1, "version")) {
     const auto asked = call.integer(2);
     if (!asked) return;

@@ -1,4 +1,4 @@
-// MODULE: there are no modules. A client that loads one is told so.
+// Implements MODULE for compatibility. Skein does not support modules, so LIST is empty and LOAD fails.
 #include <skein/command/call.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/table/grammar.h>
@@ -25,7 +25,7 @@ constexpr CommandSpec kModuleList{
     .handler = module_list,
 };
 
-// Whether the configuration lets this client load any. Writes the refusal.
+// Replies with an error and returns false unless enable-module-command allows this client to use MODULE.
 bool may_load(Call& call) {
   if (call.node.access.allows(call.session, Guarded::kModules)) return true;
   call.reply.error(errors::not_allowed("MODULE", "enable-module-command"));

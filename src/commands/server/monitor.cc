@@ -1,4 +1,4 @@
-// MONITOR: shows a client every call as it runs. The lines that are shown come from pubsub/monitors.h.
+// Implements the MONITOR command. Its output is produced in pubsub/monitors.h.
 #include <skein/pubsub/monitors.h>
 #include <skein/services/services.h>
 
@@ -13,7 +13,7 @@ void monitor(Call& call) {
     call.reply.error("ERR MONITOR isn't allowed for DENY BLOCKING client");
     return;
   }
-  // Once is enough, and redis says nothing to the second.
+  // Like Redis, send no reply if the client is already a monitor or is a replica.
   if (call.session.is_monitor || call.session.is_replica()) return;
   services_of(call).monitors.add(call.session);
   call.reply.ok();

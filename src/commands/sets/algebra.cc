@@ -14,7 +14,7 @@ namespace skein {
 
 namespace {
 
-// The sets at the keys from `first` to `end`; null where there is none. Nothing once one was refused.
+// The input sets of an operation. A null entry stands for a key that does not exist.
 using Sources = std::vector<const Entry*>;
 std::optional<Sources> read_sources(Call& call, std::size_t first, std::size_t end) {
   Sources sources;
@@ -26,7 +26,8 @@ std::optional<Sources> read_sources(Call& call, std::size_t first, std::size_t e
   return sources;
 }
 
-// A set that is asked for some members, or for many.
+// Tests membership in a set. If the set is a listpack and many lookups are expected, it builds a temporary
+// index.
 class AskedSet {
  public:
   AskedSet(const Entry& set, std::size_t questions) : set_(set) {
@@ -53,7 +54,8 @@ void put_largest_first(std::vector<AskedSet>& sets) {
                    [](const AskedSet& a, const AskedSet& b) { return a.size() > b.size(); });
 }
 
-// A set of numbers that is asked for ever greater ones: it goes on from where the last one belonged.
+// Tests membership in an intset for ascending numbers. Each lookup is an exponential search from the previous
+// position.
 class AskedNumbers {
  public:
   explicit AskedNumbers(packed::Intset set) : set_(set), count_(set.count()) {}
@@ -79,10 +81,11 @@ class AskedNumbers {
  private:
   packed::Intset set_;
   std::size_t count_;
-  std::size_t at_ = 0;  // all in front of it are smaller than what was asked for last
+  std::size_t at_ = 0;  // All elements before this index are smaller than the last number looked up.
 };
 
-// Where all of them are kept as numbers, in order: those that the first has, and all others have, or none.
+// The fast path for intsets. Calls `take` for each member of the intersection (if `others_have`) or the
+// difference, until it returns false. Returns false without doing anything if a source is not an intset.
 template <typename Take>
 bool compare_numbers(const Sources& sources, bool others_have, Take&& take) {
   std::vector<AskedNumbers> others;
@@ -100,7 +103,8 @@ bool compare_numbers(const Sources& sources, bool others_have, Take&& take) {
   return true;
 }
 
-// Hands out members as long as `take` says true. The smallest set is gone through, and the others are asked.
+// Calls `take` for each member of the intersection until it returns false. Iterates over the smallest set and
+// looks up each member in the others.
 template <typename Take>
 void intersect(Sources sources, Take&& take) {
   if (std::find(sources.begin(), sources.end(), nullptr) != sources.end()) return;
@@ -124,7 +128,7 @@ void subtract(const Sources& sources, Take&& take) {
     if (sources[i] == sources[0]) return;
     if (sources[i] != nullptr) others.emplace_back(*sources[i], questions);
   }
-  // The largest set is the likeliest to have a member.
+  // Check the largest set first, because it is the most likely to contain a member.
   put_largest_first(others);
   SetView(*sources[0]).each([&](std::string_view member) {
     if (std::none_of(others.begin(), others.end(), [&](const AskedSet& other) { return other.has(member); }))
@@ -174,13 +178,14 @@ void reply_result(Call& call, Operation operation) {
   found.each(reply);
 }
 
-// Numbers that come from sets of numbers need not become members of a table first. False: there are others.
+// The fast path of SINTERSTORE and SDIFFSTORE for intsets, which avoids a temporary hash table. Returns false
+// without replying if it does not apply.
 bool store_numbers(Call& call, Operation operation, Sources sources, KeyEvent event) {
   if (operation == Operation::kUnion) return false;
   const bool intersects = operation == Operation::kInter;
   if (std::find(sources.begin(), sources.end(), nullptr) != sources.end()) return false;
   if (intersects) put_smallest_first(sources);
-  // The first one without itself is nothing.
+  // Subtracting a set from itself is left to the general path.
   if (!intersects && std::count(sources.begin(), sources.end(), sources[0]) > 1) return false;
   std::string numbers = packed::empty_intset();
   const auto add = [&](std::int64_t number) { return packed::insert(numbers, number); };
@@ -309,7 +314,8 @@ constexpr CommandSpec kSdiffstore{
     .handler = sdiffstore,
 };
 
-// How many are to be counted at most, SIZE_MAX for all. Nothing once it was refused.
+// Parses SINTERCARD's LIMIT option, and returns SIZE_MAX for no limit. Replies with an error and returns
+// nullopt if it is invalid.
 std::optional<std::size_t> read_limit(Call& call, std::size_t first) {
   std::size_t limit = 0;
   for (std::size_t i = first; i < call.size(); i += 2) {

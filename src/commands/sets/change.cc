@@ -1,4 +1,4 @@
-// Members added and removed: SADD, SREM, SMOVE, SPOP.
+// Implements SADD, SREM, SMOVE and SPOP.
 #include <vector>
 
 #include "family.h"
@@ -66,7 +66,8 @@ void smove(Call& call) {
   const KeyRef to = call.key(2);
   const std::string_view member = call.arg(3);
   const Entry* source = call.db().find(from, Use::kChange);
-  // Looked for in any case: one that has expired goes. The first is still good, as nothing moves by that.
+  // Look up the destination even if the source is missing, so that it is deleted if it has expired. This does
+  // not invalidate `source`.
   const Entry* target = call.db().find(to, Use::kChange);
   if (source == nullptr) return call.reply.integer(0);
   if (!is_of_type(call, *source, ValueType::kSet)) return;
@@ -94,7 +95,7 @@ constexpr CommandSpec kSmove{
     .handler = smove,
 };
 
-// Members that were chosen at random are told to replicas by name.
+// Propagates SPOP as SREM commands, because a replica would choose different random members.
 void propagate_removal(Call& call, const Gathered& members) {
   constexpr std::size_t kAtOnce = 1024;
   std::vector<std::string_view> effect{"SREM", call.arg(1)};
@@ -107,7 +108,7 @@ void propagate_removal(Call& call, const Gathered& members) {
   if (effect.size() > 2) call.propagate(effect);
 }
 
-// Removes up to `count` members and has each told by `reply`, how many they are first.
+// Removes up to `count` random members and replies with them.
 void pop(Call& call, std::size_t count) {
   Gathered taken;
   bool is_all = false;

@@ -1,4 +1,4 @@
-// Declarations that the files of the set family share.
+// Helpers shared by the set commands.
 #pragma once
 
 #include <skein/command/handling/typed_key.h>
@@ -7,18 +7,19 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList set_change_commands();   // change.cc
-[[nodiscard]] SpecList set_read_commands();     // read.cc
-[[nodiscard]] SpecList set_algebra_commands();  // algebra.cc
+[[nodiscard]] SpecList set_change_commands();
+[[nodiscard]] SpecList set_read_commands();
+[[nodiscard]] SpecList set_algebra_commands();
 
-// The set to read, or null once the call has been answered: by `missing` where there is none, or refused.
+// Looks up the set for reading. Returns null after calling `missing` if the key does not exist, or after
+// replying with WRONGTYPE.
 template <typename Missing>
 [[nodiscard]] const Entry* read_set(Call& call, Missing&& missing) {
   return read_typed(call, call.key(1), ValueType::kSet, std::forward<Missing>(missing));
 }
 
-// `change(SetEditor&)` returns how many changes it made. False when the key holds something else, which has
-// been said.
+// Calls `change(SetEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and returns
+// false if the key has another type.
 template <typename Change>
 bool edit_set(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<SetEditor>(call, key, ValueType::kSet, event, std::forward<Change>(change));

@@ -1,4 +1,4 @@
-// One set read: SISMEMBER, SMISMEMBER, SCARD, SMEMBERS, SRANDMEMBER, SSCAN.
+// Implements SISMEMBER, SMISMEMBER, SCARD, SMEMBERS, SRANDMEMBER and SSCAN.
 #include "family.h"
 
 #include <skein/command/handling/sampling.h>

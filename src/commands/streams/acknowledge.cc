@@ -66,7 +66,8 @@ std::optional<DeleteRequest> parse_delete_request(Call& call, std::size_t first)
   return std::nullopt;
 }
 
-// With a group, only entries that are pending in it are acknowledged and deleted.
+// Implements XDELEX and, with `has_group`, XACKDEL. XACKDEL affects only entries that are pending in the
+// group.
 void delete_listed_entries(Call& call, bool has_group) {
   using Outcome = EntryRemoval::Outcome;
   Entry* entry = call.db().find(call.key(1), has_group ? Use::kRead : Use::kChange);
@@ -143,7 +144,7 @@ struct NackRequest {
   Mode mode = Mode::kFail;
   std::vector<StreamId> ids;
   std::optional<std::int64_t> retry_count;
-  bool force = false;  // Also releases entries that are not pending.
+  bool force = false;  // With FORCE, XNACK also adds entries that are not yet in the PEL.
 
   [[nodiscard]] std::uint64_t deliveries_after(std::uint64_t before) const {
     if (retry_count) return static_cast<std::uint64_t>(*retry_count);
@@ -189,8 +190,8 @@ std::optional<NackRequest> parse_nack(Call& call) {
   return request;
 }
 
-// A released entry goes to the group's placeholder with a delivery time of 0, so the next claim takes it.
-// Replicas get an XCLAIM that does the same.
+// XNACK keeps each entry in the PEL, but assigns it to an unnamed placeholder consumer with a delivery time
+// of 0, so that it can be claimed immediately. It is propagated as an equivalent XCLAIM.
 void xnack(Call& call) {
   const auto at = need_group(call, 1, 2, Use::kChange);
   const auto request = at ? parse_nack(call) : std::nullopt;

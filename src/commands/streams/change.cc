@@ -1,4 +1,4 @@
-// Entries that come and go: XADD, XDEL, XTRIM, XSETID.
+// Implements XADD, XDEL, XTRIM and XSETID.
 #include "family.h"
 
 #include <skein/command/handling/effect_unit.h>
@@ -15,25 +15,25 @@ namespace skein {
 
 namespace {
 
-// MAXLEN and MINID with their company.
+// The trimming options of XADD and XTRIM.
 struct TrimOptions {
   bool is_wanted = false;
   bool by_id = false;
-  std::size_t threshold_at = 0;  // position
+  std::size_t threshold_at = 0;  // The argument index of the MAXLEN or MINID value.
   Stream::Trim trim;
   std::optional<References> references;
 };
 
 struct XaddOptions {
-  std::optional<StreamId> id;   // not given: the next there is
-  bool has_seq = true;          // else the next there is of these milliseconds
-  bool may_make = true;         // NOMKSTREAM
-  bool names_producer = false;  // IDMP or IDMPAUTO, which only a primary may say
+  std::optional<StreamId> id;   // The explicit entry ID, or nullopt for "*".
+  bool has_seq = true;          // False for "<ms>-*", where the sequence number is generated.
+  bool may_make = true;         // False with NOMKSTREAM.
+  bool names_producer = false;  // True with IDMP or IDMPAUTO, which only a primary may send.
 };
 
 constexpr std::int64_t kMostTrimmed = 1'000'000;
 
-// The most entries that an inexact trim removes at once, so that no client waits long for it.
+// Returns the default LIMIT of an approximate (~) trim, which bounds the command's latency.
 std::size_t usual_trim_limit(const ValueRules& rules) {
   const auto nodes =
       static_cast<std::int64_t>(std::min<std::size_t>(rules.stream_entries, kMostTrimmed)) * 100;
@@ -45,7 +45,8 @@ class OptionReader {
   // `add` is null for XTRIM.
   OptionReader(Call& call, TrimOptions& trim, XaddOptions* add) : call_(call), trim_(trim), add_(add) {}
 
-  // The position of the id, or the end of the call; nothing once it was refused.
+  // Parses the options. Returns the index of XADD's ID argument, or the argument count if there is none.
+  // Replies with an error and returns nullopt on invalid input.
   std::optional<std::size_t> read() {
     std::size_t at = 2;
     for (bool is_id = false; at < call_.size() && !is_id; at += is_id ? 0 : 1) {
@@ -79,13 +80,14 @@ class OptionReader {
     return std::nullopt;
   }
 
-  // How many arguments belong to the word at `at` if it names a producer, else 0.
+  // Returns how many values follow an IDMP or IDMPAUTO option at `at`, or 0 if there is no such option. Only
+  // an XADD from the primary or the AOF may have one.
   [[nodiscard]] std::size_t producer_values(std::size_t at) const {
     if (add_ == nullptr || call_.origin != CallOrigin::kPrimary) return 0;
     return call_.is_word(at, "idmp") ? 2 : call_.is_word(at, "idmpauto") ? 1 : 0;
   }
 
-  // `at` goes on to the last argument that belongs to it.
+  // Parses "MAXLEN|MINID [=|~] threshold", and advances `at` to the threshold.
   bool read_threshold(std::size_t& at) {
     if (trim_.is_wanted) {
       refuse("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
@@ -143,7 +145,8 @@ class OptionReader {
       refuse("ERR syntax error, XTRIM must be called with a trimming strategy");
       return false;
     }
-    // A trim from the primary has no limit: the entries went there, however many they were.
+    // Ignore LIMIT in commands from the primary or the AOF, so that the same entries are trimmed as
+    // originally.
     if (call_.origin == CallOrigin::kPrimary) return true;
     if (limit_ && !trim_.trim.whole_nodes) {
       refuse("ERR syntax error, LIMIT cannot be used without the special ~ option");
@@ -159,13 +162,14 @@ class OptionReader {
   std::optional<std::size_t> limit_;
 };
 
-// The call as replicas carry it out: with the id that the entry has got, and what was trimmed about exactly.
+// Propagates XADD or XTRIM in a deterministic form: with the generated ID, and with an exact threshold in
+// place of an approximate one.
 void tell_exactly(Call& call, const Stream& stream, const TrimOptions& trim, std::size_t id_at) {
   std::vector<std::string_view> words(call.arguments.begin(), call.arguments.end());
   const StreamIdText id(stream.last_id());
   if (id_at < words.size()) words[id_at] = id;
   if (!trim.trim.whole_nodes) return call.propagate(words);
-  // An empty stream has no first id, and 0-0 would trim nothing.
+  // If the trim emptied the stream, use the maximum ID as MINID, so that replicas also remove every entry.
   const StreamIdText first(stream.size() != 0 ? stream.first_id() : kLastStreamId);
   const Digits length(static_cast<std::int64_t>(stream.size()));
   words[trim.threshold_at - 1] = "=";
@@ -181,7 +185,8 @@ std::size_t trim_with_references(Call& call, Stream& stream, const TrimOptions& 
   return removal.removed();
 }
 
-// Replicas get an XADD without options, followed by the effects of the trim.
+// Finishes an XADD that has KEEPREF, DELREF or ACKED: propagates a plain XADD, then trims the stream and
+// propagates that separately. Returns the number of entries trimmed.
 std::size_t trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
                            std::span<const std::string_view> pairs) {
   const EffectUnit unit(call);
@@ -192,7 +197,7 @@ std::size_t trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
   return trim.is_wanted ? trim_with_references(call, stream, trim) : 0;
 }
 
-// The id that the next entry gets. Nothing where it would not be the greatest.
+// Returns the ID for the new entry, or nullopt if it would not be greater than the stream's last ID.
 std::optional<StreamId> next_id(const Call& call, const Stream& stream, const XaddOptions& wish) {
   const StreamId last = stream.last_id();
   StreamId id;
@@ -218,8 +223,8 @@ void xadd(Call& call) {
     return call.reply.error(errors::wrong_arity(call.command.name));
   if (wish.has_seq && wish.id == StreamId{})
     return call.reply.error("ERR The ID specified in XADD must be greater than 0-0");
-  // An entry that the primary has added comes with its id. Without one it was a duplicate, and changed
-  // nothing.
+  // A Redis primary propagates an idempotent (IDMP) XADD with the ID that it generated. If the ID is still
+  // "*", the entry was a duplicate and must not be added.
   if (wish.names_producer && !wish.id) return call.reply.null();
   std::size_t bytes = 0;
   for (const std::string_view part : pairs) bytes += part.size();

@@ -1,4 +1,4 @@
-// Entries that wait to be acknowledged: XACK, XPENDING, XCLAIM, XAUTOCLAIM; and what replicas hear of them.
+// Implements XACK, XPENDING, XCLAIM and XAUTOCLAIM, and propagates consumer group changes to replicas.
 #include "family.h"
 
 #include <skein/command/handling/options.h>
@@ -8,7 +8,7 @@
 namespace skein {
 
 void ClaimPropagator::add(const PendingEntry& entry) {
-  // A call takes so many arguments.
+  // The maximum number of IDs in one propagated XCLAIM.
   constexpr std::size_t kMost = 1000;
   const bool goes_with = entry.consumer == like_.consumer && entry.delivered == like_.delivered &&
                          entry.deliveries == like_.deliveries && ids_.size() < kMost;
@@ -102,7 +102,7 @@ struct PendingRange {
   StreamId to;
   std::size_t count = 0;
   std::int64_t idle = 0;
-  std::size_t consumer_at = 0;  // 0: everybody's
+  std::size_t consumer_at = 0;  // The argument index of the consumer name, or 0 for all consumers.
 };
 
 std::optional<PendingRange> read_pending_range(Call& call) {
@@ -188,17 +188,18 @@ constexpr CommandSpec kXpending{
     .handler = xpending,
 };
 
-// Entries that are handed to a consumer, with what is said of them.
+// Transfers pending entries to a consumer for XCLAIM and XAUTOCLAIM, propagates the changes, and writes the
+// reply.
 class Claim {
  public:
   Claim(Call& call, const GroupAt& at)
       : call_(call), stream_(at.stream()), group_(*at.group), told_(call, call.arg(1), call.arg(2), group_) {}
 
   UnixMillis delivered{};
-  std::optional<std::uint64_t> deliveries;  // not given: one more than there were
-  bool with_ids_alone = false;              // and not counted as a delivery
+  std::optional<std::uint64_t> deliveries;  // The RETRYCOUNT option, which overrides the delivery count.
+  bool with_ids_alone = false;              // With JUSTID, the delivery count is not incremented.
 
-  // An entry that has gone from the stream waits no longer. False when it is there.
+  // If the entry no longer exists in the stream, removes it from the PEL and returns true.
   bool forget_if_gone(StreamId id) {
     if (stream_.has(id)) return false;
     if (group_.acknowledge(id)) {
@@ -208,10 +209,10 @@ class Claim {
     }
     return true;
   }
-  // The consumer that takes them; made when the first one is.
+  // Returns the claiming consumer, creating it on first use.
   StreamConsumer& consumer() {
     if (consumer_ != nullptr) return *consumer_;
-    // A Skein primary propagates XNACK in this form.
+    // A Skein primary propagates XNACK as an XCLAIM with an empty consumer name and TIME 0.
     if (call_.origin == CallOrigin::kPrimary && call_.arg(3).empty() && delivered == UnixMillis{})
       return group_.placeholder();
     bool is_new = false;
@@ -263,7 +264,7 @@ struct XclaimOptions {
   std::int64_t idle = 0;
   std::int64_t delivered = 0;
   std::optional<std::uint64_t> deliveries;
-  bool makes = false;  // FORCE: also what did not wait
+  bool makes = false;  // With FORCE, entries that are not in the PEL are added to it.
   bool with_ids_alone = false;
   StreamId last_id;
 };
@@ -320,7 +321,7 @@ std::optional<XclaimOptions> read_claim(Call& call) {
     call.reply.error(fmt::format("ERR Unrecognized XCLAIM option '{}'", errors::shown(given.word())));
     return std::nullopt;
   }
-  // Clocks differ: what cannot be is now.
+  // A negative or future delivery time may be due to clock skew, so use the current time instead of failing.
   if (wish.delivered < 0 || wish.delivered > call.now.wall.value) wish.delivered = call.now.wall.value;
   return wish;
 }
@@ -384,7 +385,8 @@ constexpr OptionTable kAutoclaimOptions(kXautoclaimArgs);
 void xautoclaim(Call& call) {
   constexpr std::int64_t kMostCount = INT64_MAX / 16;
   constexpr std::size_t kLooksPerEntry = 10;
-  (void)call.db().find(call.key(1), Use::kCheck);  // one that has expired goes even when the call is refused
+  // Look up the key first, so that an expired key is deleted even if the arguments are invalid.
+  (void)call.db().find(call.key(1), Use::kCheck);
   const auto idle = read_idle(call, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
   const auto from = idle ? read_range_start(call, 5) : std::nullopt;
   if (!from) return;

@@ -1,4 +1,4 @@
-// Declarations that the files of the stream family share.
+// Helpers shared by the stream commands.
 #pragma once
 
 #include <skein/command/call.h>
@@ -7,66 +7,66 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList stream_change_commands();       // change.cc
-[[nodiscard]] SpecList stream_range_commands();        // range.cc
-[[nodiscard]] SpecList stream_read_commands();         // read.cc
-[[nodiscard]] SpecList stream_claim_commands();        // claim.cc
-[[nodiscard]] SpecList stream_group_commands();        // groups.cc
-[[nodiscard]] SpecList stream_info_commands();         // info.cc
-[[nodiscard]] SpecList stream_acknowledge_commands();  // acknowledge.cc
-[[nodiscard]] SpecList stream_words_of_primaries();    // primary_words.cc
+[[nodiscard]] SpecList stream_change_commands();
+[[nodiscard]] SpecList stream_range_commands();
+[[nodiscard]] SpecList stream_read_commands();
+[[nodiscard]] SpecList stream_claim_commands();
+[[nodiscard]] SpecList stream_group_commands();
+[[nodiscard]] SpecList stream_info_commands();
+[[nodiscard]] SpecList stream_acknowledge_commands();
+[[nodiscard]] SpecList stream_words_of_primaries();
 
-// An id with the fields and values of its entry. The caller adds `more` elements to the same array.
-void reply_entry(ReplyWriter& reply, const Stream::Entry& entry, std::size_t more = 0);  // range.cc
-// The entries between two ids, both included, but no more than `count`; 0 for any number.
+// Writes a stream entry as an array of its ID and its fields. The caller must append `more` elements to that
+// array.
+void reply_entry(ReplyWriter& reply, const Stream::Entry& entry, std::size_t more = 0);
+// Replies with up to `count` entries in the inclusive ID range. A count of 0 means no limit.
 void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, std::size_t count,
-                 bool backwards = false);  // range.cc
+                 bool backwards = false);
 
-// A group at a key: what every command about one looks up first.
+// The result of looking up a stream and one of its consumer groups.
 struct GroupAt {
   const Entry* entry = nullptr;
-  StreamGroup* group = nullptr;  // null: there is no such group, or no key
+  StreamGroup* group = nullptr;  // Null if the key or the group does not exist.
 
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
 };
-// Nothing once the call was refused, because the key holds something else.
+// Looks up the stream and the consumer group at the given argument indexes. Replies with WRONGTYPE and
+// returns nullopt if the key is not a stream.
 [[nodiscard]] std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group,
-                                                Use use = Use::kRead);  // groups.cc
-// As find_group, but a group that is not there is refused, too.
+                                                Use use = Use::kRead);
+// Like find_group(), but also fails with NOGROUP if the key or the group does not exist.
 [[nodiscard]] std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group,
-                                                Use use = Use::kRead);  // groups.cc
+                                                Use use = Use::kRead);
 
-// The count stays at the maximum, to which XNACK FATAL sets it.
+// Returns the entry's delivery count plus one. It saturates at INT64_MAX, which XNACK FATAL sets.
 [[nodiscard]] inline std::uint64_t one_more_delivery(const PendingEntry& entry) {
   return entry.deliveries + (entry.deliveries == INT64_MAX ? 0 : 1);
 }
 
-// The group that XGROUP and XINFO name. Null once it was refused.
-[[nodiscard]] StreamGroup* need_group_of(Call& call, const Entry& entry);  // groups.cc
+// Looks up the consumer group of an XGROUP or XINFO command. Replies with NOGROUP and returns null if it does
+// not exist.
+[[nodiscard]] StreamGroup* need_group_of(Call& call, const Entry& entry);
 
-// The consumer of this name, who asks for something now. It is made where there is none; `is_new` tells.
+// Finds or creates the named consumer and updates its seen-time. Sets `is_new` if it was created.
 StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
-                            bool& is_new);  // groups.cc
+                            bool& is_new);
 
-// Creates the consumer or updates its `seen` time for a command that has found nothing, if the selected Redis
-// version does so.
+// Called when a read or claim returns no entries. Creates the consumer or updates its seen-time, if the Redis
+// version in `redis-compat-version` does so.
 void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
-                         std::string_view name);  // groups.cc
+                         std::string_view name);
 
-// The effects that tell replicas of a group, each in a form that redis has, too.
-//
-// Tells how far the group has got: its last id and the number of entries read.
-void tell_progress(Call& call, std::string_view key, std::string_view group_name,
-                   const StreamGroup& group);  // claim.cc
-void tell_new_consumer(Call& call, std::string_view key, std::string_view group,
-                       std::string_view consumer);  // claim.cc
-// Entries that are a consumer's from now on. Entries with equal facts go together.
+// Propagates the group's last delivered ID and entries-read counter as XGROUP SETID.
+void tell_progress(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group);
+void tell_new_consumer(Call& call, std::string_view key, std::string_view group, std::string_view consumer);
+// Propagates PEL changes as XCLAIM commands. Consecutive entries with the same consumer, delivery time and
+// delivery count are batched into one command.
 class ClaimPropagator {
  public:
   ClaimPropagator(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group)
       : call_(call), key_(key), group_name_(group_name), group_(group) {}
   void add(const PendingEntry& entry);
-  // Once all are in.
+  // Propagates the current batch. It must be called after the last add().
   void finish();
 
  private:

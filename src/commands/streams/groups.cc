@@ -1,4 +1,4 @@
-// Groups of consumers: XGROUP, and how the other commands find a group.
+// Implements XGROUP, and the consumer group lookups that other stream commands use.
 #include <skein/command/handling/help.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/resp/key_errors.h>
@@ -59,7 +59,7 @@ StreamGroup* need_group_of(Call& call, const Entry& entry) {
 
 namespace {
 
-// MKSTREAM and ENTRIESREAD.
+// The options of XGROUP CREATE and XGROUP SETID.
 struct GroupOptions {
   bool may_make_stream = false;
   std::optional<std::uint64_t> entries_read;
@@ -86,7 +86,8 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
   return options;
 }
 
-// The stream. Null once the call was refused.
+// Looks up XGROUP's stream. Replies with an error and returns null if the key is missing or has the wrong
+// type.
 Entry* need_stream(Call& call) {
   Entry* entry = call.db().find(call.key(2), Use::kChange);
   if (entry != nullptr) return is_of_type(call, *entry, ValueType::kStream) ? entry : nullptr;

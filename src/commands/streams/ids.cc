@@ -14,8 +14,8 @@ namespace {
 constexpr std::string_view kNotAnId = "ERR Invalid stream ID specified as stream command argument";
 constexpr std::size_t kLongestId = 127;
 
-// Redis reads text up to a zero byte, and what is no plain number as strtoull does: " 5", "+5" and "05" are
-// numbers.
+// Parses one half of a stream ID. Like Redis, it falls back to strtoull(), so " 5", "+5" and "05" are
+// accepted.
 std::optional<std::uint64_t> parse_part(std::string_view text) {
   constexpr std::size_t kDigitsThatFit = 19;
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
@@ -24,7 +24,7 @@ std::optional<std::uint64_t> parse_part(std::string_view text) {
     for (const char digit : text) number = number * 10 + static_cast<std::uint64_t>(digit - '0');
     return number;
   }
-  if (parse_int64(text)) return std::nullopt;  // below zero
+  if (parse_int64(text)) return std::nullopt;  // Reject negative numbers, which strtoull() would accept.
   const std::string copy(text);
   char* end = nullptr;
   errno = 0;

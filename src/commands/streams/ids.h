@@ -1,4 +1,4 @@
-// Ids of entries as they are given: "ms-seq", "ms", and where a range begins or ends.
+// Parses stream IDs and ID ranges from command arguments.
 #pragma once
 
 #include <optional>
@@ -11,20 +11,21 @@ namespace skein {
 
 struct Call;
 
-// `missing_seq` stands for what is not given behind the milliseconds.
+// Parses "<ms>-<seq>" or "<ms>". The second form gets the sequence number `missing_seq`.
 [[nodiscard]] std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t missing_seq = 0);
-// "ms-*": the milliseconds alone are given. Nothing where it is none.
+// Parses an ID of the form "<ms>-*" and returns the milliseconds, or nullopt for any other form.
 [[nodiscard]] std::optional<std::uint64_t> parse_stream_ms(std::string_view text);
 
-// These write the refusal.
+// Parses the stream ID at argument `position`. Replies with an error and returns nullopt if it is invalid.
 [[nodiscard]] std::optional<StreamId> read_stream_id(Call& call, std::size_t position);
-// The same, but that "-" and "+" stand for the first and the last id there can be.
+// Like read_stream_id(), but also accepts "-" and "+" for the minimum and maximum ID.
 [[nodiscard]] std::optional<StreamId> read_any_stream_id(Call& call, std::size_t position,
                                                          std::uint64_t missing_seq = 0);
-// An end of a range, which "(" leaves out.
+// These parse a range bound and return it as an inclusive ID. A leading "(" marks an exclusive bound.
 [[nodiscard]] std::optional<StreamId> read_range_start(Call& call, std::size_t position);
 [[nodiscard]] std::optional<StreamId> read_range_end(Call& call, std::size_t position);
-// Of several, all or none.
+// Parses all arguments from `first` on as stream IDs. Replies with an error and returns false if one is
+// invalid.
 [[nodiscard]] bool read_stream_ids(Call& call, std::size_t first, std::vector<StreamId>& ids);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// XINFO: the facts about a stream.
+// Implements XINFO STREAM, XINFO GROUPS and XINFO CONSUMERS.
 #include <skein/command/handling/help.h>
 #include <skein/command/handling/typed_key.h>
 
@@ -161,7 +161,8 @@ void reply_edge(Call& call, const Stream& stream, std::string_view name, bool is
   if (!is_there) call.reply.null();
 }
 
-// How many of each are told with FULL; 0 for all. Nothing once it was refused.
+// Parses "FULL [COUNT count]" and returns the count, where 0 means no limit. Replies with an error and
+// returns nullopt on invalid input.
 std::optional<std::size_t> read_full(Call& call) {
   constexpr std::size_t kUsual = 10;
   if ((call.size() != 4 && call.size() != 6) || !call.is_word(3, "full") ||
@@ -185,7 +186,7 @@ void xinfo_stream(Call& call) {
   call.reply.map(is_full ? 9 : 10);
   field(call, "length", stream.size());
   field(call, "radix-tree-keys", stream.nodes());
-  // There is no tree. Redis's has about so many.
+  // Skein's streams have no radix tree, so this approximates the number that Redis would report.
   field(call, "radix-tree-nodes", stream.nodes() + 1);
   field(call, "last-generated-id", stream.last_id());
   field(call, "max-deleted-entry-id", stream.max_deleted_id());

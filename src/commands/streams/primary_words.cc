@@ -1,7 +1,5 @@
-// The stream commands that a Redis 8 primary propagates, and that clients do not have here: XCFGSET and
-// XIDMPRECORD.
-//
-// Nobody reads their replies, so these say no more than whether the call was understood.
+// Accepts XCFGSET and XIDMPRECORD, which a Redis 8 primary sends to its replicas. They are validated but
+// change nothing, and are not available to clients.
 #include "family.h"
 
 #include <skein/command/handling/options.h>
@@ -13,15 +11,14 @@ namespace skein {
 
 namespace {
 
-// False once it was refused.
+// Replies with an error and returns false unless the key holds a stream.
 bool has_stream(Call& call) {
   const Entry* entry = call.db().find(call.key(1), Use::kChange);
   if (entry == nullptr) call.reply.error(errors::kNoSuchKey);
   return entry != nullptr && is_of_type(call, *entry, ValueType::kStream);
 }
 
-// The ids by which a primary knows a producer's duplicates are not kept, nor are its limits for them: no
-// client here can name a producer.
+// These settings for idempotent XADD are not stored, because Skein does not offer IDMP to its clients.
 constexpr ArgSpec kXcfgsetWords[] = {int_arg("seconds", "IDMP-DURATION"), int_arg("count", "IDMP-MAXSIZE")};
 constexpr OptionTable kXcfgsetOptions(kXcfgsetWords);
 

@@ -1,4 +1,4 @@
-// Entries by their ids: XRANGE, XREVRANGE, XLEN.
+// Implements XRANGE, XREVRANGE and XLEN.
 #include "family.h"
 
 #include "ids.h"
@@ -20,7 +20,8 @@ void reply_entry(ReplyWriter& reply, const Stream::Entry& entry, std::size_t mor
 
 void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, std::size_t count,
                  bool backwards) {
-  // More are counted first and gone through again: where they lie would take as much as the reply.
+  // The reply starts with the number of entries. Small ranges are buffered while counting; larger ones are
+  // scanned twice to save memory.
   constexpr std::size_t kRemembered = 1000;
   std::vector<Stream::Entry> entries;
   std::size_t found = 0;

@@ -1,6 +1,4 @@
-// Entries that are new to somebody: XREAD, XREADGROUP.
-//
-// A waiting call runs anew once one of its streams has changed, for that stream alone.
+// Implements XREAD and XREADGROUP. A blocked command is executed again when one of its streams changes.
 #include <skein/command/handling/blocking.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
@@ -14,27 +12,27 @@ namespace skein {
 
 namespace {
 
-// Of those who waited without saying how many they take.
+// The default COUNT for a client that is served after blocking, as in Redis 7.0.
 constexpr std::size_t kMostAfterWait = 1000;
 
 struct XreadOptions {
   std::size_t first_key = 0;
   std::size_t streams = 0;
-  std::size_t count = 0;                   // 0: any number
-  std::optional<MonoTime> until;           // BLOCK
-  std::size_t group_at = 0;                // position of the group, with the consumer behind it; 0: XREAD
-  bool acknowledges = false;               // NOACK
-  std::optional<std::int64_t> claim_idle;  // CLAIM, in milliseconds.
+  std::size_t count = 0;          // The maximum number of entries per stream, or 0 for no limit.
+  std::optional<MonoTime> until;  // The deadline of the BLOCK option.
+  std::size_t group_at = 0;       // The argument index of the group name, or 0 for XREAD.
+  bool acknowledges = false;
+  std::optional<std::int64_t> claim_idle;  // The CLAIM option's minimum idle time, in milliseconds.
 };
 
-// One of the streams that are asked for.
+// The state of one stream that XREAD or XREADGROUP reads.
 struct Asked {
   std::string_view key;
   const Entry* entry = nullptr;
   StreamGroup* group = nullptr;
   StreamId after;
-  bool takes_new = false;           // for a group: what it has not got
-  bool has_history = false;         // of the consumer: what it has not acknowledged
+  bool takes_new = false;           // True if XREADGROUP reads undelivered entries (the ID ">").
+  bool has_history = false;         // True if XREADGROUP rereads the consumer's pending entries.
   std::vector<StreamId> claimed{};  // The idle entries that CLAIM takes.
 
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
@@ -85,12 +83,12 @@ std::optional<XreadOptions> read_wish(Call& call, bool is_group) {
   return wish;
 }
 
-// Returns whether the call has waited, and now serves only the stream that has changed.
+// Returns whether the command was blocked, and now reads only the stream that woke it.
 bool serves_ready_key(const Call& call) {
   return call.ready_key != nullptr && !call.compat().blocked_read_restarts;
 }
 
-// The stream itself, and its group where there has to be one. False once the call was refused.
+// Looks up the stream and, for XREADGROUP, its consumer group. Returns false after replying with an error.
 bool find(Call& call, const XreadOptions& wish, Asked& asked) {
   const bool has_waited = serves_ready_key(call);
   asked.entry = call.db().find(call.db().ref(asked.key), Use::kRead);
@@ -115,7 +113,8 @@ bool find(Call& call, const XreadOptions& wish, Asked& asked) {
   return false;
 }
 
-// Behind which entry it is to begin. False once the call was refused.
+// Parses the ID after which to start reading, including "$", "+" and ">". Returns false after replying with
+// an error.
 bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Asked& asked) {
   const std::string_view given = errors::shown(call.arg(position));
   if (given == "$" || given == "+") {
@@ -143,7 +142,7 @@ bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Aske
   }
   const auto id = read_stream_id(call, position);
   if (id) asked.after = *id;
-  // The greatest id there can be means the same as ">".
+  // XREADGROUP treats the maximum ID like ">".
   asked.takes_new = wish.group_at != 0 && id == kLastStreamId;
   asked.has_history = wish.group_at != 0 && !asked.takes_new;
   return id.has_value();
@@ -151,15 +150,17 @@ bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Aske
 
 bool has_behind(const Stream& stream, StreamId id) { return stream.size() != 0 && stream.newest_id() > id; }
 
-// Released entries have a delivery time of 0, so they qualify for any realistic idle time.
+// Returns up to `most` pending entries that still exist and have been idle for `idle` milliseconds. Entries
+// released by XNACK qualify, because their delivery time is 0.
 std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
                                      std::int64_t idle, std::size_t most) {
   return group.find_idle({now.value - idle}, most, [&](StreamId id) { return stream.has(id); });
 }
 
-// Whether there is something for it now: who comes behind another in a call may find that he has got it.
+// Returns whether this stream belongs in the reply. It must be called just before serving the stream, because
+// a command that lists a key twice may already have consumed the new entries.
 bool has_something(Call& call, const XreadOptions& wish, Asked& asked) {
-  // As redis, which looks for it once more.
+  // Count a second keyspace miss, because Redis looks up the key twice.
   if (asked.entry == nullptr) call.db().miss(call.db().ref(asked.key));
   if (asked.takes_new) asked.after = asked.group->last_id;
   if (asked.takes_new && wish.claim_idle) {
@@ -170,8 +171,7 @@ bool has_something(Call& call, const XreadOptions& wish, Asked& asked) {
   return asked.entry != nullptr && has_behind(asked.stream(), asked.after);
 }
 
-// The reply for one stream: all new entries, or those that a consumer has got. Of an entry that has gone only
-// the id is left.
+// The reply for one stream. A pending entry that was deleted from the stream has only its ID.
 struct Answer {
   struct Part {
     StreamId id;
@@ -181,7 +181,7 @@ struct Answer {
     std::uint64_t deliveries = 0;
   };
   const Asked* asked;
-  std::vector<Part> parts;  // of a group
+  std::vector<Part> parts;  // Used only by XREADGROUP. XREAD replies directly from the stream.
 };
 
 std::vector<Answer::Part> read_new(const XreadOptions& wish, const Asked& asked) {
@@ -196,7 +196,7 @@ std::vector<Answer::Part> read_new(const XreadOptions& wish, const Asked& asked)
   return parts;
 }
 
-// The entries that the consumer has not acknowledged, once more.
+// Redelivers the consumer's pending entries, and updates their delivery times and counts.
 std::vector<Answer::Part> read_history(Call& call, const XreadOptions& wish, const Asked& asked,
                                        const StreamConsumer& consumer) {
   std::vector<Answer::Part> parts;
@@ -252,7 +252,7 @@ void deliver(Call& call, const XreadOptions& wish, const Asked& asked, StreamCon
     asked.stream().advance(group, part.id, call.compat().recounts_entries_read);
     if (wish.acknowledges) continue;
     const PendingEntry fresh{.id = part.id, .consumer = &consumer, .delivered = call.now.wall};
-    // The group may have been set back.
+    // The entry may already be pending if XGROUP SETID has moved the group backwards.
     if (PendingEntry* old = group.find_pending(part.id)) {
       group.hand_over(*old, consumer);
       group.set_delivered(*old, fresh.delivered);
@@ -272,7 +272,7 @@ Answer answer_of(Call& call, const XreadOptions& wish, const Asked& asked) {
   bool is_new = false;
   const std::string_view name = call.arg(wish.group_at + 1);
   StreamConsumer& consumer = consumer_of(call, asked.key, *asked.group, name, is_new);
-  // Else replicas hear of it by what it gets.
+  // Propagate the new consumer explicitly if no XCLAIM will create it on the replicas.
   if (is_new && (asked.has_history || wish.acknowledges))
     tell_new_consumer(call, asked.key, call.arg(wish.group_at), name);
   call.db().count_changes(1);
@@ -316,7 +316,8 @@ void reply_answers(Call& call, const XreadOptions& wish, std::span<const Answer>
   }
 }
 
-// Something that none of its consumers has got; or the group has gone, which ends the wait.
+// Returns whether to wake a blocked XREADGROUP: its group has new or claimable entries, or has been
+// destroyed.
 bool has_some_for(Stream& stream, std::string_view name, UnixMillis now,
                   std::optional<std::int64_t> claim_idle) {
   const auto group = stream.groups().find(name);
@@ -324,7 +325,8 @@ bool has_some_for(Stream& stream, std::string_view name, UnixMillis now,
          (claim_idle && !find_claimable(stream, group->second, now, *claim_idle, 1).empty());
 }
 
-// New entries are those that come from now on, so "$" becomes the id that it stands for now.
+// Blocks the client. "$" and "+" are replaced with the stream's current last ID, so that the command finds
+// the new entries when it runs again.
 void wait(Call& call, const XreadOptions& wish, std::span<const Asked> all) {
   const auto loss = wish.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
   SuspendedCall* const waiting =
@@ -354,7 +356,7 @@ void read(Call& call, bool is_group) {
   for (std::size_t i = 0; i < wish->streams; ++i) {
     const std::size_t at = wish->first_key + i;
     if (only_ready_key && !concerns(call, call.arg(at))) continue;
-    // A call that waits for the same stream twice is served once.
+    // If a blocked command lists the same stream twice, serve it only once.
     if (only_ready_key && !all.empty()) break;
     Asked& asked = all.emplace_back(Asked{.key = call.arg(at)});
     if (!find(call, *wish, asked) || !read_start(call, *wish, at + wish->streams, asked)) return;
@@ -368,7 +370,7 @@ void read(Call& call, bool is_group) {
                           call.arg(wish->group_at + 1));
     }
   }
-  // Replicas have been told what they need.
+  // XREADGROUP itself is not propagated, because its changes were already sent as XCLAIM and XGROUP commands.
   if (is_group) call.propagate_nothing();
   if (!answers.empty()) {
     reply_answers(call, *wish, answers);
@@ -379,8 +381,8 @@ void read(Call& call, bool is_group) {
   }
 }
 
-// The position of STREAMS where options that hold together lead to it, and a key and an id each follow; else
-// 0.
+// Returns the argument index of STREAMS, or 0 if an earlier option is unknown or the keys and IDs are
+// unbalanced.
 std::size_t find_streams(std::span<const std::string_view> arguments) {
   std::size_t at = 1;
   while (at < arguments.size() && !equals_ignore_case(arguments[at], "streams")) {
@@ -401,7 +403,8 @@ std::size_t find_streams(std::span<const std::string_view> arguments) {
 
 bool names_no_streams(std::span<const std::string_view> arguments) { return find_streams(arguments) == 0; }
 
-// The key spec would take a group or a consumer of the name STREAMS for the keyword, and find the wrong keys.
+// Finds XREADGROUP's keys by parsing its options. A plain keyword search would go wrong if a group or
+// consumer is named STREAMS.
 bool find_group_keys(std::span<const std::string_view> arguments, std::vector<FoundKey>& keys) {
   const std::size_t at = find_streams(arguments);
   if (at == 0) return false;

@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-// Entries after this ID have not been delivered to some group.
+// Returns the lowest last-delivered ID of all consumer groups.
 StreamId delivered_to_all(const Stream& stream) {
   StreamId least = kLastStreamId;
   for (const auto& [name, group] : stream.groups()) least = std::min(least, group.last_id);
@@ -63,7 +63,8 @@ EntryRemoval::Outcome EntryRemoval::erase(StreamId id) {
 }
 
 void EntryRemoval::trim(const Stream::Trim& trim) {
-  // With DELREF or ACKED, an approximate trim also removes entries from the node in which it stops.
+  // Use the plain trim where it gives the same result. An approximate trim with DELREF or ACKED differs even
+  // without groups, because it also removes entries from the listpack node in which it stops.
   if (references_ == References::kKeep || (stream_.groups().empty() && !trim.whole_nodes)) {
     trimmed_ = stream_.trim(trim);
     return;
@@ -89,13 +90,14 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
       }
       return true;
     });
-    // As in Redis 8, this is the last node even if it has kept referenced entries that were due.
+    // As in Redis 8, stop at the listpack node that contains the threshold, even if ACKED has kept some
+    // entries.
     if (!is_wholly_due) break;
     from = next_of(last).value_or(kLastStreamId);
   }
   stream_.trim({.length = stream_.size() - trimmed_});
-  // Redis 8 does not count a trimmed entry as deleted, and its replicas must agree with it. A Skein primary
-  // does, because its replicas get an XDEL.
+  // Redis 8 does not advance max-deleted-entry-id when it trims, so restore the value when replicating from
+  // it. A Skein primary does advance it, to match its replicas, which receive an XDEL.
   const StreamId max_deleted = stream_.max_deleted_id();
   for (const StreamId id : deleted_) stream_.erase(id);
   if (call_.origin == CallOrigin::kPrimary) stream_.set_max_deleted_id(max_deleted);

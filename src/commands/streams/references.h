@@ -15,7 +15,7 @@ namespace skein {
 
 enum class References : std::uint8_t {
   kKeep,   // The entry stays pending, as in Redis 7.0.
-  kDrop,   // The entry is removed from all groups.
+  kDrop,   // The entry is removed from every group's PEL.
   kAcked,  // The entry is deleted only if every group has received and acknowledged it.
 };
 
@@ -23,7 +23,7 @@ inline constexpr ArgSpec kReferencesWords[] = {word_arg("keepref", "KEEPREF"), w
                                                word_arg("acked", "ACKED")};
 inline constexpr ArgSpec kReferencesArg = optional(since("8.2.0", one_of("condition", kReferencesWords)));
 
-// Returns nothing if the argument is none of the three words.
+// Parses KEEPREF, DELREF or ACKED, and returns nullopt for any other argument.
 [[nodiscard]] std::optional<References> references_at(const Call& call, std::size_t position);
 
 // Deletes and acknowledges entries of the stream at the call's first key, and records the changes. Redis 7.0
@@ -50,8 +50,9 @@ class EntryRemoval {
   Call& call_;
   Stream& stream_;
   References references_;
-  std::map<std::string_view, std::vector<StreamId>> acknowledged_;  // By group.
-  std::size_t trimmed_ = 0;                                         // From the head of the stream.
+  // The acknowledged IDs, by consumer group name.
+  std::map<std::string_view, std::vector<StreamId>> acknowledged_;
+  std::size_t trimmed_ = 0;  // The number of entries removed from the head of the stream.
   std::vector<StreamId> deleted_;
 };
 

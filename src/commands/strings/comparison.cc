@@ -1,4 +1,4 @@
-// Strings compared with what a client knows of them: DIGEST, DELEX and DELIFEQ.
+// Implements DIGEST and the conditional deletes DELEX and DELIFEQ.
 #include "comparison.h"
 
 #include <algorithm>
@@ -44,7 +44,7 @@ void remove_compared(Call& call) {
   call.reply.integer(was_there ? 1 : 0);
 }
 
-// A primary has compared already.
+// Deletes the key if the condition holds. A replica skips the comparison, which its primary has already made.
 void remove_if(Call& call, const Comparison& comparison, const Entry& entry) {
   const auto met = call.origin == CallOrigin::kPrimary ? true : is_met(call, comparison, entry);
   if (met) *met ? remove_compared(call) : call.reply.integer(0);
@@ -61,7 +61,7 @@ void delex(Call& call) {
   remove_if(call, *comparison, *entry);
 }
 
-// Only with a condition is the value looked at.
+// Returns DELEX's key flags. The command reads the value only if it has a condition.
 std::uint32_t delex_use(std::span<const std::string_view> arguments) {
   const bool compares = std::ranges::any_of(arguments.subspan(2), [](std::string_view word) {
     return parse_comparison(word, {}).has_value();

@@ -1,4 +1,4 @@
-// Conditions on what a string holds: IFEQ, IFNE, IFDEQ and IFDNE, of SET and DELEX.
+// The IFEQ, IFNE, IFDEQ and IFDNE conditions of SET and DELEX, which compare a string's value or digest.
 #pragma once
 
 #include <optional>
@@ -19,10 +19,11 @@ struct Comparison {
   std::string_view with;
 };
 
-// Nothing where `word` is none of the four.
+// Returns nullopt unless `word` is IFEQ, IFNE, IFDEQ or IFDNE.
 [[nodiscard]] std::optional<Comparison> parse_comparison(std::string_view word, std::string_view with);
 
-// `entry` holds a string. Nothing once the call was refused, for a digest of another length.
+// Returns whether the string in `entry` meets the condition. Replies with an error and returns nullopt if the
+// given digest has the wrong length.
 [[nodiscard]] std::optional<bool> is_met(Call& call, const Comparison& comparison, const Entry& entry);
 
 }  // namespace skein

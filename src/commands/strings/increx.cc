@@ -32,11 +32,11 @@ constexpr OptionTable kIncrexOptions(kIncrexArgs);
 struct IncrexRequest {
   std::optional<long double> by_float;
   std::int64_t by_integer = 1;
-  std::size_t lower_at = 0;  // The positions of the bounds, or 0.
+  std::size_t lower_at = 0;  // The argument index of the LBOUND value, or 0 if there is none.
   std::size_t upper_at = 0;
   bool saturates = false;
   bool persists = false;
-  bool keeps_existing_ttl = false;  // ENX
+  bool keeps_existing_ttl = false;  // Set by the ENX option.
   std::optional<TimeArgument> ttl;
 };
 

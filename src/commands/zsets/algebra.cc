@@ -1,5 +1,5 @@
-// Several sorted sets put together, what they have in common, and what one has alone: ZUNION, ZINTER, ZDIFF,
-// what stores them, and ZINTERCARD. Sets count as well; each of their members scores 1.
+// Implements ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD. An input may also be a plain set,
+// whose members have the score 1.
 #include <algorithm>
 #include <cmath>
 #include <string>
@@ -20,20 +20,20 @@ namespace {
 enum class Operation : std::uint8_t { kUnion, kInter, kDiff };
 enum class Aggregate : std::uint8_t { kSum, kMin, kMax };
 
-// One key's value, or none.
+// One input key, which may be a sorted set, a set or missing.
 class Source {
  public:
   explicit Source(const Entry* entry) : entry_(entry) {}
 
   double weight = 1;
-  bool counts_members = false;  // AGGREGATE COUNT: every score is taken for 1
+  bool counts_members = false;  // With AGGREGATE COUNT, every score is treated as 1.
 
   [[nodiscard]] std::size_t size() const {
     if (entry_ == nullptr) return 0;
     return is_set() ? SetView(*entry_).size() : ZsetView(*entry_).size();
   }
-  // Scores are weighted. A weighted score that is not a number counts as 0 here, and behind the aggregation
-  // where `score` is asked, as in redis.
+  // Calls `visit` with each member and its weighted score, replacing NaN with 0. To match Redis, score() does
+  // not replace NaN, and leaves it to the aggregation.
   template <typename Visit>
   void each(Visit&& visit) const {
     each_while([&](std::string_view member, double score) {
@@ -41,7 +41,7 @@ class Source {
       return true;
     });
   }
-  // As `each`, until `visit` says false.
+  // Like each(), but stops when `visit` returns false.
   template <typename Visit>
   void each_while(Visit&& visit) const {
     constexpr std::size_t kStep = 128;
@@ -56,7 +56,7 @@ class Source {
       });
     }
   }
-  // This source is about to be asked for the scores of so many members.
+  // Prepares for the given number of score() lookups. If there are many, a listpack gets a temporary index.
   void expect(std::size_t questions) {
     constexpr std::size_t kMany = 8;
     if (entry_ == nullptr || questions < kMany) return;
@@ -100,19 +100,20 @@ struct Task {
   std::vector<Source> sources;
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
-  bool names_count = false;  // The call has AGGREGATE COUNT, which older replicas would refuse.
-  std::size_t limit = 0;     // ZINTERCARD; 0: none
+  bool names_count = false;  // True with AGGREGATE COUNT, which older replicas would reject.
+  std::size_t limit = 0;     // ZINTERCARD's LIMIT, or 0 for no limit.
   OddNumbers odd;
 };
 
-// The options that a command has.
+// Identifies the command variant, which determines the options that it accepts.
 struct Taste {
   Operation operation;
   bool stores = false;
   bool counts = false;
 };
 
-// WEIGHTS w... from `at` on, as many as there are sources. False once it was refused.
+// Parses one weight per input key, starting at argument `at`. Replies with an error and returns false if one
+// is invalid.
 bool read_weights(Call& call, std::size_t at, Task& task) {
   for (Source& source : task.sources) {
     const auto weight = parse_double(call.arg(at));
@@ -166,7 +167,8 @@ bool read_options(Call& call, std::size_t at, const Taste& taste, Task& task) {
   return at == call.size();
 }
 
-// Keys are counted at `at`. Nothing once it was refused.
+// Parses numkeys at argument `at`, looks up the input keys and parses the options. Returns nullopt after
+// replying with an error.
 std::optional<Task> read_task(Call& call, std::size_t at, const Taste& taste) {
   const auto keys = call.integer(at);
   if (!keys) return std::nullopt;
@@ -219,7 +221,7 @@ Result unite(Task& task) {
   return result;
 }
 
-// Hands out members as long as `take` says true.
+// Calls `take` with each member of the intersection and its aggregated score, until it returns false.
 template <typename Take>
 void intersect(Task& task, Take&& take) {
   sort_by_size(task.sources);

@@ -7,7 +7,7 @@
 
 namespace skein {
 
-// As strtod reads it, which clients have come to rely on: nothing is 0, blanks may stand in front.
+// Parses a score bound with strtod(), as Redis does: an empty string is 0, and leading whitespace is allowed.
 std::optional<ZsetBounds::End> ZsetBounds::read_score_end(std::string_view text) {
   End end;
   end.excluded = text.starts_with('(');
@@ -81,8 +81,8 @@ RankRange ZsetBounds::find_ranks(std::size_t size, bool backwards) const {
           static_cast<std::size_t>(last - first + 1)};
 }
 
-// From the end that is asked for, the first members side by side that lie between the two names. Where scores
-// differ names are in no order, and that is what redis finds.
+// Finds a lexicographic range in a listpack by scanning linearly from one end. If the scores differ, the
+// members are not in lexicographic order, and only this scan gives the same result as Redis.
 RankRange ZsetBounds::find_packed_names(const ZsetView& set, bool backwards) const {
   const auto is_beyond = [](std::string_view member, const End& end, bool below) {
     if (end.kind != End::Kind::kValue) return (end.kind == End::Kind::kBehindAll) == below;
@@ -103,7 +103,7 @@ RankRange ZsetBounds::find_packed_names(const ZsetView& set, bool backwards) con
     if (!is_over && (found.count > 0 || !is_near)) {
       if (found.count++ == 0) before = seen;
     }
-    // Redis looks at the last one first.
+    // Redis treats the range as empty if the last member in scan order is before the range's start.
     if (++seen == size && is_near) found.count = 0;
   });
   found.first = backwards ? size - before - found.count : before;

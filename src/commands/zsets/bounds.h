@@ -1,4 +1,4 @@
-// Ranges of sorted sets, by rank, score or name, as calls say them; and which ranks they come to.
+// Parses the rank, score and lexicographic ranges of sorted set commands, and converts them to ranks.
 #pragma once
 
 #include <cstddef>
@@ -14,19 +14,20 @@ namespace skein {
 
 enum class RangeBy : std::uint8_t { kRank, kScore, kName };
 
-// Members side by side.
 struct RankRange {
   std::size_t first = 0;
   std::size_t count = 0;
 };
 
-// Two ends of a range, both read before the key is looked at.
+// The minimum and maximum of a sorted set range. They are parsed before the key is looked up.
 class ZsetBounds {
  public:
-  // Arguments `low` and `high`. Nothing once they were refused.
+  // Parses the bounds at the argument indexes `low` and `high`. Replies with an error and returns nullopt if
+  // they are invalid.
   static std::optional<ZsetBounds> read(Call& call, RangeBy by, std::size_t low, std::size_t high);
 
-  // Ranks are counted from the last member on `backwards`.
+  // Returns the ascending ranks of the members in the range. With `backwards`, rank bounds count from the
+  // highest score, as in ZREVRANGE.
   [[nodiscard]] RankRange find(const ZsetView& set, bool backwards = false) const;
   [[nodiscard]] const OddNumbers& odd_numbers() const { return odd_; }
 
@@ -41,7 +42,8 @@ class ZsetBounds {
   };
   static std::optional<End> read_score_end(std::string_view text);
   static std::optional<End> read_name_end(std::string_view text);
-  // How many members come in front of the range's beginning or end.
+  // Returns the number of members below the bound. With `behind`, members equal to the bound are also
+  // counted.
   [[nodiscard]] std::size_t rank_of(const ZsetView& set, const End& end, bool behind) const;
   [[nodiscard]] RankRange find_ranks(std::size_t size, bool backwards) const;
   [[nodiscard]] RankRange find_packed_names(const ZsetView& set, bool backwards) const;

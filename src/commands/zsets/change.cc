@@ -1,4 +1,4 @@
-// Members that come, change and go: ZADD, ZINCRBY, ZREM.
+// Implements ZADD, ZINCRBY and ZREM.
 #include <cmath>
 #include <vector>
 
@@ -14,16 +14,17 @@ namespace skein {
 namespace {
 
 struct ZaddOptions {
-  bool only_new = false;      // NX
-  bool only_there = false;    // XX
-  bool only_greater = false;  // GT
-  bool only_less = false;     // LT
+  bool only_new = false;
+  bool only_there = false;
+  bool only_greater = false;
+  bool only_less = false;
   bool tells_changes = false;
   bool adds_up = false;
-  std::size_t first = 2;  // of the pairs
+  std::size_t first = 2;  // The argument index of the first score.
 };
 
-// Options stand in front of the first pair, in any order. Nothing once it was refused.
+// Parses ZADD's options, which precede the first score in any order. Replies with an error and returns
+// nullopt if they are invalid.
 std::optional<ZaddOptions> read_add_wish(Call& call, bool adds_up) {
   ZaddOptions wish{.adds_up = adds_up};
   for (; wish.first < call.size(); ++wish.first) {
@@ -62,7 +63,7 @@ std::optional<ZaddOptions> read_add_wish(Call& call, bool adds_up) {
 struct Added {
   std::size_t added = 0;
   std::size_t changed = 0;
-  std::optional<double> score;  // of the last one that was not passed over
+  std::optional<double> score;  // The new score for INCR's reply, or nullopt if the member was skipped.
   bool is_refused = false;
 };
 

@@ -1,4 +1,4 @@
-// Declarations that the files of the sorted-set family share.
+// Helpers shared by the sorted set commands.
 #pragma once
 
 #include <skein/command/handling/odd_numbers.h>
@@ -8,34 +8,34 @@
 
 namespace skein {
 
-[[nodiscard]] SpecList zset_change_commands();   // change.cc
-[[nodiscard]] SpecList zset_read_commands();     // read.cc
-[[nodiscard]] SpecList zset_range_commands();    // range.cc
-[[nodiscard]] SpecList zset_remove_commands();   // remove.cc
-[[nodiscard]] SpecList zset_pop_commands();      // pop.cc
-[[nodiscard]] SpecList zset_algebra_commands();  // algebra.cc
+[[nodiscard]] SpecList zset_change_commands();
+[[nodiscard]] SpecList zset_read_commands();
+[[nodiscard]] SpecList zset_range_commands();
+[[nodiscard]] SpecList zset_remove_commands();
+[[nodiscard]] SpecList zset_pop_commands();
+[[nodiscard]] SpecList zset_algebra_commands();
 
-// The sorted set to read, or null once the call has been answered: by `missing` where there is none, or
-// refused.
+// Looks up the sorted set for reading. Returns null after calling `missing` if the key does not exist, or
+// after replying with WRONGTYPE.
 template <typename Missing>
 [[nodiscard]] const Entry* read_zset(Call& call, const KeyRef& key, Missing&& missing) {
   return read_typed(call, key, ValueType::kZset, std::forward<Missing>(missing));
 }
 
-// `change(ZsetEditor&)` returns how many changes it made. False when the key holds something else, which has
-// been said.
+// Calls `change(ZsetEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
+// returns false if the key has another type.
 template <typename Change>
 bool edit_zset(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<ZsetEditor>(call, key, ValueType::kZset, event, std::forward<Change>(change));
 }
 
-// In RESP3 a member with its score is an array of its own.
+// Writes a member and optionally its score. In RESP3, the pair is a nested array.
 inline void reply_member(Call& call, bool with_score, std::string_view member, double score) {
   if (with_score && call.reply.protocol() > 2) call.reply.array(2);
   call.reply.bulk(member);
   if (with_score) call.reply_double(score);
 }
-// The head of so many.
+// Writes the array header for `count` members. In RESP2, members and scores share one flat array.
 inline void reply_members(Call& call, bool with_scores, std::size_t count) {
   call.reply.array(with_scores && call.reply.protocol() == 2 ? count * 2 : count);
 }

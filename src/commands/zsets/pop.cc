@@ -1,4 +1,4 @@
-// Members taken from the ends: ZPOPMIN, ZPOPMAX, ZMPOP, and what waits for some: BZPOPMIN, BZPOPMAX, BZMPOP.
+// Implements ZPOPMIN, ZPOPMAX, ZMPOP and their blocking forms, BZPOPMIN, BZPOPMAX and BZMPOP.
 #include "family.h"
 
 #include <skein/command/handling/blocking.h>
@@ -12,7 +12,7 @@ enum class ZsetEnd : std::uint8_t { kMin, kMax };
 
 KeyEvent pop_event(ZsetEnd end) { return end == ZsetEnd::kMin ? KeyEvent::kZpopmin : KeyEvent::kZpopmax; }
 
-// Takes `count` members, which are there, and hands each out.
+// Pops `count` members and calls `visit(member, score)` for each. The set must have at least that many.
 template <typename Visit>
 void take(ZsetEditor& set, ZsetEnd end, std::size_t count, Visit&& visit) {
   const bool from_last = end == ZsetEnd::kMax;
@@ -28,7 +28,7 @@ void pop(Call& call, ZsetEnd end) {
   if (!wanted) return;
   edit_zset(call, call.key(1), pop_event(end), [&](ZsetEditor& set) {
     const std::size_t count = std::min(*wanted, set.size());
-    // One alone is told flat in RESP3, too.
+    // Without a count argument, the reply is a flat array even in RESP3.
     is_counted ? reply_members(call, true, count) : call.reply.array(2 * count);
     if (count > 0) {
       take(set, end, count, [&](std::string_view member, double score) {
@@ -134,7 +134,8 @@ constexpr CommandSpec kBzpopmax{
     .handler = bzpopmax,
 };
 
-// False when no sorted set has any, and nothing has been said.
+// Pops from the first non-empty sorted set for ZMPOP or BZMPOP. Returns false without replying if all are
+// empty.
 bool pop_some(Call& call, const MultiPopOptions& wish) {
   const ZsetEnd end = wish.is_second_end ? ZsetEnd::kMax : ZsetEnd::kMin;
   const std::size_t behind = wish.first_key + wish.keys;

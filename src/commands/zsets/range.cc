@@ -1,4 +1,4 @@
-// Members within a range: ZRANGE with its older relatives, and ZRANGESTORE.
+// Implements ZRANGE, ZRANGESTORE and the older variants, such as ZREVRANGE and ZRANGEBYSCORE.
 #include "bounds.h"
 
 #include <skein/command/table/grammar.h>
@@ -9,7 +9,8 @@ namespace skein {
 
 namespace {
 
-// The kind of range, as far as the command's name says it; the rest is said by options.
+// The range type and direction that the command's name implies. If unset, the BYSCORE, BYLEX and REV options
+// choose them.
 struct RangeKind {
   std::optional<RangeBy> by = {};
   std::optional<bool> backwards = {};
@@ -25,7 +26,7 @@ struct ZrangeOptions {
   std::int64_t limit = -1;
 };
 
-// Options from `first` on. Nothing once it was refused.
+// Parses the options from argument `first` on. Replies with an error and returns nullopt if they are invalid.
 std::optional<ZrangeOptions> read_options(Call& call, std::size_t first, const RangeKind& kind) {
   std::optional<RangeBy> by = kind.by;
   std::optional<bool> backwards = kind.backwards;
@@ -64,8 +65,8 @@ std::optional<ZrangeOptions> read_options(Call& call, std::size_t first, const R
   return wish;
 }
 
-// The range that LIMIT leaves, counted from the first member or from the last. By rank LIMIT is taken only
-// with a count of -1, and then ignored, as in redis.
+// Applies LIMIT to `range`, counting from the end for a reverse range. As in Redis, a rank range accepts
+// LIMIT only with a count of -1, and ignores it.
 RankRange limited(const RankRange& range, const ZrangeOptions& wish) {
   if (wish.by == RangeBy::kRank) return range;
   if (wish.offset < 0 || static_cast<std::size_t>(wish.offset) >= range.count) return {};
@@ -81,15 +82,17 @@ void walk(const ZsetView& set, const RankRange& range, bool backwards, Visit&& v
     set.walk(backwards ? range.first + range.count - 1 : range.first, range.count, backwards, visit);
 }
 
-// The members of `from` in the range, as a sorted set for `target`.
+// Stores the selected members of `from` at ZRANGESTORE's destination key. `from` is null if the source does
+// not exist.
 void store(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& wish) {
   const KeyRef target = call.key(1);
   ZsetEditor result(target.bytes, nullptr, call.db().value_rules());
   if (from != nullptr) {
     const ZsetView set(*from);
     const RankRange range = limited(bounds.find(set, wish.backwards), wish);
-    // By rank redis knows that too many are to come, which shows in the sign of a zero. And whoever is put
-    // into a long listpack looks through all of it.
+    // Skip the listpack encoding if a rank range is too large for it. Redis does the same, which is visible
+    // because a listpack turns the score -0 into 0. Also avoid filling a long listpack, where each insert
+    // takes linear time.
     constexpr std::size_t kLongListpack = 1024;
     const std::size_t most = call.db().value_rules().zset_entries;
     const bool are_too_many = wish.by == RangeBy::kRank && range.count > most;
@@ -108,7 +111,7 @@ void range(Call& call, const RangeKind& kind) {
   const std::size_t source = kind.stores ? 2 : 1;
   const auto wish = read_options(call, source + 3, kind);
   if (!wish) return;
-  // From above: the upper end is said first.
+  // Reverse score and lexicographic ranges give the maximum before the minimum.
   const bool swaps = wish->backwards && wish->by != RangeBy::kRank;
   const auto bounds = ZsetBounds::read(call, wish->by, source + (swaps ? 2 : 1), source + (swaps ? 1 : 2));
   if (!bounds) return;

@@ -1,5 +1,4 @@
-// Single facts about a sorted set, and walks over it: ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT,
-// ZLEXCOUNT, ZSCAN, ZRANDMEMBER.
+// Implements ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT, ZSCAN and ZRANDMEMBER.
 #include "bounds.h"
 
 #include <skein/command/handling/sampling.h>
@@ -174,8 +173,8 @@ constexpr CommandSpec kZlexcount{
 void zscan(Call& call) {
   scan_collection<ZsetView>(call, ValueType::kZset,
                             [&call](ReplyWriter& reply, const ZsetView& set, double score) {
-                              // Redis shows what stands in its listpack, where a whole number up to 2^62 is
-                              // one.
+                              // Redis returns scores as its listpack stores them, so whole numbers up to 2^62
+                              // are formatted as integers.
                               constexpr double kMostWhole = 4611686018427387904.0;
                               if (set.is_packed() && std::abs(score) <= kMostWhole &&
                                   score == std::trunc(score))

@@ -1,4 +1,4 @@
-// Ranges removed: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
+// Implements ZREMRANGEBYRANK, ZREMRANGEBYSCORE and ZREMRANGEBYLEX.
 #include "bounds.h"
 
 #include <skein/command/table/grammar.h>

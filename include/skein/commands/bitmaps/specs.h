@@ -1,4 +1,4 @@
-// Commands of strings as bits.
+// The command table of the bitmap commands, such as SETBIT and BITFIELD.
 #pragma once
 
 #include <skein/command/table/spec.h>

@@ -1,4 +1,4 @@
-// DEBUG: looking into a server, and putting it into odd states.
+// The command table entry for DEBUG, which inspects server internals and injects faults for tests.
 #pragma once
 
 #include <skein/command/table/spec.h>

@@ -1,4 +1,4 @@
-// Commands of places on the earth, kept in sorted sets.
+// The command table of the geospatial commands, such as GEOADD and GEOSEARCH.
 #pragma once
 
 #include <skein/command/table/spec.h>

@@ -1,4 +1,4 @@
-// Commands of hashes.
+// The command table of the hash commands, such as HSET and HEXPIRE.
 #pragma once
 
 #include <skein/command/table/spec.h>

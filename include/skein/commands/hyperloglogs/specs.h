@@ -1,4 +1,4 @@
-// Commands of HyperLogLogs.
+// The command table of the HyperLogLog commands, such as PFADD and PFCOUNT.
 #pragma once
 
 #include <skein/command/table/spec.h>

@@ -1,4 +1,4 @@
-// Commands of lists.
+// The command table of the list commands, such as LPUSH and BLPOP.
 #pragma once
 
 #include <skein/command/table/spec.h>

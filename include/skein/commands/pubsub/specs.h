@@ -1,4 +1,4 @@
-// SUBSCRIBE, PUBLISH and their relatives.
+// The command table of the Pub/Sub commands, such as SUBSCRIBE and PUBLISH.
 #pragma once
 
 #include <skein/command/table/spec.h>

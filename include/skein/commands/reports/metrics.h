@@ -1,4 +1,4 @@
-// Exports the figures of INFO as Prometheus metrics.
+// Exports INFO fields as Prometheus metrics.
 #pragma once
 
 #include <skein/base/time.h>

@@ -1,4 +1,4 @@
-// The figures of a server: INFO, LATENCY, MEMORY, SLOWLOG.
+// The command table of the statistics commands, such as INFO, LATENCY, MEMORY and SLOWLOG.
 #pragma once
 
 #include <skein/command/table/spec.h>

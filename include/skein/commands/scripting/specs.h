@@ -1,4 +1,4 @@
-// EVAL, FCALL and what belongs to them.
+// The command table of the scripting commands, such as EVAL, FCALL, SCRIPT and FUNCTION.
 #pragma once
 
 #include <skein/command/table/spec.h>

@@ -1,11 +1,11 @@
-// Commands of a Sentinel: those of its own, and with them the others that it takes.
+// The command table of the commands that are specific to Sentinel mode.
 #pragma once
 
 #include <skein/command/table/spec.h>
 
 namespace skein {
 
-// SENTINEL, and what PUBLISH and ROLE are there.
+// Returns the specs of SENTINEL and of the Sentinel versions of PUBLISH and ROLE.
 [[nodiscard]] SpecList sentinel_commands();
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Commands of sets.
+// The command table of the set commands, such as SADD and SINTER.
 #pragma once
 
 #include <skein/command/table/spec.h>

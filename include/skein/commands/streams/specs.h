@@ -1,4 +1,4 @@
-// Commands of streams.
+// The command table of the stream commands, such as XADD and XREADGROUP.
 #pragma once
 
 #include <skein/command/table/spec.h>

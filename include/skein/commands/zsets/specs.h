@@ -1,4 +1,4 @@
-// Commands of sorted sets.
+// The command table of the sorted set commands, such as ZADD and ZRANGE.
 #pragma once
 
 #include <skein/command/table/spec.h>
