@@ -235,9 +235,7 @@ Result<void> Commands::set_slot_node(Slot slot, std::string_view id, Now now) {
   save_lazily();
 
   if (was_mine && to != kSelf && self().slot_count == 0 && settings_.allow_replica_migration) {
-    log(EventLevel::kWarning,
-        fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
-                    topology_.node(to).id.view()));
+    uses_.roles.log_new_primary(to);
     uses_.roles.become_replica_of(to, Successor::kStranger, now.mono);
   }
   if (to == kSelf && !topology_.importing_from(slot).is_none()) {

@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include "examination.h"
 #include "members/forming.h"
 #include "members/removal_check.h"

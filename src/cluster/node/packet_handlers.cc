@@ -133,9 +133,7 @@ bool Member::on_outbound_reply(Arrival& arrival) {
   log(EventLevel::kDebug,
       fmt::format("PONG contains mismatching sender ID. About node {} added {} ms ago, having "
                   "flags {}",
-                  node.id.view(),
-                  std::chrono::duration_cast<milliseconds>(arrival.now.mono - health(arrival.link_node).added)
-                      .count(),
+                  node.id.view(), (arrival.now.mono - health(arrival.link_node).added) / milliseconds{1},
                   node.flags.wire()));
   bus_links.lose_address(arrival.link_node, arrival.now.mono);
   return false;

@@ -73,9 +73,7 @@ std::uint64_t Confirmations::place_among_voters() {
 void Confirmations::send_in_epoch(MessageType type, NodeIndex to, Epoch epoch, MonoTime deadline) {
   auto header = uses_.heartbeats.own_header(type);
   header.current_epoch = epoch;
-  uses_.heartbeats.send(links(to).sending(), type,
-                        std::make_shared<const std::string>(encode_bare(header, settings_.mark_packets)),
-                        deadline);
+  uses_.heartbeats.send_bare(header, to, deadline);
 }
 
 void Confirmations::on_confirmation_request(const Arrival& arrival) {

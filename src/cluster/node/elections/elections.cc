@@ -23,10 +23,6 @@ constexpr std::size_t kMaxEpochGap = 16;
 // FAIL is about to come.
 constexpr milliseconds kFailingSoon = 2 * kClusterTick;
 
-long long whole_millis(nanoseconds span) {
-  return static_cast<long long>(std::chrono::duration_cast<milliseconds>(span).count());
-}
-
 std::string_view name_of(Election::Step step) {
   switch (step) {
     case Election::Step::kRest: return "kRest";
@@ -180,7 +176,6 @@ void Elections::repeat_request(Now now) {
 }
 
 void Elections::send_request(NodeIndex to, MonoTime now) {
-  const LinkId link = links(to).sending();
   if (!links(to).can_send()) return;
   const NodeIndex primary = self().primary;
   // Ahead of the question on the same link, so that no voter has yet to hear of the failure.
@@ -189,7 +184,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
   const bool is_news = topology_.node(primary).has_failed() && failed_at > shared_.started &&
                        now - failed_at <= settings_.node_timeout;
   if (is_news && to != primary && topology_.node(to).is_voter()) {
-    uses_.heartbeats.send(link, MessageType::kFail,
+    uses_.heartbeats.send(links(to).sending(), MessageType::kFail,
                           std::make_shared<const std::string>(
                               encode_fail(uses_.heartbeats.own_header(MessageType::kFail),
                                           topology_.node(primary).id, settings_.mark_packets)),
@@ -197,9 +192,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
   }
   auto header = uses_.heartbeats.own_header(MessageType::kAuthRequest);
   header.forced = is_forced();
-  uses_.heartbeats.send(link, MessageType::kAuthRequest,
-                        std::make_shared<const std::string>(encode_bare(header, settings_.mark_packets)),
-                        now + settings_.node_timeout);
+  uses_.heartbeats.send_bare(header, to, now + settings_.node_timeout);
 }
 
 std::optional<Epoch> Elections::count_vote(const Arrival& arrival) {
@@ -265,7 +258,7 @@ void Elections::tell_election(Election::Step step, const Election::Situation& si
     case Election::Step::kWaitForRank:
       say(EventLevel::kWarning,
           fmt::format("Start of election delayed for {} milliseconds (rank #{}, offset {}).",
-                      whole_millis(election_.waits_until(situation.rank) - now.mono), situation.rank,
+                      (election_.waits_until(situation.rank) - now.mono) / milliseconds{1}, situation.rank,
                       data_.offset.value));
       break;
     case Election::Step::kWaitForOffsets:
@@ -284,7 +277,7 @@ void Elections::tell_election(Election::Step step, const Election::Situation& si
       say(EventLevel::kWarning,
           fmt::format(
               "Currently unable to failover: Waiting the delay before I can start a new failover. ({} ms)",
-              whole_millis(election_.waits_until(0) - now.mono)));
+              (election_.waits_until(0) - now.mono) / milliseconds{1}));
       break;
     case Election::Step::kExpired:
       say(EventLevel::kWarning, "Currently unable to failover: Failover attempt expired.");

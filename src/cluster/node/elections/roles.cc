@@ -89,6 +89,12 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
   save_first();
 }
 
+void Roles::log_new_primary(NodeIndex primary) {
+  log(EventLevel::kWarning,
+      fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
+                  topology_.node(primary).id.view()));
+}
+
 // Returns how long this node's primary has been marked FAIL. Its write lease had expired by then, because a
 // majority had not heard from it for a node timeout, so this replica missed no acknowledged write in that
 // time.

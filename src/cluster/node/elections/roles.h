@@ -31,6 +31,8 @@ class Roles final : public Editor {
   void learn_role(const Arrival& arrival);
   void set_primary(NodeIndex index);
   void become_replica_of(NodeIndex primary, Successor successor, MonoTime now);
+  // Logs Redis's message for a node that is about to follow the new owner of its shard's slots.
+  void log_new_primary(NodeIndex primary);
 
   // Records that a former replica in this node's shard has taken over slots of the shard.
   void set_successor(NodeIndex index) { promoted_ = {index, shared_.last_tick}; }

@@ -238,9 +238,7 @@ bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now)
     return true;
   }
   if (!settings_.allow_replica_migration && successor.is_none() && !took_ours_alone) return false;
-  log(EventLevel::kWarning,
-      fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
-                  topology_.node(next).id.view()));
+  uses_.roles.log_new_primary(next);
   if (self().is_primary()) announce_winner(next, now);
   uses_.roles.become_replica_of(next, successor.is_none() ? Successor::kStranger : Successor::kHeir, now);
   return true;
@@ -336,9 +334,7 @@ void Claims::note_successor(NodeIndex former, NodeIndex successor, MonoTime now)
   if (has_only_migrating_slots ||
       (former == kSelf && uses_.moves.has_only_arriving_slots() && may_have_been_replaced(now))) {
     release_all_slots();
-    log(EventLevel::kWarning,
-        fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
-                    topology_.node(successor).id.view()));
+    uses_.roles.log_new_primary(successor);
     return uses_.roles.become_replica_of(successor, Successor::kHeir, now);
   }
   if (before.has_failed() || before.slot_count == 0) uses_.moves.redirect_open_slots(former, successor);

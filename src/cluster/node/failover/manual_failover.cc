@@ -1,8 +1,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-
-#include <algorithm>
 #include <utility>
 
 #include <skein/base/text.h>

@@ -50,7 +50,9 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                 std::span<const GossipEntry> gossip, std::span<const ForgottenNode> forgotten,
                                 Now now, const Extras& extras) {
   if (uses_.guard_state.is_silent()) return ping_anonymously(type, link, to, now);
-  if (type != MessageType::kPong && !to.is_none()) note_ping(to, link, now.mono);
+  // The ping may leave later than `now`, after a save. The earlier time is safe: it shortens the lease.
+  if (type != MessageType::kPong && !to.is_none() && !link.is_none())
+    lease_.on_ping(to, link.value(), now.mono, direction_of(link));
   // Keep the time of the oldest unanswered ping, or the node timeout would never be reached.
   if (type == MessageType::kPing && !to.is_none() && !health(to).ping_pending())
     health(to).ping_sent = now.mono;
@@ -147,18 +149,13 @@ void Heartbeats::ping_anonymously(MessageType type, LinkId link, NodeIndex to, N
   outbox_.push(SendPacket{link, MessageType::kPing, std::move(bytes)});
 }
 
-void Heartbeats::note_ping(NodeIndex to, LinkId link, MonoTime now) {
-  // The ping may be sent later than `now`, after a save. The earlier time is safe, because it shortens the
-  // lease.
-  if (!link.is_none()) lease_.on_ping(to, link.value(), now, direction_of(link));
-}
-
 GossipEntry Heartbeats::gossip_about(NodeIndex index, Now now) const {
   const Node& node = topology_.node(index);
   const NodeHealth& heard = health_.at(index);
   return {.id = node.id,
-          .ping_sent_seconds = wire_seconds(heard.ping_sent, now),
-          .pong_received_seconds = wire_seconds(heard.pong_received, now),
+          .ping_sent_seconds = static_cast<std::uint32_t>(wall_time(heard.ping_sent, now).value / 1000),
+          .pong_received_seconds =
+              static_cast<std::uint32_t>(wall_time(heard.pong_received, now).value / 1000),
           .ip = node.address.ip,
           .port = node.address.port,
           .bus_port = node.address.bus_port,
@@ -174,12 +171,6 @@ void Heartbeats::send_gossip(MessageType type, NodeIndex to, std::span<const Nod
   // The member takes any PONG on its own link for the answer to a ping, so news go there as a PING.
   send_heartbeat(links(to).sends_inbound() ? MessageType::kPing : type, links(to).sending(), to, gossip, {},
                  now);
-}
-
-std::uint32_t Heartbeats::wire_seconds(MonoTime time, Now now) const {
-  if (time == MonoTime{}) return 0;
-  const auto ago = std::chrono::duration_cast<milliseconds>(now.mono - time);
-  return static_cast<std::uint32_t>((now.wall.value - ago.count()) / 1000);
 }
 
 PacketHeader Heartbeats::own_header(MessageType type) {
@@ -229,9 +220,9 @@ bool Heartbeats::may_send_on(LinkId link) const {
   return !link.is_none() && !uses_.guard_state.is_silent() && uses_.mf_state.successor().is_none();
 }
 
-void Heartbeats::send_bare(MessageType type, NodeIndex to, MonoTime deadline) {
-  auto bytes = encode_bare(own_header(type), settings_.mark_packets);
-  send(links(to).sending(), type, std::make_shared<const std::string>(std::move(bytes)), deadline);
+void Heartbeats::send_bare(const PacketHeader& header, NodeIndex to, MonoTime deadline) {
+  auto bytes = encode_bare(header, settings_.mark_packets);
+  send(links(to).sending(), header.type, std::make_shared<const std::string>(std::move(bytes)), deadline);
 }
 
 void Heartbeats::send_update(NodeIndex to, NodeIndex about, MonoTime now, Tie tie) {

@@ -44,7 +44,8 @@ class Heartbeats final : public Part {
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, std::span<const GossipEntry> gossip,
                       std::span<const ForgottenNode> forgotten, Now now, const Extras& extras = {});
   void send_gossip(MessageType type, NodeIndex to, std::span<const NodeIndex> about, Now now);
-  void send_bare(MessageType type, NodeIndex to, MonoTime deadline);
+  void send_bare(const PacketHeader& header, NodeIndex to, MonoTime deadline);
+  void send_bare(MessageType type, NodeIndex to, MonoTime by) { send_bare(own_header(type), to, by); }
   // Why an UPDATE is sent about a claim with the receiver's own config epoch.
   enum class Tie : std::uint8_t { kNone, kWinnerUnknown, kElected };
   void send_update(NodeIndex to, NodeIndex about, MonoTime now, Tie tie = Tie::kNone);
@@ -71,13 +72,10 @@ class Heartbeats final : public Part {
   [[nodiscard]] PublicIdentity identity_for(NodeIndex to) const;
   [[nodiscard]] std::string_view valkey_zone_for(NodeIndex to) const;
   void ping_anonymously(MessageType type, LinkId link, NodeIndex to, Now now);
-  // Records an outgoing PING or MEET for the write lease.
-  void note_ping(NodeIndex to, LinkId link, MonoTime now);
   [[nodiscard]] std::optional<Placement> placement_for(NodeIndex to) const;
   [[nodiscard]] GossipEntry gossip_about(NodeIndex index, Now now) const;
   [[nodiscard]] bool may_send_on(LinkId link) const;
   [[nodiscard]] MonoTime send_deadline(MonoTime now) const;
-  [[nodiscard]] std::uint32_t wire_seconds(MonoTime time, Now now) const;
 
   const Uses uses_;
   bool hears_key_events_ = false;

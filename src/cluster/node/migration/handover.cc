@@ -185,9 +185,7 @@ void Handover::continue_as_source(Now now) {
   const NodeIndex owner = topology_.owner(first_slot(store.marks().slots));
   end(has_released || owner != kSelf ? "" : "the target did not take the slots", now);
   if (self().slot_count > 0 || is_draining_ || !settings_.allow_replica_migration || owner.is_none()) return;
-  log(EventLevel::kWarning,
-      fmt::format("Configuration change detected. Reconfiguring myself as a replica of {}",
-                  topology_.node(owner).id.view()));
+  uses_.roles.log_new_primary(owner);
   uses_.roles.become_replica_of(owner, Successor::kStranger, now.mono);
 }
 

@@ -26,8 +26,8 @@ constexpr std::uint64_t kKnownEpochs = 64;  // bits of Voter::spent_below
 // Rival elections about one primary are this many node timeouts apart.
 constexpr int kVoteSpacing = 2;
 
-long long whole_millis(nanoseconds span) {
-  return static_cast<long long>(std::chrono::duration_cast<milliseconds>(span).count());
+bool is_within_timeout(MonoTime at, const VoteFacts& facts) {
+  return at != MonoTime{} && facts.now - at <= facts.node_timeout;
 }
 
 }  // namespace
@@ -119,13 +119,10 @@ VoteVerdict judge_vote(const VoteRequest& ask, const Voter& us, const Topology& 
   if (facts.is_chosen == false) return VoteVerdict::kNotChosen;
   if (facts.is_out_of_touch) return VoteVerdict::kNoLease;
   if (!ask.forced) {
-    const auto is_within_timeout = [&](MonoTime at) {
-      return at != MonoTime{} && facts.now - at <= facts.node_timeout;
-    };
     if (!topology.node(candidate.primary).has_failed()) return VoteVerdict::kPrimaryStillUp;
-    if (is_within_timeout(facts.primary_heard)) return VoteVerdict::kPrimaryHeard;
-    if (is_within_timeout(facts.restarted)) return VoteVerdict::kJustRestarted;
-    if (is_within_timeout(facts.promoted)) return VoteVerdict::kJustPromoted;
+    if (is_within_timeout(facts.primary_heard, facts)) return VoteVerdict::kPrimaryHeard;
+    if (is_within_timeout(facts.restarted, facts)) return VoteVerdict::kJustRestarted;
+    if (is_within_timeout(facts.promoted, facts)) return VoteVerdict::kJustPromoted;
     if (facts.without_lease) return VoteVerdict::kNoLease;
   }
 
@@ -152,11 +149,8 @@ VoteVerdict judge_confirmation(const VoteRequest& ask, const Voter& us, const To
       last != nullptr && last->candidate == ask.candidate && last->epoch == ask.current_epoch;
   const bool is_late = last != nullptr && ask.current_epoch <= last->epoch;
   if (!is_again && (is_late || us.is_spent(ask.current_epoch))) return VoteVerdict::kEpochSpent;
-  const auto is_recent = [&](MonoTime at) {
-    return at != MonoTime{} && facts.now - at <= facts.node_timeout;
-  };
-  if (is_recent(facts.restarted)) return VoteVerdict::kJustRestarted;
-  if (is_recent(facts.promoted)) return VoteVerdict::kJustPromoted;
+  if (is_within_timeout(facts.restarted, facts)) return VoteVerdict::kJustRestarted;
+  if (is_within_timeout(facts.promoted, facts)) return VoteVerdict::kJustPromoted;
   if (facts.without_lease) return VoteVerdict::kNoLease;
   if (find_newer_claim(ask, topology) || !find_tie_winner(ask, ask.candidate, us, topology).is_none())
     return VoteVerdict::kSlotsMovedOn;
@@ -185,13 +179,13 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
     case VoteVerdict::kPrimaryStillUp: return denied("its master is up");
     case VoteVerdict::kPrimaryHeard:
       return denied(
-          fmt::format("its master was heard {} ms ago", whole_millis(facts.now - facts.primary_heard)));
+          fmt::format("its master was heard {} ms ago", (facts.now - facts.primary_heard) / milliseconds{1}));
     case VoteVerdict::kJustRestarted:
       return denied(
-          fmt::format("this node was restarted {} ms ago", whole_millis(facts.now - facts.restarted)));
+          fmt::format("this node was restarted {} ms ago", (facts.now - facts.restarted) / milliseconds{1}));
     case VoteVerdict::kJustPromoted:
       return denied(
-          fmt::format("this node was promoted {} ms ago", whole_millis(facts.now - facts.promoted)));
+          fmt::format("this node was promoted {} ms ago", (facts.now - facts.promoted) / milliseconds{1}));
     case VoteVerdict::kNoLease:
       return denied(
           "this node may have been replaced itself and is waiting for a majority of primaries to answer");
@@ -199,7 +193,8 @@ std::string describe_vote(VoteVerdict verdict, const VoteRequest& ask, const Vot
       const Voter::Vote* last = us.last_vote_for(candidate.primary);
       const auto left =
           last == nullptr ? nanoseconds{0} : last->at + kVoteSpacing * facts.node_timeout - facts.now;
-      return denied(fmt::format("can't vote about this master before {} milliseconds", whole_millis(left)));
+      return denied(
+          fmt::format("can't vote about this master before {} milliseconds", left / milliseconds{1}));
     }
     case VoteVerdict::kSlotsMovedOn:
       if (const auto slot = find_newer_claim(ask, topology)) {

@@ -74,6 +74,11 @@ struct NodeLinks {
   return link.is_inbound() ? LinkDirection::kInbound : LinkDirection::kOutbound;
 }
 
+// Converts `time` to Unix time. MonoTime{}, which stands for "never", becomes 0.
+[[nodiscard]] inline UnixMillis wall_time(MonoTime time, Now now) {
+  return {time == MonoTime{} ? 0 : now.wall.value - (now.mono - time) / milliseconds{1}};
+}
+
 // A packet of a member, as the handlers see it.
 struct Arrival {
   const PacketOrigin& origin;

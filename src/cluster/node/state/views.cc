@@ -7,15 +7,6 @@
 
 namespace skein::member {
 
-namespace {
-
-UnixMillis wall_time(MonoTime time, Now now) {
-  if (time == MonoTime{}) return {};
-  return {now.wall.value - std::chrono::duration_cast<milliseconds>(now.mono - time).count()};
-}
-
-}  // namespace
-
 LineFacts Views::line_facts(NodeIndex index, Now now) const {
   const NodeHealth& heard = health_.at(index);
   return {.ping_sent = wall_time(heard.ping_sent, now),

@@ -102,7 +102,6 @@ struct MigrationJob {
   UnixMillis created{};
   UnixMillis updated{};
 
-  [[nodiscard]] bool is_finished() const { return state >= State::kSucceeded; }
   // Returns the name that Valkey uses for the nearest state.
   [[nodiscard]] std::string_view state_name() const;
 };
