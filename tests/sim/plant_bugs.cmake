@@ -73,6 +73,14 @@ plant(cluster/node/state/outbox.cc
   [[  ++last_barrier_;]]
   [[  if (!sim::planted.act_before_saving) ++last_barrier_;]])
 
+# An assertion would stop these two bugs before the simulator's checkers, which are under test here, could find them.
+plant(cluster/node/member.cc
+  [[durable == durable_ ||]]
+  [[sim::planted.act_before_saving || durable == durable_ ||]])
+plant(cluster/node/state/epochs.cc
+  [[SKEIN_ASSERT(self().is_voter() &&]]
+  [[if (!sim::planted.vote_twice) SKEIN_ASSERT(self().is_voter() &&]])
+
 plant(cluster/node/state/outbox.cc
   [[  if (last_barrier_ <= saved_barrier_ ||]]
   [[  if (sim::waits_for_nothing || last_barrier_ <= saved_barrier_ ||]])

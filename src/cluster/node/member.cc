@@ -187,6 +187,11 @@ void Member::settle_input(Now now) {
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);
   failback.remember_handover(now.mono);
+  const DurableState durable{voter_.current_epoch, voter_.last_vote_epoch, self().config_epoch,
+                             self().slot_count, self().is_primary()};
+  SKEIN_ASSERT(durable == durable_ || outbox_.last_barrier() != durable_barrier_);
+  durable_ = durable;
+  durable_barrier_ = outbox_.last_barrier();
   outbox_.begin_save(now.mono, [&] {
     open_slots.on_save_begins();
     return unsaved_state(now);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <tuple>
 
 #include "commands.h"
 #include "elections/confirmations.h"
@@ -166,6 +167,12 @@ class Member final : private KnowledgeOwner, public Part {
   bool on_outbound_reply(Arrival& arrival);
   void on_gossip(const Arrival& arrival);
   void on_vote_request(const Arrival& arrival);
+
+  // This node's epochs, slot count and role after the previous input, and the last barrier at that time. An
+  // input that changes one of them must mark a new barrier, or the node could announce it before it is saved.
+  using DurableState = std::tuple<Epoch, Epoch, Epoch, std::size_t, bool>;
+  DurableState durable_;
+  std::optional<std::uint64_t> durable_barrier_;
 };
 
 }  // namespace skein::member

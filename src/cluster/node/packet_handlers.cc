@@ -107,6 +107,7 @@ void Member::answer_ping(Arrival& arrival) {
 
 // A vote request comes from a replica that wants to be elected, or a primary that wants its role confirmed.
 void Member::on_vote_request(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   mf_state.on_asked(arrival.sender);
   // Do not use up this epoch's vote if it cannot be sent to the candidate.
   const bool is_chosen = records.record_of(arrival.packet.sender) != nullptr;
@@ -140,6 +141,7 @@ bool Member::on_outbound_reply(Arrival& arrival) {
 }
 
 void Member::on_gossip(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   bool has_capacity = true;
   for (std::size_t i = 0; i < arrival.packet.gossip_count; ++i) {
     const GossipEntry entry = arrival.packet.gossip(i);

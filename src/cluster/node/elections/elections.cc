@@ -146,6 +146,7 @@ void Elections::ask_rivals(MonoTime now) {
 }
 
 void Elections::ask_for_votes(Now now) {
+  SKEIN_ASSERT(self().is_replica() && (is_forced() || topology_.node(self().primary).has_failed()));
   // Epochs that others may be asking in at this moment are left to them. No more than that: an
   // epoch that is nobody's keeps primaries that were out of touch waiting (rules/lease.h).
   const std::size_t others = election_.is_again() ? turn_.ahead : turn_.silent;
@@ -196,6 +197,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
 }
 
 std::optional<Epoch> Elections::count_vote(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled && topology_.node(arrival.sender).is_voter());
   const bool lasts = !health(arrival.sender).marks_packets;
   if (!election_.on_vote(arrival.sender, arrival.packet.current_epoch, arrival.now.mono, lasts))
     return std::nullopt;

@@ -12,6 +12,7 @@
 namespace skein::member {
 
 void Roles::learn_role(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   if (arrival.packet.replica_of.is_none()) return set_primary(arrival.sender);
   const Node& node = topology_.node(arrival.sender);
   if (!node.is_replica()) {

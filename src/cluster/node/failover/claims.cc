@@ -114,6 +114,7 @@ void Claims::learn_role_swap(const Arrival& arrival) {
 }
 
 void Claims::on_update(const Arrival& arrival, const UpdateBody& body) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   const NodeIndex about = topology_.find(body.node);
   if (about.is_none() || about == kSelf || health(about).hearsay) return;
   if (uses_.moves.is_about_predecessor(about, body.config_epoch))
@@ -181,6 +182,7 @@ NodeIndex Claims::find_newer_owner(const Arrival& arrival) const {
 }
 
 void Claims::take_claim(const Claim& claim, std::string_view slots) {
+  SKEIN_ASSERT(claim.claimant != kSelf && topology_.node(claim.claimant).is_primary());
   const NodeIndex own_primary = self().is_primary() ? kSelf : self().primary;
   std::vector<Slot> lost_with_keys;
   std::vector<Slot> open_with_keys;

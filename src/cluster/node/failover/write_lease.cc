@@ -86,6 +86,8 @@ void WriteLease::update_lease(Now now) {
   } else if (uses_.role_checker.check_role(now)) {
     verdict = lease_.judge(topology_, voter_.current_epoch, settings_.node_timeout, now.mono);
   }
+  // The server checks only the end of the lease, so that must block writes in exactly the lapsed states.
+  SKEIN_ASSERT((now.mono >= lease_.end()) == lease_.lapsed_in().has_value());
   // When the lease expires, assume that this node was marked FAIL: the FAIL message may not have reached it.
   if (before == LeaseVerdict::kHeld && verdict == LeaseVerdict::kTooFewAnswers) expect_election(now);
   if (verdict != before) log_lease(before, now);

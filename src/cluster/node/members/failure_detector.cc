@@ -165,6 +165,7 @@ void FailureDetector::on_pong(const Arrival& arrival) {
 }
 
 void FailureDetector::on_fail(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   const auto& body = std::get<FailBody>(arrival.packet.body);
   const NodeIndex failed = topology_.find(body.failed);
   if (failed == kSelf) {
@@ -213,6 +214,7 @@ void FailureDetector::on_gossip(const Arrival& arrival, const GossipEntry& entry
 }
 
 void FailureDetector::suspect(NodeIndex index, Now now) {
+  SKEIN_ASSERT(is_silent(health(index), now.mono, settings_.node_timeout));
   const Node& node = topology_.node(index);
   if (node.has_failed() || node.is_suspected()) return;
   log(EventLevel::kDebug, fmt::format("*** NODE {} possibly failing", node.id.view()));
@@ -231,6 +233,7 @@ void FailureDetector::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
   if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
   log(EventLevel::kNotice,
       fmt::format("Marking node {} as failing (quorum reached).", topology_.node(index).label()));
+  SKEIN_ASSERT(index != kSelf && topology_.node(index).is_suspected());
   uses_.rows.mark_failed(index, now);
   uses_.heartbeats.broadcast_fail(index, now);
 }

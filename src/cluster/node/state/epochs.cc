@@ -62,6 +62,7 @@ void Epochs::set_config_epoch_of(NodeIndex index, Epoch epoch) {
 // The caller must also apply the slot claim in the same packet. Otherwise slots that the sender lost earlier
 // would get its new epoch, and this node would spread that error.
 void Epochs::learn_config_epoch(const Arrival& arrival) {
+  SKEIN_ASSERT(arrival.sender_is_settled);
   const Node& sender = topology_.node(arrival.sender);
   // A replica advertises its primary's config epoch and is stored with it. When it becomes a primary, accept
   // its own epoch even if that is lower. The stored one would otherwise let it win against newer claims.
@@ -173,11 +174,13 @@ void Epochs::take_confirmed_epoch(Epoch epoch) {
 }
 
 void Epochs::give_vote(NodeIndex primary, NodeIndex candidate, MonoTime now) {
+  SKEIN_ASSERT(self().is_voter() && voter_.last_vote_epoch != voter_.current_epoch);
   edited_voter_.note_vote(primary, candidate, now);
   save_first();
 }
 
 void Epochs::give_confirmation(NodeIndex primary, Epoch epoch, MonoTime now) {
+  SKEIN_ASSERT(primary == kSelf || (self().is_voter() && !voter_.is_spent(epoch)));
   edited_voter_.note_confirmation(primary, epoch, now);
   save_first();
 }

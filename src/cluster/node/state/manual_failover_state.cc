@@ -11,6 +11,7 @@ void ManualFailoverState::offer_failover(NodeIndex replica, Now now) {
 // From here on this node sends no packets, so the others see a primary that shut down rather than a new
 // replica. nodes.conf records it as a replica, so that it restarts as one.
 void ManualFailoverState::on_all_slots_lost_to(NodeIndex claimant) {
+  SKEIN_ASSERT(yield_.is_handover() && self().slot_count == 0);
   successor_ = topology_.node(claimant).id;
   yield_.end();
   log(EventLevel::kNotice, fmt::format("Handed over to {}", successor_.view()));

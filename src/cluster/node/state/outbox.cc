@@ -41,6 +41,8 @@ void Outbox::release(Effect effect) {
 }
 
 void Outbox::begin_save(MonoTime now, const std::function<UnsavedState()>& state) {
+  // Effects wait only for a barrier, and every barrier has a save that will release them.
+  SKEIN_ASSERT(has_barrier() ? !is_all_saved() : waiting_.empty());
   if (!dirty_ || under_way_) return;
   dirty_ = false;
   under_way_ = Save{SaveTicket{++last_ticket_}, last_barrier_, now};
