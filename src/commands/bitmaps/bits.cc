@@ -214,7 +214,6 @@ constexpr ArgSpec kBitposIndexEndIndex[] = {int_arg("end"),
                                                            one_of("index_unit", kBitcountIndexIndexUnit)))};
 constexpr ArgSpec kBitposIndex[] = {int_arg("start"), optional(block_arg("end_index", kBitposIndexEndIndex))};
 constexpr ArgSpec kBitposArgs[] = {key_arg(), int_arg("bit"), optional(block_arg("index", kBitposIndex))};
-constexpr HistoryEntry kBitposHistory[] = {{"7.0.0", "The option `BYTE` or `BIT`."}};
 constexpr CommandSpec kBitpos{
     .name = "BITPOS",
     .summary = "Finds the first bit that is set, or clear.",
@@ -226,7 +225,7 @@ constexpr CommandSpec kBitpos{
     .acl_also = category::kBitmap,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kBitposArgs,
-    .history = kBitposHistory,
+    .history = kBitcountHistory,
     .handler = bitpos,
 };
 

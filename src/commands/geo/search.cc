@@ -144,7 +144,6 @@ constexpr ArgSpec kGeosearchstoreArgs[] = {key_arg("destination"),
                                            optional(one_of("order", kGeosearchOrder)),
                                            optional(block_arg("count", kGeosearchCount)),
                                            optional(word_arg("storedist", "STOREDIST"))};
-constexpr HistoryEntry kGeosearchstoreHistory[] = {{"7.0.0", "Names of units may be in upper case."}};
 constexpr CommandSpec kGeosearchstore{
     .name = "GEOSEARCHSTORE",
     .summary = "Stores the locations within a circle or a box.",
@@ -157,7 +156,7 @@ constexpr CommandSpec kGeosearchstore{
     .keys = {key_at(1, key_use::kOverwrite | key_use::kUpdate),
              key_at(2, key_use::kReadOnly | key_use::kAccess)},
     .args = kGeosearchstoreArgs,
-    .history = kGeosearchstoreHistory,
+    .history = kGeosearchHistory,
     .handler = geosearchstore,
 };
 
@@ -260,7 +259,6 @@ constexpr ArgSpec kGeoradiusbymemberArgs[] = {
     optional(one_of("order", kGeosearchOrder)),
     optional(ArgSpec{.name = "key", .type = ArgType::kKey, .token = "STORE", .key_spec = 1}),
     optional(ArgSpec{.name = "key", .type = ArgType::kKey, .token = "STOREDIST", .key_spec = 2})};
-constexpr HistoryEntry kGeoradiusbymemberHistory[] = {{"7.0.0", "Names of units may be in upper case."}};
 constexpr CommandSpec kGeoradiusbymember{
     .name = "GEORADIUSBYMEMBER",
     .summary = "Returns or stores the locations within a circle around a member.",
@@ -274,7 +272,7 @@ constexpr CommandSpec kGeoradiusbymember{
              key_behind("STORE", 5, key_use::kOverwrite | key_use::kUpdate),
              key_behind("STOREDIST", 5, key_use::kOverwrite | key_use::kUpdate)},
     .args = kGeoradiusbymemberArgs,
-    .history = kGeoradiusbymemberHistory,
+    .history = kGeosearchHistory,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",

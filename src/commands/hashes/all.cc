@@ -22,7 +22,6 @@ void hgetall(Call& call) {
   });
 }
 
-constexpr ArgSpec kHgetallArgs[] = {key_arg()};
 constexpr CommandSpec kHgetall{
     .name = "HGETALL",
     .summary = "Returns all fields of a hash with their values.",
@@ -33,7 +32,7 @@ constexpr CommandSpec kHgetall{
     .flags = flag::kReadOnly,
     .acl_also = category::kHash,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kHgetallArgs,
+    .args = kKeyOnly,
     .tips = {"nondeterministic_output_order"},
     .handler = hgetall,
 };
@@ -56,7 +55,7 @@ constexpr CommandSpec kHkeys{
     .flags = flag::kReadOnly,
     .acl_also = category::kHash,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kHgetallArgs,
+    .args = kKeyOnly,
     .tips = {"nondeterministic_output_order"},
     .handler = hkeys,
 };
@@ -79,7 +78,7 @@ constexpr CommandSpec kHvals{
     .flags = flag::kReadOnly,
     .acl_also = category::kHash,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kHgetallArgs,
+    .args = kKeyOnly,
     .tips = {"nondeterministic_output_order"},
     .handler = hvals,
 };

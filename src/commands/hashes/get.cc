@@ -120,7 +120,6 @@ void hlen(Call& call) {
   reply_count(call, [](const HashView& hash) { return hash.size(); });
 }
 
-constexpr ArgSpec kHlenArgs[] = {key_arg()};
 constexpr CommandSpec kHlen{
     .name = "HLEN",
     .summary = "Returns how many fields a hash has.",
@@ -131,7 +130,7 @@ constexpr CommandSpec kHlen{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kHash,
     .keys = {key_at(1, key_use::kReadOnly)},
-    .args = kHlenArgs,
+    .args = kKeyOnly,
     .handler = hlen,
 };
 

@@ -81,8 +81,7 @@ void hincrbyfloat(Call& call) {
   call.reply.bulk(text);
 }
 
-constexpr ArgSpec kHincrbyfloatArgs[] = {key_arg(), text_arg("field"),
-                                         ArgSpec{.name = "increment", .type = ArgType::kDouble}};
+constexpr ArgSpec kHincrbyfloatArgs[] = {key_arg(), text_arg("field"), double_arg("increment")};
 constexpr CommandSpec kHincrbyfloat{
     .name = "HINCRBYFLOAT",
     .summary = "Adds a floating-point number to the number that a hash's field holds.",

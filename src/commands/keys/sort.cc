@@ -390,12 +390,15 @@ void sort(Call& call) { sort(call, true); }
 constexpr ArgSpec kByPattern{.name = "pattern", .type = ArgType::kPattern, .token = "BY", .key_spec = 1};
 constexpr ArgSpec kGetPattern{.name = "pattern", .type = ArgType::kPattern, .token = "GET", .key_spec = 1};
 constexpr ArgSpec kSortOffsetCount[] = {int_arg("offset"), int_arg("count")};
+constexpr ArgSpec kSortLimit{.name = "offset_count",
+                             .type = ArgType::kBlock,
+                             .token = "LIMIT",
+                             .arguments = kSortOffsetCount};
 constexpr ArgSpec kSortOrder[] = {word_arg("asc", "ASC"), word_arg("desc", "DESC")};
 constexpr ArgSpec kSortArgs[] = {
     key_arg(),
     optional(kByPattern),
-    optional(ArgSpec{
-        .name = "offset_count", .type = ArgType::kBlock, .token = "LIMIT", .arguments = kSortOffsetCount}),
+    optional(kSortLimit),
     optional(multiple_with_token(kGetPattern)),
     optional(one_of("order", kSortOrder)),
     optional(word_arg("sorting", "ALPHA")),
@@ -434,10 +437,7 @@ void sort_ro(Call& call) { sort(call, false); }
 
 constexpr ArgSpec kSortRoArgs[] = {key_arg(),
                                    optional(kByPattern),
-                                   optional(ArgSpec{.name = "offset_count",
-                                                    .type = ArgType::kBlock,
-                                                    .token = "LIMIT",
-                                                    .arguments = kSortOffsetCount}),
+                                   optional(kSortLimit),
                                    optional(multiple_with_token(kGetPattern)),
                                    optional(one_of("order", kSortOrder)),
                                    optional(word_arg("sorting", "ALPHA"))};

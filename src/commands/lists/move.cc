@@ -129,7 +129,7 @@ void blmove(Call& call) {
 
 constexpr ArgSpec kBlmoveArgs[] = {key_arg("source"), key_arg("destination", 1),
                                    one_of("wherefrom", kListEnds), one_of("whereto", kListEnds),
-                                   ArgSpec{.name = "timeout", .type = ArgType::kDouble}};
+                                   double_arg("timeout")};
 constexpr CommandSpec kBlmove{
     .name = "BLMOVE",
     .summary = "Moves an element from an end of a list to an end of another; blocks if there is none.",
@@ -152,8 +152,7 @@ void brpoplpush(Call& call) {
   wait_to_move(call, kRound, *until, effect);
 }
 
-constexpr ArgSpec kBrpoplpushArgs[] = {key_arg("source"), key_arg("destination", 1),
-                                       ArgSpec{.name = "timeout", .type = ArgType::kDouble}};
+constexpr ArgSpec kBrpoplpushArgs[] = {key_arg("source"), key_arg("destination", 1), double_arg("timeout")};
 constexpr HistoryEntry kBrpoplpushHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBrpoplpush{
     .name = "BRPOPLPUSH",

@@ -66,7 +66,6 @@ constexpr CommandSpec kLpop{
 
 void rpop(Call& call) { pop(call, ListEnd::kTail); }
 
-constexpr HistoryEntry kRpopHistory[] = {{"6.2.0", "The `count` argument."}};
 constexpr CommandSpec kRpop{
     .name = "RPOP",
     .summary = "Removes the last elements of a list and returns them.",
@@ -78,7 +77,7 @@ constexpr CommandSpec kRpop{
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
     .args = kLpopArgs,
-    .history = kRpopHistory,
+    .history = kLpopHistory,
     .handler = rpop,
 };
 
@@ -103,7 +102,7 @@ void blocking_pop(Call& call, ListEnd end) {
 
 void blpop(Call& call) { blocking_pop(call, ListEnd::kHead); }
 
-constexpr ArgSpec kBlpopArgs[] = {multiple(key_arg()), ArgSpec{.name = "timeout", .type = ArgType::kDouble}};
+constexpr ArgSpec kBlpopArgs[] = {multiple(key_arg()), double_arg("timeout")};
 constexpr HistoryEntry kBlpopHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBlpop{
     .name = "BLPOP",
@@ -122,7 +121,6 @@ constexpr CommandSpec kBlpop{
 
 void brpop(Call& call) { blocking_pop(call, ListEnd::kTail); }
 
-constexpr HistoryEntry kBrpopHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBrpop{
     .name = "BRPOP",
     .summary = "Removes the last element of the first non-empty list; blocks if all are empty.",
@@ -134,7 +132,7 @@ constexpr CommandSpec kBrpop{
     .acl_also = category::kList,
     .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
     .args = kBlpopArgs,
-    .history = kBrpopHistory,
+    .history = kBlpopHistory,
     .handler = brpop,
 };
 
@@ -186,9 +184,8 @@ void blmpop(Call& call) {
   wait_for_keys(call, ValueType::kList, call.arguments.subspan(wish->first_key, wish->keys), *until);
 }
 
-constexpr ArgSpec kBlmpopArgs[] = {ArgSpec{.name = "timeout", .type = ArgType::kDouble}, int_arg("numkeys"),
-                                   multiple(key_arg()), one_of("where", kListEnds),
-                                   optional(int_arg("count", "COUNT"))};
+constexpr ArgSpec kBlmpopArgs[] = {double_arg("timeout"), int_arg("numkeys"), multiple(key_arg()),
+                                   one_of("where", kListEnds), optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kBlmpop{
     .name = "BLMPOP",
     .summary = "Removes elements from the first non-empty list; blocks if all are empty.",

@@ -41,7 +41,6 @@ constexpr CommandSpec kLpush{
 
 void rpush(Call& call) { push(call, ListEnd::kTail, true); }
 
-constexpr HistoryEntry kRpushHistory[] = {{"2.4.0", "Takes several elements."}};
 constexpr CommandSpec kRpush{
     .name = "RPUSH",
     .summary = "Inserts elements at the tail of a list.",
@@ -53,7 +52,7 @@ constexpr CommandSpec kRpush{
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
     .args = kLpushArgs,
-    .history = kRpushHistory,
+    .history = kLpushHistory,
     .handler = rpush,
 };
 
@@ -77,7 +76,6 @@ constexpr CommandSpec kLpushx{
 
 void rpushx(Call& call) { push(call, ListEnd::kTail, false); }
 
-constexpr HistoryEntry kRpushxHistory[] = {{"4.0.0", "Takes several elements."}};
 constexpr CommandSpec kRpushx{
     .name = "RPUSHX",
     .summary = "Inserts elements at the tail of an existing list.",
@@ -89,7 +87,7 @@ constexpr CommandSpec kRpushx{
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
     .args = kLpushArgs,
-    .history = kRpushxHistory,
+    .history = kLpushxHistory,
     .handler = rpushx,
 };
 

@@ -15,7 +15,6 @@ void llen(Call& call) {
   if (entry != nullptr) call.reply.integer(static_cast<std::int64_t>(ListView(*entry).size()));
 }
 
-constexpr ArgSpec kLlenArgs[] = {key_arg()};
 constexpr CommandSpec kLlen{
     .name = "LLEN",
     .summary = "Returns how many elements a list has.",
@@ -26,7 +25,7 @@ constexpr CommandSpec kLlen{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadOnly)},
-    .args = kLlenArgs,
+    .args = kKeyOnly,
     .handler = llen,
 };
 

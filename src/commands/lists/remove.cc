@@ -72,8 +72,7 @@ void ltrim(Call& call) {
     is_whole = kept.count == size;
     const std::size_t end = kept.first + kept.count;
     if (end < size) list.erase(end, size - end);
-    if (kept.count > 0 && kept.first > 0) list.erase(0, kept.first);
-    if (kept.count == 0 && end > 0) list.erase(0, end);
+    if (kept.first > 0) list.erase(0, kept.first);
     return size - kept.count;
   });
   if (!done) return;

@@ -45,7 +45,6 @@ void srem(Call& call) {
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
-constexpr HistoryEntry kSremHistory[] = {{"2.4.0", "Takes several members."}};
 constexpr CommandSpec kSrem{
     .name = "SREM",
     .summary = "Removes members from a set, deleting the key if it becomes empty.",
@@ -57,7 +56,7 @@ constexpr CommandSpec kSrem{
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
     .args = kMembersArgs,
-    .history = kSremHistory,
+    .history = kSaddHistory,
     .handler = srem,
 };
 

@@ -62,7 +62,6 @@ void scard(Call& call) {
   if (entry != nullptr) call.reply.integer(static_cast<std::int64_t>(SetView(*entry).size()));
 }
 
-constexpr ArgSpec kScardArgs[] = {key_arg()};
 constexpr CommandSpec kScard{
     .name = "SCARD",
     .summary = "Returns how many members a set has.",
@@ -73,7 +72,7 @@ constexpr CommandSpec kScard{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadOnly)},
-    .args = kScardArgs,
+    .args = kKeyOnly,
     .handler = scard,
 };
 
@@ -95,7 +94,7 @@ constexpr CommandSpec kSmembers{
     .flags = flag::kReadOnly,
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kScardArgs,
+    .args = kKeyOnly,
     .tips = {"nondeterministic_output_order"},
     .handler = smembers,
 };

@@ -157,7 +157,6 @@ void xgroup_setid(Call& call) {
 
 constexpr ArgSpec kXgroupSetidArgs[] = {key_arg(), text_arg("groupname"), one_of("id", kXgroupCreateId),
                                         optional(int_arg("entries_read", "ENTRIESREAD"))};
-constexpr HistoryEntry kXgroupSetidHistory[] = {{"7.0.0", "The option `ENTRIESREAD`."}};
 constexpr CommandSpec kXgroupSetid{
     .name = "SETID",
     .summary = "Changes a consumer group's last delivered ID.",
@@ -169,7 +168,7 @@ constexpr CommandSpec kXgroupSetid{
     .acl_also = category::kStream,
     .keys = {key_at(2, key_use::kReadWrite | key_use::kUpdate)},
     .args = kXgroupSetidArgs,
-    .history = kXgroupSetidHistory,
+    .history = kXgroupCreateHistory,
     .handler = xgroup_setid,
 };
 

@@ -38,13 +38,11 @@ std::optional<StreamId> refuse(Call& call, std::string_view error = kNotAnId) {
   return std::nullopt;
 }
 
-std::string_view shown_part(std::string_view text) { return text.substr(0, text.find('\0')); }
-
 }  // namespace
 
 std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t missing_seq) {
   if (text.size() > kLongestId) return std::nullopt;
-  text = shown_part(text);
+  text = errors::shown(text);
   const std::size_t dash = text.find('-');
   const auto ms = parse_part(text.substr(0, dash));
   if (!ms) return std::nullopt;
@@ -56,7 +54,7 @@ std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t mis
 
 std::optional<std::uint64_t> parse_stream_ms(std::string_view text) {
   if (text.size() > kLongestId) return std::nullopt;
-  text = shown_part(text);
+  text = errors::shown(text);
   const std::size_t dash = text.find('-');
   if (dash == std::string_view::npos || text.substr(dash + 1) != "*") return std::nullopt;
   return parse_part(text.substr(0, dash));
@@ -68,7 +66,7 @@ std::optional<StreamId> read_stream_id(Call& call, std::size_t position) {
 }
 
 std::optional<StreamId> read_any_stream_id(Call& call, std::size_t position, std::uint64_t missing_seq) {
-  const std::string_view text = shown_part(call.arg(position));
+  const std::string_view text = errors::shown(call.arg(position));
   if (text == "-") return StreamId{};
   if (text == "+") return kLastStreamId;
   const auto id = parse_stream_id(call.arg(position), missing_seq);

@@ -85,7 +85,6 @@ void xrevrange(Call& call) { range(call, true); }
 
 constexpr ArgSpec kXrevrangeArgs[] = {key_arg(), text_arg("end"), text_arg("start"),
                                       optional(int_arg("count", "COUNT"))};
-constexpr HistoryEntry kXrevrangeHistory[] = {{"6.2.0", "Ranges may be open."}};
 constexpr CommandSpec kXrevrange{
     .name = "XREVRANGE",
     .summary = "Returns the entries of a stream between two ids, the newest first.",
@@ -97,7 +96,7 @@ constexpr CommandSpec kXrevrange{
     .acl_also = category::kStream,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kXrevrangeArgs,
-    .history = kXrevrangeHistory,
+    .history = kXrangeHistory,
     .handler = xrevrange,
 };
 

@@ -304,12 +304,12 @@ void zunion(Call& call) { reply_result(call, Operation::kUnion); }
 
 constexpr ArgSpec kZunionAggregate[] = {word_arg("sum", "SUM"), word_arg("min", "MIN"),
                                         word_arg("max", "MAX"), since("8.8.0", word_arg("count", "COUNT"))};
+constexpr ArgSpec kAggregateArg{.name = "aggregate",
+                                .type = ArgType::kOneOf,
+                                .token = "AGGREGATE",
+                                .arguments = kZunionAggregate};
 constexpr ArgSpec kZunionArgs[] = {int_arg("numkeys"), multiple(key_arg()),
-                                   optional(multiple(int_arg("weight", "WEIGHTS"))),
-                                   optional(ArgSpec{.name = "aggregate",
-                                                    .type = ArgType::kOneOf,
-                                                    .token = "AGGREGATE",
-                                                    .arguments = kZunionAggregate}),
+                                   optional(multiple(int_arg("weight", "WEIGHTS"))), optional(kAggregateArg),
                                    optional(word_arg("withscores", "WITHSCORES"))};
 constexpr CommandSpec kZunion{
     .name = "ZUNION",
@@ -331,10 +331,7 @@ void zunionstore(Call& call) { store_result(call, Operation::kUnion, KeyEvent::k
 constexpr ArgSpec kZunionstoreArgs[] = {key_arg("destination"), int_arg("numkeys"),
                                         multiple(key_arg("key", 1)),
                                         optional(multiple(int_arg("weight", "WEIGHTS"))),
-                                        optional(ArgSpec{.name = "aggregate",
-                                                         .type = ArgType::kOneOf,
-                                                         .token = "AGGREGATE",
-                                                         .arguments = kZunionAggregate})};
+                                        optional(kAggregateArg)};
 constexpr CommandSpec kZunionstore{
     .name = "ZUNIONSTORE",
     .summary = "Stores the members of several sorted sets, with aggregated scores, as one sorted set.",

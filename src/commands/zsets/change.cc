@@ -116,8 +116,7 @@ void zadd(Call& call) { add(call, false); }
 
 constexpr ArgSpec kZaddCondition[] = {word_arg("nx", "NX"), word_arg("xx", "XX")};
 constexpr ArgSpec kZaddComparison[] = {word_arg("gt", "GT"), word_arg("lt", "LT")};
-constexpr ArgSpec kZaddScoreMember[] = {ArgSpec{.name = "score", .type = ArgType::kDouble},
-                                        text_arg("member")};
+constexpr ArgSpec kZaddScoreMember[] = {double_arg("score"), text_arg("member")};
 constexpr ArgSpec kZaddArgs[] = {key_arg(),
                                  optional(since("3.0.2", one_of("condition", kZaddCondition))),
                                  optional(since("6.2.0", one_of("comparison", kZaddComparison))),

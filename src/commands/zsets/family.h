@@ -42,8 +42,7 @@ inline void reply_members(Call& call, bool with_scores, std::size_t count) {
 
 inline constexpr ArgSpec kMembersArgs[] = {key_arg(), multiple(text_arg("member"))};
 
-inline constexpr ArgSpec kScoreRangeArgs[] = {key_arg(), ArgSpec{.name = "min", .type = ArgType::kDouble},
-                                              ArgSpec{.name = "max", .type = ArgType::kDouble}};
+inline constexpr ArgSpec kScoreRangeArgs[] = {key_arg(), double_arg("min"), double_arg("max")};
 
 inline constexpr ArgSpec kLexRangeArgs[] = {key_arg(), text_arg("min"), text_arg("max")};
 

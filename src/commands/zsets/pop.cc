@@ -97,8 +97,7 @@ void blocking_pop(Call& call, ZsetEnd end) {
 
 void bzpopmin(Call& call) { blocking_pop(call, ZsetEnd::kMin); }
 
-constexpr ArgSpec kBzpopminArgs[] = {multiple(key_arg()),
-                                     ArgSpec{.name = "timeout", .type = ArgType::kDouble}};
+constexpr ArgSpec kBzpopminArgs[] = {multiple(key_arg()), double_arg("timeout")};
 constexpr HistoryEntry kBzpopminHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBzpopmin{
     .name = "BZPOPMIN",
@@ -117,7 +116,6 @@ constexpr CommandSpec kBzpopmin{
 
 void bzpopmax(Call& call) { blocking_pop(call, ZsetEnd::kMax); }
 
-constexpr HistoryEntry kBzpopmaxHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
 constexpr CommandSpec kBzpopmax{
     .name = "BZPOPMAX",
     .summary =
@@ -130,7 +128,7 @@ constexpr CommandSpec kBzpopmax{
     .acl_also = category::kSortedSet,
     .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
     .args = kBzpopminArgs,
-    .history = kBzpopmaxHistory,
+    .history = kBzpopminHistory,
     .handler = bzpopmax,
 };
 
@@ -188,9 +186,8 @@ void bzmpop(Call& call) {
   wait_for_keys(call, ValueType::kZset, call.arguments.subspan(wish->first_key, wish->keys), *until);
 }
 
-constexpr ArgSpec kBzmpopArgs[] = {ArgSpec{.name = "timeout", .type = ArgType::kDouble}, int_arg("numkeys"),
-                                   multiple(key_arg()), one_of("where", kZmpopWhere),
-                                   optional(int_arg("count", "COUNT"))};
+constexpr ArgSpec kBzmpopArgs[] = {double_arg("timeout"), int_arg("numkeys"), multiple(key_arg()),
+                                   one_of("where", kZmpopWhere), optional(int_arg("count", "COUNT"))};
 constexpr CommandSpec kBzmpop{
     .name = "BZMPOP",
     .summary =

@@ -21,7 +21,6 @@ struct ZrangeOptions {
   RangeBy by = RangeBy::kRank;
   bool backwards = false;
   bool with_scores = false;
-  bool is_limited = false;
   std::int64_t offset = 0;
   std::int64_t limit = -1;
 };
@@ -131,15 +130,16 @@ void zrange(Call& call) { range(call, {}); }
 
 constexpr ArgSpec kZrangeSortby[] = {word_arg("byscore", "BYSCORE"), word_arg("bylex", "BYLEX")};
 constexpr ArgSpec kZrangeOffsetCount[] = {int_arg("offset"), int_arg("count")};
+constexpr ArgSpec kZrangeLimit{.name = "offset_count",
+                               .type = ArgType::kBlock,
+                               .token = "LIMIT",
+                               .arguments = kZrangeOffsetCount};
 constexpr ArgSpec kZrangeArgs[] = {key_arg(),
                                    text_arg("start"),
                                    text_arg("stop"),
                                    optional(since("6.2.0", one_of("sortby", kZrangeSortby))),
                                    optional(since("6.2.0", word_arg("rev", "REV"))),
-                                   optional(since("6.2.0", ArgSpec{.name = "offset_count",
-                                                                   .type = ArgType::kBlock,
-                                                                   .token = "LIMIT",
-                                                                   .arguments = kZrangeOffsetCount})),
+                                   optional(since("6.2.0", kZrangeLimit)),
                                    optional(word_arg("withscores", "WITHSCORES"))};
 constexpr HistoryEntry kZrangeHistory[] = {{"6.2.0", "The options `REV`, `BYSCORE`, `BYLEX` and `LIMIT`."}};
 constexpr CommandSpec kZrange{
@@ -180,13 +180,9 @@ constexpr CommandSpec kZrevrange{
 
 void zrangebyscore(Call& call) { range(call, {RangeBy::kScore, false}); }
 
-constexpr ArgSpec kZrangebyscoreArgs[] = {key_arg(), ArgSpec{.name = "min", .type = ArgType::kDouble},
-                                          ArgSpec{.name = "max", .type = ArgType::kDouble},
+constexpr ArgSpec kZrangebyscoreArgs[] = {key_arg(), double_arg("min"), double_arg("max"),
                                           optional(since("2.0.0", word_arg("withscores", "WITHSCORES"))),
-                                          optional(ArgSpec{.name = "offset_count",
-                                                           .type = ArgType::kBlock,
-                                                           .token = "LIMIT",
-                                                           .arguments = kZrangeOffsetCount})};
+                                          optional(kZrangeLimit)};
 constexpr HistoryEntry kZrangebyscoreHistory[] = {{"2.0.0", "The `WITHSCORES` option."}};
 constexpr CommandSpec kZrangebyscore{
     .name = "ZRANGEBYSCORE",
@@ -208,13 +204,9 @@ constexpr CommandSpec kZrangebyscore{
 
 void zrevrangebyscore(Call& call) { range(call, {RangeBy::kScore, true}); }
 
-constexpr ArgSpec kZrevrangebyscoreArgs[] = {key_arg(), ArgSpec{.name = "max", .type = ArgType::kDouble},
-                                             ArgSpec{.name = "min", .type = ArgType::kDouble},
+constexpr ArgSpec kZrevrangebyscoreArgs[] = {key_arg(), double_arg("max"), double_arg("min"),
                                              optional(word_arg("withscores", "WITHSCORES")),
-                                             optional(ArgSpec{.name = "offset_count",
-                                                              .type = ArgType::kBlock,
-                                                              .token = "LIMIT",
-                                                              .arguments = kZrangeOffsetCount})};
+                                             optional(kZrangeLimit)};
 constexpr HistoryEntry kZrevrangebyscoreHistory[] = {{"2.1.6", "The lower score may be excluded."}};
 constexpr CommandSpec kZrevrangebyscore{
     .name = "ZREVRANGEBYSCORE",
@@ -236,11 +228,7 @@ constexpr CommandSpec kZrevrangebyscore{
 
 void zrangebylex(Call& call) { range(call, {RangeBy::kName, false}); }
 
-constexpr ArgSpec kZrangebylexArgs[] = {key_arg(), text_arg("min"), text_arg("max"),
-                                        optional(ArgSpec{.name = "offset_count",
-                                                         .type = ArgType::kBlock,
-                                                         .token = "LIMIT",
-                                                         .arguments = kZrangeOffsetCount})};
+constexpr ArgSpec kZrangebylexArgs[] = {key_arg(), text_arg("min"), text_arg("max"), optional(kZrangeLimit)};
 constexpr CommandSpec kZrangebylex{
     .name = "ZRANGEBYLEX",
     .summary = "Returns the members in a lexicographic range from a sorted set whose scores are all equal.",
@@ -261,10 +249,7 @@ constexpr CommandSpec kZrangebylex{
 void zrevrangebylex(Call& call) { range(call, {RangeBy::kName, true}); }
 
 constexpr ArgSpec kZrevrangebylexArgs[] = {key_arg(), text_arg("max"), text_arg("min"),
-                                           optional(ArgSpec{.name = "offset_count",
-                                                            .type = ArgType::kBlock,
-                                                            .token = "LIMIT",
-                                                            .arguments = kZrangeOffsetCount})};
+                                           optional(kZrangeLimit)};
 constexpr CommandSpec kZrevrangebylex{
     .name = "ZREVRANGEBYLEX",
     .summary =
@@ -291,10 +276,7 @@ constexpr ArgSpec kZrangestoreArgs[] = {key_arg("dst"),
                                         text_arg("max"),
                                         optional(one_of("sortby", kZrangeSortby)),
                                         optional(word_arg("rev", "REV")),
-                                        optional(ArgSpec{.name = "offset_count",
-                                                         .type = ArgType::kBlock,
-                                                         .token = "LIMIT",
-                                                         .arguments = kZrangeOffsetCount})};
+                                        optional(kZrangeLimit)};
 constexpr CommandSpec kZrangestore{
     .name = "ZRANGESTORE",
     .summary = "Stores a range of a sorted set as a new sorted set.",

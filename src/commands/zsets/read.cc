@@ -16,7 +16,6 @@ void zcard(Call& call) {
   if (entry != nullptr) call.reply.integer(static_cast<std::int64_t>(ZsetView(*entry).size()));
 }
 
-constexpr ArgSpec kZcardArgs[] = {key_arg()};
 constexpr CommandSpec kZcard{
     .name = "ZCARD",
     .summary = "Returns how many members a sorted set has.",
@@ -27,7 +26,7 @@ constexpr CommandSpec kZcard{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {key_at(1, key_use::kReadOnly)},
-    .args = kZcardArgs,
+    .args = kKeyOnly,
     .handler = zcard,
 };
 
