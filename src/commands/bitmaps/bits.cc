@@ -7,17 +7,17 @@
 
 namespace skein {
 
-std::optional<std::uint64_t> read_offset(Call& call, std::size_t position, unsigned width) {
+std::optional<std::uint64_t> read_bit_offset(Call& call, std::size_t position, unsigned width) {
   std::string_view text = call.arg(position);
-  const bool counts_numbers = width != 0 && text.starts_with('#');
-  if (counts_numbers) text.remove_prefix(1);
+  const bool is_field_index = width != 0 && text.starts_with('#');
+  if (is_field_index) text.remove_prefix(1);
   std::int64_t offset = -1;
   const auto given = parse_int64(text);
-  if (given && __builtin_mul_overflow(*given, counts_numbers ? width : 1U, &offset)) offset = -1;
-  const bool is_possible =
+  if (given && __builtin_mul_overflow(*given, is_field_index ? width : 1U, &offset)) offset = -1;
+  const bool is_valid =
       offset >= 0 && (call.origin == CallOrigin::kPrimary ||
                       static_cast<std::uint64_t>(offset) / 8 < call.node.settings.proto_max_bulk_len);
-  if (is_possible) return static_cast<std::uint64_t>(offset);
+  if (is_valid) return static_cast<std::uint64_t>(offset);
   call.reply.error("ERR bit offset is not an integer or out of range");
   return std::nullopt;
 }
@@ -25,11 +25,11 @@ std::optional<std::uint64_t> read_offset(Call& call, std::size_t position, unsig
 namespace {
 
 void setbit(Call& call) {
-  constexpr std::string_view kNoBit = "ERR bit is not an integer or out of range";
-  const auto offset = read_offset(call, 2);
-  const auto bit = offset ? call.integer(3, kNoBit) : std::nullopt;
+  constexpr std::string_view kInvalidBit = "ERR bit is not an integer or out of range";
+  const auto offset = read_bit_offset(call, 2);
+  const auto bit = offset ? call.integer(3, kInvalidBit) : std::nullopt;
   if (!bit) return;
-  if (*bit != 0 && *bit != 1) return call.reply.error(kNoBit);
+  if (*bit != 0 && *bit != 1) return call.reply.error(kInvalidBit);
   std::uint64_t before = 0;
   const bool done = edit_bits(call, *offset / 8 + 1, [&](std::span<char> bytes, bool has_grown) {
     const auto mask = static_cast<unsigned char>(0x80U >> (*offset % 8));
@@ -57,7 +57,7 @@ constexpr CommandSpec kSetbit{
 };
 
 void getbit(Call& call) {
-  const auto offset = read_offset(call, 2);
+  const auto offset = read_bit_offset(call, 2);
   if (!offset) return;
   const Entry* entry = read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.integer(0); });
   if (entry == nullptr) return;
@@ -82,7 +82,7 @@ constexpr CommandSpec kGetbit{
 
 // Parses the optional BYTE or BIT argument and returns the number of bits per index. Replies with an error
 // and returns nullopt if it is invalid.
-std::optional<std::int64_t> read_unit(Call& call, std::size_t position) {
+std::optional<std::int64_t> read_bit_unit(Call& call, std::size_t position) {
   if (position >= call.size() || call.is_word(position, "byte")) return 8;
   if (call.is_word(position, "bit")) return 1;
   call.reply.error(errors::kSyntax);
@@ -95,7 +95,7 @@ struct BitRange {
 };
 // Converts the inclusive indexes `start` and `end` to a range of bits in a string of `size` bytes. Negative
 // indexes count from the end.
-BitRange range_of(std::size_t size, std::int64_t start, std::int64_t end, std::int64_t unit) {
+BitRange bit_range_of(std::size_t size, std::int64_t start, std::int64_t end, std::int64_t unit) {
   const auto total = static_cast<std::int64_t>(size) * 8 / unit;
   const auto from_front = [&](std::int64_t index) {
     return index < 0 ? std::max<std::int64_t>(index + total, 0) : index;
@@ -139,7 +139,7 @@ bool parse_bitcount(Call& call, BitIndexes& given) {
   if (!end) return false;
   given = {*start, *end};
   if (is_reversed(given) && !call.compat().checks_bit_ranges_of_missing_keys) return true;
-  const auto unit = read_unit(call, 4);
+  const auto unit = read_bit_unit(call, 4);
   if (unit) given.unit = *unit;
   return unit.has_value();
 }
@@ -151,7 +151,7 @@ void bitcount(Call& call) {
   if (is_reversed(given)) return call.reply.integer(0);
   Entry::Scratch scratch;
   const std::string_view bytes = entry->bytes(scratch);
-  const BitRange range = range_of(bytes.size(), given.start, given.end, given.unit);
+  const BitRange range = bit_range_of(bytes.size(), given.start, given.end, given.unit);
   call.reply.integer(static_cast<std::int64_t>(count_bits(bytes, range.first, range.count)));
 }
 
@@ -182,7 +182,7 @@ bool parse_bitpos(Call& call, BitIndexes& given) {
     return false;
   }
   const auto start = call.size() > 3 ? call.integer(3) : std::optional<std::int64_t>(0);
-  const auto unit = start ? read_unit(call, 5) : std::nullopt;
+  const auto unit = start ? read_bit_unit(call, 5) : std::nullopt;
   const auto end = unit && call.size() > 4 ? call.integer(4) : std::optional<std::int64_t>(-1);
   if (!unit || !end) return false;
   given = {*start, *end, *unit};
@@ -200,13 +200,13 @@ void bitpos(Call& call) {
   Entry::Scratch scratch;
   const std::string_view bytes = entry->bytes(scratch);
   const bool has_end = call.size() > 4;
-  const BitRange range = range_of(bytes.size(), given.start, given.end, given.unit);
+  const BitRange range = bit_range_of(bytes.size(), given.start, given.end, given.unit);
   const auto found = find_bit(bytes, *bit != 0, range.first, range.count);
   // Without an explicit end index, the string is treated as padded with zeros on the right.
-  const bool is_behind = *bit == 0 && !has_end && range.count > 0;
-  call.reply.integer(found       ? static_cast<std::int64_t>(*found)
-                     : is_behind ? static_cast<std::int64_t>(bytes.size() * 8)
-                                 : -1);
+  const bool is_in_padding = *bit == 0 && !has_end && range.count > 0;
+  call.reply.integer(found           ? static_cast<std::int64_t>(*found)
+                     : is_in_padding ? static_cast<std::int64_t>(bytes.size() * 8)
+                                     : -1);
 }
 
 constexpr ArgSpec kBitposIndexEndIndex[] = {int_arg("end"),

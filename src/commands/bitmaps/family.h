@@ -13,7 +13,8 @@ namespace skein {
 
 // Parses a bit offset. If `width` is not 0, BITFIELD's "#n" form is also accepted and means n * width.
 // Replies with an error and returns nullopt if the offset is invalid.
-[[nodiscard]] std::optional<std::uint64_t> read_offset(Call& call, std::size_t position, unsigned width = 0);
+[[nodiscard]] std::optional<std::uint64_t> read_bit_offset(Call& call, std::size_t position,
+                                                           unsigned width = 0);
 
 // Creates the string or grows it to at least `size` bytes, then calls `change(bytes, has_grown)`, which
 // returns the number of changes it made. Replies with an error and returns false if the key has the wrong

@@ -25,31 +25,31 @@ struct FieldStep {
 };
 
 // This type holds the sum of any two 64-bit integers without overflow.
-using Wide = __int128;
+using Int128 = __int128;
 
-Wide value_of(FieldType type, std::uint64_t bits) {
+Int128 value_of(FieldType type, std::uint64_t bits) {
   const bool is_negative = type.is_signed && (bits >> (type.bits - 1) & 1) != 0;
-  return Wide{bits} - (is_negative ? Wide{1} << type.bits : 0);
+  return Int128{bits} - (is_negative ? Int128{1} << type.bits : 0);
 }
 
 // Applies the OVERFLOW mode if `value` does not fit in `type`: WRAP truncates it, SAT clamps it, and FAIL
 // returns nullopt.
-std::optional<Wide> fit(FieldType type, Wide value, Overflow overflow) {
-  const Wide most = (Wide{1} << (type.bits - (type.is_signed ? 1 : 0))) - 1;
-  const Wide least = type.is_signed ? -most - 1 : 0;
-  if (value >= least && value <= most) return value;
+std::optional<Int128> apply_overflow(FieldType type, Int128 value, Overflow overflow) {
+  const Int128 max = (Int128{1} << (type.bits - (type.is_signed ? 1 : 0))) - 1;
+  const Int128 min = type.is_signed ? -max - 1 : 0;
+  if (value >= min && value <= max) return value;
   switch (overflow) {
     case Overflow::kWrap: {
       const auto bits = static_cast<std::uint64_t>(value);
       return value_of(type, type.bits == 64 ? bits : bits & ((std::uint64_t{1} << type.bits) - 1));
     }
-    case Overflow::kSaturate: return value < least ? least : most;
+    case Overflow::kSaturate: return value < min ? min : max;
     case Overflow::kFail: break;
   }
   return std::nullopt;
 }
 
-std::optional<FieldType> read_type(Call& call, std::size_t position) {
+std::optional<FieldType> read_bitfield_type(Call& call, std::size_t position) {
   const std::string_view text = errors::shown(call.arg(position));
   const bool is_signed = text.starts_with('i');
   const auto bits = is_signed || text.starts_with('u') ? parse_int64(text.substr(1)) : std::nullopt;
@@ -87,8 +87,8 @@ std::optional<std::vector<FieldStep>> read_steps(Call& call) {
       call.reply.error(errors::kSyntax);
       return std::nullopt;
     }
-    const auto type = read_type(call, i + 1);
-    const auto offset = type ? read_offset(call, i + 2, type->bits) : std::nullopt;
+    const auto type = read_bitfield_type(call, i + 1);
+    const auto offset = type ? read_bit_offset(call, i + 2, type->bits) : std::nullopt;
     const auto operand = !offset               ? std::nullopt
                          : op == FieldOp::kGet ? std::optional<std::int64_t>(0)
                                                : call.integer(i + 3);
@@ -99,20 +99,21 @@ std::optional<std::vector<FieldStep>> read_steps(Call& call) {
   return steps;
 }
 
-void reply_field(Call& call, const FieldStep& step, std::string_view bytes) {
+void reply_bitfield(Call& call, const FieldStep& step, std::string_view bytes) {
   call.reply.integer(
       static_cast<std::int64_t>(value_of(step.type, read_bits(bytes, step.offset, step.type.bits))));
 }
 
 // Executes one SET or INCRBY operation and writes its reply. Returns whether the field's value changed.
-bool write_field(Call& call, const FieldStep& step, std::span<char> bytes) {
+bool write_bitfield(Call& call, const FieldStep& step, std::span<char> bytes) {
   const std::string_view old{bytes.data(), bytes.size()};
-  const Wide before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
+  const Int128 before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
   // The operand of a SET on an unsigned field is read as unsigned.
-  const Wide operand = step.op == FieldOp::kSet && !step.type.is_signed
-                           ? Wide{static_cast<std::uint64_t>(step.operand)}
-                           : Wide{step.operand};
-  const auto after = fit(step.type, step.op == FieldOp::kSet ? operand : before + operand, step.overflow);
+  const Int128 operand = step.op == FieldOp::kSet && !step.type.is_signed
+                             ? Int128{static_cast<std::uint64_t>(step.operand)}
+                             : Int128{step.operand};
+  const auto after =
+      apply_overflow(step.type, step.op == FieldOp::kSet ? operand : before + operand, step.overflow);
   if (!after) {
     call.reply.null();
     return false;
@@ -122,7 +123,7 @@ bool write_field(Call& call, const FieldStep& step, std::span<char> bytes) {
   return *after != before;
 }
 
-void bitfield(Call& call, bool only_reads) {
+void bitfield(Call& call, bool is_read_only) {
   const auto steps = read_steps(call);
   if (!steps) return;
   std::uint64_t end = 0;  // The offset just past the last bit to write, or 0 if there are only GETs.
@@ -135,18 +136,18 @@ void bitfield(Call& call, bool only_reads) {
     Entry::Scratch scratch;
     const std::string_view bytes = entry != nullptr ? entry->bytes(scratch) : std::string_view{};
     call.reply.array(steps->size());
-    for (const FieldStep& step : *steps) reply_field(call, step, bytes);
+    for (const FieldStep& step : *steps) reply_bitfield(call, step, bytes);
     return;
   }
-  if (only_reads) return call.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
+  if (is_read_only) return call.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
   edit_bits(call, (end + 7) / 8, [&](std::span<char> bytes, bool has_grown) {
     call.reply.array(steps->size());
     std::size_t changes = 0;
     for (const FieldStep& step : *steps) {
       if (step.op == FieldOp::kGet) {
-        reply_field(call, step, {bytes.data(), bytes.size()});
+        reply_bitfield(call, step, {bytes.data(), bytes.size()});
       } else {
-        changes += write_field(call, step, bytes) || has_grown ? 1 : 0;
+        changes += write_bitfield(call, step, bytes) || has_grown ? 1 : 0;
       }
     }
     return has_grown ? std::max<std::size_t>(changes, 1) : changes;

@@ -21,11 +21,10 @@ enum class BitOp : std::uint8_t {
 };
 
 std::optional<BitOp> read_op(Call& call) {
-  constexpr std::pair<std::string_view, BitOp> kWords[] = {{"and", BitOp::kAnd},     {"or", BitOp::kOr},
-                                                           {"xor", BitOp::kXor},     {"not", BitOp::kNot},
-                                                           {"diff", BitOp::kDiff},   {"diff1", BitOp::kDiff1},
-                                                           {"andor", BitOp::kAndOr}, {"one", BitOp::kOne}};
-  for (const auto& [word, op] : kWords) {
+  constexpr std::pair<std::string_view, BitOp> kOperations[] = {
+      {"and", BitOp::kAnd},   {"or", BitOp::kOr},       {"xor", BitOp::kXor},     {"not", BitOp::kNot},
+      {"diff", BitOp::kDiff}, {"diff1", BitOp::kDiff1}, {"andor", BitOp::kAndOr}, {"one", BitOp::kOne}};
+  for (const auto& [word, op] : kOperations) {
     if (call.is_word(1, word)) return op;
   }
   call.reply.error(errors::kSyntax);
@@ -75,11 +74,11 @@ void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
 
 void keep_single_bits(char* into, std::size_t size, std::span<const std::string_view> sources) {
   // Work in chunks, so that the scratch buffer of bits seen twice stays small.
-  constexpr std::size_t kPiece = 4096;
-  for (std::size_t from = 0; from < size; from += kPiece) {
-    std::array<char, kPiece> twice{};
+  constexpr std::size_t kChunkSize = 4096;
+  for (std::size_t from = 0; from < size; from += kChunkSize) {
+    std::array<char, kChunkSize> twice{};
     for (const std::string_view source : sources) {
-      for (std::size_t at = from; at < std::min(source.size(), from + kPiece); ++at) {
+      for (std::size_t at = from; at < std::min(source.size(), from + kChunkSize); ++at) {
         twice[at - from] = static_cast<char>(twice[at - from] | (into[at] & source[at]));
         into[at] = static_cast<char>((into[at] | source[at]) & ~twice[at - from]);
       }
@@ -117,18 +116,18 @@ void bitop(Call& call) {
     size = std::max(size, sources.back().size());
   }
   if (!has_room(call, size, size)) return;
-  OwnedEntry made;
+  OwnedEntry destination;
   if (size > 0) {
     const KeyRef key = call.key(2);
     Entry* entry = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
-    made.reset(Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kTight));
-    combine_all(made->mutable_bytes(), size, sources, *op);
+    destination.reset(Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kTight));
+    combine_all(destination->mutable_bytes(), size, sources, *op);
   }
   Entry::Scratch scratch;
-  const std::string_view result = made != nullptr ? made->bytes(scratch) : std::string_view{};
+  const std::string_view result = destination != nullptr ? destination->bytes(scratch) : std::string_view{};
   // Propagate the Redis 8.2 operations as a SET or DEL of the result, because older replicas do not support
   // them.
-  if (store_value(call, call.key(2), std::move(made), KeyEvent::kSet) && *op >= BitOp::kDiff)
+  if (store_value(call, call.key(2), std::move(destination), KeyEvent::kSet) && *op >= BitOp::kDiff)
     size > 0 ? call.propagate({"SET", call.arg(2), result}) : call.propagate({"DEL", call.arg(2)});
   call.reply.integer(static_cast<std::int64_t>(size));
 }

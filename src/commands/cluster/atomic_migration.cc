@@ -15,7 +15,7 @@ namespace skein {
 
 namespace {
 
-void note_whole_move(Call& call, const AtomicMove& move) {
+void record_atomic_move(Call& call, const AtomicMove& move) {
   if (ClusterNode* const member = following_member(call)) member->follow_move(move);
   call.reply.ok();
 }
@@ -26,7 +26,7 @@ void drop_keys_of_slots(Call& call, const SlotBitmap& slots) {
     return;
   }
   slots.for_each([&](Slot slot) { call.keyspace.db(0).erase_slot(slot); });
-  note_whole_move(call, {AtomicMove::Step::kOver, {}, slots});
+  record_atomic_move(call, {AtomicMove::Step::kOver, {}, slots});
 }
 
 // TRIMSLOTS RANGES count first last [first last ...]
@@ -49,7 +49,7 @@ void flushslot(Call& call) {
 }
 
 // Returns the value that follows the option `word` in a SYNCSLOTS command, or an empty string.
-std::string_view value_of_step(const Call& call, std::string_view word) {
+std::string_view syncslots_option(const Call& call, std::string_view word) {
   for (std::size_t at = 3; at + 1 < call.size(); at += 2) {
     if (call.is_word(at, word)) return call.arg(at + 1);
   }
@@ -59,20 +59,20 @@ std::string_view value_of_step(const Call& call, std::string_view word) {
 // A Valkey primary that starts importing slots sends this to its replicas:
 // CLUSTER SYNCSLOTS ESTABLISH SOURCE id NAME job SLOTSRANGE first last [first last ...]
 void establish_move(Call& call) {
-  AtomicMove move{AtomicMove::Step::kCopying, value_of_step(call, "name"), {}};
+  AtomicMove move{AtomicMove::Step::kCopying, syncslots_option(call, "name"), {}};
   std::size_t at = 3;
   while (at < call.size() && !call.is_word(at, "slotsrange")) at += 2;
   for (++at; at + 1 < call.size() && add_slot_range(call.arg(at), call.arg(at + 1), move.slots);) at += 2;
-  note_whole_move(call, move);
+  record_atomic_move(call, move);
 }
 
 // CLUSTER SYNCSLOTS FINISH STATE SUCCESS|FAILED NAME job [MESSAGE text]
 // On failure, the primary has already deleted the imported keys.
 void finish_move(Call& call) {
-  const bool has_arrived = equals_ignore_case(value_of_step(call, "state"), "success");
-  note_whole_move(call, {has_arrived ? AtomicMove::Step::kArrived : AtomicMove::Step::kOver,
-                         value_of_step(call, "name"),
-                         {}});
+  const bool has_arrived = equals_ignore_case(syncslots_option(call, "state"), "success");
+  record_atomic_move(call, {has_arrived ? AtomicMove::Step::kArrived : AtomicMove::Step::kOver,
+                            syncslots_option(call, "name"),
+                            {}});
 }
 
 // In Redis, both the source and the target of a slot migration send this to their replicas:
@@ -89,16 +89,16 @@ void follow_task(Call& call) {
   }
   if (!call.keyspace.context().rules.cluster_mode) return call.reply.ok();
   const bool is_completed = state == "completed";
-  if (is_completed && imports) return note_whole_move(call, {AtomicMove::Step::kArrived, {}, slots});
+  if (is_completed && imports) return record_atomic_move(call, {AtomicMove::Step::kArrived, {}, slots});
   if (!is_completed && state != "failed" && state != "canceled")
-    return note_whole_move(call, {AtomicMove::Step::kCopying, {}, slots});
+    return record_atomic_move(call, {AtomicMove::Step::kCopying, {}, slots});
   // If this shard still has keys of a slot that it does not own, the migration stays open until the primary
   // sends TRIMSLOTS.
   SlotBitmap over;
   slots.for_each([&](Slot slot) {
     if (imports == is_completed || call.keyspace.db(0).count_in_slot(slot) == 0) over.set(slot);
   });
-  note_whole_move(call, {AtomicMove::Step::kOver, {}, over});
+  record_atomic_move(call, {AtomicMove::Step::kOver, {}, over});
 }
 
 constexpr CommandTraits kStepTraits{.said_by_primaries = true, .is_for_replicas = true};

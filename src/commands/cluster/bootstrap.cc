@@ -16,44 +16,44 @@ Result<std::size_t> count_at(const Call& call, std::size_t at, std::uint64_t lea
 }
 
 Result<BootstrapRequest> parse_bootstrap(const Call& call) {
-  BootstrapRequest order;
+  BootstrapRequest request;
   bool is_dry = false;
   for (std::size_t at = 2; at < call.size(); ++at) {
     const bool is_shards = call.is_word(at, "shards");
     if (call.is_word(at, "dryrun")) {
       is_dry = true;
     } else if (call.is_word(at, "commit")) {
-      order.commits = true;
+      request.commits = true;
     } else if (call.is_word(at, "majority")) {
-      order.by_majority = true;
+      request.by_majority = true;
     } else if (is_shards || call.is_word(at, "replicas")) {
       const auto count = count_at(call, ++at, is_shards ? 1 : 0);
       if (!count) return count.error();
-      (is_shards ? order.shards : order.replicas) = *count;
-    } else if (call.is_word(at, "seeds") && order.seeds.empty()) {
+      (is_shards ? request.shards : request.replicas) = *count;
+    } else if (call.is_word(at, "seeds") && request.seeds.empty()) {
       // The seed list ends at the first argument without a colon, because no option name contains one.
       do {
         auto seed = parse_seed(++at < call.size() ? call.arg(at) : "");
         if (!seed) return Error("ERR " + seed.error().message());
-        if (order.seeds.size() == kMostSeeds)
+        if (request.seeds.size() == kMostSeeds)
           return Error(fmt::format("ERR At most {} seeds are allowed", kMostSeeds));
-        order.seeds.push_back(std::move(*seed));
+        request.seeds.push_back(std::move(*seed));
       } while (at + 1 < call.size() && call.arg(at + 1).find(':') != std::string_view::npos);
     } else {
       return Error(std::string(errors::kSyntax));
     }
   }
-  if (is_dry && order.commits) return Error(std::string(errors::kSyntax));
-  return order;
+  if (is_dry && request.commits) return Error(std::string(errors::kSyntax));
+  return request;
 }
 
 void bootstrap(Call& call, ClusterNode& member) {
-  const auto order = parse_bootstrap(call);
-  if (!order) return call.reply.error(order.error().message());
+  const auto request = parse_bootstrap(call);
+  if (!request) return call.reply.error(request.error().message());
   if (call.origin != CallOrigin::kClient)
     return call.reply.error(
         "ERR CLUSTER BOOTSTRAP waits for other nodes, and cannot be part of a transaction");
-  const BootstrapOutcome outcome = member.bootstrap(*order, call.now);
+  const BootstrapOutcome outcome = member.bootstrap(*request, call.now);
   if (outcome) return conclude(call, *outcome, [&] { call.reply.verbatim("txt", **outcome); });
   services_of(call).cluster_actions->carry_out_command();
   call.suspend(SuspendReason::kSeeds);

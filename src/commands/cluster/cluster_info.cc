@@ -11,18 +11,19 @@ namespace skein {
 namespace {
 
 void write_message_counts(InfoText& to, const std::array<std::uint64_t, kMessageTypes>& counts,
-                          std::string_view way, const Metric& total) {
+                          std::string_view direction, const Metric& total) {
   std::uint64_t sum = 0;
   for (std::size_t type = 0; type < counts.size(); ++type) {
     sum += counts[type];
     if (counts[type] == 0) continue;
     const std::string_view name = message_type_name(static_cast<MessageType>(type));
-    to.field(fmt::format("cluster_stats_messages_{}_{}", name, way), counts[type]);
+    to.field(fmt::format("cluster_stats_messages_{}_{}", name, direction), counts[type]);
     if (to.metrics() == nullptr) continue;
     to.metrics()->add(counter("skein_cluster_messages_total"), "Cluster bus messages by type and direction",
-                      static_cast<double>(counts[type]), format_labels({{"type", name}, {"direction", way}}));
+                      static_cast<double>(counts[type]),
+                      format_labels({{"type", name}, {"direction", direction}}));
   }
-  to.field(fmt::format("cluster_stats_messages_{}", way), sum, total);
+  to.field(fmt::format("cluster_stats_messages_{}", direction), sum, total);
 }
 
 void write_migrations(const Services& services, const Keyspace& keyspace, InfoText& to) {
@@ -48,18 +49,18 @@ void write_migrations(const Services& services, const Keyspace& keyspace, InfoTe
 }  // namespace
 
 void write_cluster_info(const Services& services, const Keyspace& keyspace, InfoText& to) {
-  const ClusterInfo facts = services.cluster->info();
-  to.status("cluster_state", facts.state == ClusterState::kOk ? "ok" : "fail", gauge("redis_cluster_state"));
-  to.field("cluster_slots_assigned", facts.slots_assigned, gauge("redis_cluster_slots_assigned"));
-  to.field("cluster_slots_ok", facts.slots_ok, gauge("redis_cluster_slots_ok"));
-  to.field("cluster_slots_pfail", facts.slots_pfail, gauge("redis_cluster_slots_pfail"));
-  to.field("cluster_slots_fail", facts.slots_fail, gauge("redis_cluster_slots_fail"));
-  to.field("cluster_known_nodes", facts.known_nodes, gauge("redis_cluster_known_nodes"));
-  to.field("cluster_size", facts.size, gauge("redis_cluster_size"));
-  to.field("cluster_current_epoch", facts.current_epoch.value, gauge("redis_cluster_current_epoch"));
-  to.field("cluster_my_epoch", facts.my_epoch.value, gauge("redis_cluster_my_epoch"));
-  write_message_counts(to, facts.messages.sent, "sent", counter("redis_cluster_messages_sent_total"));
-  write_message_counts(to, facts.messages.received, "received",
+  const ClusterInfo info = services.cluster->info();
+  to.status("cluster_state", info.state == ClusterState::kOk ? "ok" : "fail", gauge("redis_cluster_state"));
+  to.field("cluster_slots_assigned", info.slots_assigned, gauge("redis_cluster_slots_assigned"));
+  to.field("cluster_slots_ok", info.slots_ok, gauge("redis_cluster_slots_ok"));
+  to.field("cluster_slots_pfail", info.slots_pfail, gauge("redis_cluster_slots_pfail"));
+  to.field("cluster_slots_fail", info.slots_fail, gauge("redis_cluster_slots_fail"));
+  to.field("cluster_known_nodes", info.known_nodes, gauge("redis_cluster_known_nodes"));
+  to.field("cluster_size", info.size, gauge("redis_cluster_size"));
+  to.field("cluster_current_epoch", info.current_epoch.value, gauge("redis_cluster_current_epoch"));
+  to.field("cluster_my_epoch", info.my_epoch.value, gauge("redis_cluster_my_epoch"));
+  write_message_counts(to, info.messages.sent, "sent", counter("redis_cluster_messages_sent_total"));
+  write_message_counts(to, info.messages.received, "received",
                        counter("redis_cluster_messages_received_total"));
   to.field("total_cluster_links_buffer_limit_exceeded", services.cluster_actions->links_over_limit(),
            counter("skein_cluster_links_over_limit_total"));

@@ -11,9 +11,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json list_findings(std::span<const Diagnosis> told) {
+Json list_findings(std::span<const Diagnosis> diagnoses) {
   Json findings = Json::array();
-  for (const Diagnosis& finding : told) {
+  for (const Diagnosis& finding : diagnoses) {
     findings.push_back({{"name", finding.name},
                         {"severity", severity_name(finding.severity)},
                         {"text", finding.text},
@@ -23,15 +23,15 @@ Json list_findings(std::span<const Diagnosis> told) {
 }
 
 // Names and addresses come from other nodes, so invalid UTF-8 is replaced instead of causing an error.
-std::string write(const Json& all) { return all.dump(-1, ' ', false, Json::error_handler_t::replace); }
+std::string dump_json(const Json& all) { return all.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
 }  // namespace
 
 std::string to_json(const NodeCondition& node) {
-  return write({{"port", node.port},
-                {"role", node.is_replica ? "replica" : "primary"},
-                {"replicas", node.replicas},
-                {"findings", list_findings(examine(node))}});
+  return dump_json({{"port", node.port},
+                    {"role", node.is_replica ? "replica" : "primary"},
+                    {"replicas", node.replicas},
+                    {"findings", list_findings(examine(node))}});
 }
 
 std::string to_json(const DoctorReport& report) {
@@ -40,17 +40,17 @@ std::string to_json(const DoctorReport& report) {
     decisions.push_back(
         {{"unix_ms", decision.at.value}, {"verdict", decision.verdict}, {"text", decision.text}});
   }
-  return write({{"id", report.id.view()},
-                {"ip", report.ip},
-                {"port", report.port},
-                {"role", report.is_primary ? "primary" : "replica"},
-                {"slots", report.slots},
-                {"state", report.state == ClusterState::kOk ? "ok" : "fail"},
-                {"known_nodes", report.nodes},
-                {"primaries_with_slots", report.primaries_with_slots},
-                {"current_epoch", report.current_epoch.value},
-                {"findings", list_findings(report.findings)},
-                {"decisions", std::move(decisions)}});
+  return dump_json({{"id", report.id.view()},
+                    {"ip", report.ip},
+                    {"port", report.port},
+                    {"role", report.is_primary ? "primary" : "replica"},
+                    {"slots", report.slots},
+                    {"state", report.state == ClusterState::kOk ? "ok" : "fail"},
+                    {"known_nodes", report.nodes},
+                    {"primaries_with_slots", report.primaries_with_slots},
+                    {"current_epoch", report.current_epoch.value},
+                    {"findings", list_findings(report.findings)},
+                    {"decisions", std::move(decisions)}});
 }
 
 }  // namespace skein

@@ -14,62 +14,62 @@ namespace skein {
 
 namespace {
 
-constexpr std::string_view kOtherMode =
+constexpr std::string_view kBcastSwitchError =
     "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a "
     "different mode.";
-constexpr std::string_view kOtherChoice =
+constexpr std::string_view kOptinSwitchError =
     "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling it with a "
     "different mode.";
 
-bool read_redirect(Call& call, std::size_t position, TrackingSession& wish) {
-  if (wish.redirect != 0) {
+bool read_redirect(Call& call, std::size_t position, TrackingSession& options) {
+  if (options.redirect != 0) {
     call.reply.error("ERR A client can only redirect to a single other client");
     return false;
   }
   const auto id = call.integer(position);
   if (!id) return false;
-  wish.redirect = static_cast<std::uint64_t>(*id);
+  options.redirect = static_cast<std::uint64_t>(*id);
   if (services_of(call).sessions.find_present(*id) != nullptr) return true;
   call.reply.error("ERR The client ID you want redirect to does not exist");
   return false;
 }
 
 // Parses the options of CLIENT TRACKING. Replies with an error and returns nullopt if they are invalid.
-std::optional<TrackingSession> read_options(Call& call) {
-  TrackingSession wish;
+std::optional<TrackingSession> read_tracking_options(Call& call) {
+  TrackingSession options;
   for (std::size_t i = 3; i < call.size(); ++i) {
     const bool has_value = i + 1 < call.size();
     if (has_value && call.is_word(i, "redirect")) {
-      if (!read_redirect(call, ++i, wish)) return std::nullopt;
+      if (!read_redirect(call, ++i, options)) return std::nullopt;
     } else if (call.is_word(i, "bcast")) {
-      wish.broadcasts = true;
+      options.broadcasts = true;
     } else if (call.is_word(i, "optin")) {
-      wish.opts_in = true;
+      options.opts_in = true;
     } else if (call.is_word(i, "optout")) {
-      wish.opts_out = true;
+      options.opts_out = true;
     } else if (call.is_word(i, "noloop")) {
-      wish.skips_own = true;
+      options.skips_own = true;
     } else if (has_value && call.is_word(i, "prefix")) {
-      wish.prefixes.emplace_back(call.arg(++i));
+      options.prefixes.emplace_back(call.arg(++i));
     } else {
       call.reply.error(errors::kSyntax);
       return std::nullopt;
     }
   }
-  return wish;
+  return options;
 }
 
 // Returns an error if the options conflict with each other or with the client's current tracking mode,
 // `before`. Returns an empty string if they are valid.
-std::string_view refusal_of(const TrackingSession& wish, const TrackingSession* before) {
-  if (!wish.prefixes.empty() && !wish.broadcasts)
+std::string_view check_tracking_options(const TrackingSession& options, const TrackingSession* before) {
+  if (!options.prefixes.empty() && !options.broadcasts)
     return "ERR PREFIX option requires BCAST mode to be enabled";
-  if (before != nullptr && before->broadcasts != wish.broadcasts) return kOtherMode;
-  if (wish.broadcasts && (wish.opts_in || wish.opts_out))
+  if (before != nullptr && before->broadcasts != options.broadcasts) return kBcastSwitchError;
+  if (options.broadcasts && (options.opts_in || options.opts_out))
     return "ERR OPTIN and OPTOUT are not compatible with BCAST";
-  if (wish.opts_in && wish.opts_out) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
-  if (before != nullptr && ((wish.opts_in && before->opts_out) || (wish.opts_out && before->opts_in)))
-    return kOtherChoice;
+  if (options.opts_in && options.opts_out) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
+  if (before != nullptr && ((options.opts_in && before->opts_out) || (options.opts_out && before->opts_in)))
+    return kOptinSwitchError;
   return {};
 }
 
@@ -99,7 +99,8 @@ std::size_t find_overlap(std::span<const std::string> wanted, std::span<const st
 
 // Replies with an error and returns false if two prefixes overlap, because the client would get two
 // invalidations for one key.
-bool are_apart(Call& call, std::span<const std::string> wanted, std::span<const std::string> before) {
+bool require_disjoint_prefixes(Call& call, std::span<const std::string> wanted,
+                               std::span<const std::string> before) {
   const std::size_t at = find_overlap(wanted, before);
   if (at == wanted.size()) return true;
   const std::string& prefix = wanted[at];
@@ -119,8 +120,8 @@ bool are_apart(Call& call, std::span<const std::string> wanted, std::span<const 
 }
 
 void client_tracking(Call& call) {
-  auto wish = read_options(call);
-  if (!wish) return;
+  auto options = read_tracking_options(call);
+  if (!options) return;
   Tracking& tracking = services_of(call).tracking;
   if (call.is_word(2, "off")) {
     tracking.stop(call.session);
@@ -128,14 +129,16 @@ void client_tracking(Call& call) {
   }
   if (!call.is_word(2, "on")) return call.reply.error(errors::kSyntax);
   const TrackingSession* const before = call.session.tracking.get();
-  if (const auto refusal = refusal_of(*wish, before); !refusal.empty()) return call.reply.error(refusal);
-  if (wish->broadcasts) {
-    if (!are_apart(call, wish->prefixes,
-                   before != nullptr ? std::span(before->prefixes) : std::span<std::string>()))
+  if (const auto refusal = check_tracking_options(*options, before); !refusal.empty())
+    return call.reply.error(refusal);
+  if (options->broadcasts) {
+    if (!require_disjoint_prefixes(call, options->prefixes,
+                                   before != nullptr ? std::span(before->prefixes)
+                                                     : std::span<std::string>()))
       return;
-    if (wish->prefixes.empty()) wish->prefixes.emplace_back();
+    if (options->prefixes.empty()) options->prefixes.emplace_back();
   }
-  tracking.start(call.session, std::move(*wish));
+  tracking.start(call.session, std::move(*options));
   call.reply.ok();
 }
 

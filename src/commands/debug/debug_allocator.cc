@@ -8,7 +8,9 @@ namespace skein {
 
 namespace {
 
-void refuse(Call& call, const Error& error) { call.reply.error(fmt::format("ERR {}", error.message())); }
+void reply_mallctl_error(Call& call, const Error& error) {
+  call.reply.error(fmt::format("ERR {}", error.message()));
+}
 
 }  // namespace
 
@@ -19,7 +21,7 @@ void debug_allocator_number(Call& call) {
     if (!value) return;
   }
   const auto before = allocator_number(std::string(call.arg(2)), value);
-  if (!before) return refuse(call, before.error());
+  if (!before) return reply_mallctl_error(call, before.error());
   if (!*before) return call.reply.ok();
   call.reply.integer(**before);
 }
@@ -28,12 +30,12 @@ void debug_allocator_text(Call& call) {
   const std::string name(call.arg(2));
   // VOID invokes a mallctl that performs an action and has no value, such as a purge.
   if (call.size() > 3 && call.is_word(3, "void")) {
-    if (const auto done = allocator_act(name); !done) return refuse(call, done.error());
+    if (const auto done = allocator_act(name); !done) return reply_mallctl_error(call, done.error());
     return call.reply.ok();
   }
   const auto value = call.size() > 3 ? std::optional(std::string(call.arg(3))) : std::nullopt;
   const auto before = allocator_text(name, value);
-  if (!before) return refuse(call, before.error());
+  if (!before) return reply_mallctl_error(call, before.error());
   call.reply.bulk(*before);
 }
 

@@ -13,14 +13,14 @@ namespace {
 
 // Formats the first lines of Redis's hash table statistics. The chain statistics are omitted, because Skein's
 // tables use open addressing.
-std::string table_lines(std::size_t places, std::size_t elements) {
+std::string table_lines(std::size_t capacity, std::size_t elements) {
   if (elements == 0)
     return "Hash table 0 stats (main hash table):\nNo stats available for empty dictionaries\n";
   return fmt::format("Hash table 0 stats (main hash table):\n table size: {}\n number of elements: {}\n",
-                     places, elements);
+                     capacity, elements);
 }
 
-constexpr std::size_t kPlacesInBucket = Bucket::kSlots;
+constexpr std::size_t kBucketCapacity = Bucket::kSlots;
 
 bool is_in_table(const Entry& entry) { return row_of(entry.encoding()).word == "hashtable"; }
 
@@ -38,7 +38,7 @@ void debug_htstats(Call& call) {
   const Database& db = call.keyspace.db(static_cast<int>(*index));
   // Expiry times are stored with the keys, so the expires table is reported as empty.
   call.reply.verbatim("txt", fmt::format("[Dictionary HT]\n{}[Expires HT]\n{}",
-                                         table_lines(db.bucket_count() * kPlacesInBucket, db.size()),
+                                         table_lines(db.bucket_count() * kBucketCapacity, db.size()),
                                          table_lines(0, 0)));
 }
 
@@ -50,7 +50,7 @@ void debug_htstats_key(Call& call) {
         "ERR The value stored at the specified key is not represented using an hash table");
   const auto* table = static_cast<const FieldTable*>(entry->object());
   const std::size_t size = table != nullptr ? table->size() : SetView(*entry).size();
-  call.reply.verbatim("txt", table_lines(table != nullptr ? table->buckets() * kPlacesInBucket : size, size));
+  call.reply.verbatim("txt", table_lines(table != nullptr ? table->buckets() * kBucketCapacity : size, size));
 }
 
 void debug_listpack(Call& call) {
@@ -81,8 +81,8 @@ void debug_packed_threshold(Call& call) {
         __builtin_mul_overflow(*number, bytes, &size))
       size = -1;
   }
-  constexpr std::int64_t kMost = std::int64_t{1} << 32;
-  if (size < 0 || size >= kMost)
+  constexpr std::int64_t kMaxSize = std::int64_t{1} << 32;
+  if (size < 0 || size >= kMaxSize)
     return call.reply.error("ERR argument must be a memory value bigger than 1 and smaller than 4gb");
   call.reply.ok();
 }

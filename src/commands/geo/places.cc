@@ -24,7 +24,7 @@ std::optional<geo::Point> read_point(Call& call, std::size_t position) {
   return std::nullopt;
 }
 
-std::optional<double> read_unit(Call& call, std::size_t position) {
+std::optional<double> read_distance_unit(Call& call, std::size_t position) {
   constexpr std::pair<std::string_view, double> kMetres[] = {{"m", 1},
                                                              {"km", 1000},
                                                              {"ft", 0.3048},
@@ -48,34 +48,34 @@ void reply_point(ReplyWriter& reply, geo::Point point) {
 
 namespace {
 
-struct AddOptions {
-  bool only_new = false;
-  bool only_old = false;
-  bool counts_changes = false;
+struct GeoaddOptions {
+  bool nx = false;
+  bool xx = false;
+  bool ch = false;
   std::size_t first = 2;  // The argument index of the first longitude.
 };
 
-std::optional<AddOptions> read_add_options(Call& call) {
-  AddOptions options;
+std::optional<GeoaddOptions> read_geoadd_options(Call& call) {
+  GeoaddOptions options;
   for (; options.first < call.size(); ++options.first) {
     if (call.is_word(options.first, "nx")) {
-      options.only_new = true;
+      options.nx = true;
     } else if (call.is_word(options.first, "xx")) {
-      options.only_old = true;
+      options.xx = true;
     } else if (call.is_word(options.first, "ch")) {
-      options.counts_changes = true;
+      options.ch = true;
     } else {
       break;
     }
   }
   const std::size_t rest = call.size() - options.first;
-  if (rest != 0 && rest % 3 == 0 && !(options.only_new && options.only_old)) return options;
+  if (rest != 0 && rest % 3 == 0 && !(options.nx && options.xx)) return options;
   call.reply.error(errors::kSyntax);
   return std::nullopt;
 }
 
 void geoadd(Call& call) {
-  const auto options = read_add_options(call);
+  const auto options = read_geoadd_options(call);
   if (!options) return;
   std::vector<double> scores;
   OddNumbers odd;
@@ -92,8 +92,7 @@ void geoadd(Call& call) {
       edit_typed<ZsetEditor>(call, call.key(1), ValueType::kZset, KeyEvent::kZadd, [&](ZsetEditor& set) {
         for (std::size_t i = 0; i < scores.size(); ++i) {
           const std::string_view member = call.arg(options->first + 3 * i + 2);
-          if ((options->only_new || options->only_old) && set.score(member).has_value() != options->only_old)
-            continue;
+          if ((options->nx || options->xx) && set.score(member).has_value() != options->xx) continue;
           const auto put = set.put(member, scores[i]);
           added += put == SortedSet::Put::kAdded ? 1 : 0;
           changed += put == SortedSet::Put::kChanged ? 1 : 0;
@@ -101,7 +100,7 @@ void geoadd(Call& call) {
         return added + changed;
       });
   if (added + changed != 0) odd.propagate(call);
-  if (done) call.reply.integer(static_cast<std::int64_t>(added + (options->counts_changes ? changed : 0)));
+  if (done) call.reply.integer(static_cast<std::int64_t>(added + (options->ch ? changed : 0)));
 }
 
 constexpr ArgSpec kGeoaddCondition[] = {word_arg("nx", "NX"), word_arg("xx", "XX")};
@@ -130,7 +129,7 @@ constexpr CommandSpec kGeoadd{
 // Starts an array reply and calls `reply(score)` for each requested member. The score is nullopt if the
 // member does not exist.
 template <typename Reply>
-void reply_members(Call& call, Reply&& reply) {
+void reply_geo_members(Call& call, Reply&& reply) {
   const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
   call.reply.array(call.size() - 2);
@@ -141,7 +140,7 @@ void reply_members(Call& call, Reply&& reply) {
 geo::Point point_of(double score) { return geo::decode(geo::code_of(score)); }
 
 void geopos(Call& call) {
-  reply_members(call, [&](std::optional<double> score) {
+  reply_geo_members(call, [&](std::optional<double> score) {
     score ? reply_point(call.reply, point_of(*score)) : call.reply.null_array();
   });
 }
@@ -162,7 +161,7 @@ constexpr CommandSpec kGeopos{
 };
 
 void geohash(Call& call) {
-  reply_members(call, [&](std::optional<double> score) {
+  reply_geo_members(call, [&](std::optional<double> score) {
     score ? call.reply.bulk(geo::text_of(point_of(*score))) : call.reply.null();
   });
 }
@@ -182,7 +181,7 @@ constexpr CommandSpec kGeohash{
 };
 
 void geodist(Call& call) {
-  const auto unit = call.size() == 5 ? read_unit(call, 4) : std::optional<double>(1);
+  const auto unit = call.size() == 5 ? read_distance_unit(call, 4) : std::optional<double>(1);
   if (!unit) return;
   if (call.size() > 5) return call.reply.error(errors::kSyntax);
   const Entry* entry = read_typed(call, call.key(1), ValueType::kZset, [&] { call.reply.null(); });
@@ -194,7 +193,7 @@ void geodist(Call& call) {
 }
 
 constexpr ArgSpec kGeodistArgs[] = {key_arg(), text_arg("member1"), text_arg("member2"),
-                                    optional(one_of("unit", kUnits))};
+                                    optional(one_of("unit", kDistanceUnits))};
 constexpr CommandSpec kGeodist{
     .name = "GEODIST",
     .summary = "Returns the distance between two locations.",
@@ -211,13 +210,13 @@ constexpr CommandSpec kGeodist{
 
 }  // namespace
 
-SpecList geo_place_commands() {
+SpecList geo_member_commands() {
   static constexpr const CommandSpec* kSpecs[] = {&kGeoadd, &kGeopos, &kGeodist, &kGeohash};
   return kSpecs;
 }
 
 SpecList geo_commands() {
-  static const auto all = joined({geo_place_commands(), geo_search_commands()});
+  static const auto all = joined({geo_member_commands(), geo_search_commands()});
   return all;
 }
 

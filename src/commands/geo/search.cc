@@ -17,21 +17,21 @@ struct GeoMatch {
   double distance;  // The distance from the centre of the search, in metres.
 };
 
-std::vector<GeoMatch> find_places(const ZsetView& places, const GeoSearchOptions& wish) {
-  const std::size_t enough = wish.takes_any ? wish.count : SIZE_MAX;
+std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearchOptions& options) {
+  const std::size_t limit = options.any ? options.count : SIZE_MAX;
   // Scan members in small batches, so that COUNT with ANY can stop early.
-  const std::size_t step = std::min<std::size_t>(enough, 64);
+  const std::size_t step = std::min<std::size_t>(limit, 64);
   std::vector<GeoMatch> found;
   found.reserve(step);
-  const geo::Cover cover = geo::cover(wish.area);
-  const geo::AreaTest area(wish.area);
-  for (std::size_t i = 0; i < cover.count && found.size() < enough; ++i) {
-    std::size_t rank = places.rank_of_score(static_cast<double>(cover.ranges[i].first), false);
-    const std::size_t end = places.rank_of_score(static_cast<double>(cover.ranges[i].end), false);
-    while (rank < end && found.size() < enough) {
+  const geo::Cover cover = geo::cover(options.area);
+  const geo::AreaTest area(options.area);
+  for (std::size_t i = 0; i < cover.count && found.size() < limit; ++i) {
+    std::size_t rank = locations.rank_of_score(static_cast<double>(cover.ranges[i].first), false);
+    const std::size_t end = locations.rank_of_score(static_cast<double>(cover.ranges[i].end), false);
+    while (rank < end && found.size() < limit) {
       const std::size_t count = std::min(step, end - rank);
-      places.walk(rank, count, false, [&](std::string_view member, double score) {
-        if (found.size() == enough) return;
+      locations.walk(rank, count, false, [&](std::string_view member, double score) {
+        if (found.size() == limit) return;
         const geo::Point point = geo::decode(geo::code_of(score));
         double distance = 0;
         if (area.has(point, distance)) found.push_back({std::string(member), score, point, distance});
@@ -42,61 +42,62 @@ std::vector<GeoMatch> find_places(const ZsetView& places, const GeoSearchOptions
   return found;
 }
 
-void put_in_order(std::vector<GeoMatch>& places, const GeoSearchOptions& wish) {
-  const std::size_t count = wish.count == 0 ? places.size() : std::min(wish.count, places.size());
-  if (wish.order != GeoSearchOptions::Order::kNone) {
-    const bool is_ascending = wish.order == GeoSearchOptions::Order::kNearest;
+void sort_geo_matches(std::vector<GeoMatch>& locations, const GeoSearchOptions& options) {
+  const std::size_t count = options.count == 0 ? locations.size() : std::min(options.count, locations.size());
+  if (options.order != GeoSearchOptions::Order::kNone) {
+    const bool is_ascending = options.order == GeoSearchOptions::Order::kNearest;
     const auto is_before = [is_ascending](const GeoMatch& a, const GeoMatch& b) {
       return is_ascending ? a.distance < b.distance : a.distance > b.distance;
     };
-    if (count < places.size()) {
-      const auto middle = places.begin() + static_cast<std::ptrdiff_t>(count);
-      std::partial_sort(places.begin(), middle, places.end(), is_before);
+    if (count < locations.size()) {
+      const auto middle = locations.begin() + static_cast<std::ptrdiff_t>(count);
+      std::partial_sort(locations.begin(), middle, locations.end(), is_before);
     } else {
-      std::stable_sort(places.begin(), places.end(), is_before);
+      std::stable_sort(locations.begin(), locations.end(), is_before);
     }
   }
-  places.resize(count);
+  locations.resize(count);
 }
 
-void reply_places(Call& call, const std::vector<GeoMatch>& places, const GeoSearchOptions& wish) {
+void reply_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const GeoSearchOptions& options) {
   const std::size_t parts =
-      1U + (wish.with_distance ? 1 : 0) + (wish.with_code ? 1 : 0) + (wish.with_point ? 1 : 0);
-  call.reply.array(places.size());
-  for (const GeoMatch& place : places) {
+      1U + (options.with_distance ? 1 : 0) + (options.with_hash ? 1 : 0) + (options.with_coord ? 1 : 0);
+  call.reply.array(locations.size());
+  for (const GeoMatch& match : locations) {
     if (parts > 1) call.reply.array(parts);
-    call.reply.bulk(place.member);
-    if (wish.with_distance) reply_distance(call.reply, place.distance / wish.unit);
-    if (wish.with_code) call.reply.integer(static_cast<std::int64_t>(geo::code_of(place.score)));
-    if (wish.with_point) reply_point(call.reply, place.point);
+    call.reply.bulk(match.member);
+    if (options.with_distance) reply_distance(call.reply, match.distance / options.unit);
+    if (options.with_hash) call.reply.integer(static_cast<std::int64_t>(geo::code_of(match.score)));
+    if (options.with_coord) reply_point(call.reply, match.point);
   }
 }
 
-void store_places(Call& call, const std::vector<GeoMatch>& places, const GeoSearchOptions& wish,
-                  KeyEvent event) {
-  const KeyRef target = call.key(wish.target_at);
+void store_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const GeoSearchOptions& options,
+                       KeyEvent event) {
+  const KeyRef target = call.key(options.target_at);
   std::vector<ScoredMember> members;
-  members.reserve(places.size());
-  for (const GeoMatch& place : places)
-    members.push_back({wish.stores_distance ? place.distance / wish.unit : place.score, place.member});
-  OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  if (store_value(call, target, std::move(made), event, places.size())) wish.odd.propagate(call);
-  call.reply.integer(static_cast<std::int64_t>(places.size()));
+  members.reserve(locations.size());
+  for (const GeoMatch& match : locations)
+    members.push_back({options.stores_distance ? match.distance / options.unit : match.score, match.member});
+  OwnedEntry result(create_zset(target.bytes, std::move(members), call.db().value_rules()));
+  if (store_value(call, target, std::move(result), event, locations.size())) options.odd.propagate(call);
+  call.reply.integer(static_cast<std::int64_t>(locations.size()));
 }
 
-void search(Call& call, const SearchKind& kind) {
+void run_geo_search(Call& call, const GeoSearchKind& kind) {
   const Entry* entry = call.db().find(call.key(kind.stores ? 2 : 1), Use::kRead);
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
-  const auto wish = read_search(call, kind, entry);
-  if (!wish) return;
-  std::vector<GeoMatch> places;
-  if (entry != nullptr) places = find_places(ZsetView(*entry), *wish);
-  put_in_order(places, *wish);
-  if (wish->target_at == 0) return reply_places(call, places, *wish);
-  store_places(call, places, *wish, kind.stores ? KeyEvent::kGeosearchstore : KeyEvent::kGeoradiusstore);
+  const auto options = read_geo_search(call, kind, entry);
+  if (!options) return;
+  std::vector<GeoMatch> locations;
+  if (entry != nullptr) locations = find_geo_matches(ZsetView(*entry), *options);
+  sort_geo_matches(locations, *options);
+  if (options->target_at == 0) return reply_geo_matches(call, locations, *options);
+  store_geo_matches(call, locations, *options,
+                    kind.stores ? KeyEvent::kGeosearchstore : KeyEvent::kGeoradiusstore);
 }
 
-void geosearch(Call& call) { search(call, {}); }
+void geosearch(Call& call) { run_geo_search(call, {}); }
 
 constexpr ArgSpec kGeosearchFromLongitudeLatitude[] = {double_arg("longitude"), double_arg("latitude")};
 constexpr ArgSpec kGeosearchFrom[] = {text_arg("member", "FROMMEMBER"),
@@ -104,9 +105,9 @@ constexpr ArgSpec kGeosearchFrom[] = {text_arg("member", "FROMMEMBER"),
                                               .type = ArgType::kBlock,
                                               .token = "FROMLONLAT",
                                               .arguments = kGeosearchFromLongitudeLatitude}};
-constexpr ArgSpec kGeosearchByCircle[] = {double_arg("radius", "BYRADIUS"), one_of("unit", kUnits)};
+constexpr ArgSpec kGeosearchByCircle[] = {double_arg("radius", "BYRADIUS"), one_of("unit", kDistanceUnits)};
 constexpr ArgSpec kGeosearchByBox[] = {double_arg("width", "BYBOX"), double_arg("height"),
-                                       one_of("unit", kUnits)};
+                                       one_of("unit", kDistanceUnits)};
 constexpr ArgSpec kGeosearchBy[] = {block_arg("circle", kGeosearchByCircle),
                                     block_arg("box", kGeosearchByBox)};
 constexpr ArgSpec kGeosearchOrder[] = {word_arg("asc", "ASC"), word_arg("desc", "DESC")};
@@ -135,7 +136,7 @@ constexpr CommandSpec kGeosearch{
     .handler = geosearch,
 };
 
-void geosearchstore(Call& call) { search(call, {.stores = true}); }
+void geosearchstore(Call& call) { run_geo_search(call, {.stores = true}); }
 
 constexpr ArgSpec kGeosearchstoreArgs[] = {key_arg("destination"),
                                            key_arg("source", 1),
@@ -160,7 +161,7 @@ constexpr CommandSpec kGeosearchstore{
     .handler = geosearchstore,
 };
 
-void georadius(Call& call) { search(call, {.from = SearchKind::From::kPoint, .may_store = true}); }
+void georadius(Call& call) { run_geo_search(call, {.from = GeoSearchKind::From::kPoint, .may_store = true}); }
 
 constexpr ArgSpec kGeoradiusCount[] = {int_arg("count", "COUNT"),
                                        optional(since("6.2.0", word_arg("any", "ANY")))};
@@ -169,7 +170,7 @@ constexpr ArgSpec kGeoradiusArgs[] = {
     double_arg("longitude"),
     double_arg("latitude"),
     double_arg("radius"),
-    one_of("unit", kUnits),
+    one_of("unit", kDistanceUnits),
     optional(word_arg("withcoord", "WITHCOORD")),
     optional(word_arg("withdist", "WITHDIST")),
     optional(word_arg("withhash", "WITHHASH")),
@@ -214,13 +215,13 @@ constexpr CommandSpec kGeoradius{
     .find_movable_keys = find_radius_keys,
 };
 
-void georadius_ro(Call& call) { search(call, {.from = SearchKind::From::kPoint}); }
+void georadius_ro(Call& call) { run_geo_search(call, {.from = GeoSearchKind::From::kPoint}); }
 
 constexpr ArgSpec kGeoradiusRoArgs[] = {key_arg(),
                                         double_arg("longitude"),
                                         double_arg("latitude"),
                                         double_arg("radius"),
-                                        one_of("unit", kUnits),
+                                        one_of("unit", kDistanceUnits),
                                         optional(word_arg("withcoord", "WITHCOORD")),
                                         optional(word_arg("withdist", "WITHDIST")),
                                         optional(word_arg("withhash", "WITHHASH")),
@@ -245,13 +246,15 @@ constexpr CommandSpec kGeoradiusRo{
     .handler = georadius_ro,
 };
 
-void georadiusbymember(Call& call) { search(call, {.from = SearchKind::From::kMember, .may_store = true}); }
+void georadiusbymember(Call& call) {
+  run_geo_search(call, {.from = GeoSearchKind::From::kMember, .may_store = true});
+}
 
 constexpr ArgSpec kGeoradiusbymemberArgs[] = {
     key_arg(),
     text_arg("member"),
     double_arg("radius"),
-    one_of("unit", kUnits),
+    one_of("unit", kDistanceUnits),
     optional(word_arg("withcoord", "WITHCOORD")),
     optional(word_arg("withdist", "WITHDIST")),
     optional(word_arg("withhash", "WITHHASH")),
@@ -280,12 +283,12 @@ constexpr CommandSpec kGeoradiusbymember{
     .find_movable_keys = find_radius_keys,
 };
 
-void georadiusbymember_ro(Call& call) { search(call, {.from = SearchKind::From::kMember}); }
+void georadiusbymember_ro(Call& call) { run_geo_search(call, {.from = GeoSearchKind::From::kMember}); }
 
 constexpr ArgSpec kGeoradiusbymemberRoArgs[] = {key_arg(),
                                                 text_arg("member"),
                                                 double_arg("radius"),
-                                                one_of("unit", kUnits),
+                                                one_of("unit", kDistanceUnits),
                                                 optional(word_arg("withcoord", "WITHCOORD")),
                                                 optional(word_arg("withdist", "WITHDIST")),
                                                 optional(word_arg("withhash", "WITHHASH")),

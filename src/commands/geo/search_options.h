@@ -11,7 +11,7 @@
 namespace skein {
 
 // Describes which variant of GEOSEARCH or GEORADIUS is being parsed.
-struct SearchKind {
+struct GeoSearchKind {
   enum class From : std::uint8_t { kOptions, kPoint, kMember };
   From from = From::kOptions;
   bool stores = false;     // True for GEOSEARCHSTORE.
@@ -24,20 +24,20 @@ struct GeoSearchOptions {
   bool has_centre = false;
   bool has_shape = false;
   bool with_distance = false;
-  bool with_code = false;
-  bool with_point = false;
+  bool with_hash = false;
+  bool with_coord = false;
   enum class Order : std::uint8_t { kNone, kNearest, kFarthest };
   Order order = Order::kNone;
   std::size_t count = 0;  // The COUNT option, or 0 for no limit.
-  bool takes_any = false;
+  bool any = false;
   std::size_t target_at = 0;  // The argument index of the destination key, or 0 if there is none.
   bool stores_distance = false;
   OddNumbers odd;
 };
 
-// Parses the command's arguments. `places` is the source sorted set, or null if the key does not exist.
+// Parses the command's arguments. `source` is the source sorted set, or null if the key does not exist.
 // Replies with an error and returns nullopt if the arguments are invalid.
-[[nodiscard]] std::optional<GeoSearchOptions> read_search(Call& call, const SearchKind& kind,
-                                                          const Entry* places);
+[[nodiscard]] std::optional<GeoSearchOptions> read_geo_search(Call& call, const GeoSearchKind& kind,
+                                                              const Entry* source);
 
 }  // namespace skein

@@ -30,11 +30,11 @@ bool edit_hash(Call& call, KeyEvent event, Change&& change) {
   return edit_typed<HashEditor>(call, call.key(1), ValueType::kHash, event, std::forward<Change>(change));
 }
 
-// Like edit_hash(), but first deletes those of the given fields that have expired. `step` is 1 if `words`
+// Like edit_hash(), but first deletes those of the given fields that have expired. `step` is 1 if `args`
 // lists field names, and 2 if it lists field-value pairs.
 template <typename Change>
-bool edit_fields(Call& call, KeyEvent event, FieldNames words, std::size_t step, Change&& change) {
-  if (call.db().expiring_hashes() > 0) call.db().expire_fields(call.key(1), words, step);
+bool edit_fields(Call& call, KeyEvent event, FieldNames args, std::size_t step, Change&& change) {
+  if (call.db().expiring_hashes() > 0) call.db().expire_fields(call.key(1), args, step);
   return edit_hash(call, event, std::forward<Change>(change));
 }
 

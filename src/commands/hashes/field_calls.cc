@@ -9,9 +9,9 @@ namespace {
 
 void propagate_with(Call& call, std::initializer_list<std::string_view> head, FieldNames fields) {
   if (call.effects == nullptr || fields.empty()) return call.propagate_nothing();
-  std::vector<std::string_view> words(head);
-  words.insert(words.end(), fields.begin(), fields.end());
-  call.propagate(words);
+  std::vector<std::string_view> args(head);
+  args.insert(args.end(), fields.begin(), fields.end());
+  call.propagate(args);
 }
 
 }  // namespace
@@ -21,13 +21,13 @@ std::string unknown_argument(std::string_view word) {
   return fmt::format("ERR unknown argument: {}", word.substr(0, word.find_last_not_of("\r\n") + 1));
 }
 
-std::nullopt_t refuse_field_call(Call& call, std::string_view refusal) {
+std::nullopt_t refuse_field_call(Call& call, std::string_view error) {
   const Entry* entry = call.db().find(call.key(1), Use::kCheck);
-  if (entry == nullptr || is_of_type(call, *entry, ValueType::kHash)) call.reply.error(refusal);
+  if (entry == nullptr || is_of_type(call, *entry, ValueType::kHash)) call.reply.error(error);
   return std::nullopt;
 }
 
-std::optional<FieldNames> read_fields_alone(Call& call) {
+std::optional<FieldNames> read_field_list(Call& call) {
   if (!call.is_word(2, "fields"))
     return refuse_field_call(call, "ERR Mandatory argument FIELDS is missing or not at the right position");
   const std::int64_t count = parse_int64(call.arg(3)).value_or(0);
@@ -37,20 +37,20 @@ std::optional<FieldNames> read_fields_alone(Call& call) {
   return call.arguments.subspan(4);
 }
 
-FieldMoment field_moment(const Call& call, const TimeArgument& time) {
+FieldExpiryTime parse_field_expiry(const Call& call, const TimeArgument& time) {
   const auto given = parse_int64(call.arg(time.position));
-  if (!given) return {.refusal = std::string(errors::kNotInteger)};
-  if (*given < 0) return {.refusal = "ERR invalid expire time, must be >= 0"};
+  if (!given) return {.error = std::string(errors::kNotInteger)};
+  if (*given < 0) return {.error = "ERR invalid expire time, must be >= 0"};
   const std::int64_t unit = time.form.in_seconds ? 1000 : 1;
   const std::int64_t from = time.form.from_now ? call.now.wall.value : 0;
   if (*given <= (kLatestFieldExpiry.value - from) / unit) return {.time = {from + *given * unit}};
   // Valkey allows later expiry times than Skein can store, so clamp a time that comes from the primary
   // instead of rejecting it.
   if (call.origin == CallOrigin::kPrimary) return {.time = kLatestFieldExpiry};
-  return {.refusal = errors::invalid_expire_time(call.command.name)};
+  return {.error = errors::invalid_expire_time(call.command.name)};
 }
 
-void propagate_removal(Call& call, FieldNames fields) { propagate_with(call, {"HDEL", call.arg(1)}, fields); }
+void propagate_hdel(Call& call, FieldNames fields) { propagate_with(call, {"HDEL", call.arg(1)}, fields); }
 
 void propagate_expiry(Call& call, FieldNames fields, std::optional<UnixMillis> expiry) {
   const Digits count{std::ssize(fields)};
@@ -82,7 +82,7 @@ bool ExpiryChange::apply(HashEditor& hash, std::string_view field) {
 }
 
 void ExpiryChange::propagate() {
-  removes_ ? propagate_removal(call_, changed_) : propagate_expiry(call_, changed_, expiry_);
+  removes_ ? propagate_hdel(call_, changed_) : propagate_expiry(call_, changed_, expiry_);
 }
 
 }  // namespace skein

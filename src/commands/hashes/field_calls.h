@@ -24,31 +24,31 @@ constexpr ArgSpec fields_arg(std::span<const ArgSpec> parts) {
 inline constexpr ArgSpec kFieldsParts[] = {int_arg("numfields"), multiple(text_arg("field"))};
 inline constexpr ArgSpec kFieldsArg = fields_arg(kFieldsParts);
 inline constexpr ArgSpec kKeyAndFieldsArgs[] = {key_arg(), kFieldsArg};
-inline constexpr std::string_view kByFieldsGiven = "O(N), N being the number of fields given";
+inline constexpr std::string_view kPerFieldComplexity = "O(N), N being the number of fields given";
 
 inline constexpr std::string_view kFieldsTwice = "ERR FIELDS keyword specified multiple times";
 inline constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument";
 inline constexpr std::string_view kTooFewFields = "ERR wrong number of arguments";
 [[nodiscard]] std::string unknown_argument(std::string_view word);
 
-// Replies with `refusal`, or with WRONGTYPE if the key is not a hash, because that error takes precedence.
+// Replies with `error`, or with WRONGTYPE if the key is not a hash, because that error takes precedence.
 // Always returns nullopt, for the caller to return.
-std::nullopt_t refuse_field_call(Call& call, std::string_view refusal);
+std::nullopt_t refuse_field_call(Call& call, std::string_view error);
 
 // Parses "key FIELDS numfields field..." and returns the fields. Replies with an error and returns nullopt if
 // the syntax is invalid.
-[[nodiscard]] std::optional<FieldNames> read_fields_alone(Call& call);
+[[nodiscard]] std::optional<FieldNames> read_field_list(Call& call);
 
 // The result of parsing an expiry argument: an absolute time, or a non-empty error message.
-struct FieldMoment {
+struct FieldExpiryTime {
   UnixMillis time;
-  std::string refusal;
+  std::string error;
 };
-[[nodiscard]] FieldMoment field_moment(const Call& call, const TimeArgument& time);
+[[nodiscard]] FieldExpiryTime parse_field_expiry(const Call& call, const TimeArgument& time);
 
 // These functions propagate field changes to replicas and the AOF using only HSET, HDEL, HPEXPIREAT and
 // HPERSIST, which every server with field expiry supports. An empty field list propagates nothing.
-void propagate_removal(Call& call, FieldNames fields);
+void propagate_hdel(Call& call, FieldNames fields);
 void propagate_expiry(Call& call, FieldNames fields, std::optional<UnixMillis> expiry);
 // Propagates a field's new value as HSET, followed by HPEXPIREAT if the field has a TTL.
 void propagate_value(Call& call, std::string_view field, std::string_view value,

@@ -27,14 +27,14 @@ struct HexpireOptions {
 
 // Parses the arguments of HEXPIRE and its variants. NX, XX, GT and LT may come before or after the FIELDS
 // list. Replies with an error and returns nullopt on invalid input.
-std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
-  const FieldMoment moment = field_moment(call, {.position = 2, .form = form});
-  if (!moment.refusal.empty()) return refuse_field_call(call, moment.refusal);
-  HexpireOptions wish{.time = moment.time};
-  ExpiryCondition& condition = wish.condition;
+std::optional<HexpireOptions> read_hexpire_options(Call& call, TimeForm form) {
+  const FieldExpiryTime parsed = parse_field_expiry(call, {.position = 2, .form = form});
+  if (!parsed.error.empty()) return refuse_field_call(call, parsed.error);
+  HexpireOptions options{.time = parsed.time};
+  ExpiryCondition& condition = options.condition;
   for (std::size_t i = 3; i < call.size(); ++i) {
     if (call.is_word(i, "fields")) {
-      if (!wish.fields.empty()) return refuse_field_call(call, kFieldsTwice);
+      if (!options.fields.empty()) return refuse_field_call(call, kFieldsTwice);
       if (i + 2 >= call.size())
         return refuse_field_call(call, "ERR FIELDS requires at least numfields and one field argument");
       const std::int64_t count = parse_int64(call.arg(i + 1)).value_or(0);
@@ -42,8 +42,8 @@ std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
         return refuse_field_call(call, "ERR Parameter `numFields` should be greater than 0");
       if (static_cast<std::size_t>(count) > call.size() - i - 2)
         return refuse_field_call(call, kTooFewFields);
-      wish.fields = call.arguments.subspan(i + 2, static_cast<std::size_t>(count));
-      i += 1 + wish.fields.size();
+      options.fields = call.arguments.subspan(i + 2, static_cast<std::size_t>(count));
+      i += 1 + options.fields.size();
     } else if (call.is_word(i, "nx")) {
       condition.if_none = true;
     } else if (call.is_word(i, "xx")) {
@@ -56,10 +56,10 @@ std::optional<HexpireOptions> read_expiry_wish(Call& call, TimeForm form) {
       return refuse_field_call(call, unknown_argument(call.arg(i)));
     }
   }
-  if (wish.fields.empty()) return refuse_field_call(call, kFieldsMissing);
+  if (options.fields.empty()) return refuse_field_call(call, kFieldsMissing);
   if (condition.has_nx_and_other() || (condition.if_later && condition.if_sooner))
     return refuse_field_call(call, "ERR Multiple condition flags specified");
-  return wish;
+  return options;
 }
 
 // Calls `change_field(hash, field)` for each existing field, and replies with the codes that it returns. A
@@ -78,12 +78,12 @@ void change_expiries(Call& call, FieldNames fields, ExpiryChange& change, Change
 }
 
 void expire_fields_in(Call& call, TimeForm form) {
-  const auto wish = read_expiry_wish(call, form);
-  if (!wish) return;
-  ExpiryChange change(call, wish->time);
+  const auto options = read_hexpire_options(call, form);
+  if (!options) return;
+  ExpiryChange change(call, options->time);
   if (!change.is_allowed()) return;
-  change_expiries(call, wish->fields, change, [&](HashEditor& hash, std::string_view field) {
-    if (!wish->condition.allows(hash.expiry_of(field), wish->time)) return kConditionUnmet;
+  change_expiries(call, options->fields, change, [&](HashEditor& hash, std::string_view field) {
+    if (!options->condition.allows(hash.expiry_of(field), options->time)) return kConditionUnmet;
     change.apply(hash, field);
     return change.removes() ? kFieldRemoved : kExpiryChanged;
   });
@@ -104,7 +104,7 @@ constexpr CommandSpec expire_spec(std::string_view name, std::string_view summar
   return {
       .name = name,
       .summary = summary,
-      .complexity = kByFieldsGiven,
+      .complexity = kPerFieldComplexity,
       .since = "7.4.0",
       .group = Group::kHash,
       .arity = at_least(6),
@@ -127,7 +127,7 @@ constexpr CommandSpec kHpexpireat =
                              kHpexpireatArgs);
 
 void hpersist(Call& call) {
-  const auto fields = read_fields_alone(call);
+  const auto fields = read_field_list(call);
   if (!fields) return;
   ExpiryChange change(call, std::nullopt);
   change_expiries(call, *fields, change, [&](HashEditor& hash, std::string_view field) {
@@ -138,7 +138,7 @@ void hpersist(Call& call) {
 constexpr CommandSpec kHpersist{
     .name = "HPERSIST",
     .summary = "Removes the expiry of hash fields.",
-    .complexity = kByFieldsGiven,
+    .complexity = kPerFieldComplexity,
     .since = "7.4.0",
     .group = Group::kHash,
     .arity = at_least(5),
@@ -151,8 +151,8 @@ constexpr CommandSpec kHpersist{
 
 // Replies with each field's TTL or expiry time. Seconds are rounded up, so a field with a few milliseconds
 // left has a TTL of 1.
-void tell_field_expiries(Call& call, TimeForm form) {
-  const auto fields = read_fields_alone(call);
+void reply_field_expiries(Call& call, TimeForm form) {
+  const auto fields = read_field_list(call);
   if (!fields) return;
   const Entry* entry = read_hash(call, [&] {
     call.reply.array(fields->size());
@@ -176,11 +176,11 @@ void tell_field_expiries(Call& call, TimeForm form) {
 }
 
 template <TimeForm kForm>
-constexpr CommandSpec telling_spec(std::string_view name, std::string_view summary) {
+constexpr CommandSpec field_ttl_spec(std::string_view name, std::string_view summary) {
   CommandSpec spec{
       .name = name,
       .summary = summary,
-      .complexity = kByFieldsGiven,
+      .complexity = kPerFieldComplexity,
       .since = "7.4.0",
       .group = Group::kHash,
       .arity = at_least(5),
@@ -188,21 +188,21 @@ constexpr CommandSpec telling_spec(std::string_view name, std::string_view summa
       .acl_also = category::kHash,
       .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
       .args = kKeyAndFieldsArgs,
-      .handler = [](Call& call) { tell_field_expiries(call, kForm); },
+      .handler = [](Call& call) { reply_field_expiries(call, kForm); },
   };
   if (kForm.from_now) spec.tips = {"nondeterministic_output"};
   return spec;
 }
 constexpr CommandSpec kHttl =
-    telling_spec<kSecondsLeft>("HTTL", "Returns how many seconds fields of a hash have left.");
+    field_ttl_spec<kSecondsLeft>("HTTL", "Returns how many seconds fields of a hash have left.");
 constexpr CommandSpec kHpttl =
-    telling_spec<kMillisLeft>("HPTTL", "Returns how many milliseconds fields of a hash have left.");
+    field_ttl_spec<kMillisLeft>("HPTTL", "Returns how many milliseconds fields of a hash have left.");
 constexpr CommandSpec kHexpiretime =
-    telling_spec<kUnixSeconds>("HEXPIRETIME",
-                               "Returns the Unix time in seconds at which fields of a hash expire.");
+    field_ttl_spec<kUnixSeconds>("HEXPIRETIME",
+                                 "Returns the Unix time in seconds at which fields of a hash expire.");
 constexpr CommandSpec kHpexpiretime =
-    telling_spec<kUnixMillis>("HPEXPIRETIME",
-                              "Returns the Unix time in milliseconds at which fields of a hash expire.");
+    field_ttl_spec<kUnixMillis>("HPEXPIRETIME",
+                                "Returns the Unix time in milliseconds at which fields of a hash expire.");
 
 }  // namespace
 

@@ -12,7 +12,7 @@ namespace skein {
 
 namespace {
 
-constexpr std::string_view kDamaged = "INVALIDOBJ Corrupted HLL object detected";
+constexpr std::string_view kCorruptHllError = "INVALIDOBJ Corrupted HLL object detected";
 
 // Replies with WRONGTYPE and returns false if the value is not a HyperLogLog.
 bool is_hyperloglog(Call& call, const Entry& entry) {
@@ -23,7 +23,7 @@ bool is_hyperloglog(Call& call, const Entry& entry) {
   return false;
 }
 
-std::string_view bytes_of(const Entry& entry) {
+std::string_view hll_bytes(const Entry& entry) {
   Entry::Scratch unused;  // Only integer-encoded strings need this buffer, and a HyperLogLog is never one.
   return entry.bytes(unused);
 }
@@ -33,7 +33,7 @@ Entry* assign_bytes(std::string_view key, Entry* before, std::string_view bytes)
                            : Entry::assign(before, Encoding::kRaw, bytes, true);
 }
 
-bool is_dense(const Entry* entry) { return entry != nullptr && !hll::is_sparse(bytes_of(*entry)); }
+bool is_dense(const Entry* entry) { return entry != nullptr && !hll::is_sparse(hll_bytes(*entry)); }
 
 // Adds elements to a sparse HyperLogLog. Returns the number of register updates, or nullopt if the value is
 // corrupt. Updates are made in `bytes`; if it is empty, `before` is copied into it at the first update.
@@ -67,10 +67,10 @@ void pfadd(Call& call) {
       return {before, changes};
     }
     std::string bytes = before == nullptr ? hll::make() : std::string();
-    const auto raised = add_to_sparse(before != nullptr ? bytes_of(*before) : std::string_view{}, elements,
+    const auto raised = add_to_sparse(before != nullptr ? hll_bytes(*before) : std::string_view{}, elements,
                                       call.db().value_rules().hll_sparse_bytes, bytes);
     if (!raised) {
-      call.reply.error(kDamaged);
+      call.reply.error(kCorruptHllError);
       return {before};
     }
     changes = *raised + (before == nullptr ? 1 : 0);
@@ -97,27 +97,27 @@ constexpr CommandSpec kPfadd{
 };
 
 // Implements PFCOUNT for several keys. The cardinality of their union is not cached.
-void count_together(Call& call) {
+void count_union(Call& call) {
   hll::Registers registers{};
   for (std::size_t i = 1; i < call.size(); ++i) {
     const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry == nullptr) continue;
     if (!is_hyperloglog(call, *entry)) return;
-    if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
+    if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
   }
   call.reply.integer(static_cast<std::int64_t>(hll::estimate(registers)));
 }
 
 void pfcount(Call& call) {
-  if (call.size() > 2) return count_together(call);
+  if (call.size() > 2) return count_union(call);
   const KeyRef key = call.key(1);
   Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) return call.reply.integer(0);
   if (!is_hyperloglog(call, *entry)) return;
-  auto estimate = hll::known_estimate(bytes_of(*entry));
+  auto estimate = hll::known_estimate(hll_bytes(*entry));
   if (!estimate) {
     hll::Registers registers{};
-    if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
+    if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
     estimate = hll::estimate(registers);
     // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
     // identical value.
@@ -155,11 +155,11 @@ void pfmerge(Call& call) {
     if (entry == nullptr) continue;
     if (!is_hyperloglog(call, *entry)) return;
     makes_dense = makes_dense || is_dense(entry);
-    if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
+    if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
   }
   const KeyRef key = call.key(1);
   call.db().edit(key, KeyEvent::kPfadd, [&](Entry* before) {
-    std::string bytes = before != nullptr ? std::string(bytes_of(*before)) : hll::make();
+    std::string bytes = before != nullptr ? std::string(hll_bytes(*before)) : hll::make();
     // These calls cannot fail, because the merge above has validated the destination.
     if (makes_dense) (void)hll::make_dense(bytes);
     for (std::size_t i = 0; i < registers.size(); ++i) {
@@ -190,12 +190,12 @@ constexpr CommandSpec kPfmerge{
 
 // Converts the HyperLogLog to the dense encoding, and sets `has_changed` if it was sparse. Replies with an
 // error and returns false if it is corrupt.
-bool use_registers(Call& call, const KeyRef& key, const Entry& entry, bool& has_changed) {
-  has_changed = hll::is_sparse(bytes_of(entry));
+bool convert_to_dense(Call& call, const KeyRef& key, const Entry& entry, bool& has_changed) {
+  has_changed = hll::is_sparse(hll_bytes(entry));
   if (!has_changed) return true;
-  std::string bytes(bytes_of(entry));
+  std::string bytes(hll_bytes(entry));
   if (!hll::make_dense(bytes)) {
-    call.reply.error(kDamaged);
+    call.reply.error(kCorruptHllError);
     return false;
   }
   call.db().edit(key, KeyEvent::kRecounted,
@@ -211,17 +211,17 @@ void pfdebug(Call& call) {
   bool has_changed = false;
   if (call.is_word(1, "getreg")) {
     hll::Registers registers{};
-    if (!hll::merge(registers, bytes_of(*entry))) return call.reply.error(kDamaged);
-    if (!use_registers(call, key, *entry, has_changed)) return;
+    if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
+    if (!convert_to_dense(call, key, *entry, has_changed)) return;
     call.reply.array(registers.size());
     for (const std::uint8_t value : registers) call.reply.integer(value);
   } else if (call.is_word(1, "decode")) {
-    if (!hll::is_sparse(bytes_of(*entry))) return call.reply.error("ERR HLL encoding is not sparse");
-    call.reply.bulk(hll::describe_runs(bytes_of(*entry)));
+    if (!hll::is_sparse(hll_bytes(*entry))) return call.reply.error("ERR HLL encoding is not sparse");
+    call.reply.bulk(hll::describe_runs(hll_bytes(*entry)));
   } else if (call.is_word(1, "encoding")) {
-    call.reply.status(hll::is_sparse(bytes_of(*entry)) ? "sparse" : "dense");
+    call.reply.status(hll::is_sparse(hll_bytes(*entry)) ? "sparse" : "dense");
   } else if (call.is_word(1, "todense")) {
-    if (use_registers(call, key, *entry, has_changed)) call.reply.integer(has_changed ? 1 : 0);
+    if (convert_to_dense(call, key, *entry, has_changed)) call.reply.integer(has_changed ? 1 : 0);
   } else {
     call.reply.error(fmt::format("ERR Unknown PFDEBUG subcommand '{}'", errors::shown(call.arg(1))));
   }
@@ -246,7 +246,7 @@ constexpr CommandSpec kPfdebug{
 // Checks that the sparse and dense encodings agree, and that the estimate is close to the true cardinality.
 void pfselftest(Call& call) {
   constexpr std::size_t kElements = 100'000;
-  constexpr double kMostWrong = 0.04;  // About five times the HyperLogLog's standard error.
+  constexpr double kMaxRelativeError = 0.04;  // About five times the HyperLogLog's standard error.
   std::string sparse = hll::make();
   std::string dense = hll::make();
   if (!hll::make_dense(dense)) return call.reply.error("TESTFAILED cannot convert an empty HyperLogLog");
@@ -260,9 +260,9 @@ void pfselftest(Call& call) {
     hll::Registers others{};
     if (!hll::merge(registers, sparse) || !hll::merge(others, dense) || registers != others)
       return call.reply.error("TESTFAILED dense/sparse disagree");
-    const auto wrong = std::abs(static_cast<double>(hll::estimate(registers)) - static_cast<double>(i));
-    if (wrong > std::max(1.0, static_cast<double>(i) * kMostWrong))
-      return call.reply.error(fmt::format("TESTFAILED Too big error. card:{} abserr:{}", i, wrong));
+    const auto error = std::abs(static_cast<double>(hll::estimate(registers)) - static_cast<double>(i));
+    if (error > std::max(1.0, static_cast<double>(i) * kMaxRelativeError))
+      return call.reply.error(fmt::format("TESTFAILED Too big error. card:{} abserr:{}", i, error));
   }
   call.reply.ok();
 }

@@ -36,7 +36,7 @@ struct SortOptions {
   // True if there is a GET, or a BY with a "*", even one that a later BY overrides.
   bool has_patterns = false;
   bool is_descending = false;
-  bool by_text = false;
+  bool alpha = false;
   std::int64_t offset = 0;
   std::int64_t count = -1;
   std::size_t target_at = 0;  // The argument index of the STORE key, or 0 if there is none.
@@ -49,11 +49,11 @@ struct SortOptions {
 struct SortElement {
   std::string_view text;
   double weight = 0;
-  std::uint32_t place = 0;  // The element's index before sorting.
+  std::uint32_t index = 0;  // The element's index before sorting.
 };
 
 // An arena that holds copies of the elements in few allocations. Each copy is NUL-terminated for strcoll().
-class Texts {
+class StringArena {
  public:
   std::string_view add(std::string_view text) {
     if (left_ < text.size() + 1) {
@@ -77,10 +77,10 @@ class Texts {
 };
 
 struct SortElements {
-  Texts texts;
+  StringArena arena;
   std::vector<SortElement> all;
   // The sort keys that BY looked up for an ALPHA sort, in the elements' original order.
-  std::vector<std::optional<std::string>> words;
+  std::vector<std::optional<std::string>> sort_keys;
   bool is_set = false;
   bool has_odd_weights = false;
 };
@@ -104,49 +104,49 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
   const bool is_cluster = call.keyspace.context().rules.cluster_mode;
   const bool may_read_others = !call.session.shuts(gate::kRights) ||
                                may_read_any_key_in(*call.session.user, call.command, call.arguments);
-  SortOptions wish;
+  SortOptions options;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
     if (call.is_word(i, "asc") || call.is_word(i, "desc")) {
-      wish.is_descending = call.is_word(i, "desc");
+      options.is_descending = call.is_word(i, "desc");
     } else if (call.is_word(i, "alpha")) {
-      wish.by_text = true;
+      options.alpha = true;
     } else if (more >= 2 && call.is_word(i, "limit")) {
       const auto offset = call.integer(i + 1);
       const auto count = offset ? call.integer(i + 2) : std::nullopt;
       if (!count) return std::nullopt;
-      wish.offset = *offset;
-      wish.count = *count;
+      options.offset = *offset;
+      options.count = *count;
       i += 2;
     } else if (may_store && more >= 1 && call.is_word(i, "store")) {
-      wish.target_at = ++i;
+      options.target_at = ++i;
     } else if (more >= 1 && call.is_word(i, "by")) {
       const std::string_view pattern = call.arg(++i);
-      wish.keeps_order = pattern.find('*') == std::string_view::npos;
-      if (!wish.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
+      options.keeps_order = pattern.find('*') == std::string_view::npos;
+      if (!options.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
         return refuse_in_cluster("BY");
-      if (!wish.keeps_order && !may_read_others)
+      if (!options.keeps_order && !may_read_others)
         return refuse("ERR BY option of SORT denied due to insufficient ACL permissions.");
-      wish.by = wish.keeps_order ? std::nullopt : std::optional(pattern);
-      wish.has_patterns = wish.has_patterns || !wish.keeps_order;
+      options.by = options.keeps_order ? std::nullopt : std::optional(pattern);
+      options.has_patterns = options.has_patterns || !options.keeps_order;
     } else if (more >= 1 && call.is_word(i, "get")) {
       const std::string_view pattern = call.arg(++i);
       if (is_cluster && pattern != "#" && !stays_in_slot(pattern, call.arg(1)))
         return refuse_in_cluster("GET");
       if (!may_read_others)
         return refuse("ERR GET option of SORT denied due to insufficient ACL permissions.");
-      wish.gets.push_back(pattern);
-      wish.has_patterns = true;
+      options.gets.push_back(pattern);
+      options.has_patterns = true;
     } else {
       return refuse(errors::kSyntax);
     }
   }
-  return wish;
+  return options;
 }
 
 // Resolves a BY or GET pattern: substitutes `element` for the "*" and returns the string at that key, or the
 // hash field named after "->". The pattern "#" returns the element itself.
-std::optional<std::string> look_up(Call& call, std::string_view pattern, std::string_view element) {
+std::optional<std::string> look_up_pattern(Call& call, std::string_view pattern, std::string_view element) {
   if (pattern == "#") return std::string(element);
   const std::size_t star = pattern.find('*');
   if (star == std::string_view::npos) return std::nullopt;
@@ -168,18 +168,18 @@ std::optional<std::string> look_up(Call& call, std::string_view pattern, std::st
 }
 
 // The offset and count of LIMIT, clamped to a collection of `size` elements.
-struct Range {
-  Range(const SortOptions& wish, std::size_t size) {
+struct SortRange {
+  SortRange(const SortOptions& options, std::size_t size) {
     const auto all = static_cast<std::int64_t>(size);
-    const std::int64_t from = std::clamp<std::int64_t>(wish.offset, 0, all);
+    const std::int64_t from = std::clamp<std::int64_t>(options.offset, 0, all);
     first = static_cast<std::size_t>(from);
-    count = static_cast<std::size_t>(wish.count < 0 ? all - from : std::min(wish.count, all - from));
+    count = static_cast<std::size_t>(options.count < 0 ? all - from : std::min(options.count, all - from));
   }
   std::size_t first;
   std::size_t count;
 };
 
-std::size_t size_of(const Entry& entry) {
+std::size_t collection_size(const Entry& entry) {
   switch (entry.type()) {
     case ValueType::kList: return ListView(entry).size();
     case ValueType::kSet: return SetView(entry).size();
@@ -189,13 +189,13 @@ std::size_t size_of(const Entry& entry) {
 
 // Copies the elements in `range` in the collection's own order. `backwards` reverses the order of a list or
 // sorted set.
-void read_elements(const Entry& entry, const Range& range, bool backwards, SortElements& into) {
+void read_elements(const Entry& entry, const SortRange& range, bool backwards, SortElements& into) {
   if (range.count == 0) return;
   into.all.reserve(range.count);
   const auto take = [&](std::string_view text) {
-    into.all.push_back({.text = into.texts.add(text), .place = static_cast<std::uint32_t>(into.all.size())});
+    into.all.push_back({.text = into.arena.add(text), .index = static_cast<std::uint32_t>(into.all.size())});
   };
-  const std::size_t first = backwards ? size_of(entry) - 1 - range.first : range.first;
+  const std::size_t first = backwards ? collection_size(entry) - 1 - range.first : range.first;
   if (entry.type() == ValueType::kList) {
     ListView::Scratch scratch;
     ListView(entry).walk(first, range.count, backwards, [&](const packed::Element& element) {
@@ -226,19 +226,19 @@ std::optional<double> weight_of(std::string_view text) {
 
 // Computes each element's sort key, using the BY pattern if there is one. Returns false if a numeric sort
 // meets a value that is not a number.
-bool weigh(Call& call, const SortOptions& wish, SortElements& elements) {
+bool load_sort_keys(Call& call, const SortOptions& options, SortElements& elements) {
   bool are_numbers = true;
-  if (wish.by_text && wish.by) elements.words.resize(elements.all.size());
-  if (wish.by_text && !wish.by) return true;
+  if (options.alpha && options.by) elements.sort_keys.resize(elements.all.size());
+  if (options.alpha && !options.by) return true;
   for (SortElement& element : elements.all) {
-    auto found = wish.by ? look_up(call, *wish.by, element.text) : std::nullopt;
-    if (wish.by && !found) continue;
-    if (wish.by_text) {
-      elements.words[element.place] = std::move(found);
+    auto found = options.by ? look_up_pattern(call, *options.by, element.text) : std::nullopt;
+    if (options.by && !found) continue;
+    if (options.alpha) {
+      elements.sort_keys[element.index] = std::move(found);
     } else {
       const std::string_view text = found ? std::string_view(*found) : element.text;
       const auto weight = weight_of(text);
-      if (wish.target_at != 0 && is_odd_number(text)) elements.has_odd_weights = true;
+      if (options.target_at != 0 && is_odd_number(text)) elements.has_odd_weights = true;
       are_numbers = are_numbers && weight.has_value();
       element.weight = weight.value_or(0);
     }
@@ -253,21 +253,21 @@ int compare_text(std::string_view a, std::string_view b, bool by_bytes) {
 }
 
 // Sorts the elements and discards those outside LIMIT. The sort is stable.
-void put_in_order(SortElements& elements, const SortOptions& wish) {
-  const Range range(wish, elements.all.size());
-  const bool by_bytes = wish.target_at != 0;
+void sort_elements(SortElements& elements, const SortOptions& options) {
+  const SortRange range(options, elements.all.size());
+  const bool by_bytes = options.target_at != 0;
   const auto compare = [&](const SortElement& a, const SortElement& b) {
-    if (!wish.by_text) return a.text.compare(b.text);
-    if (!wish.by) return compare_text(a.text, b.text, by_bytes);
-    const auto& first = elements.words[a.place];
-    const auto& second = elements.words[b.place];
+    if (!options.alpha) return a.text.compare(b.text);
+    if (!options.by) return compare_text(a.text, b.text, by_bytes);
+    const auto& first = elements.sort_keys[a.index];
+    const auto& second = elements.sort_keys[b.index];
     if (!first || !second) return static_cast<int>(first.has_value()) - static_cast<int>(second.has_value());
     return compare_text(*first, *second, by_bytes);
   };
   const auto is_before = [&](const SortElement& a, const SortElement& b) {
-    if (a.weight != b.weight) return (a.weight < b.weight) != wish.is_descending;
+    if (a.weight != b.weight) return (a.weight < b.weight) != options.is_descending;
     const int order = compare(a, b);
-    return order != 0 ? (order < 0) != wish.is_descending : a.place < b.place;
+    return order != 0 ? (order < 0) != options.is_descending : a.index < b.index;
   };
   auto& all = elements.all;
   const auto first = all.begin() + static_cast<std::ptrdiff_t>(range.first);
@@ -281,12 +281,12 @@ void put_in_order(SortElements& elements, const SortOptions& wish) {
   all.erase(all.begin(), first);
 }
 
-void reply_sorted(Call& call, const SortOptions& wish, const std::vector<SortElement>& elements) {
-  call.reply.array(elements.size() * std::max<std::size_t>(wish.gets.size(), 1));
+void reply_sorted(Call& call, const SortOptions& options, const std::vector<SortElement>& elements) {
+  call.reply.array(elements.size() * std::max<std::size_t>(options.gets.size(), 1));
   for (const SortElement& element : elements) {
-    if (wish.gets.empty()) call.reply.bulk(element.text);
-    for (const std::string_view pattern : wish.gets) {
-      const auto found = look_up(call, pattern, element.text);
+    if (options.gets.empty()) call.reply.bulk(element.text);
+    for (const std::string_view pattern : options.gets) {
+      const auto found = look_up_pattern(call, pattern, element.text);
       found ? call.reply.bulk(*found) : call.reply.null();
     }
   }
@@ -295,51 +295,53 @@ void reply_sorted(Call& call, const SortOptions& wish, const std::vector<SortEle
 // Returns whether SORT with STORE must be propagated as DEL and RPUSH, because a replica could not reproduce
 // the result. Redis 7.0 rejects BY and GET patterns in cluster mode, later versions reject weights such as
 // hexadecimal floats, and any replica would read expired hash fields that have not been deleted yet.
-bool is_told_as_list(const Call& call, const SortOptions& wish, const SortElements& elements) {
+bool must_propagate_result(const Call& call, const SortOptions& options, const SortElements& elements) {
   if (call.effects == nullptr) return false;
   // Ties keep the order of the set's hash table, which differs between servers.
-  if (elements.is_set && wish.by_text && wish.by) return true;
-  return elements.has_odd_weights || (wish.has_patterns && (call.keyspace.context().rules.cluster_mode ||
-                                                            call.db().expiring_hashes() > 0));
+  if (elements.is_set && options.alpha && options.by) return true;
+  return elements.has_odd_weights || (options.has_patterns && (call.keyspace.context().rules.cluster_mode ||
+                                                               call.db().expiring_hashes() > 0));
 }
 
 void propagate_list(Call& call, std::string_view target, const std::vector<std::string>& values) {
-  constexpr std::size_t kAtOnce = 1024;
+  constexpr std::size_t kElementsPerCommand = 1024;
   const EffectUnit unit(call);
   call.propagate({"DEL", target});
-  for (std::size_t from = 0; from < values.size(); from += kAtOnce) {
+  for (std::size_t from = 0; from < values.size(); from += kElementsPerCommand) {
     std::vector<std::string_view> push{"RPUSH", target};
-    for (std::size_t i = from; i < std::min(from + kAtOnce, values.size()); ++i) push.emplace_back(values[i]);
+    for (std::size_t i = from; i < std::min(from + kElementsPerCommand, values.size()); ++i)
+      push.emplace_back(values[i]);
     call.propagate(push);
   }
 }
 
-void store_sorted(Call& call, const SortOptions& wish, const SortElements& elements) {
-  const KeyRef target = call.key(wish.target_at);
+void store_sorted(Call& call, const SortOptions& options, const SortElements& elements) {
+  const KeyRef target = call.key(options.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
-  const bool tells_list = is_told_as_list(call, wish, elements);
-  std::vector<std::string> told;
+  const bool propagates_result = must_propagate_result(call, options, elements);
+  std::vector<std::string> propagated;
   const auto push = [&](std::string_view value) {
     list.push(List::End::kTail, value);
-    if (tells_list) told.emplace_back(value);
+    if (propagates_result) propagated.emplace_back(value);
   };
   for (const SortElement& element : elements.all) {
-    if (wish.gets.empty()) push(element.text);
-    for (const std::string_view pattern : wish.gets) push(look_up(call, pattern, element.text).value_or(""));
+    if (options.gets.empty()) push(element.text);
+    for (const std::string_view pattern : options.gets)
+      push(look_up_pattern(call, pattern, element.text).value_or(""));
   }
   const std::size_t size = list.size();
   const bool has_changed = store_value(call, target, OwnedEntry(list.entry()), KeyEvent::kSortstore, size);
-  if (has_changed && tells_list) propagate_list(call, target.bytes, told);
+  if (has_changed && propagates_result) propagate_list(call, target.bytes, propagated);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
 void sort(Call& call, bool may_store) {
-  auto wish = read_sort_options(call, may_store);
-  if (!wish) return;
+  auto options = read_sort_options(call, may_store);
+  if (!options) return;
   // While the slot is being migrated, BY and GET would miss the keys on the other node, so ask the client to
   // retry.
   const Router* const router = call.node.facts.router;
-  if (router != nullptr && call.origin != CallOrigin::kPrimary && wish->reads_other_keys() &&
+  if (router != nullptr && call.origin != CallOrigin::kPrimary && options->reads_other_keys() &&
       router->is_moving(slot_of_key(call.arg(1))))
     return call.reply.error(errors::kTryAgain);
   const Entry* entry = call.db().find(call.key(1), Use::kRead);
@@ -351,20 +353,21 @@ void sort(Call& call, bool may_store) {
     elements.is_set = type == ValueType::kSet;
     // A set's iteration order differs between servers, so force an ALPHA sort if the result is stored or used
     // by a script.
-    if (wish->keeps_order && type == ValueType::kSet && (wish->target_at != 0 || call.is_of_script())) {
-      wish->keeps_order = false;
-      wish->by_text = true;
+    if (options->keeps_order && type == ValueType::kSet && (options->target_at != 0 || call.is_of_script())) {
+      options->keeps_order = false;
+      options->alpha = true;
     }
-    if (wish->keeps_order) {
-      const bool backwards = wish->is_descending && type != ValueType::kSet;
-      read_elements(*entry, Range(*wish, size_of(*entry)), backwards, elements);
+    if (options->keeps_order) {
+      const bool backwards = options->is_descending && type != ValueType::kSet;
+      read_elements(*entry, SortRange(*options, collection_size(*entry)), backwards, elements);
     } else {
-      read_elements(*entry, Range({}, size_of(*entry)), false, elements);
-      if (!weigh(call, *wish, elements)) return call.reply.error(errors::kSortedNotNumbers);
-      put_in_order(elements, *wish);
+      read_elements(*entry, SortRange({}, collection_size(*entry)), false, elements);
+      if (!load_sort_keys(call, *options, elements)) return call.reply.error(errors::kSortedNotNumbers);
+      sort_elements(elements, *options);
     }
   }
-  wish->target_at != 0 ? store_sorted(call, *wish, elements) : reply_sorted(call, *wish, elements.all);
+  options->target_at != 0 ? store_sorted(call, *options, elements)
+                          : reply_sorted(call, *options, elements.all);
 }
 
 // Finds SORT's source key and the key of its last STORE option.

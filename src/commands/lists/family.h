@@ -49,7 +49,7 @@ struct ListRange {
   std::size_t first = 0;
   std::size_t count = 0;
 };
-[[nodiscard]] inline ListRange range_of(std::int64_t start, std::int64_t stop, std::size_t size) {
+[[nodiscard]] inline ListRange list_range_of(std::int64_t start, std::int64_t stop, std::size_t size) {
   const std::int64_t first = std::max<std::int64_t>(from_head(start, size), 0);
   const std::int64_t last = std::min(from_head(stop, size), static_cast<std::int64_t>(size) - 1);
   if (first > last) return {};
@@ -58,6 +58,6 @@ struct ListRange {
 
 inline constexpr ArgSpec kListEnds[] = {word_arg("left", "LEFT"), word_arg("right", "RIGHT")};
 
-inline constexpr ArgSpec kPlacesArgs[] = {key_arg(), int_arg("start"), int_arg("stop")};
+inline constexpr ArgSpec kListRangeArgs[] = {key_arg(), int_arg("start"), int_arg("stop")};
 
 }  // namespace skein

@@ -8,28 +8,28 @@ namespace skein {
 
 namespace {
 
-struct Ends {
+struct MoveEnds {
   ListEnd from;
   ListEnd to;
 };
 
 // Moves one element and replies with it. The source must be a list, and the destination must be a list or not
 // exist.
-void move_element(Call& call, const Ends& ends) {
+void move_element(Call& call, const MoveEnds& ends) {
   const KeyRef source = call.key(1);
   const KeyRef target = call.key(2);
-  const bool goes_round = source.bytes == target.bytes;
+  const bool is_same_list = source.bytes == target.bytes;
   const ListView from(*call.db().find(source, Use::kChange));
   const std::size_t at = ends.from == ListEnd::kHead ? 0 : from.size() - 1;
   ListView::Scratch scratch;
   const std::string element(from.at(at, scratch));
   // The keyspace notification for the push comes before the one for the pop.
   edit_list(call, target, push_event(ends.to), [&](ListEditor& list) {
-    if (goes_round) list.erase(at, 1);
+    if (is_same_list) list.erase(at, 1);
     list.push(ends.to, element);
     return 1U;
   });
-  if (goes_round) {
+  if (is_same_list) {
     call.db().tell(source, pop_event(ends.from));
   } else {
     // Redis counts the move as one change since the last save, so the pop is not counted.
@@ -42,29 +42,29 @@ void move_element(Call& call, const Ends& ends) {
   call.reply.bulk(element);
 }
 
-enum class Moved : std::uint8_t { kYes, kRefused, kNothingThere };
+enum class Moved : std::uint8_t { kYes, kRefused, kSourceEmpty };
 
-Moved move_if_any(Call& call, const Ends& ends) {
+Moved move_if_any(Call& call, const MoveEnds& ends) {
   const auto source = find_wanted(call, call.key(1), ValueType::kList);
   if (!source) return Moved::kRefused;
-  if (*source == nullptr) return Moved::kNothingThere;
+  if (*source == nullptr) return Moved::kSourceEmpty;
   const Entry* target = call.db().find(call.key(2), Use::kChange);
   if (target != nullptr && !is_of_type(call, *target, ValueType::kList)) return Moved::kRefused;
   move_element(call, ends);
   return Moved::kYes;
 }
 
-std::optional<Ends> read_ends(Call& call) {
+std::optional<MoveEnds> read_ends(Call& call) {
   const auto from = read_end(call, 3);
   const auto to = from ? read_end(call, 4) : std::nullopt;
-  return to ? std::optional(Ends{*from, *to}) : std::nullopt;
+  return to ? std::optional(MoveEnds{*from, *to}) : std::nullopt;
 }
 
-constexpr Ends kRound{ListEnd::kTail, ListEnd::kHead};
+constexpr MoveEnds kTailToHead{ListEnd::kTail, ListEnd::kHead};
 
 void lmove(Call& call) {
   const auto ends = read_ends(call);
-  if (ends && move_if_any(call, *ends) == Moved::kNothingThere) call.reply.null();
+  if (ends && move_if_any(call, *ends) == Moved::kSourceEmpty) call.reply.null();
 }
 
 constexpr ArgSpec kLmoveArgs[] = {key_arg("source"), key_arg("destination", 1),
@@ -85,7 +85,7 @@ constexpr CommandSpec kLmove{
 };
 
 void rpoplpush(Call& call) {
-  if (move_if_any(call, kRound) == Moved::kNothingThere) call.reply.null();
+  if (move_if_any(call, kTailToHead) == Moved::kSourceEmpty) call.reply.null();
 }
 
 constexpr ArgSpec kRpoplpushArgs[] = {key_arg("source"), key_arg("destination", 1)};
@@ -109,11 +109,12 @@ constexpr CommandSpec kRpoplpush{
 
 // Moves an element, or blocks the client if the source is empty. The move is propagated as `effect`, the
 // non-blocking form of the command.
-void wait_to_move(Call& call, const Ends& ends, MonoTime until, std::span<const std::string_view> effect) {
+void move_or_block(Call& call, const MoveEnds& ends, MonoTime until,
+                   std::span<const std::string_view> effect) {
   switch (move_if_any(call, ends)) {
     case Moved::kYes: return call.propagate(effect);
     case Moved::kRefused: return;
-    case Moved::kNothingThere: break;
+    case Moved::kSourceEmpty: break;
   }
   if (!may_wait(call)) return call.reply.null();
   wait_for_keys(call, ValueType::kList, call.arguments.subspan(1, 1), until);
@@ -124,7 +125,7 @@ void blmove(Call& call) {
   const auto until = ends ? read_timeout(call, 5) : std::nullopt;
   if (!until) return;
   const std::string_view effect[] = {"LMOVE", call.arg(1), call.arg(2), call.arg(3), call.arg(4)};
-  wait_to_move(call, *ends, *until, effect);
+  move_or_block(call, *ends, *until, effect);
 }
 
 constexpr ArgSpec kBlmoveArgs[] = {key_arg("source"), key_arg("destination", 1),
@@ -149,7 +150,7 @@ void brpoplpush(Call& call) {
   const auto until = read_timeout(call, 3);
   if (!until) return;
   const std::string_view effect[] = {"RPOPLPUSH", call.arg(1), call.arg(2)};
-  wait_to_move(call, kRound, *until, effect);
+  move_or_block(call, kTailToHead, *until, effect);
 }
 
 constexpr ArgSpec kBrpoplpushArgs[] = {key_arg("source"), key_arg("destination", 1), double_arg("timeout")};

@@ -16,7 +16,7 @@ std::optional<ListEnd> read_end(Call& call, std::size_t position) {
 namespace {
 
 // Pops `count` elements and adds each to the reply. The list must have at least that many.
-void take(Call& call, ListEditor& list, ListEnd end, std::size_t count) {
+void pop_elements(Call& call, ListEditor& list, ListEnd end, std::size_t count) {
   const bool from_tail = end == ListEnd::kTail;
   const std::size_t size = list.size();
   ListView::Scratch scratch;
@@ -28,7 +28,7 @@ void take(Call& call, ListEditor& list, ListEnd end, std::size_t count) {
   list.erase(from_tail ? size - count : 0, count);
 }
 
-void pop(Call& call, ListEnd end) {
+void list_pop(Call& call, ListEnd end) {
   if (call.size() > 3) return call.reply.error(errors::wrong_arity(call.command.name));
   const bool is_counted = call.size() == 3;
   const auto wanted = is_counted ? read_count(call, 2) : std::optional<std::size_t>(1);
@@ -40,12 +40,12 @@ void pop(Call& call, ListEnd end) {
     }
     const std::size_t count = std::min(*wanted, list.size());
     if (is_counted) call.reply.array(count);
-    if (count > 0) take(call, list, end, count);
+    if (count > 0) pop_elements(call, list, end, count);
     return count;
   });
 }
 
-void lpop(Call& call) { pop(call, ListEnd::kHead); }
+void lpop(Call& call) { list_pop(call, ListEnd::kHead); }
 
 constexpr ArgSpec kLpopArgs[] = {key_arg(), optional(since("6.2.0", int_arg("count")))};
 constexpr HistoryEntry kLpopHistory[] = {{"6.2.0", "The `count` argument."}};
@@ -64,7 +64,7 @@ constexpr CommandSpec kLpop{
     .handler = lpop,
 };
 
-void rpop(Call& call) { pop(call, ListEnd::kTail); }
+void rpop(Call& call) { list_pop(call, ListEnd::kTail); }
 
 constexpr CommandSpec kRpop{
     .name = "RPOP",
@@ -81,10 +81,10 @@ constexpr CommandSpec kRpop{
     .handler = rpop,
 };
 
-std::string_view pop_name(ListEnd end) { return end == ListEnd::kHead ? "LPOP" : "RPOP"; }
+std::string_view list_pop_name(ListEnd end) { return end == ListEnd::kHead ? "LPOP" : "RPOP"; }
 
 // Implements BLPOP and BRPOP, which are propagated as an LPOP or RPOP of the key that was served.
-void blocking_pop(Call& call, ListEnd end) {
+void blocking_list_pop(Call& call, ListEnd end) {
   const std::size_t last = call.size() - 1;
   const auto until = read_timeout(call, last);
   if (!until) return;
@@ -92,15 +92,15 @@ void blocking_pop(Call& call, ListEnd end) {
     edit_list(call, key, pop_event(end), [&](ListEditor& list) {
       call.reply.array(2);
       call.reply.bulk(key.bytes);
-      take(call, list, end, 1);
+      pop_elements(call, list, end, 1);
       return 1U;
     });
-    call.propagate({pop_name(end), key.bytes});
+    call.propagate({list_pop_name(end), key.bytes});
   });
   if (!is_answered) wait_for_keys(call, ValueType::kList, call.arguments.subspan(1, last - 1), *until);
 }
 
-void blpop(Call& call) { blocking_pop(call, ListEnd::kHead); }
+void blpop(Call& call) { blocking_list_pop(call, ListEnd::kHead); }
 
 constexpr ArgSpec kBlpopArgs[] = {multiple(key_arg()), double_arg("timeout")};
 constexpr HistoryEntry kBlpopHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
@@ -119,7 +119,7 @@ constexpr CommandSpec kBlpop{
     .handler = blpop,
 };
 
-void brpop(Call& call) { blocking_pop(call, ListEnd::kTail); }
+void brpop(Call& call) { blocking_list_pop(call, ListEnd::kTail); }
 
 constexpr CommandSpec kBrpop{
     .name = "BRPOP",
@@ -138,26 +138,26 @@ constexpr CommandSpec kBrpop{
 
 // Pops from the first non-empty list for LMPOP or BLMPOP. Returns false without replying if all lists are
 // empty.
-bool pop_some(Call& call, const MultiPopOptions& wish) {
-  const ListEnd end = wish.is_second_end ? ListEnd::kTail : ListEnd::kHead;
-  const std::size_t behind = wish.first_key + wish.keys;
-  return take_from_first(call, wish.first_key, behind, ValueType::kList, [&](const KeyRef& key) {
+bool list_multi_pop(Call& call, const MultiPopOptions& options) {
+  const ListEnd end = options.is_second_end ? ListEnd::kTail : ListEnd::kHead;
+  const std::size_t keys_end = options.first_key + options.keys;
+  return take_from_first(call, options.first_key, keys_end, ValueType::kList, [&](const KeyRef& key) {
     std::size_t count = 0;
     edit_list(call, key, pop_event(end), [&](ListEditor& list) {
-      count = std::min(wish.count, list.size());
+      count = std::min(options.count, list.size());
       call.reply.array(2);
       call.reply.bulk(key.bytes);
       call.reply.array(count);
-      take(call, list, end, count);
+      pop_elements(call, list, end, count);
       return count;
     });
-    call.propagate({pop_name(end), key.bytes, Digits{static_cast<std::int64_t>(count)}});
+    call.propagate({list_pop_name(end), key.bytes, Digits{static_cast<std::int64_t>(count)}});
   });
 }
 
 void lmpop(Call& call) {
-  const auto wish = read_pop_wish(call, 1, "left", "right");
-  if (wish && !pop_some(call, *wish)) call.reply.null_array();
+  const auto options = read_pop_wish(call, 1, "left", "right");
+  if (options && !list_multi_pop(call, *options)) call.reply.null_array();
 }
 
 constexpr ArgSpec kLmpopArgs[] = {int_arg("numkeys"), multiple(key_arg()), one_of("where", kListEnds),
@@ -178,10 +178,10 @@ constexpr CommandSpec kLmpop{
 };
 
 void blmpop(Call& call) {
-  const auto wish = read_pop_wish(call, 2, "left", "right");
-  const auto until = wish ? read_timeout(call, 1) : std::nullopt;
-  if (!until || pop_some(call, *wish)) return;
-  wait_for_keys(call, ValueType::kList, call.arguments.subspan(wish->first_key, wish->keys), *until);
+  const auto options = read_pop_wish(call, 2, "left", "right");
+  const auto until = options ? read_timeout(call, 1) : std::nullopt;
+  if (!until || list_multi_pop(call, *options)) return;
+  wait_for_keys(call, ValueType::kList, call.arguments.subspan(options->first_key, options->keys), *until);
 }
 
 constexpr ArgSpec kBlmpopArgs[] = {double_arg("timeout"), int_arg("numkeys"), multiple(key_arg()),

@@ -9,10 +9,10 @@ namespace skein {
 
 namespace {
 
-void push(Call& call, ListEnd end, bool makes_list) {
+void list_push(Call& call, ListEnd end, bool creates_list) {
   std::size_t size = 0;
   const bool done = edit_list(call, call.key(1), push_event(end), [&](ListEditor& list) -> std::size_t {
-    if (!makes_list && list.empty()) return 0;
+    if (!creates_list && list.empty()) return 0;
     list.push_all(end, call.arguments.subspan(2));
     size = list.size();
     return call.size() - 2;
@@ -20,7 +20,7 @@ void push(Call& call, ListEnd end, bool makes_list) {
   if (done) call.reply.integer(static_cast<std::int64_t>(size));
 }
 
-void lpush(Call& call) { push(call, ListEnd::kHead, true); }
+void lpush(Call& call) { list_push(call, ListEnd::kHead, true); }
 
 constexpr ArgSpec kLpushArgs[] = {key_arg(), multiple(text_arg("element"))};
 constexpr HistoryEntry kLpushHistory[] = {{"2.4.0", "Takes several elements."}};
@@ -39,7 +39,7 @@ constexpr CommandSpec kLpush{
     .handler = lpush,
 };
 
-void rpush(Call& call) { push(call, ListEnd::kTail, true); }
+void rpush(Call& call) { list_push(call, ListEnd::kTail, true); }
 
 constexpr CommandSpec kRpush{
     .name = "RPUSH",
@@ -56,7 +56,7 @@ constexpr CommandSpec kRpush{
     .handler = rpush,
 };
 
-void lpushx(Call& call) { push(call, ListEnd::kHead, false); }
+void lpushx(Call& call) { list_push(call, ListEnd::kHead, false); }
 
 constexpr HistoryEntry kLpushxHistory[] = {{"4.0.0", "Takes several elements."}};
 constexpr CommandSpec kLpushx{
@@ -74,7 +74,7 @@ constexpr CommandSpec kLpushx{
     .handler = lpushx,
 };
 
-void rpushx(Call& call) { push(call, ListEnd::kTail, false); }
+void rpushx(Call& call) { list_push(call, ListEnd::kTail, false); }
 
 constexpr CommandSpec kRpushx{
     .name = "RPUSHX",

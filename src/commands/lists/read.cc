@@ -36,7 +36,7 @@ void lrange(Call& call) {
   const Entry* entry = read_list(call, [&] { call.reply.array(0); });
   if (entry == nullptr) return;
   const ListView list(*entry);
-  const ListRange range = range_of(*start, *stop, list.size());
+  const ListRange range = list_range_of(*start, *stop, list.size());
   call.reply.array(range.count);
   ListView::Scratch scratch;
   list.walk(range.first, range.count, false, [&](const packed::Element& element) {
@@ -55,7 +55,7 @@ constexpr CommandSpec kLrange{
     .flags = flag::kReadOnly,
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kPlacesArgs,
+    .args = kListRangeArgs,
     .handler = lrange,
 };
 
@@ -86,10 +86,10 @@ constexpr CommandSpec kLindex{
     .handler = lindex,
 };
 
-struct Wish {
+struct LposOptions {
   std::int64_t rank = 1;                  // The first match to return. Negative ranks search backwards.
   std::optional<std::size_t> count = {};  // COUNT 0 means all matches. Without COUNT, reply with one index.
-  std::size_t most = 0;                   // The maximum number of elements to compare, or 0 for no limit.
+  std::size_t max_len = 0;                // The maximum number of elements to compare, or 0 for no limit.
 };
 
 constexpr ArgSpec kLposArgs[] = {key_arg(), text_arg("element"), optional(int_arg("rank", "RANK")),
@@ -98,8 +98,8 @@ constexpr ArgSpec kLposArgs[] = {key_arg(), text_arg("element"), optional(int_ar
 constexpr OptionTable kLposOptions(kLposArgs);
 
 // Parses the options of LPOS. Replies with an error and returns nullopt if they are invalid.
-std::optional<Wish> read_wish(Call& call) {
-  Wish wish;
+std::optional<LposOptions> read_lpos_options(Call& call) {
+  LposOptions options;
   const auto natural = [&](std::size_t position, std::string_view refusal) -> std::optional<std::size_t> {
     const auto number = parse_int64(call.arg(position));
     if (number && *number >= 0) return static_cast<std::size_t>(*number);
@@ -120,54 +120,56 @@ std::optional<Wish> read_wish(Call& call) {
               "to start from the end of the list");
           return std::nullopt;
         }
-        wish.rank = *rank;
+        options.rank = *rank;
         break;
       }
       case kLposOptions["COUNT"]:
-        wish.count = natural(given.value(), "ERR COUNT can't be negative");
-        if (!wish.count) return std::nullopt;
+        options.count = natural(given.value(), "ERR COUNT can't be negative");
+        if (!options.count) return std::nullopt;
         break;
       default: {
-        const auto most = natural(given.value(), "ERR MAXLEN can't be negative");
-        if (!most) return std::nullopt;
-        wish.most = *most;
+        const auto max_len = natural(given.value(), "ERR MAXLEN can't be negative");
+        if (!max_len) return std::nullopt;
+        options.max_len = *max_len;
       }
     }
   }
   if (given.is_refused()) return std::nullopt;
-  return wish;
+  return options;
 }
 
 void lpos(Call& call) {
-  const auto wish = read_wish(call);
-  if (!wish) return;
-  const auto none = [&] { wish->count ? call.reply.array(0) : call.reply.null(); };
+  const auto options = read_lpos_options(call);
+  if (!options) return;
+  const auto none = [&] { options->count ? call.reply.array(0) : call.reply.null(); };
   const Entry* entry = read_list(call, none);
   if (entry == nullptr) return;
   const ListView list(*entry);
-  const bool backwards = wish->rank < 0;
+  const bool backwards = options->rank < 0;
   // Negate the rank as an unsigned number, because negating INT64_MIN would overflow.
   std::uint64_t to_skip =
-      (backwards ? -static_cast<std::uint64_t>(wish->rank) : static_cast<std::uint64_t>(wish->rank)) - 1;
-  if (wish->rank == INT64_MIN) to_skip = 0;  // Redis skips no matches for this rank.
-  const std::size_t wanted = wish->count ? (*wish->count == 0 ? SIZE_MAX : *wish->count) : 1;
+      (backwards ? -static_cast<std::uint64_t>(options->rank) : static_cast<std::uint64_t>(options->rank)) -
+      1;
+  if (options->rank == INT64_MIN) to_skip = 0;  // Redis skips no matches for this rank.
+  const std::size_t wanted = options->count ? (*options->count == 0 ? SIZE_MAX : *options->count) : 1;
   const packed::Wanted element(call.arg(2));
-  std::vector<std::size_t> places;
+  std::vector<std::size_t> indexes;
   std::size_t index = backwards ? list.size() - 1 : 0;
-  list.walk(index, wish->most == 0 ? list.size() : wish->most, backwards, [&](const packed::Element& at) {
-    if (element.is(at)) {
-      if (to_skip == 0) {
-        places.push_back(index);
-      } else {
-        --to_skip;
-      }
-    }
-    backwards ? --index : ++index;
-    return places.size() < wanted;
-  });
-  if (!wish->count && places.empty()) return none();
-  if (wish->count) call.reply.array(places.size());
-  for (const std::size_t place : places) call.reply.integer(static_cast<std::int64_t>(place));
+  list.walk(index, options->max_len == 0 ? list.size() : options->max_len, backwards,
+            [&](const packed::Element& at) {
+              if (element.is(at)) {
+                if (to_skip == 0) {
+                  indexes.push_back(index);
+                } else {
+                  --to_skip;
+                }
+              }
+              backwards ? --index : ++index;
+              return indexes.size() < wanted;
+            });
+  if (!options->count && indexes.empty()) return none();
+  if (options->count) call.reply.array(indexes.size());
+  for (const std::size_t position : indexes) call.reply.integer(static_cast<std::int64_t>(position));
 }
 
 constexpr CommandSpec kLpos{

@@ -11,35 +11,35 @@ namespace {
 // number removed.
 std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t count, bool backwards) {
   const packed::Wanted wanted(text);
-  std::vector<std::size_t> places;
+  std::vector<std::size_t> indexes;
   std::size_t index = backwards ? list.size() - 1 : 0;
   ListView(*list.entry()).walk(index, list.size(), backwards, [&](const packed::Element& element) {
-    if (wanted.is(element)) places.push_back(index);
+    if (wanted.is(element)) indexes.push_back(index);
     backwards ? --index : ++index;
-    return places.size() < count;
+    return indexes.size() < count;
   });
   // Erase from the highest index down, so that the other indexes stay valid. Adjacent matches are erased
   // together.
-  if (!backwards) std::reverse(places.begin(), places.end());
-  for (std::size_t i = 0; i < places.size();) {
+  if (!backwards) std::reverse(indexes.begin(), indexes.end());
+  for (std::size_t i = 0; i < indexes.size();) {
     std::size_t run = 1;
-    while (i + run < places.size() && places[i + run] + run == places[i]) ++run;
-    list.erase(places[i] + 1 - run, run);
+    while (i + run < indexes.size() && indexes[i + run] + run == indexes[i]) ++run;
+    list.erase(indexes[i] + 1 - run, run);
     i += run;
   }
-  return places.size();
+  return indexes.size();
 }
 
 void lrem(Call& call) {
   const auto count =
       call.compat().refuses_minimum_in_lpos_and_lrem ? read_signed_count(call, 2) : call.integer(2);
   if (!count) return;
-  const std::size_t most = *count == 0  ? SIZE_MAX
-                           : *count < 0 ? -static_cast<std::size_t>(*count)
-                                        : static_cast<std::size_t>(*count);
+  const std::size_t limit = *count == 0  ? SIZE_MAX
+                            : *count < 0 ? -static_cast<std::size_t>(*count)
+                                         : static_cast<std::size_t>(*count);
   std::size_t removed = 0;
   const bool done = edit_list(call, call.key(1), KeyEvent::kLrem, [&](ListEditor& list) -> std::size_t {
-    if (!list.empty()) removed = remove_equal(list, call.arg(3), most, *count < 0);
+    if (!list.empty()) removed = remove_equal(list, call.arg(3), limit, *count < 0);
     return removed;
   });
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
@@ -64,12 +64,12 @@ void ltrim(Call& call) {
   const auto start = call.integer(2);
   const auto stop = start ? call.integer(3) : std::nullopt;
   if (!stop) return;
-  bool is_whole = false;
+  bool is_unchanged = false;
   const bool done = edit_list(call, call.key(1), KeyEvent::kLtrim, [&](ListEditor& list) -> std::size_t {
     const std::size_t size = list.size();
     if (size == 0) return 0;
-    const ListRange kept = range_of(*start, *stop, size);
-    is_whole = kept.count == size;
+    const ListRange kept = list_range_of(*start, *stop, size);
+    is_unchanged = kept.count == size;
     const std::size_t end = kept.first + kept.count;
     if (end < size) list.erase(end, size - end);
     if (kept.first > 0) list.erase(0, kept.first);
@@ -77,7 +77,7 @@ void ltrim(Call& call) {
   });
   if (!done) return;
   // Like Redis, send the keyspace notification even if nothing was trimmed.
-  if (is_whole) call.db().tell(call.key(1), KeyEvent::kLtrim);
+  if (is_unchanged) call.db().tell(call.key(1), KeyEvent::kLtrim);
   call.reply.ok();
 }
 
@@ -91,7 +91,7 @@ constexpr CommandSpec kLtrim{
     .flags = flag::kWrite,
     .acl_also = category::kList,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
-    .args = kPlacesArgs,
+    .args = kListRangeArgs,
     .handler = ltrim,
 };
 

@@ -18,8 +18,8 @@ namespace {
 // suppress them.
 class Confirmations {
  public:
-  Confirmations(Call& call, std::string_view word, ChannelKind kind)
-      : call_(call), word_(word), kind_(kind), was_muted_(call.reply.muted()) {
+  Confirmations(Call& call, std::string_view type, ChannelKind kind)
+      : call_(call), type_(type), kind_(kind), was_muted_(call.reply.muted()) {
     call.reply.set_muted(false);
   }
   Confirmations(const Confirmations&) = delete;
@@ -27,18 +27,18 @@ class Confirmations {
   ~Confirmations() { call_.reply.set_muted(was_muted_); }
 
   void add(const std::string_view* name) {
-    Channels::confirm(call_.reply, call_.session, word_, kind_, name);
+    Channels::confirm(call_.reply, call_.session, type_, kind_, name);
   }
 
  private:
   Call& call_;
-  std::string_view word_;
+  std::string_view type_;
   ChannelKind kind_;
   bool was_muted_;
 };
 
-void join(Call& call, std::string_view word, ChannelKind kind) {
-  Confirmations confirmations(call, word, kind);
+void add_subscriptions(Call& call, std::string_view type, ChannelKind kind) {
+  Confirmations confirmations(call, type, kind);
   for (std::size_t i = 1; i < call.size(); ++i) {
     const std::string_view name = call.arg(i);
     services_of(call).channels.subscribe(call.session, kind, name);
@@ -48,8 +48,8 @@ void join(Call& call, std::string_view word, ChannelKind kind) {
 
 // Unsubscribes from the given channels or, without arguments, from all of this kind. The client gets a
 // confirmation even if it had no subscriptions.
-void leave(Call& call, std::string_view word, ChannelKind kind) {
-  Confirmations confirmations(call, word, kind);
+void remove_subscriptions(Call& call, std::string_view type, ChannelKind kind) {
+  Confirmations confirmations(call, type, kind);
   const auto one = [&](std::string_view name) {
     services_of(call).channels.unsubscribe(call.session, kind, name);
     confirmations.add(&name);
@@ -63,23 +63,23 @@ void leave(Call& call, std::string_view word, ChannelKind kind) {
   if (names.empty()) confirmations.add(nullptr);
 }
 
-void subscribe(Call& call) { join(call, "subscribe", ChannelKind::kPlain); }
-void psubscribe(Call& call) { join(call, "psubscribe", ChannelKind::kPattern); }
-void unsubscribe(Call& call) { leave(call, "unsubscribe", ChannelKind::kPlain); }
-void punsubscribe(Call& call) { leave(call, "punsubscribe", ChannelKind::kPattern); }
-void sunsubscribe(Call& call) { leave(call, "sunsubscribe", ChannelKind::kShard); }
+void subscribe(Call& call) { add_subscriptions(call, "subscribe", ChannelKind::kPlain); }
+void psubscribe(Call& call) { add_subscriptions(call, "psubscribe", ChannelKind::kPattern); }
+void unsubscribe(Call& call) { remove_subscriptions(call, "unsubscribe", ChannelKind::kPlain); }
+void punsubscribe(Call& call) { remove_subscriptions(call, "punsubscribe", ChannelKind::kPattern); }
+void sunsubscribe(Call& call) { remove_subscriptions(call, "sunsubscribe", ChannelKind::kShard); }
 
 void ssubscribe(Call& call) {
   if (call.origin == CallOrigin::kNested) {
     call.reply.error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
     return;
   }
-  join(call, "ssubscribe", ChannelKind::kShard);
+  add_subscriptions(call, "ssubscribe", ChannelKind::kShard);
 }
 
 // Forwards a published message over the cluster bus in cluster mode, and over the replication stream
 // otherwise.
-void tell_others(Call& call, bool to_shard) {
+void forward_message(Call& call, bool to_shard) {
   if (ClusterActions* const cluster = services_of(call).cluster_actions) {
     cluster->publish(call.arg(1), call.arg(2), to_shard);
     call.propagate_nothing();
@@ -89,27 +89,27 @@ void tell_others(Call& call, bool to_shard) {
 }
 
 void publish(Call& call) {
-  const std::size_t reached = services_of(call).channels.publish(call.arg(1), call.arg(2));
+  const std::size_t receivers = services_of(call).channels.publish(call.arg(1), call.arg(2));
   const bool is_hello = call.arg(1) == wire_words::kHelloChannel && call.origin != CallOrigin::kPrimary;
   if (is_hello) services_of(call).process.on_sentinel_hello(call.arg(2));
   // Sentinel hello messages are accepted while writes are paused, but are not replicated then, because the
   // replication offset must not advance. Sentinels also send them directly to replicas.
-  if (!is_hello || (call.node.facts.gates & gate::kPauseWrite) == 0) tell_others(call, false);
-  call.reply.integer(static_cast<std::int64_t>(reached));
+  if (!is_hello || (call.node.facts.gates & gate::kPauseWrite) == 0) forward_message(call, false);
+  call.reply.integer(static_cast<std::int64_t>(receivers));
 }
 
 void spublish(Call& call) {
-  const std::size_t reached = services_of(call).channels.publish_to_shard(call.arg(1), call.arg(2));
-  tell_others(call, true);
-  call.reply.integer(static_cast<std::int64_t>(reached));
+  const std::size_t receivers = services_of(call).channels.publish_to_shard(call.arg(1), call.arg(2));
+  forward_message(call, true);
+  call.reply.integer(static_cast<std::int64_t>(receivers));
 }
 
-constexpr std::uint32_t kListenFlags = flag::kPubsub | flag::kNoScript | flag::kLoading | flag::kStale;
-constexpr CommandTraits kListenTraits{.runs_while_listening = true, .in_sentinel = true};
+constexpr std::uint32_t kSubscribeFlags = flag::kPubsub | flag::kNoScript | flag::kLoading | flag::kStale;
+constexpr CommandTraits kSubscribeTraits{.runs_while_listening = true, .in_sentinel = true};
 // Sharded Pub/Sub is not available in Sentinel mode.
-constexpr CommandTraits kShardListenTraits{.runs_while_listening = true};
+constexpr CommandTraits kShardSubscribeTraits{.runs_while_listening = true};
 
-constexpr CommandTraits naming(NamedChannels channels, CommandTraits traits) {
+constexpr CommandTraits with_channels(NamedChannels channels, CommandTraits traits) {
   traits.channels = channels;
   return traits;
 }
@@ -129,8 +129,8 @@ constexpr CommandSpec kSubscribe{
     .since = "2.0.0",
     .group = Group::kPubsub,
     .arity = at_least(2),
-    .flags = kListenFlags,
-    .traits = naming(NamedChannels::kAll, kListenTraits),
+    .flags = kSubscribeFlags,
+    .traits = with_channels(NamedChannels::kAll, kSubscribeTraits),
     .args = kChannels,
     .handler = subscribe,
 };
@@ -141,8 +141,8 @@ constexpr CommandSpec kPsubscribe{
     .since = "2.0.0",
     .group = Group::kPubsub,
     .arity = at_least(2),
-    .flags = kListenFlags,
-    .traits = naming(NamedChannels::kAllPatterns, kListenTraits),
+    .flags = kSubscribeFlags,
+    .traits = with_channels(NamedChannels::kAllPatterns, kSubscribeTraits),
     .args = kPatterns,
     .handler = psubscribe,
 };
@@ -153,8 +153,8 @@ constexpr CommandSpec kSsubscribe{
     .since = "7.0.0",
     .group = Group::kPubsub,
     .arity = at_least(2),
-    .flags = kListenFlags,
-    .traits = naming(NamedChannels::kAll, kShardListenTraits),
+    .flags = kSubscribeFlags,
+    .traits = with_channels(NamedChannels::kAll, kShardSubscribeTraits),
     .keys = {keys_from(1, -1, 1, key_use::kNotKey)},
     .args = kShardChannels,
     .handler = ssubscribe,
@@ -166,8 +166,8 @@ constexpr CommandSpec kUnsubscribe{
     .since = "2.0.0",
     .group = Group::kPubsub,
     .arity = at_least(1),
-    .flags = kListenFlags,
-    .traits = kListenTraits,
+    .flags = kSubscribeFlags,
+    .traits = kSubscribeTraits,
     .args = kSomeChannels,
     .handler = unsubscribe,
 };
@@ -178,8 +178,8 @@ constexpr CommandSpec kPunsubscribe{
     .since = "2.0.0",
     .group = Group::kPubsub,
     .arity = at_least(1),
-    .flags = kListenFlags,
-    .traits = kListenTraits,
+    .flags = kSubscribeFlags,
+    .traits = kSubscribeTraits,
     .args = kSomePatterns,
     .handler = punsubscribe,
 };
@@ -190,8 +190,8 @@ constexpr CommandSpec kSunsubscribe{
     .since = "7.0.0",
     .group = Group::kPubsub,
     .arity = at_least(1),
-    .flags = kListenFlags,
-    .traits = kShardListenTraits,
+    .flags = kSubscribeFlags,
+    .traits = kShardSubscribeTraits,
     .keys = {keys_from(1, -1, 1, key_use::kNotKey)},
     .args = kSomeShardChannels,
     .handler = sunsubscribe,

@@ -26,7 +26,7 @@ void list_channels(Call& call, ChannelKind kind) {
   for (const std::string_view name : names) call.reply.bulk(name);
 }
 
-void count_listeners(Call& call, ChannelKind kind) {
+void count_subscribers(Call& call, ChannelKind kind) {
   call.reply.array((call.size() - 2) * 2);
   for (std::size_t i = 2; i < call.size(); ++i) {
     call.reply.bulk(call.arg(i));
@@ -36,8 +36,8 @@ void count_listeners(Call& call, ChannelKind kind) {
 
 void pubsub_channels(Call& call) { list_channels(call, ChannelKind::kPlain); }
 void pubsub_shardchannels(Call& call) { list_channels(call, ChannelKind::kShard); }
-void pubsub_numsub(Call& call) { count_listeners(call, ChannelKind::kPlain); }
-void pubsub_shardnumsub(Call& call) { count_listeners(call, ChannelKind::kShard); }
+void pubsub_numsub(Call& call) { count_subscribers(call, ChannelKind::kPlain); }
+void pubsub_shardnumsub(Call& call) { count_subscribers(call, ChannelKind::kShard); }
 void pubsub_numpat(Call& call) {
   call.reply.integer(static_cast<std::int64_t>(services_of(call).channels.count(ChannelKind::kPattern)));
 }
@@ -102,7 +102,7 @@ constexpr CommandSpec kNumpat{
     .flags = kPubsubFlags,
     .handler = pubsub_numpat,
 };
-constexpr CommandSpec kHelp{
+constexpr CommandSpec kPubsubHelp{
     .name = "HELP",
     .summary = "Lists the subcommands.",
     .complexity = "O(1)",
@@ -113,8 +113,8 @@ constexpr CommandSpec kHelp{
     .handler = reply_help,
 };
 
-constexpr const CommandSpec* kSubcommands[] = {&kChannelsSpec,      &kHelp,       &kNumpat, &kNumsub,
-                                               &kShardChannelsSpec, &kShardnumsub};
+constexpr const CommandSpec* kPubsubSubcommands[] = {&kChannelsSpec, &kPubsubHelp,        &kNumpat,
+                                                     &kNumsub,       &kShardChannelsSpec, &kShardnumsub};
 
 }  // namespace
 
@@ -125,7 +125,7 @@ constexpr CommandSpec kPubsub{
     .since = "2.8.0",
     .group = Group::kPubsub,
     .arity = at_least(2),
-    .subcommands = kSubcommands,
+    .subcommands = kPubsubSubcommands,
 };
 
 }  // namespace skein

@@ -24,7 +24,7 @@ void write_usage(const InfoSource& from, InfoText& to) {
   const InfoFacts& facts = from.facts;
   const std::uint64_t used = facts.used_memory;
   const std::uint64_t peak = std::max(facts.peak_memory, used);
-  const std::uint64_t beside_data = memory_beside_data(from);
+  const std::uint64_t beside_data = memory_overhead(from);
   const std::uint64_t since_start = used - std::min(facts.startup_memory, used);
   to.bytes("used_memory", used, gauge("redis_memory_used_bytes"));
   to.bytes("used_memory_rss", facts.resident, gauge("redis_memory_used_rss_bytes"));

@@ -130,7 +130,7 @@ void memory_stats(Call& call) {
                         .facts = facts};
   const ReplicationFacts replication = from.services.replication.replication_facts();
   const std::uint64_t used = facts.used_memory;
-  const std::uint64_t beside_data = memory_beside_data(from);
+  const std::uint64_t beside_data = memory_overhead(from);
   const std::uint64_t since_start = used - std::min(facts.startup_memory, used);
   std::size_t databases = 0;
   std::size_t keys = 0;

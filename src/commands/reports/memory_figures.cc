@@ -24,7 +24,7 @@ std::uint64_t table_memory(const Database& db) {
   return db.size() != 0 ? db.bucket_count() * kBucketBytes : 0;
 }
 
-std::uint64_t memory_beside_data(const InfoSource& from) {
+std::uint64_t memory_overhead(const InfoSource& from) {
   std::uint64_t sum =
       from.facts.startup_memory + clients_memory(from.services) + from.facts.cluster_links_memory;
   const ReplicationFacts replication = from.services.replication.replication_facts();

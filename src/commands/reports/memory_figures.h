@@ -23,6 +23,6 @@ struct InfoSource;
 [[nodiscard]] std::uint64_t table_memory(const Database& db);
 // Returns the memory overhead: startup memory, clients, cluster links, replication buffers, scripts and hash
 // table buckets. The result is capped at used_memory.
-[[nodiscard]] std::uint64_t memory_beside_data(const InfoSource& from);
+[[nodiscard]] std::uint64_t memory_overhead(const InfoSource& from);
 
 }  // namespace skein

@@ -9,39 +9,39 @@
 
 namespace skein {
 
-std::optional<std::vector<std::string>> ClientLine::read() {
-  auto request = watch_.pipe != nullptr ? watch_.pipe->read() : read_in_place();
-  went_on_at_ = read_ticks();
+std::optional<std::vector<std::string>> DebugConnection::read() {
+  auto request = supervisor_.pipe != nullptr ? supervisor_.pipe->read() : read_from_session();
+  resumed_at_ = read_ticks();
   return request;
 }
 
 // Waits for the next debugger command in SYNC mode. It must yield to the event loop before the first read,
 // because the EVAL itself is still in the input buffer until then.
-std::optional<std::vector<std::string>> ClientLine::read_in_place() {
-  constexpr std::size_t kMostOwed = 1024 * 1024;
-  while (watch_.rest()) {
-    if (call_.session.output().size() > kMostOwed && !call_.session.closing) continue;
+std::optional<std::vector<std::string>> DebugConnection::read_from_session() {
+  constexpr std::size_t kMaxPendingOutput = 1024 * 1024;
+  while (supervisor_.rest()) {
+    if (call_.session.output().size() > kMaxPendingOutput && !call_.session.closing) continue;
     auto request = call_.session.peer()->take_request();
     if (!request || !request->empty()) return request;
   }
   return std::nullopt;
 }
 
-void ClientLine::write(std::string_view bytes) {
-  if (watch_.pipe != nullptr) return watch_.pipe->write(bytes);
+void DebugConnection::write(std::string_view bytes) {
+  if (supervisor_.pipe != nullptr) return supervisor_.pipe->write(bytes);
   call_.session.output().append(bytes);
   call_.session.peer()->wake();
 }
 
-bool ClientLine::has_run_long() {
+bool DebugConnection::has_run_long() {
   constexpr milliseconds kWithoutThreshold{5000};
   const milliseconds threshold = call_.node.settings.busy_reply_threshold;
   const double ran =
-      static_cast<double>(read_ticks() - went_on_at_) / call_.node.facts.ticks_per_micro / 1000;
+      static_cast<double>(read_ticks() - resumed_at_) / call_.node.facts.ticks_per_micro / 1000;
   return ran >= static_cast<double>((threshold.count() != 0 ? threshold : kWithoutThreshold).count());
 }
 
-void ClientLine::answer(std::vector<std::string> lines, bool is_last) {
+void DebugConnection::answer(std::vector<std::string> lines, bool is_last) {
   if (is_last) {
     last_lines_ = std::move(lines);
     return;
@@ -55,11 +55,11 @@ void ClientLine::answer(std::vector<std::string> lines, bool is_last) {
   write(bytes);
 }
 
-void ClientLine::end(std::string_view reply) {
+void DebugConnection::end(std::string_view reply) {
   last_lines_.emplace_back("<endsession>");
   answer(std::exchange(last_lines_, {}), false);
   write(reply);
-  if (watch_.pipe == nullptr) services_of(call_).clients.close_session(call_.session, true);
+  if (supervisor_.pipe == nullptr) services_of(call_).clients.close_session(call_.session, true);
 }
 
 }  // namespace skein

@@ -10,11 +10,12 @@
 
 namespace skein {
 
-class ClientLine final : public DebugLine {
+class DebugConnection final : public DebugLine {
  public:
   // `call` is the EVAL being debugged, and its arguments must stay valid while the script is paused. If
-  // `watch.pipe` is set, all client I/O uses that pipe.
-  ClientLine(Call& call, ScriptWatch& watch) : call_(call), watch_(watch), source_(call.arg(1)) {}
+  // `supervisor.pipe` is set, all client I/O uses that pipe.
+  DebugConnection(Call& call, ScriptSupervisor& supervisor)
+      : call_(call), supervisor_(supervisor), source_(call.arg(1)) {}
 
   [[nodiscard]] std::string_view source() const override { return source_; }
   [[nodiscard]] std::optional<std::vector<std::string>> read() override;
@@ -26,13 +27,13 @@ class ClientLine final : public DebugLine {
 
  private:
   void write(std::string_view bytes);
-  [[nodiscard]] std::optional<std::vector<std::string>> read_in_place();
+  [[nodiscard]] std::optional<std::vector<std::string>> read_from_session();
 
   Call& call_;
-  ScriptWatch& watch_;
+  ScriptSupervisor& supervisor_;
   std::string_view source_;
   std::vector<std::string> last_lines_;
-  Ticks went_on_at_ = read_ticks();
+  Ticks resumed_at_ = read_ticks();
 };
 
 }  // namespace skein

@@ -15,41 +15,41 @@ namespace {
 
 constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
 
-std::optional<std::uint32_t> declared(ScriptFlags flags) {
+std::optional<std::uint32_t> declared_command_flags(ScriptFlags flags) {
   return (flags & script_flag::kUndeclared) != 0 ? std::nullopt : std::optional(command_flags_of(flags));
 }
 
 std::optional<std::uint32_t> declared_by_source(NodeView&, std::span<const std::string_view> arguments) {
   const auto head = parse_script_head(arguments[1]);
-  return head ? declared(head->flags) : std::nullopt;
+  return head ? declared_command_flags(head->flags) : std::nullopt;
 }
 
-std::optional<std::uint32_t> declared_by_name(NodeView& node, std::span<const std::string_view> arguments) {
+std::optional<std::uint32_t> declared_by_sha(NodeView& node, std::span<const std::string_view> arguments) {
   const auto name = Sha1::parse(arguments[1]);
   const ScriptCache::Entry* entry = name ? static_cast<Services&>(node).scripts.cache.find(*name) : nullptr;
-  return entry != nullptr ? declared(entry->second.flags) : std::nullopt;
+  return entry != nullptr ? declared_command_flags(entry->second.flags) : std::nullopt;
 }
 
-void run_source(Call& call, ScriptWatch& watch, const Sha1& name, DebugLine* debug) {
-  const auto keys = read_key_count(call, errors::kNotInteger);
+void run_source(Call& call, ScriptSupervisor& supervisor, const Sha1& name, DebugLine* debug) {
+  const auto keys = read_script_key_count(call, errors::kNotInteger);
   if (!keys) return;
   ScriptCache& cache = services_of(call).scripts.cache;
   ScriptCache::Entry* entry = cache.find(name);
   if (entry == nullptr) {
-    const auto added = cache.add(name, call.arg(1), watch);
+    const auto added = cache.add(name, call.arg(1), supervisor);
     if (!added) return call.reply.error("ERR " + added.error().message());
     entry = *added;
   }
   // Never evict a script that came from the primary or the AOF. An EVALSHA may follow, and a NOSCRIPT error
   // would lose its writes.
   cache.note_use(*entry, call.origin == CallOrigin::kPrimary ? ScriptUse::kLoaded : ScriptUse::kBySource);
-  run_script(call, watch, {cache.engine(), entry->second.code, entry->second.flags, *keys, debug});
+  run_script(call, supervisor, {cache.engine(), entry->second.code, entry->second.flags, *keys, debug});
 }
 
 void evaluate_source(Call& call) {
   const Sha1 name = Sha1::of(call.arg(1));
-  ScriptWatch watch(call, false, name.hex());
-  run_source(call, watch, name, nullptr);
+  ScriptSupervisor supervisor(call, false, name.hex());
+  run_source(call, supervisor, name, nullptr);
 }
 
 // Runs EVAL under the Lua debugger. The reply is buffered and sent after the debugger's final output, even if
@@ -68,14 +68,14 @@ void debug_source(Call& call, DebugPipe* pipe) {
                 .keyspace = call.keyspace,
                 .node = call.node,
                 .now = call.now};
-  ScriptWatch watch(debugged, false, name.hex());
-  watch.pipe = pipe;
-  ClientLine line(debugged, watch);
-  run_source(debugged, watch, name, &line);
+  ScriptSupervisor supervisor(debugged, false, name.hex());
+  supervisor.pipe = pipe;
+  DebugConnection line(debugged, supervisor);
+  run_source(debugged, supervisor, name, &line);
   line.end(output.str());
 }
 
-void debug_in_copy(Call& call) {
+void debug_in_fork(Call& call) {
   Services& services = services_of(call);
   if (services.debug_forks == nullptr)
     return call.reply.error("ERR This node cannot fork: use SCRIPT DEBUG SYNC");
@@ -97,62 +97,62 @@ void eval(Call& call) {
   switch (mode) {
     case DebugMode::kOff: return run_long(call, evaluate_source);
     case DebugMode::kInPlace: return run_long(call, [](Call& itself) { debug_source(itself, nullptr); });
-    case DebugMode::kForked: return debug_in_copy(call);
+    case DebugMode::kForked: return debug_in_fork(call);
   }
 }
 
-void evaluate_name(Call& call) {
+void evaluate_sha(Call& call) {
   const auto name = Sha1::parse(call.arg(1));
   if (!name) return call.reply.error(kNoScript);
   if (call.session.debug_mode != DebugMode::kOff)
     return call.reply.error("ERR Please use EVAL instead of EVALSHA for debugging");
-  const auto keys = read_key_count(call, errors::kNotInteger);
+  const auto keys = read_script_key_count(call, errors::kNotInteger);
   if (!keys) return;
   ScriptCache& cache = services_of(call).scripts.cache;
   ScriptCache::Entry* const entry = cache.find(*name);
   if (entry == nullptr) return call.reply.error(kNoScript);
   cache.note_use(*entry, ScriptUse::kByName);
-  ScriptWatch watch(call, false, name->hex());
-  run_script(call, watch, {cache.engine(), entry->second.code, entry->second.flags, *keys});
+  ScriptSupervisor supervisor(call, false, name->hex());
+  run_script(call, supervisor, {cache.engine(), entry->second.code, entry->second.flags, *keys});
 }
 
 void evalsha(Call& call) {
   services_of(call).monitors.show(call);
-  run_long(call, evaluate_name);
+  run_long(call, evaluate_sha);
 }
 
 constexpr std::string_view kSourceArg = "script";
 constexpr std::string_view kNameArg = "sha1";
 
-constexpr CommandSpec kEval = running_script({.name = "EVAL",
-                                              .summary = "Runs a Lua script.",
-                                              .since = "2.6.0",
-                                              .args = kScriptCallArgs<kSourceArg>,
-                                              .handler = eval,
-                                              .declared_flags = declared_by_source},
-                                             false, kMayWriteKeys);
-constexpr CommandSpec kEvalRo = running_script({.name = "EVAL_RO",
-                                                .summary = "Runs a Lua script that only reads.",
-                                                .since = "7.0.0",
+constexpr CommandSpec kEval = script_call_spec({.name = "EVAL",
+                                                .summary = "Runs a Lua script.",
+                                                .since = "2.6.0",
                                                 .args = kScriptCallArgs<kSourceArg>,
                                                 .handler = eval,
                                                 .declared_flags = declared_by_source},
-                                               true, kMayReadKeys);
-constexpr CommandSpec kEvalsha = running_script({.name = "EVALSHA",
-                                                 .summary = "Runs a cached Lua script by its SHA-1.",
-                                                 .since = "2.6.0",
-                                                 .args = kScriptCallArgs<kNameArg>,
-                                                 .handler = evalsha,
-                                                 .declared_flags = declared_by_name},
-                                                false);
+                                               false, kMayWriteKeys);
+constexpr CommandSpec kEvalRo = script_call_spec({.name = "EVAL_RO",
+                                                  .summary = "Runs a Lua script that only reads.",
+                                                  .since = "7.0.0",
+                                                  .args = kScriptCallArgs<kSourceArg>,
+                                                  .handler = eval,
+                                                  .declared_flags = declared_by_source},
+                                                 true, kMayReadKeys);
+constexpr CommandSpec kEvalsha = script_call_spec({.name = "EVALSHA",
+                                                   .summary = "Runs a cached Lua script by its SHA-1.",
+                                                   .since = "2.6.0",
+                                                   .args = kScriptCallArgs<kNameArg>,
+                                                   .handler = evalsha,
+                                                   .declared_flags = declared_by_sha},
+                                                  false);
 constexpr CommandSpec kEvalshaRo =
-    running_script({.name = "EVALSHA_RO",
-                    .summary = "Runs a Lua script that only reads, by its SHA-1.",
-                    .since = "7.0.0",
-                    .args = kScriptCallArgs<kNameArg>,
-                    .handler = evalsha,
-                    .declared_flags = declared_by_name},
-                   true);
+    script_call_spec({.name = "EVALSHA_RO",
+                      .summary = "Runs a Lua script that only reads, by its SHA-1.",
+                      .since = "7.0.0",
+                      .args = kScriptCallArgs<kNameArg>,
+                      .handler = evalsha,
+                      .declared_flags = declared_by_sha},
+                     true);
 
 }  // namespace
 

@@ -27,7 +27,7 @@ inline constexpr ArgSpec kScriptCallArgs[] = {text_arg(kFirst), int_arg("numkeys
                                               optional(multiple(text_arg("arg")))};
 
 // Fills in the spec fields shared by EVAL, EVALSHA, FCALL and their read-only variants.
-constexpr CommandSpec running_script(CommandSpec spec, bool is_read_only, std::string_view key_notes = {}) {
+constexpr CommandSpec script_call_spec(CommandSpec spec, bool is_read_only, std::string_view key_notes = {}) {
   spec.complexity = "That of the script.";
   spec.group = Group::kScripting;
   spec.arity = at_least(3);

@@ -33,10 +33,10 @@ std::optional<std::uint32_t> declared_by_function(NodeView& node,
 void call_function(Call& call) {
   const RegisteredFunction* const function = functions_of(call).libraries().find(call.arg(1));
   if (function == nullptr) return call.reply.error("ERR Function not found");
-  const auto keys = read_key_count(call, "ERR Bad number of keys provided");
+  const auto keys = read_script_key_count(call, "ERR Bad number of keys provided");
   if (!keys) return;
-  ScriptWatch watch(call, true, function->name);
-  run_script(call, watch, {functions_of(call).engine(), function->code, function->flags, *keys});
+  ScriptSupervisor supervisor(call, true, function->name);
+  run_script(call, supervisor, {functions_of(call).engine(), function->code, function->flags, *keys});
 }
 
 void fcall(Call& call) {
@@ -45,24 +45,24 @@ void fcall(Call& call) {
 }
 
 constexpr std::string_view kFunctionArg = "function";
-constexpr CommandSpec kFcall = running_script({.name = "FCALL",
-                                               .summary = "Calls a function of a library.",
-                                               .since = "7.0.0",
-                                               .args = kScriptCallArgs<kFunctionArg>,
-                                               .handler = fcall,
-                                               .declared_flags = declared_by_function},
-                                              false, kMayWriteKeys);
-constexpr CommandSpec kFcallRo = running_script({.name = "FCALL_RO",
-                                                 .summary = "Calls a function that only reads.",
+constexpr CommandSpec kFcall = script_call_spec({.name = "FCALL",
+                                                 .summary = "Calls a function of a library.",
                                                  .since = "7.0.0",
                                                  .args = kScriptCallArgs<kFunctionArg>,
                                                  .handler = fcall,
                                                  .declared_flags = declared_by_function},
-                                                true, kMayReadKeys);
+                                                false, kMayWriteKeys);
+constexpr CommandSpec kFcallRo = script_call_spec({.name = "FCALL_RO",
+                                                   .summary = "Calls a function that only reads.",
+                                                   .since = "7.0.0",
+                                                   .args = kScriptCallArgs<kFunctionArg>,
+                                                   .handler = fcall,
+                                                   .declared_flags = declared_by_function},
+                                                  true, kMayReadKeys);
 
 // Fills in the spec fields shared by the FUNCTION subcommands. Write subcommands get tips that tell cluster
 // clients to send them to all shards.
-constexpr CommandSpec of_function(CommandSpec spec) {
+constexpr CommandSpec function_subcommand(CommandSpec spec) {
   spec.since = "7.0.0";
   spec.group = Group::kScripting;
   spec.acl_also = category::kScripting;
@@ -73,18 +73,19 @@ constexpr CommandSpec of_function(CommandSpec spec) {
 
 // Propagates the command to replicas and the AOF. This must be done explicitly, because run_long() turns off
 // automatic propagation.
-void propagate_call(Call& call, std::span<const std::string_view> words) {
+void propagate_call(Call& call, std::span<const std::string_view> args) {
   const NestedCalls unit(services_of(call).dispatcher, call);
-  if (unit.effects() != nullptr) unit.effects()->add_call(call.session.db, words);
+  if (unit.effects() != nullptr) unit.effects()->add_call(call.session.db, args);
 }
 void propagate_call(Call& call) { propagate_call(call, call.arguments); }
 
 // Sets the timeout for loading libraries. Commands from the primary or the AOF have no timeout, because they
 // must not fail.
-void limit_loading(const Call& call, ScriptWatch& watch, std::size_t libraries) {
-  constexpr milliseconds kEach{500};
+void limit_loading(const Call& call, ScriptSupervisor& supervisor, std::size_t libraries) {
+  constexpr milliseconds kTimeoutPerLibrary{500};
   if (call.origin != CallOrigin::kPrimary)
-    watch.limit(kEach * static_cast<std::int64_t>(libraries), "FUNCTION LOAD timeout");
+    supervisor.set_timeout(kTimeoutPerLibrary * static_cast<std::int64_t>(libraries),
+                           "FUNCTION LOAD timeout");
 }
 
 void function_delete(Call& call) {
@@ -92,7 +93,7 @@ void function_delete(Call& call) {
 }
 
 constexpr ArgSpec kFunctionDeleteArgs[] = {text_arg("library-name")};
-constexpr CommandSpec kFunctionDelete = of_function({
+constexpr CommandSpec kFunctionDelete = function_subcommand({
     .name = "DELETE",
     .summary = "Removes a library with its functions.",
     .complexity = "O(N), N being its functions and the other libraries",
@@ -108,7 +109,7 @@ void function_dump(Call& call) {
   call.reply.bulk(dump_libraries(codes, call.node.settings.rdbcompression));
 }
 
-constexpr CommandSpec kFunctionDump = of_function({
+constexpr CommandSpec kFunctionDump = function_subcommand({
     .name = "DUMP",
     .summary = "Returns all libraries as a payload for FUNCTION RESTORE.",
     .complexity = "O(N), N being their size",
@@ -125,7 +126,7 @@ void function_flush(Call& call) {
 }
 
 constexpr ArgSpec kFunctionFlushArgs[] = {optional(one_of("async", kFlushModes))};
-constexpr CommandSpec kFunctionFlush = of_function({
+constexpr CommandSpec kFunctionFlush = function_subcommand({
     .name = "FLUSH",
     .summary = "Removes all libraries.",
     .complexity = "O(N), N being their functions",
@@ -135,7 +136,7 @@ constexpr CommandSpec kFunctionFlush = of_function({
     .handler = function_flush,
 });
 
-constexpr CommandSpec kFunctionHelp = of_function({
+constexpr CommandSpec kFunctionHelp = function_subcommand({
     .name = "HELP",
     .summary = "Lists the subcommands.",
     .complexity = "O(1)",
@@ -144,7 +145,7 @@ constexpr CommandSpec kFunctionHelp = of_function({
     .handler = reply_help,
 });
 
-constexpr CommandSpec kFunctionKill = of_function({
+constexpr CommandSpec kFunctionKill = function_subcommand({
     .name = "KILL",
     .summary = "Stops the function that is running, unless it has written.",
     .complexity = "O(1)",
@@ -205,7 +206,7 @@ void function_list(Call& call) {
 
 constexpr ArgSpec kFunctionListArgs[] = {optional(text_arg("library-name-pattern", "LIBRARYNAME")),
                                          optional(word_arg("withcode", "WITHCODE"))};
-constexpr CommandSpec kFunctionList = of_function({
+constexpr CommandSpec kFunctionList = function_subcommand({
     .name = "LIST",
     .summary = "Returns the libraries with their functions.",
     .complexity = "O(N), N being the functions",
@@ -223,16 +224,16 @@ void function_load(Call& call) {
       return call.reply.error(fmt::format("{}: {}", errors::kUnknownLoadOption, errors::shown(call.arg(i))));
   }
   if (!may_add_functions(call)) return;
-  ScriptWatch watch(call, true, "FUNCTION LOAD");
-  limit_loading(call, watch, 1);
-  const auto name = functions_of(call).load(std::string(call.arg(last)), last > 2, watch);
+  ScriptSupervisor supervisor(call, true, "FUNCTION LOAD");
+  limit_loading(call, supervisor, 1);
+  const auto name = functions_of(call).load(std::string(call.arg(last)), last > 2, supervisor);
   if (!name) return call.reply.error("ERR " + name.error().message());
   propagate_call(call);
   call.reply.bulk(*name);
 }
 
 constexpr ArgSpec kFunctionLoadArgs[] = {optional(word_arg("replace", "REPLACE")), text_arg("function-code")};
-constexpr CommandSpec kFunctionLoad = of_function({
+constexpr CommandSpec kFunctionLoad = function_subcommand({
     .name = "LOAD",
     .summary = "Runs a library's code, which registers its functions.",
     .complexity = "That of the code, which has half a second.",
@@ -265,9 +266,9 @@ void function_restore(Call& call) {
   std::string payload;
   if (!is_payload_for_all(call.arg(2), PeerAge::kRedis70))
     effect[2] = payload = dump_libraries(*codes, call.node.settings.rdbcompression);
-  ScriptWatch watch(call, true, "FUNCTION RESTORE");
-  limit_loading(call, watch, codes->size());
-  const auto restored = functions_of(call).restore(std::move(*codes), *policy, watch);
+  ScriptSupervisor supervisor(call, true, "FUNCTION RESTORE");
+  limit_loading(call, supervisor, codes->size());
+  const auto restored = functions_of(call).restore(std::move(*codes), *policy, supervisor);
   if (!restored) return call.reply.error("ERR " + restored.error().message());
   propagate_call(call, effect);
   call.reply.ok();
@@ -277,7 +278,7 @@ constexpr ArgSpec kRestorePolicies[] = {word_arg("flush", "FLUSH"), word_arg("ap
                                         word_arg("replace", "REPLACE")};
 constexpr ArgSpec kFunctionRestoreArgs[] = {text_arg("serialized-value"),
                                             optional(one_of("policy", kRestorePolicies))};
-constexpr CommandSpec kFunctionRestore = of_function({
+constexpr CommandSpec kFunctionRestore = function_subcommand({
     .name = "RESTORE",
     .summary = "Loads libraries from a FUNCTION DUMP payload.",
     .complexity = "That of loading each.",
@@ -320,7 +321,7 @@ void function_stats(Call& call) {
   reply.integer(static_cast<std::int64_t>(libraries.functions()));
 }
 
-constexpr CommandSpec kFunctionStats = of_function({
+constexpr CommandSpec kFunctionStats = function_subcommand({
     .name = "STATS",
     .summary = "Reports which function is running, and how many there are.",
     .complexity = "O(1)",

@@ -115,8 +115,8 @@ void script_load(Call& call) {
   const Sha1 name = Sha1::of(call.arg(2));
   ScriptCache::Entry* entry = cache.find(name);
   if (entry == nullptr) {
-    ScriptWatch watch(call, false, name.hex());
-    const auto added = cache.add(name, call.arg(2), watch);
+    ScriptSupervisor supervisor(call, false, name.hex());
+    const auto added = cache.add(name, call.arg(2), supervisor);
     if (!added) return call.reply.error("ERR " + added.error().message());
     entry = *added;
   }

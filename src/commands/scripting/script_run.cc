@@ -17,9 +17,9 @@ namespace {
 
 // Implements redis.set_repl() by propagating a script's writes only to the AOF, only to replicas, or to
 // neither.
-class EffectsForSome final : public EffectSink {
+class FilteredEffects final : public EffectSink {
  public:
-  EffectsForSome(EffectSink& all, EffectReaders readers) : all_(all), readers_(readers) {}
+  FilteredEffects(EffectSink& all, EffectReaders readers) : all_(all), readers_(readers) {}
 
   void add(int db, std::span<const std::string_view> arguments) override {
     if (readers_ == EffectReaders::kFile) all_.add_for_file(db, arguments);
@@ -42,22 +42,22 @@ class EffectsForSome final : public EffectSink {
 
 // Executes a script's redis.call() commands. They run in the calling client's session, but their replies go
 // to a separate buffer.
-class CallsOfScript final : public ScriptCalls {
+class ScriptCallExecutor final : public ScriptCalls {
  public:
-  CallsOfScript(Call& call, ScriptWatch& watch, const ScriptStanding& standing, std::size_t keys)
+  ScriptCallExecutor(Call& call, ScriptSupervisor& supervisor, const ScriptStanding& state, std::size_t keys)
       : call_(call),
         services_(services_of(call)),
-        watch_(watch),
-        standing_(standing),
+        supervisor_(supervisor),
+        state_(state),
         nested_(services_.dispatcher, call),
         db_(call.session.db),
         was_readonly_(call.session.readonly) {
     output_.set_bound(services_.settings.lua_memory_limit);
     if (keys > 0 && keeps_to_one_slot()) slot_ = slot_of_key(call.arg(3));
   }
-  CallsOfScript(const CallsOfScript&) = delete;
-  CallsOfScript& operator=(const CallsOfScript&) = delete;
-  ~CallsOfScript() override {
+  ScriptCallExecutor(const ScriptCallExecutor&) = delete;
+  ScriptCallExecutor& operator=(const ScriptCallExecutor&) = delete;
+  ~ScriptCallExecutor() override {
     call_.session.db = db_;
     call_.session.readonly = was_readonly_;
   }
@@ -70,14 +70,14 @@ class CallsOfScript final : public ScriptCalls {
       if (command != nullptr) services_.stats.reject(command->index);
       services_.stats.count_error(writer_.last_error_code());
     } else {
-      if (command->is(flag::kWrite)) standing_.has_written = watch_.work.has_written = true;
+      if (command->is(flag::kWrite)) state_.has_written = supervisor_.work.has_written = true;
       run(*command, words);
     }
     return reply();
   }
   std::optional<bool> may_call(ScriptWords words) override {
     const Command* const command = find_command(words);
-    return command != nullptr ? std::optional(judge_rights(*command, words).allows()) : std::nullopt;
+    return command != nullptr ? std::optional(check_acl(*command, words).allows()) : std::nullopt;
   }
   void set_protocol(int version) override { writer_.set_protocol(version); }
   [[nodiscard]] int protocol() const override { return writer_.protocol(); }
@@ -103,7 +103,7 @@ class CallsOfScript final : public ScriptCalls {
                                             command.is(flag::kAdmin) && !command.is(flag::kNoMulti));
   }
 
-  [[nodiscard]] Verdict judge_rights(const Command& command, ScriptWords words) const {
+  [[nodiscard]] Verdict check_acl(const Command& command, ScriptWords words) const {
     return call_.session.shuts(gate::kRights) ? judge_call(*call_.session.user, command, words) : Verdict{};
   }
 
@@ -111,23 +111,23 @@ class CallsOfScript final : public ScriptCalls {
     if (command == nullptr) return "ERR Unknown Redis command called from script";
     if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
     if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
-    if (const Verdict verdict = judge_rights(*command, words); !verdict.allows()) {
+    if (const Verdict verdict = check_acl(*command, words); !verdict.allows()) {
       services_.access.note(call_.session, {verdict, *command, words, true}, call_.now);
       return describe_denial(call_.compat().denial_in_script, verdict, *call_.session.user, *command, words);
     }
     const NodeFacts& facts = services_.facts;
-    if (std::string refusal = refuse_script_call(standing_, *command, facts.file_trouble); !refusal.empty())
+    if (std::string refusal = refuse_script_call(state_, *command, facts.file_trouble); !refusal.empty())
       return refusal;
-    const std::uint32_t shut = standing_.gates & command->gates;
-    if ((shut & gate::kUnwritten) != 0 && facts.shows_unwritten(call_.session.db, *command, words))
+    const std::uint32_t closed = state_.gates & command->gates;
+    if ((closed & gate::kUnwritten) != 0 && facts.shows_unwritten(call_.session.db, *command, words))
       return facts.file_trouble.empty() ? std::string(errors::kUncommittedRead)
                                         : errors::file_lacks_change(facts.file_trouble);
-    return std::string((shut & gate::kCluster) != 0 ? refuse_keys(*command, words) : "");
+    return std::string((closed & gate::kCluster) != 0 ? refuse_keys(*command, words) : "");
   }
 
   [[nodiscard]] bool keeps_to_one_slot() const {
-    return (standing_.gates & gate::kCluster) != 0 &&
-           (standing_.flags & (script_flag::kUndeclared | script_flag::kAllowCrossSlot)) == 0;
+    return (state_.gates & gate::kCluster) != 0 &&
+           (state_.flags & (script_flag::kUndeclared | script_flag::kAllowCrossSlot)) == 0;
   }
 
   [[nodiscard]] std::string_view refuse_keys(const Command& command, ScriptWords words) {
@@ -150,7 +150,7 @@ class CallsOfScript final : public ScriptCalls {
     services_.dispatcher.begin_batch();  // Exclude the time spent in Lua from this command's duration.
     if (readers_ == EffectReaders::kAll || nested_.effects() == nullptr) [[likely]]
       return nested_.run(command, words, writer_, nested_.effects());
-    EffectsForSome effects(*nested_.effects(), readers_);
+    FilteredEffects effects(*nested_.effects(), readers_);
     nested_.run(command, words, writer_, &effects);
   }
 
@@ -170,8 +170,8 @@ class CallsOfScript final : public ScriptCalls {
 
   Call& call_;
   Services& services_;
-  ScriptWatch& watch_;
-  ScriptStanding standing_;
+  ScriptSupervisor& supervisor_;
+  ScriptStanding state_;
   NestedCalls nested_;
   Output output_;
   ReplyWriter writer_{output_};
@@ -183,7 +183,7 @@ class CallsOfScript final : public ScriptCalls {
   bool has_failed_ = false;
 };
 
-void answer_error(Call& call, const ScriptError& error) {
+void reply_script_error(Call& call, const ScriptError& error) {
   call.reply.error(error.text);
   if (!error.is_counted) return;
   ++call.counted_errors;
@@ -192,7 +192,7 @@ void answer_error(Call& call, const ScriptError& error) {
 
 }  // namespace
 
-std::optional<std::size_t> read_key_count(Call& call, std::string_view no_number) {
+std::optional<std::size_t> read_script_key_count(Call& call, std::string_view no_number) {
   const auto count = call.integer(2, no_number);
   if (!count) return std::nullopt;
   if (*count >= 0 && static_cast<std::size_t>(*count) <= call.size() - 3)
@@ -201,32 +201,32 @@ std::optional<std::size_t> read_key_count(Call& call, std::string_view no_number
   return std::nullopt;
 }
 
-void run_script(Call& call, ScriptWatch& watch, const ScriptToRun& script) {
-  const ScriptStanding standing{.flags = script.flags,
-                                .is_read_only_call = call.command.is(flag::kReadOnly),
-                                .gates = watch.gates};
-  if (const std::string refusal = refuse_script(standing, call.node.facts.file_trouble); !refusal.empty())
+void run_script(Call& call, ScriptSupervisor& supervisor, const ScriptToRun& script) {
+  const ScriptStanding state{.flags = script.flags,
+                             .is_read_only_call = call.command.is(flag::kReadOnly),
+                             .gates = supervisor.gates};
+  if (const std::string refusal = refuse_script(state, call.node.facts.file_trouble); !refusal.empty())
     return call.reply.error(refusal);
   // Yield to the event loop if it is due, so that a series of short scripts cannot starve it. The result can
   // be ignored, because a script that must abort does so at its first check.
-  (void)watch.interruption();
+  (void)supervisor.interruption();
   Output output;
   output.set_bound(call.node.settings.lua_memory_limit);
   ReplyWriter reply(output);
   reply.set_protocol(call.reply.protocol());
   std::optional<ScriptError> error;
   {
-    CallsOfScript calls(call, watch, standing, script.keys);
+    ScriptCallExecutor calls(call, supervisor, state, script.keys);
     error = script.engine.run({.code = script.code,
-                               .name = watch.work.name,
+                               .name = supervisor.work.name,
                                .words = call.arguments,
                                .keys = script.keys,
-                               .host = watch,
+                               .host = supervisor,
                                .calls = calls,
                                .reply = reply,
                                .debug = script.debug});
   }
-  if (error) return answer_error(call, *error);
+  if (error) return reply_script_error(call, *error);
   output.for_each_piece(SIZE_MAX, [&](std::string_view piece) { call.reply.raw(piece); });
 }
 

@@ -10,7 +10,7 @@ namespace skein {
 
 // Parses the numkeys argument of EVAL or FCALL. Replies with an error and returns nullopt if it is invalid.
 // `no_number` is the error for a non-integer.
-[[nodiscard]] std::optional<std::size_t> read_key_count(Call& call, std::string_view no_number);
+[[nodiscard]] std::optional<std::size_t> read_script_key_count(Call& call, std::string_view no_number);
 
 struct ScriptToRun {
   ScriptEngine& engine;
@@ -21,6 +21,6 @@ struct ScriptToRun {
 };
 
 // Runs the script and replies with its result or error.
-void run_script(Call& call, ScriptWatch& watch, const ScriptToRun& script);
+void run_script(Call& call, ScriptSupervisor& supervisor, const ScriptToRun& script);
 
 }  // namespace skein

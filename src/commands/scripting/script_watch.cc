@@ -8,54 +8,54 @@ namespace skein {
 
 namespace {
 
-constexpr double kMicrosBetweenLooks = 200;
+constexpr double kCheckIntervalMicros = 200;
 
 std::uint32_t gates_for_script(const Call& call) {
   if (call.origin == CallOrigin::kPrimary) return 0;
   const NodeFacts& facts = call.node.facts;
   // Try to evict keys before treating the server as out of memory. This is skipped inside MULTI, where
   // nothing may be evicted between commands.
-  const bool asks =
+  const bool may_evict =
       (facts.gates & gate::kMemory) != 0 && call.origin == CallOrigin::kClient && facts.is_memory_short;
-  return asks && !facts.is_memory_short() ? facts.gates & ~gate::kMemory : facts.gates;
+  return may_evict && !facts.is_memory_short() ? facts.gates & ~gate::kMemory : facts.gates;
 }
 
 }  // namespace
 
-ScriptWatch::ScriptWatch(const Call& call, bool is_function, std::string_view name)
+ScriptSupervisor::ScriptSupervisor(const Call& call, bool is_function, std::string_view name)
     : work{.call = call, .is_function = is_function, .name = name},
       gates(gates_for_script(call)),
       services_(services_of(call)) {}
 
-std::string_view ScriptWatch::look() {
+std::string_view ScriptSupervisor::poll() {
   LongCalls* const long_calls = services_.long_calls;
-  const auto breath =
+  const auto result =
       long_calls != nullptr && !work.is_killed ? long_calls->breathe(work) : LongCalls::Breath::kGoOn;
-  if (breath == LongCalls::Breath::kAbandoned || (pipe != nullptr && !pipe->is_open()))
+  if (result == LongCalls::Breath::kAbandoned || (pipe != nullptr && !pipe->is_open()))
     return "The server is shutting down";
   if (work.is_killed) return "Script killed by user with SCRIPT KILL...";
-  if (breath == LongCalls::Breath::kOverdue && !work.has_written) {
+  if (result == LongCalls::Breath::kOverdue && !work.has_written) {
     return "Script killed at busy-reply-threshold: while this node syncs, hands over or shuts down it cannot "
            "serve SCRIPT KILL";
   }
   const Ticks now = read_ticks();
-  if (now >= ends_at_) return late_error_;
+  if (now >= deadline_) return timeout_error_;
   services_.scripts.next_look =
-      now + static_cast<Ticks>(kMicrosBetweenLooks * services_.facts.ticks_per_micro);
+      now + static_cast<Ticks>(kCheckIntervalMicros * services_.facts.ticks_per_micro);
   return {};
 }
 
-void ScriptWatch::limit(milliseconds time, std::string_view error) {
-  ends_at_ = read_ticks() + static_cast<Ticks>(static_cast<double>(microseconds(time).count()) *
-                                               services_.facts.ticks_per_micro);
-  late_error_ = error;
+void ScriptSupervisor::set_timeout(milliseconds time, std::string_view error) {
+  deadline_ = read_ticks() + static_cast<Ticks>(static_cast<double>(microseconds(time).count()) *
+                                                services_.facts.ticks_per_micro);
+  timeout_error_ = error;
 }
 
-bool ScriptWatch::rest() {
+bool ScriptSupervisor::rest() {
   return services_.long_calls != nullptr && services_.long_calls->rest(work) && !work.is_killed;
 }
 
-void ScriptWatch::log(int level, std::string_view text) {
+void ScriptSupervisor::log(int level, std::string_view text) {
   if (!services_.is_copy) services_.process.log_of_script(level, text);
 }
 

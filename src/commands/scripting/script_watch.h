@@ -22,20 +22,20 @@ inline void run_long(Call& call, Handler work) {
   long_calls != nullptr ? long_calls->run(call, work) : work(call);
 }
 
-class ScriptWatch final : public ScriptHost {
+class ScriptSupervisor final : public ScriptHost {
  public:
   // `name` must stay valid while the script yields to the event loop.
-  ScriptWatch(const Call& call, bool is_function, std::string_view name);
+  ScriptSupervisor(const Call& call, bool is_function, std::string_view name);
 
   [[nodiscard]] std::string_view interruption() override {
     if (read_ticks() < services_.scripts.next_look && !work.is_killed) [[likely]]
       return {};
-    return look();
+    return poll();
   }
   void log(int level, std::string_view text) override;
 
   // Sets a timeout: the script is aborted with `error` after `time`.
-  void limit(milliseconds time, std::string_view error);
+  void set_timeout(milliseconds time, std::string_view error);
   // Yields to the event loop while the debugger waits for input. Returns false if the script must abort or
   // cannot yield.
   [[nodiscard]] bool rest();
@@ -48,11 +48,11 @@ class ScriptWatch final : public ScriptHost {
   DebugPipe* pipe = nullptr;  // The pipe to the parent process, if this is a forked debugging session.
 
  private:
-  [[nodiscard]] std::string_view look();
+  [[nodiscard]] std::string_view poll();
 
   Services& services_;
-  Ticks ends_at_ = UINT64_MAX;
-  std::string_view late_error_;
+  Ticks deadline_ = UINT64_MAX;
+  std::string_view timeout_error_;
 };
 
 }  // namespace skein

@@ -28,7 +28,7 @@ inline void reply_saved(Call& call) {
 }
 
 inline constexpr std::uint32_t kSentinelFlags = flag::kAdmin;
-inline constexpr ArgSpec kShardArgs[] = {text_arg("master-name")};
+inline constexpr ArgSpec kPrimaryNameArgs[] = {text_arg("master-name")};
 
 // Builds the spec of a SENTINEL subcommand.
 constexpr CommandSpec sentinel_sub(std::string_view name, std::string_view summary, int arity,

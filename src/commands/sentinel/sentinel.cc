@@ -10,15 +10,15 @@ namespace skein {
 
 namespace {
 
-constexpr CommandSpec kHelp = sentinel_sub("HELP", "Returns this text.", exactly(2), reply_help);
+constexpr CommandSpec kSentinelHelp = sentinel_sub("HELP", "Returns this text.", exactly(2), reply_help);
 
-std::span<const CommandSpec* const> subcommands() {
-  static constexpr const CommandSpec* kOwn[] = {&kHelp};
+std::span<const CommandSpec* const> sentinel_subcommands() {
+  static constexpr const CommandSpec* kOwn[] = {&kSentinelHelp};
   static const auto all = joined({sentinel_views(), sentinel_changes(), kOwn});
   return all;
 }
 
-const CommandSpec& container() {
+const CommandSpec& sentinel_container() {
   static const CommandSpec spec{
       .name = "SENTINEL",
       .summary = "Inspects and configures a Sentinel.",
@@ -27,21 +27,21 @@ const CommandSpec& container() {
       .group = Group::kSentinel,
       .arity = at_least(2),
       .flags = kSentinelFlags,
-      .subcommands = subcommands(),
+      .subcommands = sentinel_subcommands(),
   };
   return spec;
 }
 
 // In Sentinel mode, PUBLISH accepts only the hello messages that other Sentinels send directly.
-void publish(Call& call) {
+void sentinel_publish(Call& call) {
   if (call.arg(1) != sentinel::kHelloChannel)
     return call.reply.error("ERR Only HELLO messages are accepted by Sentinel instances.");
   actions_of(call).carry_out(sentinel_of(call).on_hello(call.arg(2), call.now));
   call.reply.integer(1);
 }
 
-constexpr ArgSpec kPublishArgs[] = {text_arg("channel"), text_arg("message")};
-constexpr CommandSpec kPublish{
+constexpr ArgSpec kSentinelPublishArgs[] = {text_arg("channel"), text_arg("message")};
+constexpr CommandSpec kSentinelPublish{
     .name = "PUBLISH",
     .summary = "Receives a hello message from another Sentinel.",
     .complexity = "O(1)",
@@ -50,11 +50,11 @@ constexpr CommandSpec kPublish{
     .arity = exactly(3),
     .flags = flag::kPubsub | flag::kLoading | flag::kStale | flag::kFast,
     .traits = {.channels = NamedChannels::kFirst},
-    .args = kPublishArgs,
-    .handler = publish,
+    .args = kSentinelPublishArgs,
+    .handler = sentinel_publish,
 };
 
-void role(Call& call) {
+void sentinel_role(Call& call) {
   const auto& shards = sentinel_of(call).shards();
   call.reply.array(2);
   call.reply.bulk("sentinel");
@@ -62,7 +62,7 @@ void role(Call& call) {
   for (const auto& shard : shards) call.reply.bulk(shard->name);
 }
 
-constexpr CommandSpec kRole{
+constexpr CommandSpec kSentinelRole{
     .name = "ROLE",
     .summary = "Returns the Sentinel role and the names of the monitored primaries.",
     .complexity = "O(1)",
@@ -71,13 +71,13 @@ constexpr CommandSpec kRole{
     .arity = exactly(1),
     .flags = flag::kNoScript | flag::kLoading | flag::kStale | flag::kFast,
     .acl_also = category::kAdmin | category::kDangerous,
-    .handler = role,
+    .handler = sentinel_role,
 };
 
 }  // namespace
 
 SpecList sentinel_commands() {
-  static const CommandSpec* const kSpecs[] = {&container(), &kPublish, &kRole};
+  static const CommandSpec* const kSpecs[] = {&sentinel_container(), &kSentinelPublish, &kSentinelRole};
   return kSpecs;
 }
 

@@ -14,9 +14,8 @@ namespace {
 
 using sentinel::Instance;
 using sentinel::Sentinel;
-using sentinel::Shard;
 
-void reply_fields(Call& call, const Instance& instance) {
+void reply_instance(Call& call, const Instance& instance) {
   const Sentinel::Fields fields = sentinel_of(call).fields_of(instance, call.now.mono);
   call.reply.map(fields.size());
   for (const auto& [name, value] : fields) {
@@ -25,34 +24,34 @@ void reply_fields(Call& call, const Instance& instance) {
   }
 }
 
-void reply_members(Call& call, const Shard::Members& members) {
+void reply_instances(Call& call, const sentinel::Shard::Members& members) {
   // Replicas with "replica-announced no" are left out.
   const auto is_shown = [](const auto& member) {
     return member->kind != Instance::Kind::kReplica || member->is_announced;
   };
   call.reply.array(static_cast<std::size_t>(std::count_if(members.begin(), members.end(), is_shown)));
   for (const auto& member : members) {
-    if (is_shown(member)) reply_fields(call, *member);
+    if (is_shown(member)) reply_instance(call, *member);
   }
 }
 
 void masters(Call& call) {
   const auto& shards = sentinel_of(call).shards();
   call.reply.array(shards.size());
-  for (const auto& shard : shards) reply_fields(call, *shard->primary);
+  for (const auto& shard : shards) reply_instance(call, *shard->primary);
 }
 void master(Call& call) {
-  if (const Shard* shard = find_shard(call)) reply_fields(call, *shard->primary);
+  if (const sentinel::Shard* shard = find_shard(call)) reply_instance(call, *shard->primary);
 }
-void replicas(Call& call) {
-  if (const Shard* shard = find_shard(call)) reply_members(call, shard->replicas);
+void sentinel_replicas(Call& call) {
+  if (const sentinel::Shard* shard = find_shard(call)) reply_instances(call, shard->replicas);
 }
 void sentinels(Call& call) {
-  if (const Shard* shard = find_shard(call)) reply_members(call, shard->sentinels);
+  if (const sentinel::Shard* shard = find_shard(call)) reply_instances(call, shard->sentinels);
 }
 
 void get_master_addr_by_name(Call& call) {
-  const Shard* const shard = sentinel_of(call).find(call.arg(2));
+  const sentinel::Shard* const shard = sentinel_of(call).find(call.arg(2));
   if (shard == nullptr) return call.reply.null_array();
   const sentinel::Address& address = shard->current_address();
   call.reply.array(2);
@@ -60,7 +59,7 @@ void get_master_addr_by_name(Call& call) {
   call.reply.bulk(fmt::format("{}", address.port));
 }
 
-void myid(Call& call) { call.reply.bulk(sentinel_of(call).run_id()); }
+void sentinel_myid(Call& call) { call.reply.bulk(sentinel_of(call).run_id()); }
 
 // Replies with the age and the text of a server's cached INFO output.
 void reply_cached(Call& call, const Instance& server) {
@@ -71,14 +70,14 @@ void reply_cached(Call& call, const Instance& server) {
 }
 
 void info_cache(Call& call) {
-  std::vector<const Shard*> asked;
+  std::vector<const sentinel::Shard*> selected;
   for (const auto& shard : sentinel_of(call).shards()) {
     const auto names = call.arguments.subspan(2);
     if (names.empty() || std::find(names.begin(), names.end(), shard->name) != names.end())
-      asked.push_back(shard.get());
+      selected.push_back(shard.get());
   }
-  call.reply.array(2 * asked.size());
-  for (const Shard* shard : asked) {
+  call.reply.array(2 * selected.size());
+  for (const sentinel::Shard* shard : selected) {
     call.reply.bulk(shard->name);
     call.reply.array(shard->replicas.size() + 1);
     reply_cached(call, *shard->primary);
@@ -87,7 +86,7 @@ void info_cache(Call& call) {
 }
 
 void ckquorum(Call& call) {
-  const Shard* const shard = find_shard(call);
+  const sentinel::Shard* const shard = find_shard(call);
   if (shard == nullptr) return;
   const auto usable =
       static_cast<std::size_t>(1 + std::count_if(shard->sentinels.begin(), shard->sentinels.end(),
@@ -113,16 +112,16 @@ void is_master_down_by_addr(Call& call) {
   if (!epoch) return;
   const std::string host(call.arg(2));
   sentinel::Effects effects;
-  const auto word =
+  const auto opinion =
       sentinel_of(call).ask({host, host, static_cast<int>(*port)}, {static_cast<std::uint64_t>(*epoch)},
                             std::string(call.arg(5)), call.now, effects);
   // Report the vote only if it was saved to disk. Otherwise this Sentinel could vote again in the same epoch
   // after a crash.
-  const bool is_kept = actions_of(call).carry_out(std::move(effects));
+  const bool is_saved = actions_of(call).carry_out(std::move(effects));
   call.reply.array(3);
-  call.reply.integer(word.is_down ? 1 : 0);
-  call.reply.bulk(word.leader.empty() || !is_kept ? "*" : std::string_view(word.leader));
-  call.reply.integer(static_cast<std::int64_t>(word.epoch.value));
+  call.reply.integer(opinion.is_down ? 1 : 0);
+  call.reply.bulk(opinion.leader.empty() || !is_saved ? "*" : std::string_view(opinion.leader));
+  call.reply.integer(static_cast<std::int64_t>(opinion.epoch.value));
 }
 
 void pending_scripts(Call& call) {
@@ -145,50 +144,52 @@ void pending_scripts(Call& call) {
   }
 }
 
-void doctor(Call& call) { call.reply.verbatim("txt", sentinel_of(call).doctor_text(call.now.mono)); }
+void sentinel_doctor(Call& call) { call.reply.verbatim("txt", sentinel_of(call).doctor_text(call.now.mono)); }
 
-constexpr ArgSpec kAskArgs[] = {text_arg("ip"), int_arg("port"), int_arg("current-epoch"), text_arg("runid")};
+constexpr ArgSpec kIsMasterDownArgs[] = {text_arg("ip"), int_arg("port"), int_arg("current-epoch"),
+                                         text_arg("runid")};
 constexpr ArgSpec kNamesArgs[] = {optional(multiple(text_arg("master-name")))};
 
 constexpr CommandSpec kMasters =
     sentinel_sub("MASTERS", "Lists the monitored primaries.", exactly(2), masters);
 constexpr CommandSpec kMaster =
-    sentinel_sub("MASTER", "Returns the state of a primary.", exactly(3), master, kShardArgs);
-constexpr CommandSpec kReplicas =
-    sentinel_sub("REPLICAS", "Lists the replicas of a primary.", exactly(3), replicas, kShardArgs);
-constexpr CommandSpec kSlaves =
-    sentinel_sub("SLAVES", "Lists the replicas of a primary.", exactly(3), replicas, kShardArgs);
+    sentinel_sub("MASTER", "Returns the state of a primary.", exactly(3), master, kPrimaryNameArgs);
+constexpr CommandSpec kReplicas = sentinel_sub("REPLICAS", "Lists the replicas of a primary.", exactly(3),
+                                               sentinel_replicas, kPrimaryNameArgs);
+constexpr CommandSpec kSlaves = sentinel_sub("SLAVES", "Lists the replicas of a primary.", exactly(3),
+                                             sentinel_replicas, kPrimaryNameArgs);
 constexpr CommandSpec kSentinels =
     sentinel_sub("SENTINELS", "Lists the other Sentinels that monitor a primary.", exactly(3), sentinels,
-                 kShardArgs);
+                 kPrimaryNameArgs);
 constexpr CommandSpec kGetMasterAddrByName =
     sentinel_sub("GET-MASTER-ADDR-BY-NAME", "Returns the address of a primary.", exactly(3),
-                 get_master_addr_by_name, kShardArgs);
-constexpr CommandSpec kMyid = sentinel_sub("MYID", "Returns the id of this Sentinel.", exactly(2), myid);
+                 get_master_addr_by_name, kPrimaryNameArgs);
+constexpr CommandSpec kMyid =
+    sentinel_sub("MYID", "Returns the id of this Sentinel.", exactly(2), sentinel_myid);
 constexpr CommandSpec kInfoCache =
     sentinel_sub("INFO-CACHE", "Returns the cached INFO replies of the servers.", at_least(3), info_cache,
                  kNamesArgs);
 constexpr CommandSpec kCkquorum =
     sentinel_sub("CKQUORUM", "Checks whether there are enough Sentinels for a failover.", exactly(3),
-                 ckquorum, kShardArgs);
-constexpr CommandSpec kDoctor =
-    sentinel_sub("DOCTOR", "Reports problems, their fixes and recent decisions.", exactly(2), doctor);
+                 ckquorum, kPrimaryNameArgs);
+constexpr CommandSpec kDoctor = sentinel_sub("DOCTOR", "Reports problems, their fixes and recent decisions.",
+                                             exactly(2), sentinel_doctor);
 constexpr CommandSpec kIsMasterDownByAddr =
     sentinel_sub("IS-MASTER-DOWN-BY-ADDR", "Returns whether a primary is down, and votes for a leader.",
-                 exactly(6), is_master_down_by_addr, kAskArgs);
+                 exactly(6), is_master_down_by_addr, kIsMasterDownArgs);
 constexpr CommandSpec kPendingScripts =
     sentinel_sub("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
 
 // Builds the spec of one of Valkey's aliases, such as PRIMARIES for MASTERS.
-constexpr CommandSpec also_named(std::string_view name, CommandSpec spec) {
+constexpr CommandSpec valkey_alias(std::string_view name, CommandSpec spec) {
   spec.name = name;
   spec.since = "8.0.0";
   return spec;
 }
-constexpr CommandSpec kPrimaries = also_named("PRIMARIES", kMasters);
-constexpr CommandSpec kPrimary = also_named("PRIMARY", kMaster);
-constexpr CommandSpec kGetPrimaryAddrByName = also_named("GET-PRIMARY-ADDR-BY-NAME", kGetMasterAddrByName);
-constexpr CommandSpec kIsPrimaryDownByAddr = also_named("IS-PRIMARY-DOWN-BY-ADDR", kIsMasterDownByAddr);
+constexpr CommandSpec kPrimaries = valkey_alias("PRIMARIES", kMasters);
+constexpr CommandSpec kPrimary = valkey_alias("PRIMARY", kMaster);
+constexpr CommandSpec kGetPrimaryAddrByName = valkey_alias("GET-PRIMARY-ADDR-BY-NAME", kGetMasterAddrByName);
+constexpr CommandSpec kIsPrimaryDownByAddr = valkey_alias("IS-PRIMARY-DOWN-BY-ADDR", kIsMasterDownByAddr);
 
 }  // namespace
 

@@ -13,7 +13,7 @@
 
 namespace skein {
 
-void settle_sessions(Call& call) {
+void disconnect_revoked_clients(Call& call) {
   Services& services = services_of(call);
   for (Session* session : services.access.judge_sessions(services.sessions)) {
     // The calling client is disconnected only after its reply is sent. Unsubscribe it now, so that it gets no
@@ -50,7 +50,7 @@ void acl_setuser(Call& call) {
   users.put(std::move(user));
   call.reply.ok();
   // Scan the clients only if this user has connections, so that creating many users stays cheap.
-  if (users.has_sessions(name)) settle_sessions(call);
+  if (users.has_sessions(name)) disconnect_revoked_clients(call);
 }
 
 void acl_deluser(Call& call) {
@@ -65,7 +65,7 @@ void acl_deluser(Call& call) {
     removed += users.remove(name) ? 1 : 0;
   }
   call.reply.integer(removed);
-  if (had_sessions) settle_sessions(call);
+  if (had_sessions) disconnect_revoked_clients(call);
 }
 
 // Replies with an error and returns false if no aclfile is configured.
@@ -94,7 +94,7 @@ void acl_load(Call& call) {
     services.process.log_warning(notice);
   services.access.users().replace_all(std::move(*declared));
   call.reply.ok();
-  settle_sessions(call);
+  disconnect_revoked_clients(call);
 }
 
 void acl_save(Call& call) {

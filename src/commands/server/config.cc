@@ -87,7 +87,7 @@ void config_set(Call& call) {
   call.reply.ok();
   if (config->requirepass == change.before().requirepass) return;
   access.take_requirepass();
-  settle_sessions(call);
+  disconnect_revoked_clients(call);
 }
 
 constexpr ArgSpec kConfigSetArgsParameterValue[] = {{.name = "parameter"}, {.name = "value"}};
@@ -152,7 +152,7 @@ void config_reload(Call& call) {
     call.reply.array(names->size());
     for (const std::string& name : *names) call.reply.bulk(name);
   }
-  settle_sessions(call);
+  disconnect_revoked_clients(call);
 }
 
 constexpr CommandSpec kConfigReload{

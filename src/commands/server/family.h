@@ -17,6 +17,6 @@ extern const CommandSpec kMonitor;
 extern const CommandSpec kShutdown;
 
 // After a change of users, and behind the call's reply: sessions get their new rights, or are closed.
-void settle_sessions(Call& call);
+void disconnect_revoked_clients(Call& call);
 
 }  // namespace skein

@@ -17,8 +17,8 @@ namespace skein {
 
 namespace {
 
-constexpr std::int64_t kMostColumns = 1000;
-constexpr std::int64_t kMostSquares = 200;
+constexpr std::int64_t kMaxColumns = 1000;
+constexpr std::int64_t kMaxSquares = 200;
 
 // A canvas that is rendered as Unicode Braille characters, each of which holds 2 by 4 pixels.
 class DotCanvas {
@@ -64,24 +64,24 @@ class DotCanvas {
   std::vector<std::uint8_t> cells_;
 };
 
-double between(Random& random, double low, double high) {
+double random_between(Random& random, double low, double high) {
   return low + (high - low) * static_cast<double>(random.below(1'000'000)) / 1'000'000;
 }
 
 // Draws a grid of squares that become more disordered with each row, after Georg Nees's "Schotter".
-std::string gravel(int columns, int across, int down) {
+std::string draw_schotter(int columns, int across, int down) {
   Random random = Random::from_system();
   const double side = 2.0 * columns / (across + 1);
   const double rows = std::ceil(side * (down + 1) / 4) + 1;
-  DotCanvas canvas(columns, static_cast<int>(std::min(rows, static_cast<double>(kMostColumns))));
+  DotCanvas canvas(columns, static_cast<int>(std::min(rows, static_cast<double>(kMaxColumns))));
   for (int row = 0; row < down; ++row) {
     const double disorder = static_cast<double>(row) / down;
     for (int i = 0; i < across; ++i) {
-      const double x = side * (i + 1) + between(random, -disorder, disorder) * side / 3;
-      const double y = side * (row + 1) + between(random, -disorder, disorder) * side / 3;
-      const double turn = std::numbers::pi / 4 * (1 + between(random, -disorder, disorder));
+      const double x = side * (i + 1) + random_between(random, -disorder, disorder) * side / 3;
+      const double y = side * (row + 1) + random_between(random, -disorder, disorder) * side / 3;
+      const double rotation = std::numbers::pi / 4 * (1 + random_between(random, -disorder, disorder));
       const auto corner = [&](int n) {
-        const double angle = turn + n * std::numbers::pi / 2;
+        const double angle = rotation + n * std::numbers::pi / 2;
         return std::pair(x + std::cos(angle) * side / std::numbers::sqrt2,
                          y + std::sin(angle) * side / std::numbers::sqrt2);
       };
@@ -96,7 +96,7 @@ std::string gravel(int columns, int across, int down) {
 }
 
 // Draws a random skyline in ANSI colours. The nearer buildings are darker and have lit windows.
-std::string town(int columns, int rows) {
+std::string draw_skyline(int columns, int rows) {
   enum Shade : std::uint8_t { kSky, kFar, kNear, kWindow };
   constexpr std::array<std::string_view, 4> kColours{"104", "47", "100", "103"};
   Random random = Random::from_system();
@@ -143,17 +143,18 @@ void lolwut(Call& call) {
       options[i - 3] = option;
     }
   }
-  const auto option = [&](std::size_t i, std::int64_t usual, std::int64_t most) {
-    return static_cast<int>(std::clamp<std::int64_t>(options[i].value_or(usual), 1, most));
+  const auto option = [&](std::size_t i, std::int64_t fallback, std::int64_t max) {
+    return static_cast<int>(std::clamp<std::int64_t>(options[i].value_or(fallback), 1, max));
   };
   const std::string signature = fmt::format("Redis ver. {}\n", call.compat().version);
   std::string picture;
   if (version == 5) {
-    picture = gravel(option(0, 66, kMostColumns), option(1, 8, kMostSquares), option(2, 12, kMostSquares)) +
-              "\nAfter \"Schotter\" by Georg Nees, 1968. ";
-  } else if (version == 6) {
     picture =
-        town(option(0, 80, kMostColumns), option(1, 20, kMostColumns)) + "\nA town that does not sleep. ";
+        draw_schotter(option(0, 66, kMaxColumns), option(1, 8, kMaxSquares), option(2, 12, kMaxSquares)) +
+        "\nAfter \"Schotter\" by Georg Nees, 1968. ";
+  } else if (version == 6) {
+    picture = draw_skyline(option(0, 80, kMaxColumns), option(1, 20, kMaxColumns)) +
+              "\nA town that does not sleep. ";
   }
   call.reply.verbatim("txt", picture + signature);
 }

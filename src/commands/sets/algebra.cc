@@ -15,9 +15,9 @@ namespace skein {
 namespace {
 
 // The input sets of an operation. A null entry stands for a key that does not exist.
-using Sources = std::vector<const Entry*>;
-std::optional<Sources> read_sources(Call& call, std::size_t first, std::size_t end) {
-  Sources sources;
+using SetSources = std::vector<const Entry*>;
+std::optional<SetSources> read_sources(Call& call, std::size_t first, std::size_t end) {
+  SetSources sources;
   for (std::size_t i = first; i < end; ++i) {
     const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry != nullptr && !is_of_type(call, *entry, ValueType::kSet)) return std::nullopt;
@@ -28,12 +28,12 @@ std::optional<Sources> read_sources(Call& call, std::size_t first, std::size_t e
 
 // Tests membership in a set. If the set is a listpack and many lookups are expected, it builds a temporary
 // index.
-class AskedSet {
+class SetLookup {
  public:
-  AskedSet(const Entry& set, std::size_t questions) : set_(set) {
-    constexpr std::size_t kMany = 8;
+  SetLookup(const Entry& set, std::size_t lookups) : set_(set) {
+    constexpr std::size_t kMinLookupsForIndex = 8;
     const auto listpack = set_.listpack();
-    if (listpack && questions >= kMany) index_.emplace(*listpack, 1);
+    if (listpack && lookups >= kMinLookupsForIndex) index_.emplace(*listpack, 1);
   }
   [[nodiscard]] std::size_t size() const { return set_.size(); }
   [[nodiscard]] bool has(std::string_view member) const {
@@ -45,20 +45,20 @@ class AskedSet {
   std::optional<packed::ListpackIndex> index_;
 };
 
-void put_smallest_first(Sources& sources) {
+void put_smallest_first(SetSources& sources) {
   std::stable_sort(sources.begin(), sources.end(),
                    [](const Entry* a, const Entry* b) { return SetView(*a).size() < SetView(*b).size(); });
 }
-void put_largest_first(std::vector<AskedSet>& sets) {
+void put_largest_first(std::vector<SetLookup>& sets) {
   std::stable_sort(sets.begin(), sets.end(),
-                   [](const AskedSet& a, const AskedSet& b) { return a.size() > b.size(); });
+                   [](const SetLookup& a, const SetLookup& b) { return a.size() > b.size(); });
 }
 
 // Tests membership in an intset for ascending numbers. Each lookup is an exponential search from the previous
 // position.
-class AskedNumbers {
+class IntsetCursor {
  public:
-  explicit AskedNumbers(packed::Intset set) : set_(set), count_(set.count()) {}
+  explicit IntsetCursor(packed::Intset set) : set_(set), count_(set.count()) {}
 
   [[nodiscard]] bool has(std::int64_t number) {
     std::size_t step = 1;
@@ -84,11 +84,11 @@ class AskedNumbers {
   std::size_t at_ = 0;  // All elements before this index are smaller than the last number looked up.
 };
 
-// The fast path for intsets. Calls `take` for each member of the intersection (if `others_have`) or the
+// The fast path for intsets. Calls `visit` for each member of the intersection (if `others_have`) or the
 // difference, until it returns false. Returns false without doing anything if a source is not an intset.
 template <typename Take>
-bool compare_numbers(const Sources& sources, bool others_have, Take&& take) {
-  std::vector<AskedNumbers> others;
+bool filter_intsets(const SetSources& sources, bool others_have, Take&& visit) {
+  std::vector<IntsetCursor> others;
   for (const Entry* const source : sources) {
     const auto numbers = source != nullptr ? SetView(*source).intset() : std::nullopt;
     if (!numbers) return false;
@@ -97,73 +97,73 @@ bool compare_numbers(const Sources& sources, bool others_have, Take&& take) {
   const packed::Intset first = *SetView(*sources[0]).intset();
   for (std::size_t i = 0; i < first.count(); ++i) {
     const std::int64_t number = first.at(i);
-    const auto fits = [&](AskedNumbers& other) { return other.has(number) == others_have; };
-    if (std::all_of(others.begin(), others.end(), fits) && !take(number)) break;
+    const auto fits = [&](IntsetCursor& other) { return other.has(number) == others_have; };
+    if (std::all_of(others.begin(), others.end(), fits) && !visit(number)) break;
   }
   return true;
 }
 
-// Calls `take` for each member of the intersection until it returns false. Iterates over the smallest set and
-// looks up each member in the others.
+// Calls `visit` for each member of the intersection until it returns false. Iterates over the smallest set
+// and looks up each member in the others.
 template <typename Take>
-void intersect(Sources sources, Take&& take) {
+void intersect_sets(SetSources sources, Take&& visit) {
   if (std::find(sources.begin(), sources.end(), nullptr) != sources.end()) return;
   put_smallest_first(sources);
-  if (compare_numbers(sources, true, [&](std::int64_t number) { return take(Digits(number)); })) return;
-  const std::size_t questions = SetView(*sources[0]).size();
-  std::vector<AskedSet> others;
-  for (std::size_t i = 1; i < sources.size(); ++i) others.emplace_back(*sources[i], questions);
+  if (filter_intsets(sources, true, [&](std::int64_t number) { return visit(Digits(number)); })) return;
+  const std::size_t lookups = SetView(*sources[0]).size();
+  std::vector<SetLookup> others;
+  for (std::size_t i = 1; i < sources.size(); ++i) others.emplace_back(*sources[i], lookups);
   SetView(*sources[0]).each_while([&](std::string_view member) {
-    const auto has_it = [&](const AskedSet& other) { return other.has(member); };
-    return !std::all_of(others.begin(), others.end(), has_it) || take(member);
+    const auto has_it = [&](const SetLookup& other) { return other.has(member); };
+    return !std::all_of(others.begin(), others.end(), has_it) || visit(member);
   });
 }
 
 template <typename Take>
-void subtract(const Sources& sources, Take&& take) {
+void subtract_sets(const SetSources& sources, Take&& visit) {
   if (sources[0] == nullptr) return;
-  const std::size_t questions = SetView(*sources[0]).size();
-  std::vector<AskedSet> others;
+  const std::size_t lookups = SetView(*sources[0]).size();
+  std::vector<SetLookup> others;
   for (std::size_t i = 1; i < sources.size(); ++i) {
     if (sources[i] == sources[0]) return;
-    if (sources[i] != nullptr) others.emplace_back(*sources[i], questions);
+    if (sources[i] != nullptr) others.emplace_back(*sources[i], lookups);
   }
   // Check the largest set first, because it is the most likely to contain a member.
   put_largest_first(others);
   SetView(*sources[0]).each([&](std::string_view member) {
-    if (std::none_of(others.begin(), others.end(), [&](const AskedSet& other) { return other.has(member); }))
-      take(member);
+    if (std::none_of(others.begin(), others.end(), [&](const SetLookup& other) { return other.has(member); }))
+      visit(member);
   });
 }
 
-void unite(const Sources& sources, FieldTable& into) {
+void unite_sets(const SetSources& sources, FieldTable& into) {
   for (const Entry* source : sources) {
     if (source != nullptr) SetView(*source).each([&](std::string_view member) { into.put(member); });
   }
 }
 
-enum class Operation : std::uint8_t { kInter, kUnion, kDiff };
+enum class SetOperation : std::uint8_t { kInter, kUnion, kDiff };
 
-std::unique_ptr<FieldTable> compute(Call& call, Operation operation, const Sources& sources) {
+std::unique_ptr<FieldTable> compute_set(Call& call, SetOperation operation, const SetSources& sources) {
   auto result = std::make_unique<FieldTable>(call.db().value_rules().hash_seed);
   const auto put = [&](std::string_view member) {
     result->put(member);
     return true;
   };
   switch (operation) {
-    case Operation::kInter: intersect(sources, put); break;
-    case Operation::kUnion: unite(sources, *result); break;
-    case Operation::kDiff: subtract(sources, put); break;
+    case SetOperation::kInter: intersect_sets(sources, put); break;
+    case SetOperation::kUnion: unite_sets(sources, *result); break;
+    case SetOperation::kDiff: subtract_sets(sources, put); break;
   }
   return result;
 }
 
-void reply_result(Call& call, Operation operation) {
+void reply_set_result(Call& call, SetOperation operation) {
   const auto sources = read_sources(call, 1, call.size());
   if (!sources) return;
   const auto reply = [&](std::string_view member) { call.reply.bulk(member); };
-  if (operation == Operation::kUnion) {
-    const auto result = compute(call, operation, *sources);
+  if (operation == SetOperation::kUnion) {
+    const auto result = compute_set(call, operation, *sources);
     call.reply.set(result->size());
     result->each([&](const FieldTable::Field& member) { reply(member.name); });
     return;
@@ -173,44 +173,44 @@ void reply_result(Call& call, Operation operation) {
     found.add(member);
     return true;
   };
-  operation == Operation::kInter ? intersect(*sources, gather) : subtract(*sources, gather);
+  operation == SetOperation::kInter ? intersect_sets(*sources, gather) : subtract_sets(*sources, gather);
   call.reply.set(found.size());
   found.each(reply);
 }
 
 // The fast path of SINTERSTORE and SDIFFSTORE for intsets, which avoids a temporary hash table. Returns false
 // without replying if it does not apply.
-bool store_numbers(Call& call, Operation operation, Sources sources, KeyEvent event) {
-  if (operation == Operation::kUnion) return false;
-  const bool intersects = operation == Operation::kInter;
+bool store_intset_result(Call& call, SetOperation operation, SetSources sources, KeyEvent event) {
+  if (operation == SetOperation::kUnion) return false;
+  const bool intersects = operation == SetOperation::kInter;
   if (std::find(sources.begin(), sources.end(), nullptr) != sources.end()) return false;
   if (intersects) put_smallest_first(sources);
   // Subtracting a set from itself is left to the general path.
   if (!intersects && std::count(sources.begin(), sources.end(), sources[0]) > 1) return false;
   std::string numbers = packed::empty_intset();
   const auto add = [&](std::int64_t number) { return packed::insert(numbers, number); };
-  if (!compare_numbers(sources, intersects, add)) return false;
+  if (!filter_intsets(sources, intersects, add)) return false;
   const std::size_t size = packed::Intset(numbers).count();
   const KeyRef target = call.key(1);
-  OwnedEntry made(size > 0 ? create_set(target.bytes, numbers, std::nullopt, call.db().value_rules())
-                           : nullptr);
-  store_value(call, target, std::move(made), event);
+  OwnedEntry entry(size > 0 ? create_set(target.bytes, numbers, std::nullopt, call.db().value_rules())
+                            : nullptr);
+  store_value(call, target, std::move(entry), event);
   call.reply.integer(static_cast<std::int64_t>(size));
   return true;
 }
 
-void store_result(Call& call, Operation operation, KeyEvent event) {
+void store_set_result(Call& call, SetOperation operation, KeyEvent event) {
   const auto sources = read_sources(call, 2, call.size());
-  if (!sources || store_numbers(call, operation, *sources, event)) return;
+  if (!sources || store_intset_result(call, operation, *sources, event)) return;
   const KeyRef target = call.key(1);
-  auto result = compute(call, operation, *sources);
+  auto result = compute_set(call, operation, *sources);
   const std::size_t size = result->size();
-  OwnedEntry made(size > 0 ? create_set(target.bytes, std::move(result), call.db().value_rules()) : nullptr);
-  store_value(call, target, std::move(made), event);
+  OwnedEntry entry(size > 0 ? create_set(target.bytes, std::move(result), call.db().value_rules()) : nullptr);
+  store_value(call, target, std::move(entry), event);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
-void sinter(Call& call) { reply_result(call, Operation::kInter); }
+void sinter(Call& call) { reply_set_result(call, SetOperation::kInter); }
 
 constexpr ArgSpec kSinterArgs[] = {multiple(key_arg())};
 constexpr CommandSpec kSinter{
@@ -228,7 +228,7 @@ constexpr CommandSpec kSinter{
     .handler = sinter,
 };
 
-void sinterstore(Call& call) { store_result(call, Operation::kInter, KeyEvent::kSinterstore); }
+void sinterstore(Call& call) { store_set_result(call, SetOperation::kInter, KeyEvent::kSinterstore); }
 
 constexpr ArgSpec kSinterstoreArgs[] = {key_arg("destination"), multiple(key_arg("key", 1))};
 constexpr CommandSpec kSinterstore{
@@ -246,7 +246,7 @@ constexpr CommandSpec kSinterstore{
     .handler = sinterstore,
 };
 
-void sunion(Call& call) { reply_result(call, Operation::kUnion); }
+void sunion(Call& call) { reply_set_result(call, SetOperation::kUnion); }
 
 constexpr CommandSpec kSunion{
     .name = "SUNION",
@@ -263,7 +263,7 @@ constexpr CommandSpec kSunion{
     .handler = sunion,
 };
 
-void sunionstore(Call& call) { store_result(call, Operation::kUnion, KeyEvent::kSunionstore); }
+void sunionstore(Call& call) { store_set_result(call, SetOperation::kUnion, KeyEvent::kSunionstore); }
 
 constexpr CommandSpec kSunionstore{
     .name = "SUNIONSTORE",
@@ -280,7 +280,7 @@ constexpr CommandSpec kSunionstore{
     .handler = sunionstore,
 };
 
-void sdiff(Call& call) { reply_result(call, Operation::kDiff); }
+void sdiff(Call& call) { reply_set_result(call, SetOperation::kDiff); }
 
 constexpr CommandSpec kSdiff{
     .name = "SDIFF",
@@ -297,7 +297,7 @@ constexpr CommandSpec kSdiff{
     .handler = sdiff,
 };
 
-void sdiffstore(Call& call) { store_result(call, Operation::kDiff, KeyEvent::kSdiffstore); }
+void sdiffstore(Call& call) { store_set_result(call, SetOperation::kDiff, KeyEvent::kSdiffstore); }
 
 constexpr CommandSpec kSdiffstore{
     .name = "SDIFFSTORE",
@@ -342,7 +342,7 @@ void sintercard(Call& call) {
   const auto sources = read_sources(call, 2, end);
   if (!sources) return;
   std::size_t count = 0;
-  intersect(*sources, [&](std::string_view) { return ++count < *limit; });
+  intersect_sets(*sources, [&](std::string_view) { return ++count < *limit; });
   call.reply.integer(static_cast<std::int64_t>(count));
 }
 

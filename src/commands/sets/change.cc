@@ -31,7 +31,7 @@ constexpr CommandSpec kSadd{
     .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
-    .args = kMembersArgs,
+    .args = kSetMembersArgs,
     .history = kSaddHistory,
     .handler = sadd,
 };
@@ -55,7 +55,7 @@ constexpr CommandSpec kSrem{
     .flags = flag::kWrite | flag::kFast,
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
-    .args = kMembersArgs,
+    .args = kSetMembersArgs,
     .history = kSaddHistory,
     .handler = srem,
 };
@@ -95,12 +95,12 @@ constexpr CommandSpec kSmove{
 };
 
 // Propagates SPOP as SREM commands, because a replica would choose different random members.
-void propagate_removal(Call& call, const Gathered& members) {
-  constexpr std::size_t kAtOnce = 1024;
+void propagate_srem(Call& call, const Gathered& members) {
+  constexpr std::size_t kMaxArguments = 1024;
   std::vector<std::string_view> effect{"SREM", call.arg(1)};
   members.each([&](std::string_view member) {
     effect.push_back(member);
-    if (effect.size() < kAtOnce) return;
+    if (effect.size() < kMaxArguments) return;
     call.propagate(effect);
     effect.resize(2);
   });
@@ -108,7 +108,7 @@ void propagate_removal(Call& call, const Gathered& members) {
 }
 
 // Removes up to `count` random members and replies with them.
-void pop(Call& call, std::size_t count) {
+void pop_random(Call& call, std::size_t count) {
   Gathered taken;
   bool is_all = false;
   Random& random = call.keyspace.context().random;
@@ -124,7 +124,7 @@ void pop(Call& call, std::size_t count) {
   if (is_all && call.size() > 2) {
     call.propagate({"DEL", call.arg(1)});
   } else if (taken.size() > 0) {
-    propagate_removal(call, taken);
+    propagate_srem(call, taken);
   }
   if (call.size() > 2) {
     call.reply.set(taken.size());
@@ -135,9 +135,9 @@ void pop(Call& call, std::size_t count) {
 }
 
 void spop(Call& call) {
-  if (call.size() == 2) return pop(call, 1);
+  if (call.size() == 2) return pop_random(call, 1);
   if (call.size() > 3) return call.reply.error(errors::kSyntax);
-  if (const auto count = read_count(call, 2)) pop(call, *count);
+  if (const auto count = read_count(call, 2)) pop_random(call, *count);
 }
 
 constexpr ArgSpec kSpopArgs[] = {key_arg(), optional(since("3.2.0", int_arg("count")))};

@@ -25,6 +25,6 @@ bool edit_set(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<SetEditor>(call, key, ValueType::kSet, event, std::forward<Change>(change));
 }
 
-inline constexpr ArgSpec kMembersArgs[] = {key_arg(), multiple(text_arg("member"))};
+inline constexpr ArgSpec kSetMembersArgs[] = {key_arg(), multiple(text_arg("member"))};
 
 }  // namespace skein

@@ -53,7 +53,7 @@ constexpr CommandSpec kSmismember{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSet,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kMembersArgs,
+    .args = kSetMembersArgs,
     .handler = smismember,
 };
 

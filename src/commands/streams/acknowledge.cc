@@ -193,7 +193,7 @@ std::optional<NackRequest> parse_nack(Call& call) {
 // XNACK keeps each entry in the PEL, but assigns it to an unnamed placeholder consumer with a delivery time
 // of 0, so that it can be claimed immediately. It is propagated as an equivalent XCLAIM.
 void xnack(Call& call) {
-  const auto at = need_group(call, 1, 2, Use::kChange);
+  const auto at = require_group(call, 1, 2, Use::kChange);
   const auto request = at ? parse_nack(call) : std::nullopt;
   if (!request) return;
   StreamGroup& group = *at->group;

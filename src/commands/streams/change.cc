@@ -17,7 +17,7 @@ namespace {
 
 // The trimming options of XADD and XTRIM.
 struct TrimOptions {
-  bool is_wanted = false;
+  bool is_enabled = false;
   bool by_id = false;
   std::size_t threshold_at = 0;  // The argument index of the MAXLEN or MINID value.
   Stream::Trim trim;
@@ -25,25 +25,25 @@ struct TrimOptions {
 };
 
 struct XaddOptions {
-  std::optional<StreamId> id;   // The explicit entry ID, or nullopt for "*".
-  bool has_seq = true;          // False for "<ms>-*", where the sequence number is generated.
-  bool may_make = true;         // False with NOMKSTREAM.
-  bool names_producer = false;  // True with IDMP or IDMPAUTO, which only a primary may send.
+  std::optional<StreamId> id;  // The explicit entry ID, or nullopt for "*".
+  bool has_seq = true;         // False for "<ms>-*", where the sequence number is generated.
+  bool may_create = true;      // False with NOMKSTREAM.
+  bool is_idempotent = false;  // True with IDMP or IDMPAUTO, which only a primary may send.
 };
 
-constexpr std::int64_t kMostTrimmed = 1'000'000;
+constexpr std::int64_t kMaxTrimLimit = 1'000'000;
 
 // Returns the default LIMIT of an approximate (~) trim, which bounds the command's latency.
-std::size_t usual_trim_limit(const ValueRules& rules) {
+std::size_t default_trim_limit(const ValueRules& rules) {
   const auto nodes =
-      static_cast<std::int64_t>(std::min<std::size_t>(rules.stream_entries, kMostTrimmed)) * 100;
-  return static_cast<std::size_t>(nodes == 0 ? 10'000 : std::min(nodes, kMostTrimmed));
+      static_cast<std::int64_t>(std::min<std::size_t>(rules.stream_entries, kMaxTrimLimit)) * 100;
+  return static_cast<std::size_t>(nodes == 0 ? 10'000 : std::min(nodes, kMaxTrimLimit));
 }
 
-class OptionReader {
+class TrimOptionParser {
  public:
   // `add` is null for XTRIM.
-  OptionReader(Call& call, TrimOptions& trim, XaddOptions* add) : call_(call), trim_(trim), add_(add) {}
+  TrimOptionParser(Call& call, TrimOptions& trim, XaddOptions* add) : call_(call), trim_(trim), add_(add) {}
 
   // Parses the options. Returns the index of XADD's ID argument, or the argument count if there is none.
   // Replies with an error and returns nullopt on invalid input.
@@ -58,11 +58,11 @@ class OptionReader {
       } else if (has_more && call_.is_word(at, "limit")) {
         if (!read_limit(++at)) return std::nullopt;
       } else if (add_ != nullptr && call_.is_word(at, "nomkstream")) {
-        add_->may_make = false;
+        add_->may_create = false;
       } else if (const auto references = references_at(call_, at); references && !trim_.references) {
         trim_.references = references;
       } else if (const std::size_t values = producer_values(at); values != 0) {
-        add_->names_producer = true;
+        add_->is_idempotent = true;
         at += values;
       } else if (add_ != nullptr) {
         if (!read_id(at)) return std::nullopt;
@@ -71,7 +71,7 @@ class OptionReader {
         return refuse(errors::kSyntax);
       }
     }
-    return is_sound() ? std::optional(at) : std::nullopt;
+    return validate() ? std::optional(at) : std::nullopt;
   }
 
  private:
@@ -89,11 +89,11 @@ class OptionReader {
 
   // Parses "MAXLEN|MINID [=|~] threshold", and advances `at` to the threshold.
   bool read_threshold(std::size_t& at) {
-    if (trim_.is_wanted) {
+    if (trim_.is_enabled) {
       refuse("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
       return false;
     }
-    trim_.is_wanted = true;
+    trim_.is_enabled = true;
     trim_.by_id = call_.is_word(at, "minid");
     if (at + 2 < call_.size() && (call_.arg(at + 1) == "~" || call_.arg(at + 1) == "=")) {
       trim_.trim.whole_nodes = call_.arg(at + 1) == "~";
@@ -136,12 +136,12 @@ class OptionReader {
     return add_->id.has_value();
   }
 
-  bool is_sound() {
-    if (limit_.value_or(0) != 0 && !trim_.is_wanted) {
+  bool validate() {
+    if (limit_.value_or(0) != 0 && !trim_.is_enabled) {
       refuse("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
       return false;
     }
-    if (add_ == nullptr && !trim_.is_wanted) {
+    if (add_ == nullptr && !trim_.is_enabled) {
       refuse("ERR syntax error, XTRIM must be called with a trimming strategy");
       return false;
     }
@@ -152,7 +152,8 @@ class OptionReader {
       refuse("ERR syntax error, LIMIT cannot be used without the special ~ option");
       return false;
     }
-    if (trim_.trim.whole_nodes) trim_.trim.most = limit_.value_or(usual_trim_limit(call_.db().value_rules()));
+    if (trim_.trim.whole_nodes)
+      trim_.trim.most = limit_.value_or(default_trim_limit(call_.db().value_rules()));
     return true;
   }
 
@@ -164,17 +165,17 @@ class OptionReader {
 
 // Propagates XADD or XTRIM in a deterministic form: with the generated ID, and with an exact threshold in
 // place of an approximate one.
-void tell_exactly(Call& call, const Stream& stream, const TrimOptions& trim, std::size_t id_at) {
-  std::vector<std::string_view> words(call.arguments.begin(), call.arguments.end());
+void propagate_exact(Call& call, const Stream& stream, const TrimOptions& trim, std::size_t id_at) {
+  std::vector<std::string_view> args(call.arguments.begin(), call.arguments.end());
   const StreamIdText id(stream.last_id());
-  if (id_at < words.size()) words[id_at] = id;
-  if (!trim.trim.whole_nodes) return call.propagate(words);
+  if (id_at < args.size()) args[id_at] = id;
+  if (!trim.trim.whole_nodes) return call.propagate(args);
   // If the trim emptied the stream, use the maximum ID as MINID, so that replicas also remove every entry.
   const StreamIdText first(stream.size() != 0 ? stream.first_id() : kLastStreamId);
   const Digits length(static_cast<std::int64_t>(stream.size()));
-  words[trim.threshold_at - 1] = "=";
-  words[trim.threshold_at] = trim.by_id ? std::string_view(first) : std::string_view(length);
-  call.propagate(words);
+  args[trim.threshold_at - 1] = "=";
+  args[trim.threshold_at] = trim.by_id ? std::string_view(first) : std::string_view(length);
+  call.propagate(args);
 }
 
 // Trims with KEEPREF, DELREF or ACKED, and returns the number of entries that were removed.
@@ -191,22 +192,22 @@ std::size_t trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
                            std::span<const std::string_view> pairs) {
   const EffectUnit unit(call);
   const StreamIdText id(stream.last_id());
-  std::vector<std::string_view> words{"XADD", call.arg(1), id};
-  words.insert(words.end(), pairs.begin(), pairs.end());
-  call.propagate(words);
-  return trim.is_wanted ? trim_with_references(call, stream, trim) : 0;
+  std::vector<std::string_view> args{"XADD", call.arg(1), id};
+  args.insert(args.end(), pairs.begin(), pairs.end());
+  call.propagate(args);
+  return trim.is_enabled ? trim_with_references(call, stream, trim) : 0;
 }
 
 // Returns the ID for the new entry, or nullopt if it would not be greater than the stream's last ID.
-std::optional<StreamId> next_id(const Call& call, const Stream& stream, const XaddOptions& wish) {
+std::optional<StreamId> next_id(const Call& call, const Stream& stream, const XaddOptions& options) {
   const StreamId last = stream.last_id();
   StreamId id;
-  if (!wish.id) {
+  if (!options.id) {
     const auto ms = static_cast<std::uint64_t>(call.now.wall.value);
     return ms > last.ms ? StreamId{ms, 0} : next_of(last);
   }
-  id = *wish.id;
-  if (!wish.has_seq && id.ms == last.ms) {
+  id = *options.id;
+  if (!options.has_seq && id.ms == last.ms) {
     if (last.seq == UINT64_MAX) return std::nullopt;
     id.seq = last.seq + 1;
   }
@@ -215,23 +216,23 @@ std::optional<StreamId> next_id(const Call& call, const Stream& stream, const Xa
 
 void xadd(Call& call) {
   TrimOptions trim;
-  XaddOptions wish;
-  const auto id_at = OptionReader(call, trim, &wish).read();
+  XaddOptions options;
+  const auto id_at = TrimOptionParser(call, trim, &options).read();
   if (!id_at) return;
   const auto pairs = call.arguments.subspan(std::min(*id_at + 1, call.size()));
   if (pairs.size() < 2 || pairs.size() % 2 != 0)
     return call.reply.error(errors::wrong_arity(call.command.name));
-  if (wish.has_seq && wish.id == StreamId{})
+  if (options.has_seq && options.id == StreamId{})
     return call.reply.error("ERR The ID specified in XADD must be greater than 0-0");
   // A Redis primary propagates an idempotent (IDMP) XADD with the ID that it generated. If the ID is still
   // "*", the entry was a duplicate and must not be added.
-  if (wish.names_producer && !wish.id) return call.reply.null();
+  if (options.is_idempotent && !options.id) return call.reply.null();
   std::size_t bytes = 0;
   for (const std::string_view part : pairs) bytes += part.size();
 
   std::size_t trimmed = 0;
   edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXadd, [&](StreamEditor& editor) {
-    if (editor.stream() == nullptr && !wish.may_make) {
+    if (editor.stream() == nullptr && !options.may_create) {
       call.reply.null();
       return 0U;
     }
@@ -242,7 +243,7 @@ void xadd(Call& call) {
     static const Stream kNone;
     const Stream& before = editor.stream() != nullptr ? *editor.stream() : kNone;
     if (before.last_id() == kLastStreamId) return refuse(errors::kStreamExhausted);
-    const auto id = next_id(call, before, wish);
+    const auto id = next_id(call, before, options);
     if (!id) return refuse(errors::kAddedIdTooSmall);
     if (bytes > packed::kLongestListpack) return refuse("ERR Elements are too large to be stored");
     Stream& stream = editor.make();
@@ -252,8 +253,8 @@ void xadd(Call& call) {
       trimmed = trim_after_add(call, stream, trim, pairs);
       return 1U;
     }
-    if (trim.is_wanted) trimmed = stream.trim(trim.trim);
-    if (!wish.id || !wish.has_seq || trim.trim.whole_nodes) tell_exactly(call, stream, trim, *id_at);
+    if (trim.is_enabled) trimmed = stream.trim(trim.trim);
+    if (!options.id || !options.has_seq || trim.trim.whole_nodes) propagate_exact(call, stream, trim, *id_at);
     return 1U;
   });
   if (trimmed != 0) call.db().tell(call.key(1), KeyEvent::kXtrim);
@@ -297,20 +298,20 @@ constexpr CommandSpec kXadd{
 
 void xtrim(Call& call) {
   TrimOptions trim;
-  if (!OptionReader(call, trim, nullptr).read()) return;
-  std::size_t gone = 0;
+  if (!TrimOptionParser(call, trim, nullptr).read()) return;
+  std::size_t removed = 0;
   const bool done =
       edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
                                [&](StreamEditor& editor) {
-                                 if (editor.stream() == nullptr) return gone;
+                                 if (editor.stream() == nullptr) return removed;
                                  if (trim.references)
-                                   return gone = trim_with_references(call, *editor.stream(), trim);
-                                 gone = editor.stream()->trim(trim.trim);
-                                 if (gone != 0 && trim.trim.whole_nodes)
-                                   tell_exactly(call, *editor.stream(), trim, call.size());
-                                 return gone;
+                                   return removed = trim_with_references(call, *editor.stream(), trim);
+                                 removed = editor.stream()->trim(trim.trim);
+                                 if (removed != 0 && trim.trim.whole_nodes)
+                                   propagate_exact(call, *editor.stream(), trim, call.size());
+                                 return removed;
                                });
-  if (done) call.reply.integer(static_cast<std::int64_t>(gone));
+  if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
 constexpr ArgSpec kXtrimArgs[] = {key_arg(), block_arg("trim", kXaddTrim), kReferencesArg};
@@ -336,12 +337,12 @@ void xdel(Call& call) {
   if (entry == nullptr) return call.reply.integer(0);
   std::vector<StreamId> ids;
   if (!is_of_type(call, *entry, ValueType::kStream) || !read_stream_ids(call, 2, ids)) return;
-  std::size_t gone = 0;
+  std::size_t removed = 0;
   edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXdel, [&](StreamEditor& editor) {
-    for (const StreamId id : ids) gone += editor.stream()->erase(id) ? 1 : 0;
-    return gone;
+    for (const StreamId id : ids) removed += editor.stream()->erase(id) ? 1 : 0;
+    return removed;
   });
-  call.reply.integer(static_cast<std::int64_t>(gone));
+  call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
 constexpr ArgSpec kXdelArgs[] = {key_arg(), multiple(text_arg("id"))};
@@ -430,7 +431,7 @@ SpecList stream_change_commands() {
 SpecList stream_commands() {
   static const auto all = joined({stream_change_commands(), stream_range_commands(), stream_read_commands(),
                                   stream_claim_commands(), stream_group_commands(), stream_info_commands(),
-                                  stream_acknowledge_commands(), stream_words_of_primaries()});
+                                  stream_acknowledge_commands(), stream_replication_commands()});
   return all;
 }
 

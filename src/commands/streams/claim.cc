@@ -9,33 +9,36 @@ namespace skein {
 
 void ClaimPropagator::add(const PendingEntry& entry) {
   // The maximum number of IDs in one propagated XCLAIM.
-  constexpr std::size_t kMost = 1000;
-  const bool goes_with = entry.consumer == like_.consumer && entry.delivered == like_.delivered &&
-                         entry.deliveries == like_.deliveries && ids_.size() < kMost;
-  if (!ids_.empty() && !goes_with) finish();
-  if (ids_.empty()) like_ = entry;
+  constexpr std::size_t kMaxIds = 1000;
+  const bool fits_batch = entry.consumer == batch_first_.consumer &&
+                          entry.delivered == batch_first_.delivered &&
+                          entry.deliveries == batch_first_.deliveries && ids_.size() < kMaxIds;
+  if (!ids_.empty() && !fits_batch) finish();
+  if (ids_.empty()) batch_first_ = entry;
   ids_.emplace_back(entry.id);
 }
 
 void ClaimPropagator::finish() {
   if (ids_.empty()) return;
-  const Digits time(like_.delivered.value);
-  const Digits deliveries(static_cast<std::int64_t>(like_.deliveries));
+  const Digits time(batch_first_.delivered.value);
+  const Digits deliveries(static_cast<std::int64_t>(batch_first_.deliveries));
   const StreamIdText last(group_.last_id);
-  std::vector<std::string_view> words{"XCLAIM", key_, group_name_, like_.consumer->name, "0"};
-  words.insert(words.end(), ids_.begin(), ids_.end());
-  words.insert(words.end(), {"TIME", time, "RETRYCOUNT", deliveries, "FORCE", "JUSTID", "LASTID", last});
-  call_.propagate(words);
+  std::vector<std::string_view> args{"XCLAIM", key_, group_name_, batch_first_.consumer->name, "0"};
+  args.insert(args.end(), ids_.begin(), ids_.end());
+  args.insert(args.end(), {"TIME", time, "RETRYCOUNT", deliveries, "FORCE", "JUSTID", "LASTID", last});
+  call_.propagate(args);
   ids_.clear();
 }
 
-void tell_progress(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group) {
+void propagate_group_position(Call& call, std::string_view key, std::string_view group_name,
+                              const StreamGroup& group) {
   const StreamIdText last(group.last_id);
   const Digits read(group.entries_read ? static_cast<std::int64_t>(*group.entries_read) : -1);
   call.propagate({"XGROUP", "SETID", key, group_name, last, "ENTRIESREAD", read});
 }
 
-void tell_new_consumer(Call& call, std::string_view key, std::string_view group, std::string_view consumer) {
+void propagate_new_consumer(Call& call, std::string_view key, std::string_view group,
+                            std::string_view consumer) {
   call.propagate({"XGROUP", "CREATECONSUMER", key, group, consumer});
 }
 
@@ -52,10 +55,10 @@ void xack(Call& call) {
   if (at->group == nullptr) return call.reply.integer(0);
   std::vector<StreamId> ids;
   if (!read_stream_ids(call, 3, ids)) return;
-  std::size_t gone = 0;
-  for (const StreamId id : ids) gone += at->group->acknowledge(id) ? 1 : 0;
-  call.db().count_changes(gone);
-  call.reply.integer(static_cast<std::int64_t>(gone));
+  std::size_t removed = 0;
+  for (const StreamId id : ids) removed += at->group->acknowledge(id) ? 1 : 0;
+  call.db().count_changes(removed);
+  call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
 constexpr ArgSpec kXackArgs[] = {key_arg(), text_arg("group"), multiple(text_arg("id"))};
@@ -83,14 +86,13 @@ void reply_summary(Call& call, const StreamGroup& group) {
   }
   call.reply.bulk(StreamIdText(group.pending().front().id));
   call.reply.bulk(StreamIdText(group.pending().back().id));
-  const auto is_waited_for = [](const auto& named) {
+  const auto has_pending = [](const auto& named) {
     return !named.second.pending.empty() && !named.second.is_placeholder();
   };
   const auto& consumers = group.consumers();
-  call.reply.array(
-      static_cast<std::size_t>(std::count_if(consumers.begin(), consumers.end(), is_waited_for)));
+  call.reply.array(static_cast<std::size_t>(std::count_if(consumers.begin(), consumers.end(), has_pending)));
   for (const auto& named : consumers) {
-    if (!is_waited_for(named)) continue;
+    if (!has_pending(named)) continue;
     call.reply.array(2);
     call.reply.bulk(named.first);
     call.reply.bulk_integer(static_cast<std::int64_t>(named.second.pending.size()));
@@ -137,7 +139,7 @@ void xpending(Call& call) {
     range = read_pending_range(call);
     if (!range) return;
   }
-  const auto at = need_group(call, 1, 2);
+  const auto at = require_group(call, 1, 2);
   if (!at) return;
   if (is_summary) return reply_summary(call, *at->group);
 
@@ -190,20 +192,23 @@ constexpr CommandSpec kXpending{
 
 // Transfers pending entries to a consumer for XCLAIM and XAUTOCLAIM, propagates the changes, and writes the
 // reply.
-class Claim {
+class EntryClaimer {
  public:
-  Claim(Call& call, const GroupAt& at)
-      : call_(call), stream_(at.stream()), group_(*at.group), told_(call, call.arg(1), call.arg(2), group_) {}
+  EntryClaimer(Call& call, const GroupLookup& at)
+      : call_(call),
+        stream_(at.stream()),
+        group_(*at.group),
+        propagator_(call, call.arg(1), call.arg(2), group_) {}
 
   UnixMillis delivered{};
   std::optional<std::uint64_t> deliveries;  // The RETRYCOUNT option, which overrides the delivery count.
-  bool with_ids_alone = false;              // With JUSTID, the delivery count is not incremented.
+  bool just_id = false;                     // With JUSTID, the delivery count is not incremented.
 
   // If the entry no longer exists in the stream, removes it from the PEL and returns true.
-  bool forget_if_gone(StreamId id) {
+  bool drop_if_deleted(StreamId id) {
     if (stream_.has(id)) return false;
     if (group_.acknowledge(id)) {
-      gone_.push_back(id);
+      removed_.push_back(id);
       call_.db().count_changes(1);
       call_.propagate({"XACK", call_.arg(1), call_.arg(2), StreamIdText(id)});
     }
@@ -216,29 +221,29 @@ class Claim {
     if (call_.origin == CallOrigin::kPrimary && call_.arg(3).empty() && delivered == UnixMillis{})
       return group_.placeholder();
     bool is_new = false;
-    consumer_ = &consumer_of(call_, call_.arg(1), group_, call_.arg(3), is_new);
+    consumer_ = &touch_consumer(call_, call_.arg(1), group_, call_.arg(3), is_new);
     consumer_->active = call_.now.wall;
     return *consumer_;
   }
   void take(PendingEntry& entry) {
     group_.hand_over(entry, consumer());
     group_.set_delivered(entry, delivered);
-    entry.deliveries = deliveries.value_or(with_ids_alone ? entry.deliveries : one_more_delivery(entry));
+    entry.deliveries = deliveries.value_or(just_id ? entry.deliveries : one_more_delivery(entry));
     taken_.push_back(entry.id);
-    told_.add(entry);
+    propagator_.add(entry);
     call_.db().count_changes(1);
   }
   void finish() {
-    told_.finish();
+    propagator_.finish();
     if (empty()) touch_idle_consumer(call_, call_.arg(1), call_.arg(2), group_, call_.arg(3));
   }
 
   [[nodiscard]] bool empty() const { return taken_.empty(); }
-  [[nodiscard]] const std::vector<StreamId>& gone() const { return gone_; }
+  [[nodiscard]] const std::vector<StreamId>& removed() const { return removed_; }
   void reply() const {
     call_.reply.array(taken_.size());
     for (const StreamId id : taken_) {
-      if (with_ids_alone) {
+      if (just_id) {
         call_.reply.bulk(StreamIdText(id));
         continue;
       }
@@ -254,9 +259,9 @@ class Claim {
   const Stream& stream_;
   StreamGroup& group_;
   StreamConsumer* consumer_ = nullptr;
-  ClaimPropagator told_;
+  ClaimPropagator propagator_;
   std::vector<StreamId> taken_;
-  std::vector<StreamId> gone_;
+  std::vector<StreamId> removed_;
 };
 
 struct XclaimOptions {
@@ -264,8 +269,8 @@ struct XclaimOptions {
   std::int64_t idle = 0;
   std::int64_t delivered = 0;
   std::optional<std::uint64_t> deliveries;
-  bool makes = false;  // With FORCE, entries that are not in the PEL are added to it.
-  bool with_ids_alone = false;
+  bool force = false;  // With FORCE, entries that are not in the PEL are added to it.
+  bool just_id = false;
   StreamId last_id;
 };
 
@@ -283,37 +288,37 @@ constexpr ArgSpec kXclaimArgs[] = {key_arg(),
 constexpr OptionTable kClaimOptions(kXclaimArgs);
 
 std::optional<XclaimOptions> read_claim(Call& call) {
-  XclaimOptions wish{.delivered = call.now.wall.value};
+  XclaimOptions options{.delivered = call.now.wall.value};
   const auto idle = read_idle(call, "ERR Invalid min-idle-time argument for XCLAIM");
   if (!idle) return std::nullopt;
-  wish.idle = *idle;
+  options.idle = *idle;
   std::size_t at = 5;
   for (; at < call.size(); ++at) {
     const auto id = parse_stream_id(call.arg(at));
     if (!id) break;
-    wish.ids.push_back(*id);
+    options.ids.push_back(*id);
   }
   Options given(call, kClaimOptions, at);
   while (given.next()) {
     const std::size_t value = given.value();
     if (given.option() == kClaimOptions["FORCE"]) {
-      wish.makes = true;
+      options.force = true;
     } else if (given.option() == kClaimOptions["JUSTID"]) {
-      wish.with_ids_alone = true;
+      options.just_id = true;
     } else if (given.option() == kClaimOptions["LASTID"]) {
       const auto id = read_stream_id(call, value);
       if (!id) return std::nullopt;
-      wish.last_id = *id;
+      options.last_id = *id;
     } else {
       const auto number = call.integer(value, fmt::format("ERR Invalid {} option argument for XCLAIM",
                                                           kClaimOptions.rows()[given.option()].word));
       if (!number) return std::nullopt;
       if (given.option() == kClaimOptions["RETRYCOUNT"]) {
-        wish.deliveries = *number >= 0 ? std::optional(static_cast<std::uint64_t>(*number)) : std::nullopt;
+        options.deliveries = *number >= 0 ? std::optional(static_cast<std::uint64_t>(*number)) : std::nullopt;
       } else {
-        wish.delivered = given.option() == kClaimOptions["IDLE"]
-                             ? call.now.wall.value - std::max<std::int64_t>(*number, 0)
-                             : *number;
+        options.delivered = given.option() == kClaimOptions["IDLE"]
+                                ? call.now.wall.value - std::max<std::int64_t>(*number, 0)
+                                : *number;
       }
     }
   }
@@ -322,37 +327,38 @@ std::optional<XclaimOptions> read_claim(Call& call) {
     return std::nullopt;
   }
   // A negative or future delivery time may be due to clock skew, so use the current time instead of failing.
-  if (wish.delivered < 0 || wish.delivered > call.now.wall.value) wish.delivered = call.now.wall.value;
-  return wish;
+  if (options.delivered < 0 || options.delivered > call.now.wall.value)
+    options.delivered = call.now.wall.value;
+  return options;
 }
 
 void xclaim(Call& call) {
-  const auto at = need_group(call, 1, 2);
+  const auto at = require_group(call, 1, 2);
   if (!at) return;
-  const auto wish = read_claim(call);
-  if (!wish) return;
+  const auto options = read_claim(call);
+  if (!options) return;
   StreamGroup& group = *at->group;
-  const bool advances = wish->last_id > group.last_id;
-  if (advances) group.last_id = wish->last_id;
+  const bool advances = options->last_id > group.last_id;
+  if (advances) group.last_id = options->last_id;
   call.propagate_nothing();
-  Claim claim(call, *at);
-  claim.delivered = UnixMillis{wish->delivered};
-  claim.deliveries = wish->deliveries;
-  claim.with_ids_alone = wish->with_ids_alone;
-  for (const StreamId id : wish->ids) {
-    if (claim.forget_if_gone(id)) continue;
+  EntryClaimer claim(call, *at);
+  claim.delivered = UnixMillis{options->delivered};
+  claim.deliveries = options->deliveries;
+  claim.just_id = options->just_id;
+  for (const StreamId id : options->ids) {
+    if (claim.drop_if_deleted(id)) continue;
     PendingEntry* entry = group.find_pending(id);
-    if (entry == nullptr && wish->makes) {
+    if (entry == nullptr && options->force) {
       group.add_pending({.id = id, .consumer = &claim.consumer(), .delivered = call.now.wall});
       entry = group.find_pending(id);
-    } else if (entry != nullptr && !entry->has_idled(wish->idle, call.now.wall)) {
+    } else if (entry != nullptr && !entry->has_idled(options->idle, call.now.wall)) {
       continue;
     }
     if (entry != nullptr) claim.take(*entry);
   }
   claim.finish();
   if (advances && claim.empty()) {
-    tell_progress(call, call.arg(1), call.arg(2), group);
+    propagate_group_position(call, call.arg(1), call.arg(2), group);
     call.db().count_changes(1);
   }
   claim.reply();
@@ -383,41 +389,41 @@ constexpr ArgSpec kXautoclaimArgs[] = {key_arg(),
 constexpr OptionTable kAutoclaimOptions(kXautoclaimArgs);
 
 void xautoclaim(Call& call) {
-  constexpr std::int64_t kMostCount = INT64_MAX / 16;
-  constexpr std::size_t kLooksPerEntry = 10;
+  constexpr std::int64_t kMaxCount = INT64_MAX / 16;
+  constexpr std::size_t kAttemptsPerEntry = 10;
   // Look up the key first, so that an expired key is deleted even if the arguments are invalid.
   (void)call.db().find(call.key(1), Use::kCheck);
   const auto idle = read_idle(call, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
   const auto from = idle ? read_range_start(call, 5) : std::nullopt;
   if (!from) return;
   std::size_t count = 100;
-  bool with_ids_alone = false;
+  bool just_id = false;
   Options given(call, kAutoclaimOptions, 6);
   while (given.next()) {
     if (given.option() == kAutoclaimOptions["JUSTID"]) {
-      with_ids_alone = true;
+      just_id = true;
       continue;
     }
     const auto number = parse_int64(call.arg(given.value()));
-    if (!number || *number < 1 || *number > kMostCount) return call.reply.error(errors::kCountTooSmall);
+    if (!number || *number < 1 || *number > kMaxCount) return call.reply.error(errors::kCountTooSmall);
     count = static_cast<std::size_t>(*number);
   }
   if (given.is_refused()) return;
-  const auto at = need_group(call, 1, 2);
+  const auto at = require_group(call, 1, 2);
   if (!at) return;
   StreamGroup& group = *at->group;
   call.propagate_nothing();
 
-  Claim claim(call, *at);
+  EntryClaimer claim(call, *at);
   claim.delivered = call.now.wall;
-  claim.with_ids_alone = with_ids_alone;
+  claim.just_id = just_id;
   std::optional<StreamId> next = from;
-  for (std::size_t looks = count * kLooksPerEntry; looks > 0 && count > 0 && next; --looks) {
+  for (std::size_t attempts = count * kAttemptsPerEntry; attempts > 0 && count > 0 && next; --attempts) {
     const PendingEntry* entry = group.pending().at_or_after(*next);
     if (entry == nullptr) break;
     const StreamId id = entry->id;
     next = next_of(id);
-    if (claim.forget_if_gone(id)) {
+    if (claim.drop_if_deleted(id)) {
       --count;
     } else if (entry->has_idled(*idle, call.now.wall)) {
       claim.take(*group.find_pending(id));
@@ -429,8 +435,8 @@ void xautoclaim(Call& call) {
   call.reply.array(3);
   call.reply.bulk(StreamIdText(rest != nullptr ? rest->id : StreamId{}));
   claim.reply();
-  call.reply.array(claim.gone().size());
-  for (const StreamId id : claim.gone()) call.reply.bulk(StreamIdText(id));
+  call.reply.array(claim.removed().size());
+  for (const StreamId id : claim.removed()) call.reply.bulk(StreamIdText(id));
 }
 
 constexpr HistoryEntry kXautoclaimHistory[] = {

@@ -14,7 +14,7 @@ namespace skein {
 [[nodiscard]] SpecList stream_group_commands();
 [[nodiscard]] SpecList stream_info_commands();
 [[nodiscard]] SpecList stream_acknowledge_commands();
-[[nodiscard]] SpecList stream_words_of_primaries();
+[[nodiscard]] SpecList stream_replication_commands();
 
 // Writes a stream entry as an array of its ID and its fields. The caller must append `more` elements to that
 // array.
@@ -24,7 +24,7 @@ void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, s
                  bool backwards = false);
 
 // The result of looking up a stream and one of its consumer groups.
-struct GroupAt {
+struct GroupLookup {
   const Entry* entry = nullptr;
   StreamGroup* group = nullptr;  // Null if the key or the group does not exist.
 
@@ -32,11 +32,11 @@ struct GroupAt {
 };
 // Looks up the stream and the consumer group at the given argument indexes. Replies with WRONGTYPE and
 // returns nullopt if the key is not a stream.
-[[nodiscard]] std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group,
-                                                Use use = Use::kRead);
+[[nodiscard]] std::optional<GroupLookup> find_group(Call& call, std::size_t key, std::size_t group,
+                                                    Use use = Use::kRead);
 // Like find_group(), but also fails with NOGROUP if the key or the group does not exist.
-[[nodiscard]] std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group,
-                                                Use use = Use::kRead);
+[[nodiscard]] std::optional<GroupLookup> require_group(Call& call, std::size_t key, std::size_t group,
+                                                       Use use = Use::kRead);
 
 // Returns the entry's delivery count plus one. It saturates at INT64_MAX, which XNACK FATAL sets.
 [[nodiscard]] inline std::uint64_t one_more_delivery(const PendingEntry& entry) {
@@ -45,11 +45,11 @@ struct GroupAt {
 
 // Looks up the consumer group of an XGROUP or XINFO command. Replies with NOGROUP and returns null if it does
 // not exist.
-[[nodiscard]] StreamGroup* need_group_of(Call& call, const Entry& entry);
+[[nodiscard]] StreamGroup* require_group_of(Call& call, const Entry& entry);
 
 // Finds or creates the named consumer and updates its seen-time. Sets `is_new` if it was created.
-StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
-                            bool& is_new);
+StreamConsumer& touch_consumer(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
+                               bool& is_new);
 
 // Called when a read or claim returns no entries. Creates the consumer or updates its seen-time, if the Redis
 // version in `redis-compat-version` does so.
@@ -57,8 +57,10 @@ void touch_idle_consumer(Call& call, std::string_view key, std::string_view grou
                          std::string_view name);
 
 // Propagates the group's last delivered ID and entries-read counter as XGROUP SETID.
-void tell_progress(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group);
-void tell_new_consumer(Call& call, std::string_view key, std::string_view group, std::string_view consumer);
+void propagate_group_position(Call& call, std::string_view key, std::string_view group_name,
+                              const StreamGroup& group);
+void propagate_new_consumer(Call& call, std::string_view key, std::string_view group,
+                            std::string_view consumer);
 // Propagates PEL changes as XCLAIM commands. Consecutive entries with the same consumer, delivery time and
 // delivery count are batched into one command.
 class ClaimPropagator {
@@ -74,7 +76,7 @@ class ClaimPropagator {
   std::string_view key_;
   std::string_view group_name_;
   const StreamGroup& group_;
-  PendingEntry like_;
+  PendingEntry batch_first_;
   std::vector<StreamIdText> ids_;
 };
 

@@ -9,8 +9,8 @@
 
 namespace skein {
 
-std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group, Use use) {
-  GroupAt found{.entry = call.db().find(call.key(key), use)};
+std::optional<GroupLookup> find_group(Call& call, std::size_t key, std::size_t group, Use use) {
+  GroupLookup found{.entry = call.db().find(call.key(key), use)};
   if (found.entry == nullptr) return found;
   if (!is_of_type(call, *found.entry, ValueType::kStream)) return std::nullopt;
   const auto at = found.stream().groups().find(call.arg(group));
@@ -18,7 +18,7 @@ std::optional<GroupAt> find_group(Call& call, std::size_t key, std::size_t group
   return found;
 }
 
-std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group, Use use) {
+std::optional<GroupLookup> require_group(Call& call, std::size_t key, std::size_t group, Use use) {
   const auto found = find_group(call, key, group, use);
   if (!found || found->group != nullptr) return found;
   call.reply.error(fmt::format("NOGROUP No such key '{}' or consumer group '{}'",
@@ -26,8 +26,8 @@ std::optional<GroupAt> need_group(Call& call, std::size_t key, std::size_t group
   return std::nullopt;
 }
 
-StreamConsumer& consumer_of(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
-                            bool& is_new) {
+StreamConsumer& touch_consumer(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
+                               bool& is_new) {
   StreamConsumer* consumer = group.add_consumer(name, call.now.wall);
   is_new = consumer != nullptr;
   if (is_new) {
@@ -44,11 +44,11 @@ void touch_idle_consumer(Call& call, std::string_view key, std::string_view grou
                          std::string_view name) {
   if (!call.compat().empty_read_touches_consumer) return;
   bool is_new = false;
-  consumer_of(call, key, group, name, is_new);
-  if (is_new) tell_new_consumer(call, key, group_name, name);
+  touch_consumer(call, key, group, name, is_new);
+  if (is_new) propagate_new_consumer(call, key, group_name, name);
 }
 
-StreamGroup* need_group_of(Call& call, const Entry& entry) {
+StreamGroup* require_group_of(Call& call, const Entry& entry) {
   StreamGroups& groups = stream_of(entry).groups();
   const auto at = groups.find(call.arg(3));
   if (at != groups.end()) return &at->second;
@@ -61,7 +61,7 @@ namespace {
 
 // The options of XGROUP CREATE and XGROUP SETID.
 struct GroupOptions {
-  bool may_make_stream = false;
+  bool mkstream = false;
   std::optional<std::uint64_t> entries_read;
 };
 
@@ -69,7 +69,7 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
   GroupOptions options;
   for (std::size_t i = 5; i < call.size(); ++i) {
     if (creates && call.is_word(i, "mkstream")) {
-      options.may_make_stream = true;
+      options.mkstream = true;
     } else if (i + 1 < call.size() && call.is_word(i, "entriesread")) {
       const auto read = call.integer(++i);
       if (!read) return std::nullopt;
@@ -88,7 +88,7 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
 
 // Looks up XGROUP's stream. Replies with an error and returns null if the key is missing or has the wrong
 // type.
-Entry* need_stream(Call& call) {
+Entry* require_stream(Call& call) {
   Entry* entry = call.db().find(call.key(2), Use::kChange);
   if (entry != nullptr) return is_of_type(call, *entry, ValueType::kStream) ? entry : nullptr;
   call.reply.error(errors::kGroupNeedsStream);
@@ -101,7 +101,7 @@ void xgroup_create(Call& call) {
   const KeyRef key = call.key(2);
   const Entry* before = call.db().find(key, Use::kChange);
   if (before != nullptr ? !is_of_type(call, *before, ValueType::kStream)
-                        : !options->may_make_stream && need_stream(call) == nullptr)
+                        : !options->mkstream && require_stream(call) == nullptr)
     return;
   StreamGroup made;
   made.entries_read = options->entries_read;
@@ -143,8 +143,8 @@ constexpr CommandSpec kXgroupCreate{
 void xgroup_setid(Call& call) {
   const auto options = read_group_options(call, false);
   if (!options) return;
-  Entry* entry = need_stream(call);
-  StreamGroup* group = entry != nullptr ? need_group_of(call, *entry) : nullptr;
+  Entry* entry = require_stream(call);
+  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
   if (group == nullptr) return;
   const auto id = errors::shown(call.arg(4)) == "$" ? std::optional(stream_of(*entry).last_id())
                                                     : read_any_stream_id(call, 4);
@@ -173,7 +173,7 @@ constexpr CommandSpec kXgroupSetid{
 };
 
 void xgroup_destroy(Call& call) {
-  Entry* entry = need_stream(call);
+  Entry* entry = require_stream(call);
   if (entry == nullptr) return;
   StreamGroups& groups = stream_of(*entry).groups();
   const auto at = groups.find(call.arg(3));
@@ -198,8 +198,8 @@ constexpr CommandSpec kXgroupDestroy{
 };
 
 void xgroup_createconsumer(Call& call) {
-  Entry* entry = need_stream(call);
-  StreamGroup* group = entry != nullptr ? need_group_of(call, *entry) : nullptr;
+  Entry* entry = require_stream(call);
+  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
   if (group == nullptr) return;
   const bool is_new = group->add_consumer(call.arg(4), call.now.wall) != nullptr;
   if (is_new) call.db().edited(call.key(2), *entry, KeyEvent::kXgroupCreateconsumer);
@@ -222,8 +222,8 @@ constexpr CommandSpec kXgroupCreateconsumer{
 };
 
 void xgroup_delconsumer(Call& call) {
-  Entry* entry = need_stream(call);
-  StreamGroup* group = entry != nullptr ? need_group_of(call, *entry) : nullptr;
+  Entry* entry = require_stream(call);
+  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
   if (group == nullptr) return;
   StreamConsumer* consumer = group->find_consumer(call.arg(4));
   if (consumer == nullptr || consumer->is_placeholder()) return call.reply.integer(0);

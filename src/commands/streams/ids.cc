@@ -12,7 +12,7 @@ namespace skein {
 namespace {
 
 constexpr std::string_view kNotAnId = "ERR Invalid stream ID specified as stream command argument";
-constexpr std::size_t kLongestId = 127;
+constexpr std::size_t kMaxIdLength = 127;
 
 // Parses one half of a stream ID. Like Redis, it falls back to strtoull(), so " 5", "+5" and "05" are
 // accepted.
@@ -33,7 +33,7 @@ std::optional<std::uint64_t> parse_part(std::string_view text) {
   return number;
 }
 
-std::optional<StreamId> refuse(Call& call, std::string_view error = kNotAnId) {
+std::optional<StreamId> refuse_stream_id(Call& call, std::string_view error = kNotAnId) {
   call.reply.error(error);
   return std::nullopt;
 }
@@ -41,7 +41,7 @@ std::optional<StreamId> refuse(Call& call, std::string_view error = kNotAnId) {
 }  // namespace
 
 std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t missing_seq) {
-  if (text.size() > kLongestId) return std::nullopt;
+  if (text.size() > kMaxIdLength) return std::nullopt;
   text = errors::shown(text);
   const std::size_t dash = text.find('-');
   const auto ms = parse_part(text.substr(0, dash));
@@ -53,7 +53,7 @@ std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t mis
 }
 
 std::optional<std::uint64_t> parse_stream_ms(std::string_view text) {
-  if (text.size() > kLongestId) return std::nullopt;
+  if (text.size() > kMaxIdLength) return std::nullopt;
   text = errors::shown(text);
   const std::size_t dash = text.find('-');
   if (dash == std::string_view::npos || text.substr(dash + 1) != "*") return std::nullopt;
@@ -62,7 +62,7 @@ std::optional<std::uint64_t> parse_stream_ms(std::string_view text) {
 
 std::optional<StreamId> read_stream_id(Call& call, std::size_t position) {
   const auto id = parse_stream_id(call.arg(position));
-  return id ? id : refuse(call);
+  return id ? id : refuse_stream_id(call);
 }
 
 std::optional<StreamId> read_any_stream_id(Call& call, std::size_t position, std::uint64_t missing_seq) {
@@ -70,25 +70,25 @@ std::optional<StreamId> read_any_stream_id(Call& call, std::size_t position, std
   if (text == "-") return StreamId{};
   if (text == "+") return kLastStreamId;
   const auto id = parse_stream_id(call.arg(position), missing_seq);
-  return id ? id : refuse(call);
+  return id ? id : refuse_stream_id(call);
 }
 
 std::optional<StreamId> read_range_start(Call& call, std::size_t position) {
   const std::string_view text = call.arg(position);
   if (text.size() < 2 || text[0] != '(') return read_any_stream_id(call, position);
   const auto id = parse_stream_id(text.substr(1));
-  if (!id) return refuse(call);
+  if (!id) return refuse_stream_id(call);
   const auto next = next_of(*id);
-  return next ? next : refuse(call, "ERR invalid start ID for the interval");
+  return next ? next : refuse_stream_id(call, "ERR invalid start ID for the interval");
 }
 
 std::optional<StreamId> read_range_end(Call& call, std::size_t position) {
   const std::string_view text = call.arg(position);
   if (text.size() < 2 || text[0] != '(') return read_any_stream_id(call, position, UINT64_MAX);
   const auto id = parse_stream_id(text.substr(1), UINT64_MAX);
-  if (!id) return refuse(call);
+  if (!id) return refuse_stream_id(call);
   const auto previous = previous_of(*id);
-  return previous ? previous : refuse(call, "ERR invalid end ID for the interval");
+  return previous ? previous : refuse_stream_id(call, "ERR invalid end ID for the interval");
 }
 
 bool read_stream_ids(Call& call, std::size_t first, std::vector<StreamId>& ids) {

@@ -8,28 +8,28 @@ namespace skein {
 
 namespace {
 
-const Entry* need_stream_to_read(Call& call) {
+const Entry* require_stream_to_read(Call& call) {
   return read_typed(call, call.key(2), ValueType::kStream, [&] { call.reply.error(errors::kNoSuchKey); });
 }
 
-void field(Call& call, std::string_view name, std::size_t value) {
+void xinfo_field(Call& call, std::string_view name, std::size_t value) {
   call.reply.bulk(name);
   call.reply.integer(static_cast<std::int64_t>(value));
 }
-void field(Call& call, std::string_view name, StreamId id) {
+void xinfo_field(Call& call, std::string_view name, StreamId id) {
   call.reply.bulk(name);
   call.reply.bulk(StreamIdText(id));
 }
 template <typename Number>
-void known_field(Call& call, std::string_view name, std::optional<Number> value) {
+void xinfo_nullable_field(Call& call, std::string_view name, std::optional<Number> value) {
   call.reply.bulk(name);
   value ? call.reply.integer(static_cast<std::int64_t>(*value)) : call.reply.null();
 }
 
 void xinfo_consumers(Call& call) {
-  const Entry* entry = need_stream_to_read(call);
+  const Entry* entry = require_stream_to_read(call);
   if (entry == nullptr) return;
-  const StreamGroup* group = need_group_of(call, *entry);
+  const StreamGroup* group = require_group_of(call, *entry);
   if (group == nullptr) return;
   const bool shows_activity = call.compat().shows_consumer_activity;
   const auto age_of = [&](UnixMillis time) {
@@ -41,8 +41,8 @@ void xinfo_consumers(Call& call) {
     call.reply.map(shows_activity ? 4 : 3);
     call.reply.bulk("name");
     call.reply.bulk(name);
-    field(call, "pending", consumer.pending.size());
-    field(call, "idle", static_cast<std::size_t>(age_of(consumer.seen)));
+    xinfo_field(call, "pending", consumer.pending.size());
+    xinfo_field(call, "idle", static_cast<std::size_t>(age_of(consumer.seen)));
     if (!shows_activity) continue;
     call.reply.bulk("inactive");
     call.reply.integer(consumer.active.value < 0 ? -1 : age_of(consumer.active));
@@ -65,7 +65,7 @@ constexpr CommandSpec kXinfoConsumers{
 };
 
 void xinfo_groups(Call& call) {
-  const Entry* entry = need_stream_to_read(call);
+  const Entry* entry = require_stream_to_read(call);
   if (entry == nullptr) return;
   const Stream& stream = stream_of(*entry);
   call.reply.array(stream.groups().size());
@@ -73,11 +73,11 @@ void xinfo_groups(Call& call) {
     call.reply.map(6);
     call.reply.bulk("name");
     call.reply.bulk(name);
-    field(call, "consumers", group.count_consumers());
-    field(call, "pending", group.pending().size());
-    field(call, "last-delivered-id", group.last_id);
-    known_field(call, "entries-read", group.entries_read);
-    field(call, "lag", stream.lag_of(group));
+    xinfo_field(call, "consumers", group.count_consumers());
+    xinfo_field(call, "pending", group.pending().size());
+    xinfo_field(call, "last-delivered-id", group.last_id);
+    xinfo_nullable_field(call, "entries-read", group.entries_read);
+    xinfo_field(call, "lag", stream.lag_of(group));
   }
 }
 
@@ -98,16 +98,16 @@ constexpr CommandSpec kXinfoGroups{
     .handler = xinfo_groups,
 };
 
-void reply_consumer(Call& call, const StreamGroup& group, const StreamConsumer& consumer, std::size_t most) {
+void reply_consumer(Call& call, const StreamGroup& group, const StreamConsumer& consumer, std::size_t limit) {
   const bool shows_activity = call.compat().shows_consumer_activity;
   call.reply.map(shows_activity ? 5 : 4);
   call.reply.bulk("name");
   call.reply.bulk(consumer.name);
-  field(call, "seen-time", static_cast<std::size_t>(consumer.seen.value));
-  if (shows_activity) known_field(call, "active-time", std::optional(consumer.active.value));
-  field(call, "pel-count", consumer.pending.size());
+  xinfo_field(call, "seen-time", static_cast<std::size_t>(consumer.seen.value));
+  if (shows_activity) xinfo_nullable_field(call, "active-time", std::optional(consumer.active.value));
+  xinfo_field(call, "pel-count", consumer.pending.size());
   call.reply.bulk("pending");
-  std::size_t left = std::min(consumer.pending.size(), most);
+  std::size_t left = std::min(consumer.pending.size(), limit);
   call.reply.array(left);
   if (left == 0) return;
   consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
@@ -121,16 +121,16 @@ void reply_consumer(Call& call, const StreamGroup& group, const StreamConsumer& 
 }
 
 void reply_group(Call& call, const Stream& stream, std::string_view name, const StreamGroup& group,
-                 std::size_t most) {
+                 std::size_t limit) {
   call.reply.map(7);
   call.reply.bulk("name");
   call.reply.bulk(name);
-  field(call, "last-delivered-id", group.last_id);
-  known_field(call, "entries-read", group.entries_read);
-  field(call, "lag", stream.lag_of(group));
-  field(call, "pel-count", group.pending().size());
+  xinfo_field(call, "last-delivered-id", group.last_id);
+  xinfo_nullable_field(call, "entries-read", group.entries_read);
+  xinfo_field(call, "lag", stream.lag_of(group));
+  xinfo_field(call, "pel-count", group.pending().size());
   call.reply.bulk("pending");
-  std::size_t left = std::min(group.pending().size(), most);
+  std::size_t left = std::min(group.pending().size(), limit);
   call.reply.array(left);
   if (left > 0) {
     group.pending().walk({}, [&](const PendingEntry& entry) {
@@ -145,55 +145,55 @@ void reply_group(Call& call, const Stream& stream, std::string_view name, const 
   call.reply.bulk("consumers");
   call.reply.array(group.count_consumers());
   for (const auto& [_, consumer] : group.consumers()) {
-    if (!consumer.is_placeholder()) reply_consumer(call, group, consumer, most);
+    if (!consumer.is_placeholder()) reply_consumer(call, group, consumer, limit);
   }
 }
 
 void reply_edge(Call& call, const Stream& stream, std::string_view name, bool is_last) {
   call.reply.bulk(name);
-  bool is_there = false;
+  bool found = false;
   const auto take = [&](const Stream::Entry& entry) {
-    is_there = true;
+    found = true;
     reply_entry(call.reply, entry);
     return false;
   };
   is_last ? stream.walk_back({}, kLastStreamId, take) : stream.walk({}, kLastStreamId, take);
-  if (!is_there) call.reply.null();
+  if (!found) call.reply.null();
 }
 
 // Parses "FULL [COUNT count]" and returns the count, where 0 means no limit. Replies with an error and
 // returns nullopt on invalid input.
 std::optional<std::size_t> read_full(Call& call) {
-  constexpr std::size_t kUsual = 10;
+  constexpr std::size_t kDefaultCount = 10;
   if ((call.size() != 4 && call.size() != 6) || !call.is_word(3, "full") ||
       (call.size() == 6 && !call.is_word(4, "count"))) {
     call.reply.error(errors::unknown_subcommand(errors::shown(call.arg(1), 128), "XINFO"));
     return std::nullopt;
   }
-  if (call.size() == 4) return kUsual;
+  if (call.size() == 4) return kDefaultCount;
   const auto count = call.integer(5);
   if (!count) return std::nullopt;
-  return *count < 0 ? kUsual : static_cast<std::size_t>(*count);
+  return *count < 0 ? kDefaultCount : static_cast<std::size_t>(*count);
 }
 
 void xinfo_stream(Call& call) {
-  const Entry* entry = need_stream_to_read(call);
+  const Entry* entry = require_stream_to_read(call);
   if (entry == nullptr) return;
   const bool is_full = call.size() > 3;
   const auto count = is_full ? read_full(call) : std::optional<std::size_t>(0);
   if (!count) return;
   const Stream& stream = stream_of(*entry);
   call.reply.map(is_full ? 9 : 10);
-  field(call, "length", stream.size());
-  field(call, "radix-tree-keys", stream.nodes());
+  xinfo_field(call, "length", stream.size());
+  xinfo_field(call, "radix-tree-keys", stream.nodes());
   // Skein's streams have no radix tree, so this approximates the number that Redis would report.
-  field(call, "radix-tree-nodes", stream.nodes() + 1);
-  field(call, "last-generated-id", stream.last_id());
-  field(call, "max-deleted-entry-id", stream.max_deleted_id());
-  field(call, "entries-added", stream.entries_added());
-  field(call, "recorded-first-entry-id", stream.first_id());
+  xinfo_field(call, "radix-tree-nodes", stream.nodes() + 1);
+  xinfo_field(call, "last-generated-id", stream.last_id());
+  xinfo_field(call, "max-deleted-entry-id", stream.max_deleted_id());
+  xinfo_field(call, "entries-added", stream.entries_added());
+  xinfo_field(call, "recorded-first-entry-id", stream.first_id());
   if (!is_full) {
-    field(call, "groups", stream.groups().size());
+    xinfo_field(call, "groups", stream.groups().size());
     reply_edge(call, stream, "first-entry", false);
     return reply_edge(call, stream, "last-entry", true);
   }
@@ -201,8 +201,8 @@ void xinfo_stream(Call& call) {
   reply_range(call, stream, {}, kLastStreamId, *count);
   call.reply.bulk("groups");
   call.reply.array(stream.groups().size());
-  const std::size_t most = *count != 0 ? *count : SIZE_MAX;
-  for (const auto& [name, group] : stream.groups()) reply_group(call, stream, name, group, most);
+  const std::size_t limit = *count != 0 ? *count : SIZE_MAX;
+  for (const auto& [name, group] : stream.groups()) reply_group(call, stream, name, group, limit);
 }
 
 constexpr ArgSpec kXinfoStreamFull[] = {optional(int_arg("count", "COUNT"))};

@@ -19,8 +19,8 @@ bool has_stream(Call& call) {
 }
 
 // These settings for idempotent XADD are not stored, because Skein does not offer IDMP to its clients.
-constexpr ArgSpec kXcfgsetWords[] = {int_arg("seconds", "IDMP-DURATION"), int_arg("count", "IDMP-MAXSIZE")};
-constexpr OptionTable kXcfgsetOptions(kXcfgsetWords);
+constexpr ArgSpec kXcfgsetArgs[] = {int_arg("seconds", "IDMP-DURATION"), int_arg("count", "IDMP-MAXSIZE")};
+constexpr OptionTable kXcfgsetOptions(kXcfgsetArgs);
 
 void xcfgset(Call& call) {
   Options given(call, kXcfgsetOptions, 2);
@@ -34,7 +34,7 @@ void xidmprecord(Call& call) {
   if (read_stream_id(call, 4) && has_stream(call)) call.reply.ok();
 }
 
-constexpr CommandSpec stream_word(std::string_view name, int arity, Handler handler) {
+constexpr CommandSpec replication_only_spec(std::string_view name, int arity, Handler handler) {
   return {.name = name,
           .group = Group::kStream,
           .arity = arity,
@@ -44,12 +44,12 @@ constexpr CommandSpec stream_word(std::string_view name, int arity, Handler hand
           .handler = handler};
 }
 
-constexpr CommandSpec kXcfgset = stream_word("XCFGSET", at_least(2), xcfgset);
-constexpr CommandSpec kXidmprecord = stream_word("XIDMPRECORD", exactly(5), xidmprecord);
+constexpr CommandSpec kXcfgset = replication_only_spec("XCFGSET", at_least(2), xcfgset);
+constexpr CommandSpec kXidmprecord = replication_only_spec("XIDMPRECORD", exactly(5), xidmprecord);
 
 }  // namespace
 
-SpecList stream_words_of_primaries() {
+SpecList stream_replication_commands() {
   static constexpr const CommandSpec* kSpecs[] = {&kXcfgset, &kXidmprecord};
   return kSpecs;
 }

@@ -22,14 +22,14 @@ void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, s
                  bool backwards) {
   // The reply starts with the number of entries. Small ranges are buffered while counting; larger ones are
   // scanned twice to save memory.
-  constexpr std::size_t kRemembered = 1000;
+  constexpr std::size_t kMaxBuffered = 1000;
   std::vector<Stream::Entry> entries;
   std::size_t found = 0;
   const auto walk = [&](auto&& take) {
     backwards ? stream.walk_back(from, to, take) : stream.walk(from, to, take);
   };
   walk([&](const Stream::Entry& entry) {
-    if (found < kRemembered) entries.push_back(entry);
+    if (found < kMaxBuffered) entries.push_back(entry);
     return ++found != count;
   });
   call.reply.array(found);
@@ -45,7 +45,7 @@ void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, s
 
 namespace {
 
-void range(Call& call, bool backwards) {
+void stream_range(Call& call, bool backwards) {
   const auto from = read_range_start(call, backwards ? 3 : 2);
   const auto to = from ? read_range_end(call, backwards ? 2 : 3) : std::nullopt;
   if (!to) return;
@@ -61,7 +61,7 @@ void range(Call& call, bool backwards) {
   reply_range(call, stream_of(*entry), *from, *to, static_cast<std::size_t>(count.value_or(0)), backwards);
 }
 
-void xrange(Call& call) { range(call, false); }
+void xrange(Call& call) { stream_range(call, false); }
 
 constexpr ArgSpec kXrangeArgs[] = {key_arg(), text_arg("start"), text_arg("end"),
                                    optional(int_arg("count", "COUNT"))};
@@ -81,7 +81,7 @@ constexpr CommandSpec kXrange{
     .handler = xrange,
 };
 
-void xrevrange(Call& call) { range(call, true); }
+void xrevrange(Call& call) { stream_range(call, true); }
 
 constexpr ArgSpec kXrevrangeArgs[] = {key_arg(), text_arg("end"), text_arg("start"),
                                       optional(int_arg("count", "COUNT"))};

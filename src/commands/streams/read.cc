@@ -13,7 +13,7 @@ namespace skein {
 namespace {
 
 // The default COUNT for a client that is served after blocking, as in Redis 7.0.
-constexpr std::size_t kMostAfterWait = 1000;
+constexpr std::size_t kDefaultCountAfterBlock = 1000;
 
 struct XreadOptions {
   std::size_t first_key = 0;
@@ -21,66 +21,66 @@ struct XreadOptions {
   std::size_t count = 0;          // The maximum number of entries per stream, or 0 for no limit.
   std::optional<MonoTime> until;  // The deadline of the BLOCK option.
   std::size_t group_at = 0;       // The argument index of the group name, or 0 for XREAD.
-  bool acknowledges = false;
+  bool no_ack = false;
   std::optional<std::int64_t> claim_idle;  // The CLAIM option's minimum idle time, in milliseconds.
 };
 
 // The state of one stream that XREAD or XREADGROUP reads.
-struct Asked {
+struct StreamQuery {
   std::string_view key;
   const Entry* entry = nullptr;
   StreamGroup* group = nullptr;
   StreamId after;
-  bool takes_new = false;           // True if XREADGROUP reads undelivered entries (the ID ">").
-  bool has_history = false;         // True if XREADGROUP rereads the consumer's pending entries.
+  bool reads_new = false;           // True if XREADGROUP reads undelivered entries (the ID ">").
+  bool reads_history = false;       // True if XREADGROUP rereads the consumer's pending entries.
   std::vector<StreamId> claimed{};  // The idle entries that CLAIM takes.
 
   [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
 };
 
-std::optional<XreadOptions> read_wish(Call& call, bool is_group) {
+std::optional<XreadOptions> read_xread_options(Call& call, bool is_group) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
     return std::nullopt;
   };
-  XreadOptions wish;
-  for (std::size_t i = 1; i < call.size() && wish.first_key == 0; ++i) {
+  XreadOptions options;
+  for (std::size_t i = 1; i < call.size() && options.first_key == 0; ++i) {
     const std::size_t more = call.size() - i - 1;
     if (more >= 1 && call.is_word(i, "block")) {
-      wish.until = read_timeout_millis(call, ++i);
-      if (!wish.until) return std::nullopt;
+      options.until = read_timeout_millis(call, ++i);
+      if (!options.until) return std::nullopt;
     } else if (more >= 1 && call.is_word(i, "count")) {
       const auto count = call.integer(++i);
       if (!count) return std::nullopt;
-      wish.count = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
+      options.count = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
     } else if (more >= 1 && call.is_word(i, "streams")) {
       if (more % 2 != 0)
         return refuse(fmt::format(fmt::runtime(call.compat().unbalanced_streams), call.command.name,
                                   is_group ? '>' : '$'));
-      wish.first_key = i + 1;
-      wish.streams = more / 2;
+      options.first_key = i + 1;
+      options.streams = more / 2;
     } else if (more >= 2 && call.is_word(i, "group")) {
       if (!is_group)
         return refuse("ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
-      wish.group_at = i + 1;
+      options.group_at = i + 1;
       i += 2;
     } else if (more >= 1 && call.is_word(i, "claim")) {
       if (!is_group)
         return refuse("ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
-      wish.claim_idle = call.integer(++i, "ERR min-idle-time is not an integer or out of range");
-      if (!wish.claim_idle) return std::nullopt;
-      if (*wish.claim_idle < 0) return refuse("ERR min-idle-time must be a positive integer");
+      options.claim_idle = call.integer(++i, "ERR min-idle-time is not an integer or out of range");
+      if (!options.claim_idle) return std::nullopt;
+      if (*options.claim_idle < 0) return refuse("ERR min-idle-time must be a positive integer");
     } else if (call.is_word(i, "noack")) {
       if (!is_group)
         return refuse("ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.");
-      wish.acknowledges = true;
+      options.no_ack = true;
     } else {
       return refuse(errors::kSyntax);
     }
   }
-  if (wish.first_key == 0) return refuse(errors::kSyntax);
-  if (is_group && wish.group_at == 0) return refuse("ERR Missing GROUP option for XREADGROUP");
-  return wish;
+  if (options.first_key == 0) return refuse(errors::kSyntax);
+  if (is_group && options.group_at == 0) return refuse("ERR Missing GROUP option for XREADGROUP");
+  return options;
 }
 
 // Returns whether the command was blocked, and now reads only the stream that woke it.
@@ -89,36 +89,36 @@ bool serves_ready_key(const Call& call) {
 }
 
 // Looks up the stream and, for XREADGROUP, its consumer group. Returns false after replying with an error.
-bool find(Call& call, const XreadOptions& wish, Asked& asked) {
+bool look_up_stream(Call& call, const XreadOptions& options, StreamQuery& query) {
   const bool has_waited = serves_ready_key(call);
-  asked.entry = call.db().find(call.db().ref(asked.key), Use::kRead);
-  if (has_waited && (asked.entry == nullptr || asked.entry->type() != ValueType::kStream)) {
-    asked.entry = nullptr;
-    if (wish.group_at != 0) call.reply.error("UNBLOCKED the stream key no longer exists");
-    return wish.group_at == 0;
+  query.entry = call.db().find(call.db().ref(query.key), Use::kRead);
+  if (has_waited && (query.entry == nullptr || query.entry->type() != ValueType::kStream)) {
+    query.entry = nullptr;
+    if (options.group_at != 0) call.reply.error("UNBLOCKED the stream key no longer exists");
+    return options.group_at == 0;
   }
-  if (asked.entry != nullptr && !is_of_type(call, *asked.entry, ValueType::kStream)) return false;
-  if (wish.group_at == 0) return true;
-  const std::string_view name = call.arg(wish.group_at);
-  if (asked.entry != nullptr) {
-    const auto at = asked.stream().groups().find(name);
-    if (at != asked.stream().groups().end()) asked.group = &at->second;
+  if (query.entry != nullptr && !is_of_type(call, *query.entry, ValueType::kStream)) return false;
+  if (options.group_at == 0) return true;
+  const std::string_view name = call.arg(options.group_at);
+  if (query.entry != nullptr) {
+    const auto at = query.stream().groups().find(name);
+    if (at != query.stream().groups().end()) query.group = &at->second;
   }
-  if (asked.group != nullptr) return true;
+  if (query.group != nullptr) return true;
   call.reply.error(
       has_waited
           ? std::string("NOGROUP the consumer group this client was blocked on no longer exists")
           : fmt::format("NOGROUP No such key '{}' or consumer group '{}' in XREADGROUP with GROUP option",
-                        errors::shown(asked.key), errors::shown(name)));
+                        errors::shown(query.key), errors::shown(name)));
   return false;
 }
 
 // Parses the ID after which to start reading, including "$", "+" and ">". Returns false after replying with
 // an error.
-bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Asked& asked) {
+bool read_start(Call& call, const XreadOptions& options, std::size_t position, StreamQuery& query) {
   const std::string_view given = errors::shown(call.arg(position));
   if (given == "$" || given == "+") {
-    if (wish.group_at != 0) {
+    if (options.group_at != 0) {
       call.reply.error(fmt::format(
           "ERR The {0} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer "
           "by specifying a proper ID, or use the > ID to get new messages. The {0} ID would just return an empty result "
@@ -126,53 +126,55 @@ bool read_start(Call& call, const XreadOptions& wish, std::size_t position, Aske
           given));
       return false;
     }
-    if (asked.entry == nullptr) return true;
-    const Stream& stream = asked.stream();
-    asked.after = given == "+" && stream.size() != 0 ? previous_of(stream.newest_id()).value_or(StreamId{})
+    if (query.entry == nullptr) return true;
+    const Stream& stream = query.stream();
+    query.after = given == "+" && stream.size() != 0 ? previous_of(stream.newest_id()).value_or(StreamId{})
                                                      : stream.last_id();
     return true;
   }
   if (given == ">") {
-    if (wish.group_at == 0) {
+    if (options.group_at == 0) {
       call.reply.error(
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.");
       return false;
     }
-    return asked.takes_new = true;
+    return query.reads_new = true;
   }
   const auto id = read_stream_id(call, position);
-  if (id) asked.after = *id;
+  if (id) query.after = *id;
   // XREADGROUP treats the maximum ID like ">".
-  asked.takes_new = wish.group_at != 0 && id == kLastStreamId;
-  asked.has_history = wish.group_at != 0 && !asked.takes_new;
+  query.reads_new = options.group_at != 0 && id == kLastStreamId;
+  query.reads_history = options.group_at != 0 && !query.reads_new;
   return id.has_value();
 }
 
-bool has_behind(const Stream& stream, StreamId id) { return stream.size() != 0 && stream.newest_id() > id; }
+bool has_entries_after(const Stream& stream, StreamId id) {
+  return stream.size() != 0 && stream.newest_id() > id;
+}
 
-// Returns up to `most` pending entries that still exist and have been idle for `idle` milliseconds. Entries
+// Returns up to `limit` pending entries that still exist and have been idle for `idle` milliseconds. Entries
 // released by XNACK qualify, because their delivery time is 0.
 std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
-                                     std::int64_t idle, std::size_t most) {
-  return group.find_idle({now.value - idle}, most, [&](StreamId id) { return stream.has(id); });
+                                     std::int64_t idle, std::size_t limit) {
+  return group.find_idle({now.value - idle}, limit, [&](StreamId id) { return stream.has(id); });
 }
 
 // Returns whether this stream belongs in the reply. It must be called just before serving the stream, because
 // a command that lists a key twice may already have consumed the new entries.
-bool has_something(Call& call, const XreadOptions& wish, Asked& asked) {
+bool has_reply(Call& call, const XreadOptions& options, StreamQuery& query) {
   // Count a second keyspace miss, because Redis looks up the key twice.
-  if (asked.entry == nullptr) call.db().miss(call.db().ref(asked.key));
-  if (asked.takes_new) asked.after = asked.group->last_id;
-  if (asked.takes_new && wish.claim_idle) {
-    asked.claimed = find_claimable(asked.stream(), *asked.group, call.now.wall, *wish.claim_idle,
-                                   wish.count != 0 ? wish.count : SIZE_MAX);
+  if (query.entry == nullptr) call.db().miss(call.db().ref(query.key));
+  if (query.reads_new) query.after = query.group->last_id;
+  if (query.reads_new && options.claim_idle) {
+    query.claimed = find_claimable(query.stream(), *query.group, call.now.wall, *options.claim_idle,
+                                   options.count != 0 ? options.count : SIZE_MAX);
   }
-  if (asked.has_history || !asked.claimed.empty()) return true;
-  return asked.entry != nullptr && has_behind(asked.stream(), asked.after);
+  if (query.reads_history || !query.claimed.empty()) return true;
+  return query.entry != nullptr && has_entries_after(query.stream(), query.after);
 }
 
 // The reply for one stream. A pending entry that was deleted from the stream has only its ID.
-struct Answer {
+struct StreamReply {
   struct Part {
     StreamId id;
     std::optional<Stream::Entry> entry;
@@ -180,41 +182,41 @@ struct Answer {
     std::int64_t idle = 0;
     std::uint64_t deliveries = 0;
   };
-  const Asked* asked;
+  const StreamQuery* query;
   std::vector<Part> parts;  // Used only by XREADGROUP. XREAD replies directly from the stream.
 };
 
-std::vector<Answer::Part> read_new(const XreadOptions& wish, const Asked& asked) {
-  std::vector<Answer::Part> parts;
-  const std::size_t most = wish.count != 0 ? wish.count - asked.claimed.size() : SIZE_MAX;
-  if (most == 0 || !has_behind(asked.stream(), asked.after)) return parts;
-  asked.stream().walk(next_of(asked.after).value_or(kLastStreamId), kLastStreamId,
+std::vector<StreamReply::Part> read_new(const XreadOptions& options, const StreamQuery& query) {
+  std::vector<StreamReply::Part> parts;
+  const std::size_t limit = options.count != 0 ? options.count - query.claimed.size() : SIZE_MAX;
+  if (limit == 0 || !has_entries_after(query.stream(), query.after)) return parts;
+  query.stream().walk(next_of(query.after).value_or(kLastStreamId), kLastStreamId,
                       [&](const Stream::Entry& entry) {
                         parts.push_back({entry.id(), entry});
-                        return parts.size() != most;
+                        return parts.size() != limit;
                       });
   return parts;
 }
 
 // Redelivers the consumer's pending entries, and updates their delivery times and counts.
-std::vector<Answer::Part> read_history(Call& call, const XreadOptions& wish, const Asked& asked,
-                                       const StreamConsumer& consumer) {
-  std::vector<Answer::Part> parts;
-  const auto from = next_of(asked.after);
+std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& options, const StreamQuery& query,
+                                            const StreamConsumer& consumer) {
+  std::vector<StreamReply::Part> parts;
+  const auto from = next_of(query.after);
   if (!from) return parts;
   consumer.pending.walk(*from, [&](const StreamConsumer::Own& own) {
     parts.push_back({own.id, std::nullopt});
-    return parts.size() != wish.count;
+    return parts.size() != options.count;
   });
-  ClaimPropagator claims(call, asked.key, call.arg(wish.group_at), *asked.group);
-  for (Answer::Part& part : parts) {
-    asked.stream().walk(part.id, part.id, [&](const Stream::Entry& entry) {
+  ClaimPropagator claims(call, query.key, call.arg(options.group_at), *query.group);
+  for (StreamReply::Part& part : parts) {
+    query.stream().walk(part.id, part.id, [&](const Stream::Entry& entry) {
       part.entry = entry;
       return false;
     });
     if (!part.entry) continue;
-    PendingEntry& pending = *asked.group->find_pending(part.id);
-    asked.group->set_delivered(pending, call.now.wall);
+    PendingEntry& pending = *query.group->find_pending(part.id);
+    query.group->set_delivered(pending, call.now.wall);
     pending.deliveries = one_more_delivery(pending);
     claims.add(pending);
   }
@@ -222,14 +224,14 @@ std::vector<Answer::Part> read_history(Call& call, const XreadOptions& wish, con
   return parts;
 }
 
-std::vector<Answer::Part> claim_idle_entries(Call& call, const XreadOptions& wish, const Asked& asked,
-                                             StreamConsumer& consumer) {
-  StreamGroup& group = *asked.group;
-  ClaimPropagator claims(call, asked.key, call.arg(wish.group_at), group);
-  std::vector<Answer::Part> parts;
-  for (const StreamId id : asked.claimed) {
+std::vector<StreamReply::Part> claim_idle_entries(Call& call, const XreadOptions& options,
+                                                  const StreamQuery& query, StreamConsumer& consumer) {
+  StreamGroup& group = *query.group;
+  ClaimPropagator claims(call, query.key, call.arg(options.group_at), group);
+  std::vector<StreamReply::Part> parts;
+  for (const StreamId id : query.claimed) {
     PendingEntry& pending = *group.find_pending(id);
-    asked.stream().walk(id, id, [&](const Stream::Entry& entry) {
+    query.stream().walk(id, id, [&](const Stream::Entry& entry) {
       parts.push_back({id, entry, call.now.wall.value - pending.delivered.value, pending.deliveries});
       return false;
     });
@@ -243,14 +245,14 @@ std::vector<Answer::Part> claim_idle_entries(Call& call, const XreadOptions& wis
   return parts;
 }
 
-void deliver(Call& call, const XreadOptions& wish, const Asked& asked, StreamConsumer& consumer,
-             const std::vector<Answer::Part>& parts) {
-  StreamGroup& group = *asked.group;
-  const std::string_view name = call.arg(wish.group_at);
-  ClaimPropagator claims(call, asked.key, name, group);
-  for (const Answer::Part& part : parts) {
-    asked.stream().advance(group, part.id, call.compat().recounts_entries_read);
-    if (wish.acknowledges) continue;
+void deliver(Call& call, const XreadOptions& options, const StreamQuery& query, StreamConsumer& consumer,
+             const std::vector<StreamReply::Part>& parts) {
+  StreamGroup& group = *query.group;
+  const std::string_view name = call.arg(options.group_at);
+  ClaimPropagator claims(call, query.key, name, group);
+  for (const StreamReply::Part& part : parts) {
+    query.stream().advance(group, part.id, call.compat().recounts_entries_read);
+    if (options.no_ack) continue;
     const PendingEntry fresh{.id = part.id, .consumer = &consumer, .delivered = call.now.wall};
     // The entry may already be pending if XGROUP SETID has moved the group backwards.
     if (PendingEntry* old = group.find_pending(part.id)) {
@@ -264,29 +266,29 @@ void deliver(Call& call, const XreadOptions& wish, const Asked& asked, StreamCon
     consumer.active = call.now.wall;
   }
   claims.finish();
-  if (!parts.empty()) tell_progress(call, asked.key, name, group);
+  if (!parts.empty()) propagate_group_position(call, query.key, name, group);
 }
 
-Answer answer_of(Call& call, const XreadOptions& wish, const Asked& asked) {
-  if (asked.group == nullptr) return {&asked, {}};
+StreamReply serve_stream(Call& call, const XreadOptions& options, const StreamQuery& query) {
+  if (query.group == nullptr) return {&query, {}};
   bool is_new = false;
-  const std::string_view name = call.arg(wish.group_at + 1);
-  StreamConsumer& consumer = consumer_of(call, asked.key, *asked.group, name, is_new);
+  const std::string_view name = call.arg(options.group_at + 1);
+  StreamConsumer& consumer = touch_consumer(call, query.key, *query.group, name, is_new);
   // Propagate the new consumer explicitly if no XCLAIM will create it on the replicas.
-  if (is_new && (asked.has_history || wish.acknowledges))
-    tell_new_consumer(call, asked.key, call.arg(wish.group_at), name);
+  if (is_new && (query.reads_history || options.no_ack))
+    propagate_new_consumer(call, query.key, call.arg(options.group_at), name);
   call.db().count_changes(1);
-  if (asked.has_history) return {&asked, read_history(call, wish, asked, consumer)};
-  const auto claimed = claim_idle_entries(call, wish, asked, consumer);
-  auto parts = read_new(wish, asked);
-  deliver(call, wish, asked, consumer, parts);
+  if (query.reads_history) return {&query, read_history(call, options, query, consumer)};
+  const auto claimed = claim_idle_entries(call, options, query, consumer);
+  auto parts = read_new(options, query);
+  deliver(call, options, query, consumer, parts);
   parts.insert(parts.begin(), claimed.begin(), claimed.end());
-  return {&asked, std::move(parts)};
+  return {&query, std::move(parts)};
 }
 
-void reply_parts(ReplyWriter& reply, const std::vector<Answer::Part>& parts, bool with_claim_data) {
+void reply_parts(ReplyWriter& reply, const std::vector<StreamReply::Part>& parts, bool with_claim_data) {
   reply.array(parts.size());
-  for (const Answer::Part& part : parts) {
+  for (const StreamReply::Part& part : parts) {
     if (part.entry) {
       reply_entry(reply, *part.entry, with_claim_data ? 2 : 0);
       if (!with_claim_data) continue;
@@ -300,82 +302,84 @@ void reply_parts(ReplyWriter& reply, const std::vector<Answer::Part>& parts, boo
   }
 }
 
-void reply_answers(Call& call, const XreadOptions& wish, std::span<const Answer> answers) {
+void reply_answers(Call& call, const XreadOptions& options, std::span<const StreamReply> answers) {
   const bool is_flat = call.reply.protocol() == 2;
   is_flat ? call.reply.array(answers.size()) : call.reply.map(answers.size());
-  for (const Answer& answer : answers) {
-    const Asked& asked = *answer.asked;
+  for (const StreamReply& answer : answers) {
+    const StreamQuery& query = *answer.query;
     if (is_flat) call.reply.array(2);
-    call.reply.bulk(asked.key);
-    if (asked.group != nullptr) {
-      reply_parts(call.reply, answer.parts, asked.takes_new && wish.claim_idle);
+    call.reply.bulk(query.key);
+    if (query.group != nullptr) {
+      reply_parts(call.reply, answer.parts, query.reads_new && options.claim_idle);
     } else {
-      reply_range(call, asked.stream(), next_of(asked.after).value_or(kLastStreamId), kLastStreamId,
-                  wish.count);
+      reply_range(call, query.stream(), next_of(query.after).value_or(kLastStreamId), kLastStreamId,
+                  options.count);
     }
   }
 }
 
 // Returns whether to wake a blocked XREADGROUP: its group has new or claimable entries, or has been
 // destroyed.
-bool has_some_for(Stream& stream, std::string_view name, UnixMillis now,
-                  std::optional<std::int64_t> claim_idle) {
+bool is_group_ready(Stream& stream, std::string_view name, UnixMillis now,
+                    std::optional<std::int64_t> claim_idle) {
   const auto group = stream.groups().find(name);
-  return group == stream.groups().end() || has_behind(stream, group->second.last_id) ||
+  return group == stream.groups().end() || has_entries_after(stream, group->second.last_id) ||
          (claim_idle && !find_claimable(stream, group->second, now, *claim_idle, 1).empty());
 }
 
 // Blocks the client. "$" and "+" are replaced with the stream's current last ID, so that the command finds
 // the new entries when it runs again.
-void wait(Call& call, const XreadOptions& wish, std::span<const Asked> all) {
-  const auto loss = wish.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
+void block_on_streams(Call& call, const XreadOptions& options, std::span<const StreamQuery> all) {
+  const auto loss = options.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
   SuspendedCall* const waiting =
-      wait_for_keys(call, ValueType::kStream, call.arguments.subspan(wish.first_key, wish.streams),
-                    *wish.until, loss);
+      wait_for_keys(call, ValueType::kStream, call.arguments.subspan(options.first_key, options.streams),
+                    *options.until, loss);
   if (waiting == nullptr) return;
-  if (wish.group_at != 0) {
-    waiting->wanted_keys->has_some = [group = std::string(call.arg(wish.group_at)), idle = wish.claim_idle,
+  if (options.group_at != 0) {
+    waiting->wanted_keys->has_some = [group = std::string(call.arg(options.group_at)),
+                                      idle = options.claim_idle,
                                       &facts = call.node.facts](const Entry& entry) {
-      return has_some_for(stream_of(entry), group, facts.now.wall, idle);
+      return is_group_ready(stream_of(entry), group, facts.now.wall, idle);
     };
-    if (wish.claim_idle) call.node.waiting.keys().poll(*waiting);
+    if (options.claim_idle) call.node.waiting.keys().poll(*waiting);
     return;
   }
   for (std::size_t i = 0; i < all.size(); ++i) {
-    std::string& id = waiting->call.arguments[wish.first_key + wish.streams + i];
+    std::string& id = waiting->call.arguments[options.first_key + options.streams + i];
     if (id == "$" || id == "+") id = std::string_view(StreamIdText(all[i].after));
   }
 }
 
-void read(Call& call, bool is_group) {
-  auto wish = read_wish(call, is_group);
-  if (!wish) return;
+void read_streams(Call& call, bool is_group) {
+  auto options = read_xread_options(call, is_group);
+  if (!options) return;
   const bool only_ready_key = serves_ready_key(call);
-  if (only_ready_key && wish->count == 0) wish->count = kMostAfterWait;
-  std::vector<Asked> all;
-  for (std::size_t i = 0; i < wish->streams; ++i) {
-    const std::size_t at = wish->first_key + i;
+  if (only_ready_key && options->count == 0) options->count = kDefaultCountAfterBlock;
+  std::vector<StreamQuery> all;
+  for (std::size_t i = 0; i < options->streams; ++i) {
+    const std::size_t at = options->first_key + i;
     if (only_ready_key && !concerns(call, call.arg(at))) continue;
     // If a blocked command lists the same stream twice, serve it only once.
     if (only_ready_key && !all.empty()) break;
-    Asked& asked = all.emplace_back(Asked{.key = call.arg(at)});
-    if (!find(call, *wish, asked) || !read_start(call, *wish, at + wish->streams, asked)) return;
+    StreamQuery& query = all.emplace_back(StreamQuery{.key = call.arg(at)});
+    if (!look_up_stream(call, *options, query) || !read_start(call, *options, at + options->streams, query))
+      return;
   }
-  std::vector<Answer> answers;
-  for (Asked& asked : all) {
-    if (has_something(call, *wish, asked)) {
-      answers.push_back(answer_of(call, *wish, asked));
-    } else if (asked.group != nullptr) {
-      touch_idle_consumer(call, asked.key, call.arg(wish->group_at), *asked.group,
-                          call.arg(wish->group_at + 1));
+  std::vector<StreamReply> answers;
+  for (StreamQuery& query : all) {
+    if (has_reply(call, *options, query)) {
+      answers.push_back(serve_stream(call, *options, query));
+    } else if (query.group != nullptr) {
+      touch_idle_consumer(call, query.key, call.arg(options->group_at), *query.group,
+                          call.arg(options->group_at + 1));
     }
   }
   // XREADGROUP itself is not propagated, because its changes were already sent as XCLAIM and XGROUP commands.
   if (is_group) call.propagate_nothing();
   if (!answers.empty()) {
-    reply_answers(call, *wish, answers);
-  } else if (wish->until) {
-    wait(call, *wish, all);
+    reply_answers(call, *options, answers);
+  } else if (options->until) {
+    block_on_streams(call, *options, all);
   } else {
     call.reply.null_array();
   }
@@ -413,7 +417,7 @@ bool find_group_keys(std::span<const std::string_view> arguments, std::vector<Fo
   return true;
 }
 
-void xread(Call& call) { read(call, false); }
+void xread(Call& call) { read_streams(call, false); }
 
 constexpr ArgSpec kXreadStreams[] = {multiple(key_arg()), multiple(text_arg("id"))};
 constexpr ArgSpec kXreadArgs[] = {
@@ -442,7 +446,7 @@ constexpr CommandSpec kXread{
     .unroutable = {},
 };
 
-void xreadgroup(Call& call) { read(call, true); }
+void xreadgroup(Call& call) { read_streams(call, true); }
 
 constexpr ArgSpec kXreadgroupGroupConsumer[] = {text_arg("group"), text_arg("consumer")};
 constexpr ArgSpec kXreadgroupArgs[] = {

@@ -21,9 +21,9 @@ void propagate_with_ids(Call& call, std::initializer_list<std::string_view> head
   while (!ids.empty()) {
     const auto part = ids.first(std::min(ids.size(), kIdsPerCommand));
     const std::vector<StreamIdText> texts(part.begin(), part.end());
-    std::vector<std::string_view> words(head);
-    words.insert(words.end(), texts.begin(), texts.end());
-    call.propagate(words);
+    std::vector<std::string_view> args(head);
+    args.insert(args.end(), texts.begin(), texts.end());
+    call.propagate(args);
     ids = ids.subspan(part.size());
   }
 }

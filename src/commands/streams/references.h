@@ -19,9 +19,9 @@ enum class References : std::uint8_t {
   kAcked,  // The entry is deleted only if every group has received and acknowledged it.
 };
 
-inline constexpr ArgSpec kReferencesWords[] = {word_arg("keepref", "KEEPREF"), word_arg("delref", "DELREF"),
-                                               word_arg("acked", "ACKED")};
-inline constexpr ArgSpec kReferencesArg = optional(since("8.2.0", one_of("condition", kReferencesWords)));
+inline constexpr ArgSpec kReferencesTokens[] = {word_arg("keepref", "KEEPREF"), word_arg("delref", "DELREF"),
+                                                word_arg("acked", "ACKED")};
+inline constexpr ArgSpec kReferencesArg = optional(since("8.2.0", one_of("condition", kReferencesTokens)));
 
 // Parses KEEPREF, DELREF or ACKED, and returns nullopt for any other argument.
 [[nodiscard]] std::optional<References> references_at(const Call& call, std::size_t position);

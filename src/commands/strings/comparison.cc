@@ -14,14 +14,14 @@ namespace {
 
 constexpr std::size_t kDigestDigits = 16;
 
-std::string digest_of(const Entry& entry) {
+std::string string_digest(const Entry& entry) {
   Entry::Scratch scratch;
   return fmt::format("{:0{}x}", digest_of_bytes(entry.bytes(scratch)), kDigestDigits);
 }
 
 void digest(Call& call) {
   const Entry* entry = read_typed(call, call.key(1), ValueType::kString, [&] { call.reply.null(); });
-  if (entry != nullptr) call.reply.bulk(digest_of(*entry));
+  if (entry != nullptr) call.reply.bulk(string_digest(*entry));
 }
 
 constexpr CommandSpec kDigest{
@@ -39,9 +39,9 @@ constexpr CommandSpec kDigest{
 };
 
 void remove_compared(Call& call) {
-  const bool was_there = call.db().erase(call.key(1));
-  if (was_there) call.propagate({"DEL", call.arg(1)});
-  call.reply.integer(was_there ? 1 : 0);
+  const bool existed = call.db().erase(call.key(1));
+  if (existed) call.propagate({"DEL", call.arg(1)});
+  call.reply.integer(existed ? 1 : 0);
 }
 
 // Deletes the key if the condition holds. A replica skips the comparison, which its primary has already made.
@@ -125,7 +125,7 @@ std::optional<bool> is_met(Call& call, const Comparison& comparison, const Entry
     call.reply.error(fmt::format("ERR must be exactly {} hexadecimal characters", kDigestDigits));
     return std::nullopt;
   }
-  return equals_ignore_case(digest_of(entry), comparison.with) == comparison.wants_equal;
+  return equals_ignore_case(string_digest(entry), comparison.with) == comparison.wants_equal;
 }
 
 SpecList string_comparison_commands() {

@@ -17,13 +17,13 @@ namespace skein {
 
 namespace {
 
-enum class Operation : std::uint8_t { kUnion, kInter, kDiff };
+enum class ZsetOperation : std::uint8_t { kUnion, kInter, kDiff };
 enum class Aggregate : std::uint8_t { kSum, kMin, kMax };
 
 // One input key, which may be a sorted set, a set or missing.
-class Source {
+class ZsetSource {
  public:
-  explicit Source(const Entry* entry) : entry_(entry) {}
+  explicit ZsetSource(const Entry* entry) : entry_(entry) {}
 
   double weight = 1;
   bool counts_members = false;  // With AGGREGATE COUNT, every score is treated as 1.
@@ -49,17 +49,17 @@ class Source {
     if (is_set())
       return SetView(*entry_).each_while(
           [&](std::string_view member) { return visit(member, or_zero(weighted(1))); });
-    bool goes_on = true;
-    for (std::size_t rank = 0; goes_on && rank < size(); rank += kStep) {
+    bool continues = true;
+    for (std::size_t rank = 0; continues && rank < size(); rank += kStep) {
       ZsetView(*entry_).walk(rank, kStep, false, [&](std::string_view member, double score) {
-        goes_on = goes_on && visit(member, or_zero(weighted(score)));
+        continues = continues && visit(member, or_zero(weighted(score)));
       });
     }
   }
   // Prepares for the given number of score() lookups. If there are many, a listpack gets a temporary index.
-  void expect(std::size_t questions) {
-    constexpr std::size_t kMany = 8;
-    if (entry_ == nullptr || questions < kMany) return;
+  void prepare_lookups(std::size_t lookups) {
+    constexpr std::size_t kMinLookupsForIndex = 8;
+    if (entry_ == nullptr || lookups < kMinLookupsForIndex) return;
     if (const auto listpack = packed(); listpack) index_.emplace(*listpack, is_set() ? 1 : 2);
   }
   [[nodiscard]] std::optional<double> score(std::string_view member) const {
@@ -96,68 +96,68 @@ double aggregated(Aggregate how, double a, double b) {
   return std::isnan(sum) ? 0 : sum;
 }
 
-struct Task {
-  std::vector<Source> sources;
+struct ZsetRequest {
+  std::vector<ZsetSource> sources;
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
-  bool names_count = false;  // True with AGGREGATE COUNT, which older replicas would reject.
-  std::size_t limit = 0;     // ZINTERCARD's LIMIT, or 0 for no limit.
+  bool has_aggregate_count = false;  // True with AGGREGATE COUNT, which older replicas would reject.
+  std::size_t limit = 0;             // ZINTERCARD's LIMIT, or 0 for no limit.
   OddNumbers odd;
 };
 
 // Identifies the command variant, which determines the options that it accepts.
-struct Taste {
-  Operation operation;
+struct ZsetCommandKind {
+  ZsetOperation operation;
   bool stores = false;
   bool counts = false;
 };
 
 // Parses one weight per input key, starting at argument `at`. Replies with an error and returns false if one
 // is invalid.
-bool read_weights(Call& call, std::size_t at, Task& task) {
-  for (Source& source : task.sources) {
+bool read_weights(Call& call, std::size_t at, ZsetRequest& request) {
+  for (ZsetSource& source : request.sources) {
     const auto weight = parse_double(call.arg(at));
     if (!weight) {
       call.reply.error("ERR weight value is not a float");
       return false;
     }
     source.weight = *weight;
-    task.odd.note(call, at++);
+    request.odd.note(call, at++);
   }
   return true;
 }
 
-bool read_options(Call& call, std::size_t at, const Taste& taste, Task& task) {
-  const bool has_scores = taste.operation != Operation::kDiff && !taste.counts;
+bool read_algebra_options(Call& call, std::size_t at, const ZsetCommandKind& kind, ZsetRequest& request) {
+  const bool has_scores = kind.operation != ZsetOperation::kDiff && !kind.counts;
   while (at < call.size()) {
     const std::size_t left = call.size() - at;
-    if (has_scores && left > task.sources.size() && call.is_word(at, "weights")) {
-      if (!read_weights(call, at + 1, task)) return false;
-      at += 1 + task.sources.size();
+    if (has_scores && left > request.sources.size() && call.is_word(at, "weights")) {
+      if (!read_weights(call, at + 1, request)) return false;
+      at += 1 + request.sources.size();
     } else if (has_scores && left > 1 && call.is_word(at, "aggregate")) {
       const bool counts = call.is_word(at + 1, "count");
-      task.names_count = task.names_count || counts;
-      for (Source& source : task.sources) source.counts_members = counts;
+      request.has_aggregate_count = request.has_aggregate_count || counts;
+      for (ZsetSource& source : request.sources) source.counts_members = counts;
       if (counts || call.is_word(at + 1, "sum")) {
-        task.aggregate = Aggregate::kSum;
+        request.aggregate = Aggregate::kSum;
       } else if (call.is_word(at + 1, "min")) {
-        task.aggregate = Aggregate::kMin;
+        request.aggregate = Aggregate::kMin;
       } else if (call.is_word(at + 1, "max")) {
-        task.aggregate = Aggregate::kMax;
+        request.aggregate = Aggregate::kMax;
       } else {
         break;
       }
       at += 2;
-    } else if (!taste.stores && !taste.counts && call.is_word(at, "withscores")) {
-      task.with_scores = true;
+    } else if (!kind.stores && !kind.counts && call.is_word(at, "withscores")) {
+      request.with_scores = true;
       ++at;
-    } else if (taste.counts && left > 1 && call.is_word(at, "limit")) {
+    } else if (kind.counts && left > 1 && call.is_word(at, "limit")) {
       const auto limit = parse_int64(call.arg(at + 1));
       if (!limit || *limit < 0) {
         call.reply.error(errors::kNegativeLimit);
         return false;
       }
-      task.limit = static_cast<std::size_t>(*limit);
+      request.limit = static_cast<std::size_t>(*limit);
       at += 2;
     } else {
       break;
@@ -169,7 +169,7 @@ bool read_options(Call& call, std::size_t at, const Taste& taste, Task& task) {
 
 // Parses numkeys at argument `at`, looks up the input keys and parses the options. Returns nullopt after
 // replying with an error.
-std::optional<Task> read_task(Call& call, std::size_t at, const Taste& taste) {
+std::optional<ZsetRequest> read_zset_request(Call& call, std::size_t at, const ZsetCommandKind& kind) {
   const auto keys = call.integer(at);
   if (!keys) return std::nullopt;
   if (*keys < 1) {
@@ -180,39 +180,39 @@ std::optional<Task> read_task(Call& call, std::size_t at, const Taste& taste) {
     call.reply.error(errors::kSyntax);
     return std::nullopt;
   }
-  Task task;
+  ZsetRequest request;
   const std::size_t end = at + 1 + static_cast<std::size_t>(*keys);
   for (std::size_t i = at + 1; i < end; ++i) {
     const Entry* entry = call.db().find(call.key(i), Use::kRead);
     if (entry != nullptr && entry->type() != ValueType::kSet && !is_of_type(call, *entry, ValueType::kZset))
       return std::nullopt;
-    task.sources.emplace_back(entry);
+    request.sources.emplace_back(entry);
   }
-  if (!read_options(call, end, taste, task)) return std::nullopt;
-  return task;
+  if (!read_algebra_options(call, end, kind, request)) return std::nullopt;
+  return request;
 }
 
 struct Scored {
   std::string member;
   double score;
 };
-using Result = std::vector<Scored>;
+using ZsetResult = std::vector<Scored>;
 
-void sort_by_size(std::vector<Source>& sources) {
+void sort_by_size(std::vector<ZsetSource>& sources) {
   std::stable_sort(sources.begin(), sources.end(),
-                   [](const Source& a, const Source& b) { return a.size() < b.size(); });
+                   [](const ZsetSource& a, const ZsetSource& b) { return a.size() < b.size(); });
 }
 
-Result unite(Task& task) {
-  sort_by_size(task.sources);
+ZsetResult unite_zsets(ZsetRequest& request) {
+  sort_by_size(request.sources);
   std::unordered_map<std::string, double> scores;
-  for (const Source& source : task.sources) {
+  for (const ZsetSource& source : request.sources) {
     source.each([&](std::string_view member, double score) {
       const auto [at, is_new] = scores.try_emplace(std::string(member), score);
-      if (!is_new) at->second = aggregated(task.aggregate, at->second, score);
+      if (!is_new) at->second = aggregated(request.aggregate, at->second, score);
     });
   }
-  Result result;
+  ZsetResult result;
   result.reserve(scores.size());
   while (!scores.empty()) {
     auto one = scores.extract(scores.begin());
@@ -221,86 +221,87 @@ Result unite(Task& task) {
   return result;
 }
 
-// Calls `take` with each member of the intersection and its aggregated score, until it returns false.
+// Calls `visit` with each member of the intersection and its aggregated score, until it returns false.
 template <typename Take>
-void intersect(Task& task, Take&& take) {
-  sort_by_size(task.sources);
-  for (std::size_t i = 1; i < task.sources.size(); ++i) task.sources[i].expect(task.sources[0].size());
-  task.sources[0].each_while([&](std::string_view member, double score) {
-    for (std::size_t i = 1; i < task.sources.size(); ++i) {
-      const auto other = task.sources[i].score(member);
+void intersect_zsets(ZsetRequest& request, Take&& visit) {
+  sort_by_size(request.sources);
+  for (std::size_t i = 1; i < request.sources.size(); ++i)
+    request.sources[i].prepare_lookups(request.sources[0].size());
+  request.sources[0].each_while([&](std::string_view member, double score) {
+    for (std::size_t i = 1; i < request.sources.size(); ++i) {
+      const auto other = request.sources[i].score(member);
       if (!other) return true;
-      score = aggregated(task.aggregate, score, *other);
+      score = aggregated(request.aggregate, score, *other);
     }
-    return take(member, score);
+    return visit(member, score);
   });
 }
 
-Result compute(Task& task, Operation operation) {
-  if (operation == Operation::kUnion) return unite(task);
-  Result result;
-  if (operation == Operation::kInter) {
-    intersect(task, [&](std::string_view member, double score) {
+ZsetResult compute_zset(ZsetRequest& request, ZsetOperation operation) {
+  if (operation == ZsetOperation::kUnion) return unite_zsets(request);
+  ZsetResult result;
+  if (operation == ZsetOperation::kInter) {
+    intersect_zsets(request, [&](std::string_view member, double score) {
       result.push_back({std::string(member), score});
       return true;
     });
     return result;
   }
-  const auto others = std::span(task.sources).subspan(1);
-  for (Source& other : others) other.expect(task.sources[0].size());
-  task.sources[0].each([&](std::string_view member, double score) {
+  const auto others = std::span(request.sources).subspan(1);
+  for (ZsetSource& other : others) other.prepare_lookups(request.sources[0].size());
+  request.sources[0].each([&](std::string_view member, double score) {
     if (std::none_of(others.begin(), others.end(),
-                     [&](const Source& other) { return other.score(member).has_value(); }))
+                     [&](const ZsetSource& other) { return other.score(member).has_value(); }))
       result.push_back({std::string(member), score});
   });
   return result;
 }
 
-void put_in_order(Result& result) {
+void sort_by_score(ZsetResult& result) {
   std::sort(result.begin(), result.end(), [](const Scored& a, const Scored& b) {
     return a.score < b.score || (a.score == b.score && a.member < b.member);
   });
 }
 
-void reply_result(Call& call, Operation operation) {
-  auto task = read_task(call, 1, {.operation = operation});
-  if (!task) return;
-  Result result = compute(*task, operation);
-  put_in_order(result);
-  reply_members(call, task->with_scores, result.size());
-  for (const Scored& one : result) reply_member(call, task->with_scores, one.member, one.score);
+void reply_zset_result(Call& call, ZsetOperation operation) {
+  auto request = read_zset_request(call, 1, {.operation = operation});
+  if (!request) return;
+  ZsetResult result = compute_zset(*request, operation);
+  sort_by_score(result);
+  reply_members_header(call, request->with_scores, result.size());
+  for (const Scored& one : result) reply_member(call, request->with_scores, one.member, one.score);
 }
 
-void propagate_result(Call& call, const Result& result) {
+void propagate_result(Call& call, const ZsetResult& result) {
   constexpr std::size_t kMembersPerCommand = 500;
   const EffectUnit unit(call);
   call.propagate({"DEL", call.arg(1)});
   std::vector<std::array<char, kMaxDoubleText>> scores(std::min(result.size(), kMembersPerCommand));
   for (std::size_t first = 0; first < result.size(); first += kMembersPerCommand) {
-    std::vector<std::string_view> words{"ZADD", call.arg(1)};
+    std::vector<std::string_view> args{"ZADD", call.arg(1)};
     for (std::size_t i = first; i < std::min(first + kMembersPerCommand, result.size()); ++i) {
-      words.push_back(format_double(scores[i - first], result[i].score, DoubleFormat::kSeventeenDigits));
-      words.push_back(result[i].member);
+      args.push_back(format_double(scores[i - first], result[i].score, DoubleFormat::kSeventeenDigits));
+      args.push_back(result[i].member);
     }
-    call.propagate(words);
+    call.propagate(args);
   }
 }
 
-void store_result(Call& call, Operation operation, KeyEvent event) {
-  auto task = read_task(call, 2, {.operation = operation, .stores = true});
-  if (!task) return;
+void store_zset_result(Call& call, ZsetOperation operation, KeyEvent event) {
+  auto request = read_zset_request(call, 2, {.operation = operation, .stores = true});
+  if (!request) return;
   const KeyRef target = call.key(1);
-  const Result result = compute(*task, operation);
+  const ZsetResult result = compute_zset(*request, operation);
   std::vector<ScoredMember> members;
   members.reserve(result.size());
   for (const Scored& one : result) members.push_back({one.score, one.member});
-  OwnedEntry made(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  if (store_value(call, target, std::move(made), event))
-    task->names_count ? propagate_result(call, result) : task->odd.propagate(call);
+  OwnedEntry entry(create_zset(target.bytes, std::move(members), call.db().value_rules()));
+  if (store_value(call, target, std::move(entry), event))
+    request->has_aggregate_count ? propagate_result(call, result) : request->odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(result.size()));
 }
 
-void zunion(Call& call) { reply_result(call, Operation::kUnion); }
+void zunion(Call& call) { reply_zset_result(call, ZsetOperation::kUnion); }
 
 constexpr ArgSpec kZunionAggregate[] = {word_arg("sum", "SUM"), word_arg("min", "MIN"),
                                         word_arg("max", "MAX"), since("8.8.0", word_arg("count", "COUNT"))};
@@ -326,7 +327,7 @@ constexpr CommandSpec kZunion{
     .unroutable = {},
 };
 
-void zunionstore(Call& call) { store_result(call, Operation::kUnion, KeyEvent::kZunionstore); }
+void zunionstore(Call& call) { store_zset_result(call, ZsetOperation::kUnion, KeyEvent::kZunionstore); }
 
 constexpr ArgSpec kZunionstoreArgs[] = {key_arg("destination"), int_arg("numkeys"),
                                         multiple(key_arg("key", 1)),
@@ -348,7 +349,7 @@ constexpr CommandSpec kZunionstore{
     .unroutable = {},
 };
 
-void zinter(Call& call) { reply_result(call, Operation::kInter); }
+void zinter(Call& call) { reply_zset_result(call, ZsetOperation::kInter); }
 
 constexpr CommandSpec kZinter{
     .name = "ZINTER",
@@ -366,7 +367,7 @@ constexpr CommandSpec kZinter{
     .unroutable = {},
 };
 
-void zinterstore(Call& call) { store_result(call, Operation::kInter, KeyEvent::kZinterstore); }
+void zinterstore(Call& call) { store_zset_result(call, ZsetOperation::kInter, KeyEvent::kZinterstore); }
 
 constexpr CommandSpec kZinterstore{
     .name = "ZINTERSTORE",
@@ -385,7 +386,7 @@ constexpr CommandSpec kZinterstore{
     .unroutable = {},
 };
 
-void zdiff(Call& call) { reply_result(call, Operation::kDiff); }
+void zdiff(Call& call) { reply_zset_result(call, ZsetOperation::kDiff); }
 
 constexpr ArgSpec kZdiffArgs[] = {int_arg("numkeys"), multiple(key_arg()),
                                   optional(word_arg("withscores", "WITHSCORES"))};
@@ -404,7 +405,7 @@ constexpr CommandSpec kZdiff{
     .unroutable = {},
 };
 
-void zdiffstore(Call& call) { store_result(call, Operation::kDiff, KeyEvent::kZdiffstore); }
+void zdiffstore(Call& call) { store_zset_result(call, ZsetOperation::kDiff, KeyEvent::kZdiffstore); }
 
 constexpr ArgSpec kZdiffstoreArgs[] = {key_arg("destination"), int_arg("numkeys"),
                                        multiple(key_arg("key", 1))};
@@ -425,10 +426,10 @@ constexpr CommandSpec kZdiffstore{
 };
 
 void zintercard(Call& call) {
-  auto task = read_task(call, 1, {.operation = Operation::kInter, .counts = true});
-  if (!task) return;
+  auto request = read_zset_request(call, 1, {.operation = ZsetOperation::kInter, .counts = true});
+  if (!request) return;
   std::size_t count = 0;
-  intersect(*task, [&](std::string_view, double) { return ++count != task->limit; });
+  intersect_zsets(*request, [&](std::string_view, double) { return ++count != request->limit; });
   call.reply.integer(static_cast<std::int64_t>(count));
 }
 

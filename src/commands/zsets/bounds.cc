@@ -18,12 +18,12 @@ std::optional<ZsetBounds::End> ZsetBounds::read_score_end(std::string_view text)
   return end;
 }
 
-std::optional<ZsetBounds::End> ZsetBounds::read_name_end(std::string_view text) {
+std::optional<ZsetBounds::End> ZsetBounds::read_lex_end(std::string_view text) {
   End end;
   if (text == "-") {
     end.kind = End::Kind::kBeforeAll;
   } else if (text == "+") {
-    end.kind = End::Kind::kBehindAll;
+    end.kind = End::Kind::kAfterAll;
   } else if (text.starts_with('[') || text.starts_with('(')) {
     end.excluded = text[0] == '(';
     end.name = text.substr(1);
@@ -44,7 +44,7 @@ std::optional<ZsetBounds> ZsetBounds::read(Call& call, RangeBy by, std::size_t l
     bounds.high_.rank = *last;
     return bounds;
   }
-  const auto read_end = by == RangeBy::kScore ? read_score_end : read_name_end;
+  const auto read_end = by == RangeBy::kScore ? read_score_end : read_lex_end;
   const auto from = read_end(call.arg(low));
   const auto to = read_end(call.arg(high));
   if (!from || !to) {
@@ -61,14 +61,14 @@ std::optional<ZsetBounds> ZsetBounds::read(Call& call, RangeBy by, std::size_t l
   return bounds;
 }
 
-std::size_t ZsetBounds::rank_of(const ZsetView& set, const End& end, bool behind) const {
-  if (by_ == RangeBy::kScore) return set.rank_of_score(end.score, behind);
+std::size_t ZsetBounds::rank_of(const ZsetView& set, const End& end, bool inclusive) const {
+  if (by_ == RangeBy::kScore) return set.rank_of_score(end.score, inclusive);
   switch (end.kind) {
     case End::Kind::kBeforeAll: return 0;
-    case End::Kind::kBehindAll: return set.size();
+    case End::Kind::kAfterAll: return set.size();
     case End::Kind::kValue: break;
   }
-  return set.rank_of_member(end.name, behind);
+  return set.rank_of_member(end.name, inclusive);
 }
 
 RankRange ZsetBounds::find_ranks(std::size_t size, bool backwards) const {
@@ -83,9 +83,9 @@ RankRange ZsetBounds::find_ranks(std::size_t size, bool backwards) const {
 
 // Finds a lexicographic range in a listpack by scanning linearly from one end. If the scores differ, the
 // members are not in lexicographic order, and only this scan gives the same result as Redis.
-RankRange ZsetBounds::find_packed_names(const ZsetView& set, bool backwards) const {
+RankRange ZsetBounds::find_packed_lex_range(const ZsetView& set, bool backwards) const {
   const auto is_beyond = [](std::string_view member, const End& end, bool below) {
-    if (end.kind != End::Kind::kValue) return (end.kind == End::Kind::kBehindAll) == below;
+    if (end.kind != End::Kind::kValue) return (end.kind == End::Kind::kAfterAll) == below;
     const int order = below ? member.compare(end.name) : end.name.compare(member);
     return end.excluded ? order <= 0 : order < 0;
   };
@@ -112,7 +112,7 @@ RankRange ZsetBounds::find_packed_names(const ZsetView& set, bool backwards) con
 
 RankRange ZsetBounds::find(const ZsetView& set, bool backwards) const {
   if (by_ == RangeBy::kRank) return find_ranks(set.size(), backwards);
-  if (by_ == RangeBy::kName && set.is_packed()) return find_packed_names(set, backwards);
+  if (by_ == RangeBy::kLex && set.is_packed()) return find_packed_lex_range(set, backwards);
   const std::size_t first = rank_of(set, low_, low_.excluded);
   const std::size_t end = rank_of(set, high_, !high_.excluded);
   return first < end ? RankRange{first, end - first} : RankRange{};

@@ -12,7 +12,7 @@
 
 namespace skein {
 
-enum class RangeBy : std::uint8_t { kRank, kScore, kName };
+enum class RangeBy : std::uint8_t { kRank, kScore, kLex };
 
 struct RankRange {
   std::size_t first = 0;
@@ -33,7 +33,7 @@ class ZsetBounds {
 
  private:
   struct End {
-    enum class Kind : std::uint8_t { kValue, kBeforeAll, kBehindAll };
+    enum class Kind : std::uint8_t { kValue, kBeforeAll, kAfterAll };
     Kind kind = Kind::kValue;
     bool excluded = false;
     std::int64_t rank = 0;
@@ -41,12 +41,12 @@ class ZsetBounds {
     std::string_view name;
   };
   static std::optional<End> read_score_end(std::string_view text);
-  static std::optional<End> read_name_end(std::string_view text);
-  // Returns the number of members below the bound. With `behind`, members equal to the bound are also
+  static std::optional<End> read_lex_end(std::string_view text);
+  // Returns the number of members below the bound. With `inclusive`, members equal to the bound are also
   // counted.
-  [[nodiscard]] std::size_t rank_of(const ZsetView& set, const End& end, bool behind) const;
+  [[nodiscard]] std::size_t rank_of(const ZsetView& set, const End& end, bool inclusive) const;
   [[nodiscard]] RankRange find_ranks(std::size_t size, bool backwards) const;
-  [[nodiscard]] RankRange find_packed_names(const ZsetView& set, bool backwards) const;
+  [[nodiscard]] RankRange find_packed_lex_range(const ZsetView& set, bool backwards) const;
 
   RangeBy by_ = RangeBy::kRank;
   End low_;

@@ -14,70 +14,70 @@ namespace skein {
 namespace {
 
 struct ZaddOptions {
-  bool only_new = false;
-  bool only_there = false;
-  bool only_greater = false;
-  bool only_less = false;
-  bool tells_changes = false;
-  bool adds_up = false;
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+  bool ch = false;
+  bool incr = false;
   std::size_t first = 2;  // The argument index of the first score.
 };
 
 // Parses ZADD's options, which precede the first score in any order. Replies with an error and returns
 // nullopt if they are invalid.
-std::optional<ZaddOptions> read_add_wish(Call& call, bool adds_up) {
-  ZaddOptions wish{.adds_up = adds_up};
-  for (; wish.first < call.size(); ++wish.first) {
-    if (call.is_word(wish.first, "nx")) {
-      wish.only_new = true;
-    } else if (call.is_word(wish.first, "xx")) {
-      wish.only_there = true;
-    } else if (call.is_word(wish.first, "ch")) {
-      wish.tells_changes = true;
-    } else if (call.is_word(wish.first, "incr")) {
-      wish.adds_up = true;
-    } else if (call.is_word(wish.first, "gt")) {
-      wish.only_greater = true;
-    } else if (call.is_word(wish.first, "lt")) {
-      wish.only_less = true;
+std::optional<ZaddOptions> read_zadd_options(Call& call, bool incr) {
+  ZaddOptions options{.incr = incr};
+  for (; options.first < call.size(); ++options.first) {
+    if (call.is_word(options.first, "nx")) {
+      options.nx = true;
+    } else if (call.is_word(options.first, "xx")) {
+      options.xx = true;
+    } else if (call.is_word(options.first, "ch")) {
+      options.ch = true;
+    } else if (call.is_word(options.first, "incr")) {
+      options.incr = true;
+    } else if (call.is_word(options.first, "gt")) {
+      options.gt = true;
+    } else if (call.is_word(options.first, "lt")) {
+      options.lt = true;
     } else {
       break;
     }
   }
-  const std::size_t left = call.size() - wish.first;
+  const std::size_t left = call.size() - options.first;
   std::string_view refusal;
   if (left == 0 || left % 2 != 0) {
     refusal = errors::kSyntax;
-  } else if (wish.only_new && wish.only_there) {
+  } else if (options.nx && options.xx) {
     refusal = "ERR XX and NX options at the same time are not compatible";
-  } else if (wish.only_new + wish.only_greater + wish.only_less > 1) {
+  } else if (options.nx + options.gt + options.lt > 1) {
     refusal = "ERR GT, LT, and/or NX options at the same time are not compatible";
-  } else if (wish.adds_up && left > 2) {
+  } else if (options.incr && left > 2) {
     refusal = "ERR INCR option supports a single increment-element pair";
   }
-  if (refusal.empty()) return wish;
+  if (refusal.empty()) return options;
   call.reply.error(refusal);
   return std::nullopt;
 }
 
-struct Added {
+struct ZaddResult {
   std::size_t added = 0;
   std::size_t changed = 0;
   std::optional<double> score;  // The new score for INCR's reply, or nullopt if the member was skipped.
   bool is_refused = false;
 };
 
-void add_one(Call& call, const ZaddOptions& wish, ZsetEditor& set, std::string_view member, double score,
-             Added& done) {
+void zadd_member(Call& call, const ZaddOptions& options, ZsetEditor& set, std::string_view member,
+                 double score, ZaddResult& done) {
   const auto before = set.score(member);
-  if (before ? wish.only_new : wish.only_there) return;
-  if (before && wish.adds_up) score += *before;
+  if (before ? options.nx : options.xx) return;
+  if (before && options.incr) score += *before;
   if (std::isnan(score)) {
     call.reply.error(errors::kScoreNotNumber);
     done.is_refused = true;
     return;
   }
-  if (before && ((wish.only_greater && score <= *before) || (wish.only_less && score >= *before))) return;
+  if (before && ((options.gt && score <= *before) || (options.lt && score >= *before))) return;
   done.score = score;
   switch (set.put(member, score)) {
     case SortedSet::Put::kAdded: ++done.added; break;
@@ -86,33 +86,32 @@ void add_one(Call& call, const ZaddOptions& wish, ZsetEditor& set, std::string_v
   }
 }
 
-void add(Call& call, bool adds_up) {
-  const auto wish = read_add_wish(call, adds_up);
-  if (!wish) return;
+void zadd_members(Call& call, bool incr) {
+  const auto options = read_zadd_options(call, incr);
+  if (!options) return;
   std::vector<double> scores;
   OddNumbers odd;
-  for (std::size_t i = wish->first; i < call.size(); i += 2) {
+  for (std::size_t i = options->first; i < call.size(); i += 2) {
     const auto score = parse_double(call.arg(i));
     if (!score) return call.reply.error(errors::kNotFloat);
     scores.push_back(*score);
     odd.note(call, i);
   }
-  Added done;
+  ZaddResult done;
   const bool is_zset =
-      edit_zset(call, call.key(1), wish->adds_up ? KeyEvent::kZincr : KeyEvent::kZadd, [&](ZsetEditor& set) {
+      edit_zset(call, call.key(1), options->incr ? KeyEvent::kZincr : KeyEvent::kZadd, [&](ZsetEditor& set) {
         for (std::size_t i = 0; i < scores.size() && !done.is_refused; ++i)
-          add_one(call, *wish, set, call.arg(wish->first + 2 * i + 1), scores[i], done);
+          zadd_member(call, *options, set, call.arg(options->first + 2 * i + 1), scores[i], done);
         return done.added + done.changed;
       });
   if (!is_zset || done.is_refused) return;
   if (done.added + done.changed != 0) odd.propagate(call);
-  if (!wish->adds_up)
-    return call.reply.integer(
-        static_cast<std::int64_t>(done.added + (wish->tells_changes ? done.changed : 0)));
+  if (!options->incr)
+    return call.reply.integer(static_cast<std::int64_t>(done.added + (options->ch ? done.changed : 0)));
   done.score ? call.reply_double(*done.score) : call.reply.null();
 }
 
-void zadd(Call& call) { add(call, false); }
+void zadd(Call& call) { zadd_members(call, false); }
 
 constexpr ArgSpec kZaddCondition[] = {word_arg("nx", "NX"), word_arg("xx", "XX")};
 constexpr ArgSpec kZaddComparison[] = {word_arg("gt", "GT"), word_arg("lt", "LT")};
@@ -141,7 +140,7 @@ constexpr CommandSpec kZadd{
     .handler = zadd,
 };
 
-void zincrby(Call& call) { add(call, true); }
+void zincrby(Call& call) { zadd_members(call, true); }
 
 constexpr ArgSpec kZincrbyArgs[] = {key_arg(), int_arg("increment"), text_arg("member")};
 constexpr CommandSpec kZincrby{
@@ -178,7 +177,7 @@ constexpr CommandSpec kZrem{
     .flags = flag::kWrite | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
-    .args = kMembersArgs,
+    .args = kZsetMembersArgs,
     .history = kZremHistory,
     .handler = zrem,
 };

@@ -36,11 +36,11 @@ inline void reply_member(Call& call, bool with_score, std::string_view member, d
   if (with_score) call.reply_double(score);
 }
 // Writes the array header for `count` members. In RESP2, members and scores share one flat array.
-inline void reply_members(Call& call, bool with_scores, std::size_t count) {
+inline void reply_members_header(Call& call, bool with_scores, std::size_t count) {
   call.reply.array(with_scores && call.reply.protocol() == 2 ? count * 2 : count);
 }
 
-inline constexpr ArgSpec kMembersArgs[] = {key_arg(), multiple(text_arg("member"))};
+inline constexpr ArgSpec kZsetMembersArgs[] = {key_arg(), multiple(text_arg("member"))};
 
 inline constexpr ArgSpec kScoreRangeArgs[] = {key_arg(), double_arg("min"), double_arg("max")};
 

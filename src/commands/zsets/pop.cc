@@ -10,28 +10,30 @@ namespace {
 
 enum class ZsetEnd : std::uint8_t { kMin, kMax };
 
-KeyEvent pop_event(ZsetEnd end) { return end == ZsetEnd::kMin ? KeyEvent::kZpopmin : KeyEvent::kZpopmax; }
+KeyEvent zset_pop_event(ZsetEnd end) {
+  return end == ZsetEnd::kMin ? KeyEvent::kZpopmin : KeyEvent::kZpopmax;
+}
 
 // Pops `count` members and calls `visit(member, score)` for each. The set must have at least that many.
 template <typename Visit>
-void take(ZsetEditor& set, ZsetEnd end, std::size_t count, Visit&& visit) {
+void pop_members(ZsetEditor& set, ZsetEnd end, std::size_t count, Visit&& visit) {
   const bool from_last = end == ZsetEnd::kMax;
   const std::size_t size = set.size();
   ZsetView(*set.entry()).walk(from_last ? size - 1 : 0, count, from_last, visit);
   set.erase_ranks(from_last ? size - count : 0, count);
 }
 
-void pop(Call& call, ZsetEnd end) {
+void zset_pop(Call& call, ZsetEnd end) {
   if (call.size() > 3) return call.reply.error(errors::kSyntax);
   const bool is_counted = call.size() == 3;
   const auto wanted = is_counted ? read_count(call, 2) : std::optional<std::size_t>(1);
   if (!wanted) return;
-  edit_zset(call, call.key(1), pop_event(end), [&](ZsetEditor& set) {
+  edit_zset(call, call.key(1), zset_pop_event(end), [&](ZsetEditor& set) {
     const std::size_t count = std::min(*wanted, set.size());
     // Without a count argument, the reply is a flat array even in RESP3.
-    is_counted ? reply_members(call, true, count) : call.reply.array(2 * count);
+    is_counted ? reply_members_header(call, true, count) : call.reply.array(2 * count);
     if (count > 0) {
-      take(set, end, count, [&](std::string_view member, double score) {
+      pop_members(set, end, count, [&](std::string_view member, double score) {
         if (is_counted) return reply_member(call, true, member, score);
         call.reply.bulk(member);
         call.reply_double(score);
@@ -41,7 +43,7 @@ void pop(Call& call, ZsetEnd end) {
   });
 }
 
-void zpopmin(Call& call) { pop(call, ZsetEnd::kMin); }
+void zpopmin(Call& call) { zset_pop(call, ZsetEnd::kMin); }
 
 constexpr ArgSpec kZpopminArgs[] = {key_arg(), optional(int_arg("count"))};
 constexpr CommandSpec kZpopmin{
@@ -58,7 +60,7 @@ constexpr CommandSpec kZpopmin{
     .handler = zpopmin,
 };
 
-void zpopmax(Call& call) { pop(call, ZsetEnd::kMax); }
+void zpopmax(Call& call) { zset_pop(call, ZsetEnd::kMax); }
 
 constexpr CommandSpec kZpopmax{
     .name = "ZPOPMAX",
@@ -74,28 +76,28 @@ constexpr CommandSpec kZpopmax{
     .handler = zpopmax,
 };
 
-std::string_view pop_name(ZsetEnd end) { return end == ZsetEnd::kMin ? "ZPOPMIN" : "ZPOPMAX"; }
+std::string_view zset_pop_name(ZsetEnd end) { return end == ZsetEnd::kMin ? "ZPOPMIN" : "ZPOPMAX"; }
 
-void blocking_pop(Call& call, ZsetEnd end) {
+void blocking_zset_pop(Call& call, ZsetEnd end) {
   const std::size_t last = call.size() - 1;
   const auto until = read_timeout(call, last);
   if (!until) return;
   const bool is_answered = take_from_first(call, 1, last, ValueType::kZset, [&](const KeyRef& key) {
-    edit_zset(call, key, pop_event(end), [&](ZsetEditor& set) {
+    edit_zset(call, key, zset_pop_event(end), [&](ZsetEditor& set) {
       call.reply.array(3);
       call.reply.bulk(key.bytes);
-      take(set, end, 1, [&](std::string_view member, double score) {
+      pop_members(set, end, 1, [&](std::string_view member, double score) {
         call.reply.bulk(member);
         call.reply_double(score);
       });
       return 1U;
     });
-    call.propagate({pop_name(end), key.bytes});
+    call.propagate({zset_pop_name(end), key.bytes});
   });
   if (!is_answered) wait_for_keys(call, ValueType::kZset, call.arguments.subspan(1, last - 1), *until);
 }
 
-void bzpopmin(Call& call) { blocking_pop(call, ZsetEnd::kMin); }
+void bzpopmin(Call& call) { blocking_zset_pop(call, ZsetEnd::kMin); }
 
 constexpr ArgSpec kBzpopminArgs[] = {multiple(key_arg()), double_arg("timeout")};
 constexpr HistoryEntry kBzpopminHistory[] = {{"6.0.0", "`timeout` may have a fraction."}};
@@ -114,7 +116,7 @@ constexpr CommandSpec kBzpopmin{
     .handler = bzpopmin,
 };
 
-void bzpopmax(Call& call) { blocking_pop(call, ZsetEnd::kMax); }
+void bzpopmax(Call& call) { blocking_zset_pop(call, ZsetEnd::kMax); }
 
 constexpr CommandSpec kBzpopmax{
     .name = "BZPOPMAX",
@@ -134,30 +136,30 @@ constexpr CommandSpec kBzpopmax{
 
 // Pops from the first non-empty sorted set for ZMPOP or BZMPOP. Returns false without replying if all are
 // empty.
-bool pop_some(Call& call, const MultiPopOptions& wish) {
-  const ZsetEnd end = wish.is_second_end ? ZsetEnd::kMax : ZsetEnd::kMin;
-  const std::size_t behind = wish.first_key + wish.keys;
-  return take_from_first(call, wish.first_key, behind, ValueType::kZset, [&](const KeyRef& key) {
+bool zset_multi_pop(Call& call, const MultiPopOptions& options) {
+  const ZsetEnd end = options.is_second_end ? ZsetEnd::kMax : ZsetEnd::kMin;
+  const std::size_t keys_end = options.first_key + options.keys;
+  return take_from_first(call, options.first_key, keys_end, ValueType::kZset, [&](const KeyRef& key) {
     std::size_t count = 0;
-    edit_zset(call, key, pop_event(end), [&](ZsetEditor& set) {
-      count = std::min(wish.count, set.size());
+    edit_zset(call, key, zset_pop_event(end), [&](ZsetEditor& set) {
+      count = std::min(options.count, set.size());
       call.reply.array(2);
       call.reply.bulk(key.bytes);
       call.reply.array(count);
-      take(set, end, count, [&](std::string_view member, double score) {
+      pop_members(set, end, count, [&](std::string_view member, double score) {
         call.reply.array(2);
         call.reply.bulk(member);
         call.reply_double(score);
       });
       return count;
     });
-    call.propagate({pop_name(end), key.bytes, Digits{static_cast<std::int64_t>(count)}});
+    call.propagate({zset_pop_name(end), key.bytes, Digits{static_cast<std::int64_t>(count)}});
   });
 }
 
 void zmpop(Call& call) {
-  const auto wish = read_pop_wish(call, 1, "min", "max");
-  if (wish && !pop_some(call, *wish)) call.reply.null_array();
+  const auto options = read_pop_wish(call, 1, "min", "max");
+  if (options && !zset_multi_pop(call, *options)) call.reply.null_array();
 }
 
 constexpr ArgSpec kZmpopWhere[] = {word_arg("min", "MIN"), word_arg("max", "MAX")};
@@ -180,10 +182,10 @@ constexpr CommandSpec kZmpop{
 };
 
 void bzmpop(Call& call) {
-  const auto wish = read_pop_wish(call, 2, "min", "max");
-  const auto until = wish ? read_timeout(call, 1) : std::nullopt;
-  if (!until || pop_some(call, *wish)) return;
-  wait_for_keys(call, ValueType::kZset, call.arguments.subspan(wish->first_key, wish->keys), *until);
+  const auto options = read_pop_wish(call, 2, "min", "max");
+  const auto until = options ? read_timeout(call, 1) : std::nullopt;
+  if (!until || zset_multi_pop(call, *options)) return;
+  wait_for_keys(call, ValueType::kZset, call.arguments.subspan(options->first_key, options->keys), *until);
 }
 
 constexpr ArgSpec kBzmpopArgs[] = {double_arg("timeout"), int_arg("numkeys"), multiple(key_arg()),

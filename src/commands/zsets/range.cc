@@ -26,24 +26,24 @@ struct ZrangeOptions {
 };
 
 // Parses the options from argument `first` on. Replies with an error and returns nullopt if they are invalid.
-std::optional<ZrangeOptions> read_options(Call& call, std::size_t first, const RangeKind& kind) {
+std::optional<ZrangeOptions> read_zrange_options(Call& call, std::size_t first, const RangeKind& kind) {
   std::optional<RangeBy> by = kind.by;
   std::optional<bool> backwards = kind.backwards;
-  ZrangeOptions wish;
+  ZrangeOptions options;
   for (std::size_t i = first; i < call.size(); ++i) {
     if (!kind.stores && call.is_word(i, "withscores")) {
-      wish.with_scores = true;
+      options.with_scores = true;
     } else if (call.size() - i > 2 && call.is_word(i, "limit")) {
       const auto offset = call.integer(i + 1);
       const auto limit = offset ? call.integer(i + 2) : std::nullopt;
       if (!limit) return std::nullopt;
-      wish.offset = *offset;
-      wish.limit = *limit;
+      options.offset = *offset;
+      options.limit = *limit;
       i += 2;
     } else if (!backwards && call.is_word(i, "rev")) {
       backwards = true;
     } else if (!by && call.is_word(i, "bylex")) {
-      by = RangeBy::kName;
+      by = RangeBy::kLex;
     } else if (!by && call.is_word(i, "byscore")) {
       by = RangeBy::kScore;
     } else {
@@ -51,53 +51,55 @@ std::optional<ZrangeOptions> read_options(Call& call, std::size_t first, const R
       return std::nullopt;
     }
   }
-  wish.by = by.value_or(RangeBy::kRank);
-  wish.backwards = backwards.value_or(false);
-  if (wish.limit != -1 && wish.by == RangeBy::kRank) {
+  options.by = by.value_or(RangeBy::kRank);
+  options.backwards = backwards.value_or(false);
+  if (options.limit != -1 && options.by == RangeBy::kRank) {
     call.reply.error("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
     return std::nullopt;
   }
-  if (wish.with_scores && wish.by == RangeBy::kName) {
+  if (options.with_scores && options.by == RangeBy::kLex) {
     call.reply.error("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
     return std::nullopt;
   }
-  return wish;
+  return options;
 }
 
 // Applies LIMIT to `range`, counting from the end for a reverse range. As in Redis, a rank range accepts
 // LIMIT only with a count of -1, and ignores it.
-RankRange limited(const RankRange& range, const ZrangeOptions& wish) {
-  if (wish.by == RangeBy::kRank) return range;
-  if (wish.offset < 0 || static_cast<std::size_t>(wish.offset) >= range.count) return {};
-  const std::size_t left = range.count - static_cast<std::size_t>(wish.offset);
-  const std::size_t count = wish.limit < 0 ? left : std::min(left, static_cast<std::size_t>(wish.limit));
-  return {wish.backwards ? range.first + left - count : range.first + static_cast<std::size_t>(wish.offset),
+RankRange apply_limit(const RankRange& range, const ZrangeOptions& options) {
+  if (options.by == RangeBy::kRank) return range;
+  if (options.offset < 0 || static_cast<std::size_t>(options.offset) >= range.count) return {};
+  const std::size_t left = range.count - static_cast<std::size_t>(options.offset);
+  const std::size_t count =
+      options.limit < 0 ? left : std::min(left, static_cast<std::size_t>(options.limit));
+  return {options.backwards ? range.first + left - count
+                            : range.first + static_cast<std::size_t>(options.offset),
           count};
 }
 
 template <typename Visit>
-void walk(const ZsetView& set, const RankRange& range, bool backwards, Visit&& visit) {
+void walk_ranks(const ZsetView& set, const RankRange& range, bool backwards, Visit&& visit) {
   if (range.count > 0)
     set.walk(backwards ? range.first + range.count - 1 : range.first, range.count, backwards, visit);
 }
 
 // Stores the selected members of `from` at ZRANGESTORE's destination key. `from` is null if the source does
 // not exist.
-void store(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& wish) {
+void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& options) {
   const KeyRef target = call.key(1);
   ZsetEditor result(target.bytes, nullptr, call.db().value_rules());
   if (from != nullptr) {
     const ZsetView set(*from);
-    const RankRange range = limited(bounds.find(set, wish.backwards), wish);
+    const RankRange range = apply_limit(bounds.find(set, options.backwards), options);
     // Skip the listpack encoding if a rank range is too large for it. Redis does the same, which is visible
     // because a listpack turns the score -0 into 0. Also avoid filling a long listpack, where each insert
     // takes linear time.
     constexpr std::size_t kLongListpack = 1024;
-    const std::size_t most = call.db().value_rules().zset_entries;
-    const bool are_too_many = wish.by == RangeBy::kRank && range.count > most;
-    if (are_too_many || std::min(range.count, most) > kLongListpack) result.unpack();
-    walk(set, range, wish.backwards,
-         [&](std::string_view member, double score) { result.put(member, score); });
+    const std::size_t max_packed = call.db().value_rules().zset_entries;
+    const bool are_too_many = options.by == RangeBy::kRank && range.count > max_packed;
+    if (are_too_many || std::min(range.count, max_packed) > kLongListpack) result.unpack();
+    walk_ranks(set, range, options.backwards,
+               [&](std::string_view member, double score) { result.put(member, score); });
     result.pack();
   }
   const std::size_t size = result.size();
@@ -106,27 +108,28 @@ void store(Call& call, const Entry* from, const ZsetBounds& bounds, const Zrange
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
-void range(Call& call, const RangeKind& kind) {
+void zset_range(Call& call, const RangeKind& kind) {
   const std::size_t source = kind.stores ? 2 : 1;
-  const auto wish = read_options(call, source + 3, kind);
-  if (!wish) return;
+  const auto options = read_zrange_options(call, source + 3, kind);
+  if (!options) return;
   // Reverse score and lexicographic ranges give the maximum before the minimum.
-  const bool swaps = wish->backwards && wish->by != RangeBy::kRank;
-  const auto bounds = ZsetBounds::read(call, wish->by, source + (swaps ? 2 : 1), source + (swaps ? 1 : 2));
+  const bool swaps = options->backwards && options->by != RangeBy::kRank;
+  const auto bounds = ZsetBounds::read(call, options->by, source + (swaps ? 2 : 1), source + (swaps ? 1 : 2));
   if (!bounds) return;
   bool is_missing = false;
   const Entry* entry = read_zset(call, call.key(source), [&] { is_missing = true; });
   if (entry == nullptr && !is_missing) return;
-  if (kind.stores) return store(call, entry, *bounds, *wish);
+  if (kind.stores) return store_range(call, entry, *bounds, *options);
   if (is_missing) return call.reply.array(0);
   const ZsetView set(*entry);
-  const RankRange found = limited(bounds->find(set, wish->backwards), *wish);
-  reply_members(call, wish->with_scores, found.count);
-  walk(set, found, wish->backwards,
-       [&](std::string_view member, double score) { reply_member(call, wish->with_scores, member, score); });
+  const RankRange found = apply_limit(bounds->find(set, options->backwards), *options);
+  reply_members_header(call, options->with_scores, found.count);
+  walk_ranks(set, found, options->backwards, [&](std::string_view member, double score) {
+    reply_member(call, options->with_scores, member, score);
+  });
 }
 
-void zrange(Call& call) { range(call, {}); }
+void zrange(Call& call) { zset_range(call, {}); }
 
 constexpr ArgSpec kZrangeSortby[] = {word_arg("byscore", "BYSCORE"), word_arg("bylex", "BYLEX")};
 constexpr ArgSpec kZrangeOffsetCount[] = {int_arg("offset"), int_arg("count")};
@@ -157,7 +160,7 @@ constexpr CommandSpec kZrange{
     .handler = zrange,
 };
 
-void zrevrange(Call& call) { range(call, {RangeBy::kRank, true}); }
+void zrevrange(Call& call) { zset_range(call, {RangeBy::kRank, true}); }
 
 constexpr ArgSpec kZrevrangeArgs[] = {key_arg(), int_arg("start"), int_arg("stop"),
                                       optional(word_arg("withscores", "WITHSCORES"))};
@@ -178,7 +181,7 @@ constexpr CommandSpec kZrevrange{
     .handler = zrevrange,
 };
 
-void zrangebyscore(Call& call) { range(call, {RangeBy::kScore, false}); }
+void zrangebyscore(Call& call) { zset_range(call, {RangeBy::kScore, false}); }
 
 constexpr ArgSpec kZrangebyscoreArgs[] = {key_arg(), double_arg("min"), double_arg("max"),
                                           optional(since("2.0.0", word_arg("withscores", "WITHSCORES"))),
@@ -202,7 +205,7 @@ constexpr CommandSpec kZrangebyscore{
     .handler = zrangebyscore,
 };
 
-void zrevrangebyscore(Call& call) { range(call, {RangeBy::kScore, true}); }
+void zrevrangebyscore(Call& call) { zset_range(call, {RangeBy::kScore, true}); }
 
 constexpr ArgSpec kZrevrangebyscoreArgs[] = {key_arg(), double_arg("max"), double_arg("min"),
                                              optional(word_arg("withscores", "WITHSCORES")),
@@ -226,7 +229,7 @@ constexpr CommandSpec kZrevrangebyscore{
     .handler = zrevrangebyscore,
 };
 
-void zrangebylex(Call& call) { range(call, {RangeBy::kName, false}); }
+void zrangebylex(Call& call) { zset_range(call, {RangeBy::kLex, false}); }
 
 constexpr ArgSpec kZrangebylexArgs[] = {key_arg(), text_arg("min"), text_arg("max"), optional(kZrangeLimit)};
 constexpr CommandSpec kZrangebylex{
@@ -246,7 +249,7 @@ constexpr CommandSpec kZrangebylex{
     .handler = zrangebylex,
 };
 
-void zrevrangebylex(Call& call) { range(call, {RangeBy::kName, true}); }
+void zrevrangebylex(Call& call) { zset_range(call, {RangeBy::kLex, true}); }
 
 constexpr ArgSpec kZrevrangebylexArgs[] = {key_arg(), text_arg("max"), text_arg("min"),
                                            optional(kZrangeLimit)};
@@ -268,7 +271,7 @@ constexpr CommandSpec kZrevrangebylex{
     .handler = zrevrangebylex,
 };
 
-void zrangestore(Call& call) { range(call, {.stores = true}); }
+void zrangestore(Call& call) { zset_range(call, {.stores = true}); }
 
 constexpr ArgSpec kZrangestoreArgs[] = {key_arg("dst"),
                                         key_arg("src", 1),

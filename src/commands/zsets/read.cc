@@ -76,7 +76,7 @@ constexpr CommandSpec kZmscore{
     .flags = flag::kReadOnly | flag::kFast,
     .acl_also = category::kSortedSet,
     .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kMembersArgs,
+    .args = kZsetMembersArgs,
     .handler = zmscore,
 };
 
@@ -153,7 +153,7 @@ constexpr CommandSpec kZcount{
     .handler = zcount,
 };
 
-void zlexcount(Call& call) { count_between(call, RangeBy::kName); }
+void zlexcount(Call& call) { count_between(call, RangeBy::kLex); }
 
 constexpr CommandSpec kZlexcount{
     .name = "ZLEXCOUNT",
@@ -174,8 +174,8 @@ void zscan(Call& call) {
                             [&call](ReplyWriter& reply, const ZsetView& set, double score) {
                               // Redis returns scores as its listpack stores them, so whole numbers up to 2^62
                               // are formatted as integers.
-                              constexpr double kMostWhole = 4611686018427387904.0;
-                              if (set.is_packed() && std::abs(score) <= kMostWhole &&
+                              constexpr double kMaxInteger = 4611686018427387904.0;
+                              if (set.is_packed() && std::abs(score) <= kMaxInteger &&
                                   score == std::trunc(score))
                                 return reply.bulk(fmt::format_int(static_cast<std::int64_t>(score)).c_str());
                               std::array<char, kMaxDoubleText> text;

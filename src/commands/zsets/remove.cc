@@ -56,7 +56,7 @@ constexpr CommandSpec kZremrangebyscore{
     .handler = zremrangebyscore,
 };
 
-void zremrangebylex(Call& call) { remove_range(call, RangeBy::kName, KeyEvent::kZremrangebylex); }
+void zremrangebylex(Call& call) { remove_range(call, RangeBy::kLex, KeyEvent::kZremrangebylex); }
 
 constexpr CommandSpec kZremrangebylex{
     .name = "ZREMRANGEBYLEX",
