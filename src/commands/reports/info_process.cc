@@ -14,7 +14,7 @@
 #include <skein/session/watch.h>
 
 #include "info.h"
-#include "memory_figures.h"
+#include "memory_usage.h"
 
 namespace skein {
 

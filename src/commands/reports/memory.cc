@@ -9,7 +9,7 @@
 
 #include "family.h"
 #include "info.h"
-#include "memory_figures.h"
+#include "memory_usage.h"
 
 namespace skein {
 

@@ -5,7 +5,7 @@
 #include <skein/scripting/refusals.h>
 #include <skein/services/debug_forks.h>
 
-#include "debug_lines.h"
+#include "debug_connection.h"
 #include "family.h"
 #include "script_run.h"
 

@@ -3,7 +3,7 @@
 #include <skein/command/table/spec_list.h>
 
 #include "family.h"
-#include "script_watch.h"
+#include "script_supervisor.h"
 
 namespace skein {
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "script_watch.h"
+#include "script_supervisor.h"
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include "script_watch.h"
+#include "script_supervisor.h"
 
 #include <skein/command/node_facts.h>
 #include <skein/services/debug_forks.h>

@@ -1,4 +1,4 @@
-#include "memory_figures.h"
+#include "memory_usage.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "debug_lines.h"
+#include "debug_connection.h"
 
 #include <skein/command/node_facts.h>
 #include <skein/services/client_actions.h>

@@ -6,7 +6,7 @@
 
 #include <skein/scripting/engine/debug_line.h>
 
-#include "script_watch.h"
+#include "script_supervisor.h"
 
 namespace skein {
 
