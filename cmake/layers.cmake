@@ -17,7 +17,7 @@ skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
-            FOLDERS rules types doctor state links slots restart_guard elections sync failover members migration)
+            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members migration)
 skein_layer(cluster/router SEES base cluster/topology)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their

@@ -201,7 +201,7 @@ plant(cluster/node/sync/in_sync_set.cc
 plant(cluster/node/sync/succession.cc
   [=[if (records.is_member() && own]=]
   [=[if ((records.is_member() || sim::planted.promote_non_member) && own]=])
-plant(cluster/node/sync/shard_records.cc
+plant(cluster/node/state/shard_records.cc
   [=[if (!saved_.shards.empty()) renew_incarnation();]=]
   [=[if (!saved_.shards.empty()) renew_incarnation();
   if (sim::planted.keep_incarnation && is_on() && record()->find(self().id) != nullptr) incarnation_ = record()->find(self().id)->incarnation;]=])
@@ -222,13 +222,13 @@ plant(cluster/node/sync/succession.cc
   [=[return has_member ?]=]
   [=[if (sim::planted.give_up_silent_member && records.has_restarted(records.record()->primary()) && now.mono - *vacant_since_ > seconds{20}) return Action::kRecover;
   return has_member ?]=])
-plant(cluster/node/sync/paxos.cc
+plant(cluster/node/shard_record/paxos.cc
   [=[if (is_preparing && vote.value]=]
   [=[if (!sim::planted.ignore_accepted_value && is_preparing && vote.value]=])
-plant(cluster/node/sync/shard_records.cc
+plant(cluster/node/state/shard_records.cc
   [=[unsaved_votes_[base.shard] =]=]
   [=[if (!sim::planted.vote_before_saving) unsaved_votes_[base.shard] =]=])
-plant(cluster/node/sync/paxos.cc
+plant(cluster/node/shard_record/paxos.cc
   [=[if (!base_.is_quorum(]=]
   [=[if (!(sim::planted.break_any_tie && 2 * answered_.size() == base_.acceptors.size()) && !base_.is_quorum(]=])
 plant(cluster/node/sync/proposals.cc

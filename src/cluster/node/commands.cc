@@ -23,8 +23,8 @@
 #include "state/epochs.h"
 #include "state/mark_store.h"
 #include "state/node_editor.h"
+#include "state/shard_records.h"
 #include "state/views.h"
-#include "sync/shard_records.h"
 #include "types/node_lines.h"
 
 namespace skein::member {

@@ -11,7 +11,7 @@
 #include <map>
 #include <vector>
 
-#include <skein/cluster/node/sync/record.h>
+#include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 
 #include "machines/journal.h"

@@ -209,7 +209,7 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
-  std::string_view sync;       // Encoded by cluster/node/sync/message.h.
+  std::string_view sync;       // Encoded by cluster/node/shard_record/message.h.
   std::string_view migration;  // Encoded by cluster/node/types/migration_marks.h.
   std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.

@@ -7,7 +7,7 @@
 #include "state/epochs.h"
 #include "state/guard_state.h"
 #include "state/manual_failover_state.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 #include "votes.h"
 
 namespace skein::member {

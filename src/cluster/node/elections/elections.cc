@@ -11,7 +11,7 @@
 #include "state/decisions.h"
 #include "state/epochs.h"
 #include "state/manual_failover_state.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

@@ -9,7 +9,7 @@
 #include "state/open_votes.h"
 
 #include "state/manual_failover_state.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

@@ -18,8 +18,8 @@
 #include "state/epochs.h"
 #include "state/guard_state.h"
 #include "state/manual_failover_state.h"
+#include "state/shard_records.h"
 #include "sync/in_sync_set.h"
-#include "sync/shard_records.h"
 
 namespace skein::member {
 

@@ -3,7 +3,7 @@
 #include "elections/roles.h"
 #include "replica_migration.h"
 #include "state/decisions.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

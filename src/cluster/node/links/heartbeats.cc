@@ -11,7 +11,7 @@
 #include "state/mark_store.h"
 #include "state/open_slots.h"
 #include "state/open_votes.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

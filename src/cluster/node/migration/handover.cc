@@ -15,8 +15,8 @@
 #include "state/decisions.h"
 #include "state/epochs.h"
 #include "state/mark_store.h"
+#include "state/shard_records.h"
 #include "sync/in_sync_set.h"
-#include "sync/shard_records.h"
 
 namespace skein::member {
 

@@ -11,7 +11,7 @@
 #include "restart_guard.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

@@ -17,7 +17,7 @@
 #include "slots/slot_moves.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "links/heartbeats.h"
-#include "shard_records.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/shard_record/message.h>
 #include <iterator>
 
 namespace skein {

@@ -11,7 +11,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/shard_record/message.h>
 
 namespace skein {
 

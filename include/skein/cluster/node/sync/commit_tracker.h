@@ -7,8 +7,8 @@
 #include <vector>
 
 #include <skein/base/time.h>
+#include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/sync/commit.h>
-#include <skein/cluster/node/sync/record.h>
 
 namespace skein::insync {
 

@@ -15,7 +15,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/node/rules/served_ids.h>
-#include <skein/cluster/node/sync/record.h>
+#include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/migration_marks.h>
 #include <skein/cluster/topology/topology.h>
 

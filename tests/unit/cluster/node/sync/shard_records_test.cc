@@ -1,4 +1,4 @@
-#include "sync/shard_records.h"
+#include "state/shard_records.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/shard_record/message.h>
 #include <skein/cluster/node/types/saved_state.h>
 
 namespace skein::insync {

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/sync/paxos.h>
+#include <skein/cluster/node/shard_record/paxos.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/sync/lineage.h>
+#include <skein/cluster/node/shard_record/lineage.h>
 
 #include <utility>
 

@@ -6,10 +6,10 @@
 #include <map>
 
 #include <skein/base/sync_token.h>
-#include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/shard_record/message.h>
 
-#include "state/manual_failover_state.h"
-#include "state/member_part.h"
+#include "manual_failover_state.h"
+#include "member_part.h"
 
 namespace skein::member {
 

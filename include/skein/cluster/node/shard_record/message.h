@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/node/sync/paxos.h>
+#include <skein/cluster/node/shard_record/paxos.h>
 
 namespace skein::insync {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
-#include <skein/cluster/node/sync/lineage.h>
+#include <skein/cluster/node/shard_record/lineage.h>
 
 namespace skein::insync {
 

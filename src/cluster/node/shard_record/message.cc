@@ -1,4 +1,4 @@
-#include <skein/cluster/node/sync/message.h>
+#include <skein/cluster/node/shard_record/message.h>
 
 #include <charconv>
 #include <tuple>

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include <skein/cluster/node/sync/record.h>
+#include <skein/cluster/node/shard_record/record.h>
 
 namespace skein::insync {
 
