@@ -15,7 +15,7 @@ endfunction()
 # Sources are every .cc in src/<path> and in the folders named; what the layer may include is what it names in SEES, and
 # tests/unit/layers_test.cc reads the same lines to check the includes.
 function(skein_layer name)
-  cmake_parse_arguments(ARG "SELDOM" "" "SEES;LIBS;FOLDERS" ${ARGN})
+  cmake_parse_arguments(ARG "SELDOM;ORDERED" "" "SEES;LIBS;FOLDERS" ${ARGN})
   string(REPLACE "/" "_" target "skein_${name}")
   set(patterns ${ARG_FOLDERS})
   list(TRANSFORM patterns REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/src/${name}/\\1/*.cc")

@@ -16,7 +16,8 @@ skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/forming SELDOM SEES base cluster/topology)
-skein_layer(cluster/node SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
+# With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
+skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
             FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members migration)
 skein_layer(cluster/router SEES base cluster/topology)
 

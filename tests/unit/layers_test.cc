@@ -1,6 +1,7 @@
 // Holds every include of ours to the layers of cmake/layers.cmake: a layer sees itself and
 // what it names after SEES, its private headers are its own, and asio stays at the bottom.
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -25,6 +26,7 @@ const std::set<std::string> kMayUseAsio = {"net", "disk", "server", "tools"};
 struct Layers {
   std::vector<std::string> in_order;
   std::map<std::string, std::set<std::string>> sees;
+  std::map<std::string, std::vector<std::string>> ordered_folders;  // Only layers that are ORDERED.
 
   // The layer a path below include/skein or src belongs to: the longest that fits, so that
   // keyspace/types is part of keyspace and cluster/node is not part of anything shorter.
@@ -34,6 +36,19 @@ struct Layers {
       if (path.starts_with(layer + "/") && (!best || layer.size() > best->size())) best = layer;
     }
     return best;
+  }
+
+  // Returns whether `used` is in a later folder of `layer` than `file`. Files outside the folders come last.
+  [[nodiscard]] bool breaks_order(const std::string& layer, const fs::path& file,
+                                  const fs::path& used) const {
+    const auto folders = ordered_folders.find(layer);
+    if (folders == ordered_folders.end()) return false;
+    const auto position = [&](const fs::path& path) {
+      return std::ranges::find_if(folders->second, [&](const std::string& folder) {
+        return path.parent_path().string().ends_with((fs::path(layer) / folder).string());
+      });
+    };
+    return position(used) > position(file);
   }
 };
 
@@ -47,11 +62,16 @@ Layers read_layers() {
     words >> name;
     layers.in_order.push_back(name);
     std::set<std::string>& seen = layers.sees[name];
-    bool naming_layers = false;
+    std::string keyword;
+    bool is_ordered = false;
     for (std::string word; words >> word;) {
       if (word == "SEES" || word == "LIBS" || word == "FOLDERS") {
-        naming_layers = word == "SEES";
-      } else if (naming_layers) {
+        keyword = word;
+      } else if (word == "ORDERED") {
+        is_ordered = true;
+      } else if (keyword == "FOLDERS" && is_ordered) {
+        layers.ordered_folders[name].push_back(word);
+      } else if (keyword == "SEES") {
         seen.insert(word);
       }
     }
@@ -156,6 +176,22 @@ TEST_F(LayersTest, NoIncludePointsTheWrongWay) {
   }
 }
 
+TEST_F(LayersTest, OrderedFoldersIncludeOnlyEarlierOnes) {
+  ASSERT_TRUE(layers_.breaks_order("cluster/node", "cluster/node/state/a.h", "cluster/node/failover/b.h"));
+  ASSERT_TRUE(layers_.breaks_order("cluster/node", "cluster/node/migration/a.h", "cluster/node/node.h"));
+  for (const Include& include : found_.includes) {
+    fs::path used = include.target;
+    if (include.quoted) {
+      const fs::path beside = include.file.parent_path() / used;
+      used = fs::exists(beside) ? beside : include.layer / used;
+    } else if (!include.target.starts_with("skein/" + include.layer + "/")) {
+      continue;
+    }
+    EXPECT_FALSE(layers_.breaks_order(include.layer, include.file, used))
+        << include.file << " includes " << used << ", which comes later in cmake/layers.cmake";
+  }
+}
+
 // A pointer to what stands higher up needs no include and is an edge all the same.
 TEST_F(LayersTest, NoDeclarationInAdvancePointsTheWrongWay) {
   ASSERT_FALSE(found_.in_advance.empty());
@@ -168,6 +204,7 @@ TEST_F(LayersTest, NoDeclarationInAdvancePointsTheWrongWay) {
     for (const Declaration& stands : found_.classes) {
       if (stands.name != named.name) continue;
       ours = true;
+      if (stands.layer == named.layer && layers_.breaks_order(named.layer, named.file, stands.file)) continue;
       seen = seen || may_see(named.layer, stands.layer);
     }
     EXPECT_TRUE(seen || !ours) << named.file << ": " << named.layer << " sees no class " << named.name;
