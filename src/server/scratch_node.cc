@@ -54,8 +54,8 @@ Result<ReplayedAof> replay_in_scratch_node(const std::vector<std::string>& paths
     const auto owner = make_scratch_node(config, cluster_mode);
     if (!owner) return owner.error();
     Components& node = (*owner)->components;
-    auto report = replay_read_only({node.keyspace, node.dispatcher, node.facts, node.loading, paths,
-                                    before_last_flush, config.config->aof_load_truncated, progress});
+    auto report = replay_read_only(
+        {node.keyspace, node.dispatcher, node.facts, node.loading, paths, before_last_flush, progress});
     if (!report) return report.error();
     return ReplayedAof{{*owner, &node.keyspace}, std::move(*report)};
   };

@@ -21,7 +21,7 @@ struct ReplayedAof {
   ReplayReport report;
 };
 
-// Only `databases`, `rename-command` and `aof-load-truncated` are taken from `config`.
+// Only `databases` and `rename-command` are taken from `config`.
 [[nodiscard]] Result<ReplayedAof> replay_in_scratch_node(
     const std::vector<std::string>& paths, const LoadedConfig& config, bool before_last_flush,
     const std::function<void(std::uint64_t more_bytes)>& progress);

@@ -1,6 +1,5 @@
 #include <skein/server/append_only/read_only_replay.h>
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -15,23 +14,6 @@
 namespace skein {
 
 namespace {
-
-// Returns whether a line in that byte range, other than the first, looks like the start of a command.
-Result<bool> has_command_after(const std::string& path, std::uint64_t begin, std::uint64_t end) {
-  constexpr std::uint64_t kChunkBytes = std::uint64_t{1} << 20;
-  constexpr std::uint64_t kOverlapBytes = 32;
-  const auto file = FileReader::open(path);
-  if (!file) return file.error();
-  for (std::uint64_t offset = begin; offset < end; offset += kChunkBytes) {
-    std::string bytes(std::min(end - offset, kChunkBytes + kOverlapBytes), '\0');
-    if (const auto size = file->read_at(offset, bytes); !size) return size.error();
-    for (std::size_t at = bytes.find("\n*"); at != std::string::npos; at = bytes.find("\n*", at + 1)) {
-      const std::size_t after = bytes.find_first_not_of("0123456789", at + 2);
-      if (after != std::string::npos && after > at + 2 && bytes.compare(after, 3, "\r\n$") == 0) return true;
-    }
-  }
-  return false;
-}
 
 class ReadOnlyLoader {
  public:
@@ -105,7 +87,7 @@ class ReadOnlyLoader {
       }
       // Damage after the flush matters too, because it may hide a later one.
       if (is_corrupt(parts_[i], *file)) return corrupt_at(file->valid_until()).within(parts_[i].path);
-      if (auto noted = note_hidden_commands(parts_[i], *file); !noted) return noted;
+      note_truncation(parts_[i], *file);
     }
     if (!flush_part)
       return Error(
@@ -123,24 +105,20 @@ class ReadOnlyLoader {
     return file.valid_until() < part.end && !file.ends_blank();
   }
 
-  // Returns whether a file that has been read has more damage than an acceptable incomplete last command.
+  // Returns whether a file that has been read has more damage than an incomplete last command.
   [[nodiscard]] bool is_corrupt(const Part& part, const CommandFile& file) const {
     if (file.reader().is_broken()) return true;
     const bool lost_exec_in_edit = file.reader().edits().are_new() && file.offset() > file.valid_until();
-    return ends_early(part, file) &&
-           (file.is_damaged() || lost_exec_in_edit || &part != &parts_.back() || !request_.allows_truncation);
+    return ends_early(part, file) && (file.is_damaged() || lost_exec_in_edit || &part != &parts_.back());
   }
 
-  // Without checksums, a corrupt length makes the rest of the file look like one incomplete command.
-  Result<void> note_hidden_commands(const Part& part, const CommandFile& file) {
-    if (!ends_early(part, file)) return {};
-    const auto found = has_command_after(part.path, file.offset(), part.end);
-    if (!found) return found.error();
-    if (*found)
+  // A crash, an interrupted copy and a corrupt length all look alike, and the last two lose acknowledged
+  // writes.
+  void note_truncation(const Part& part, const CommandFile& file) {
+    if (ends_early(part, file))
       report_.losses.push_back(fmt::format(
-          "{} appears to be corrupt: the command at offset {} is incomplete, but other commands follow it",
-          part.path, file.offset()));
-    return {};
+          "{} ends with an incomplete command or transaction of {} bytes. Unless its server crashed or was still writing, the file is truncated or corrupt",
+          part.path, part.end - file.valid_until()));
   }
 
   Result<void> replay(const Part& part) {
@@ -157,11 +135,7 @@ class ReadOnlyLoader {
       request_.progress(file.read() - before);
     }
     if (is_corrupt(part, file)) return corrupt_at(file.valid_until());
-    if (auto noted = note_hidden_commands(part, file); !noted) return noted;
-    if (ends_early(part, file))
-      report_.warnings.push_back(
-          fmt::format("{} ends with an incomplete command or transaction of {} bytes, which is left out",
-                      part.path, part.end - file.valid_until()));
+    note_truncation(part, file);
     if (commands.errors() > 0)
       report_.losses.push_back(fmt::format("{}: {} commands failed, the first {}", part.path,
                                            commands.errors(), commands.first_error()));

@@ -101,9 +101,7 @@ class Aofs(Restores):
 
     def test_an_incomplete_last_transaction_is_left_out(self):
         path = self.write("a.aof", "SET a 1", "MULTI", "SET b 1", tail=b"*1\r\n$4\r\nEX")
-        self.assertIn("incomplete command or transaction", self.restore(path))
-        self.assertEqual(["a"], self.keys())
-        self.assert_refused("truncated", path, "--aof-load-truncated", "no")
+        self.assert_incomplete("incomplete command or transaction", path, ["a"])
 
     def test_a_damaged_aof_is_refused(self):
         self.assert_refused("Unknown command", self.write("a.aof", "SET a 1", "JSON.SET b . 1"))
@@ -133,12 +131,12 @@ class Aofs(Restores):
         self.write(f"{name}/a.1.incr.aof", *increment)
         return self.write(f"{name}/a.manifest", tail=b"file a.1.base.aof seq 1 type b\nfile a.1.incr.aof seq 1 type i\n")
 
-    def test_corruption_is_not_mistaken_for_truncation(self):
+    def test_a_corrupt_length_or_a_truncated_copy(self):
         for damage in (b"*3\r\n$30000\r\nSET\r\n", b"*3\r\n$" + bytes(100)):
             path = self.write("a.aof", "FLUSHALL", "SET a 1", tail=damage + encode_commands("SET b 1", "SET c 1"))
-            self.assert_incomplete("other commands follow", path, ["a"])
-            self.assert_refused("other commands follow", path, "--before-last-flush")
-        self.restore(self.write("a.aof", "SET a 1", tail=encode_commands("XADD s * f value")[:-3]))
+            self.assert_incomplete("truncated or corrupt", path, ["a"])
+            self.assert_refused("truncated or corrupt", path, "--before-last-flush")
+        self.assert_incomplete("truncated or corrupt", self.write("a.aof", "SET a 1", tail=encode_commands("SET b value")[:-3]), ["a"])
 
     def test_a_failed_command_makes_the_restore_incomplete(self):
         self.assert_incomplete("NOSCRIPT", self.write("a.aof", "SET a 1", f"EVALSHA {'a' * 40} 0"), ["a"])

@@ -22,7 +22,6 @@ struct ReadOnlyReplay {
   Loading& loading;
   std::vector<std::string> paths;  // In load order. The first file may start with an RDB snapshot.
   bool before_last_flush = false;
-  bool allows_truncation = true;  // The value of aof-load-truncated.
   std::function<void(std::uint64_t more_bytes)> progress;
 };
 
