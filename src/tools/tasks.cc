@@ -113,6 +113,10 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
              why.find("NOAUTH") == std::string::npos
                  ? ""
                  : " Set REDISCLI_AUTH, or pass a configuration file after the path");
+  if (why.find("rdb-skip-unsupported") != std::string::npos)
+    fmt::print(
+        stderr,
+        "--restore ignores rdb-skip-unsupported. Start a standalone server with that setting on a copy of the files, and use --backup on it\n");
   return 1;
 }
 

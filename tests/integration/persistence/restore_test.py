@@ -105,6 +105,7 @@ class Aofs(Restores):
 
     def test_a_damaged_aof_is_refused(self):
         self.assert_refused("Unknown command", self.write("a.aof", "SET a 1", "JSON.SET b . 1"))
+        self.assert_refused("Start a standalone server with that setting", self.directory / "a.aof")
         self.assert_refused("not valid in an AOF", self.write("a.aof", "SET a 1", "SAVE"))
         source = self.server(appendonly="yes")
         source.ask("SET", "key", "value")
