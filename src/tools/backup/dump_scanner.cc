@@ -61,6 +61,7 @@ Result<void> DumpScanner::feed(std::string_view bytes) {
 Result<void> DumpScanner::finish() {
   if (auto complete = loader_.finish(); !complete) return complete;
   summary_.trailing_bytes = loader_.scraps();
+  summary_.created = loader_.facts().created;
   summary_.libraries = loader_.facts().functions;
   if (const auto& replication = loader_.facts().replication) summary_.replication_id = replication->id;
   return {};

@@ -25,6 +25,7 @@ struct DumpSummary {
   SlotBitmap used_slots;           // Those with keys that have not expired.
   std::vector<std::string> libraries;
   std::optional<ReplicationId> replication_id;
+  UnixMillis created{};  // When the snapshot began, rounded down to a second. It is 0 if unknown.
   bool has_restore_marker = false;
 
   void count_bytes(std::string_view more);

@@ -7,9 +7,11 @@
 #include <fmt/ranges.h>
 
 #include <skein/append_only/manifest.h>
+#include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
+#include "content_checksum.h"
 #include "file_input.h"
 
 namespace skein {
@@ -74,7 +76,10 @@ bool is_needed_part(const append_only::Manifest& manifest, std::string_view suff
 class SourceFinder {
  public:
   SourceFinder(std::vector<RestoreSource>& sources, const RestoreOptions& options)
-      : sources_(sources), completeness_(options.completeness), needs_aof_(options.before_last_flush) {}
+      : sources_(sources),
+        completeness_(options.completeness),
+        config_(options.config),
+        needs_aof_(options.before_last_flush) {}
 
   Result<void> add(const fs::path& path) {
     std::error_code error;
@@ -206,27 +211,59 @@ class SourceFinder {
     if (dumps.empty() && aofs.empty())
       return Error(directory.string() +
                    " contains neither a manifest, an AOF, nor a file whose name ends in .rdb");
-    if (needs_aof_ && dumps.size() == 1 && aofs.size() == 1 && dumps.front().filename() == "dump.rdb")
-      dumps.clear();
+    const bool is_data_directory =
+        dumps.size() == 1 && aofs.size() <= 1 &&
+        (dumps.front().filename() == "dump.rdb" ||
+         (!aofs.empty() && aofs.front().filename().native().starts_with("appendonly")));
+    if (needs_aof_ && is_data_directory && !aofs.empty()) dumps.clear();
     for (const fs::path& path : skipped) {
       const std::string what =
           path.string() +
-          " may hold data, but is left out because it is not a readable RDB file or AOF directory";
-      // Earlier releases accepted a directory of dumps whatever else it contained.
-      if (!dumps.empty()) {
+          " may hold data, but is left out because it is not a readable RDB file or AOF directory. Unpack it or move it away";
+      // Beside dumps, other data is usually an older copy. But 2.rdb.gz without 2.rdb is probably a shard.
+      const std::string name = path.filename();
+      const std::size_t suffix = name.find(".rdb");
+      const bool is_copy = is_data_directory || suffix == std::string::npos ||
+                           std::ranges::count(dumps, directory / (name.substr(0, suffix) + ".rdb")) > 0;
+      if (!dumps.empty() && is_copy) {
         print_warning(what);
       } else if (auto allowed = completeness_.note_missing(what); !allowed) {
         return allowed;
       }
     }
     for (const fs::path& dump : dumps) sources_.emplace_back(dump);
+    if (!dumps.empty() && !aofs.empty()) return check_skipped_aofs(aofs, is_data_directory);
     for (const fs::path& aof : aofs) {
-      if (!dumps.empty()) {
-        print_warning(fmt::format(
-            "only the RDB files are restored, but the AOF {} may be newer. Name it to restore it instead",
-            aof.string()));
-      } else if (auto added = add(aof); !added) {
-        return added;
+      if (auto added = add(aof); !added) return added;
+    }
+    return {};
+  }
+
+  // An AOF can be left out if a dump in `sources_` has the same data, or if its own server saved a dump
+  // later.
+  Result<void> check_skipped_aofs(const std::vector<fs::path>& paths, bool is_data_directory) {
+    const UnixMillis now = read_wall_clock();
+    std::set<std::uint64_t> checksums;
+    for (RestoreSource& dump : sources_) {
+      // The restore itself reports a dump that cannot be read.
+      if (const auto checksum = content_checksum(dump, config_, now)) checksums.insert(*checksum);
+    }
+    const auto is_redundant = [&](RestoreSource& aof) {
+      if (is_data_directory && aof.was_last_written_before(sources_.front().summary().created)) return true;
+      const auto checksum = content_checksum(aof, config_, now);
+      return checksum && checksums.contains(*checksum);
+    };
+    for (const fs::path& path : paths) {
+      Completeness strict(false);
+      auto aofs = find_sources(path, {config_, false, strict});
+      if (aofs && std::ranges::all_of(*aofs, is_redundant)) {
+        fmt::print("Skipping the AOF {}, which is not newer than the RDB data\n", path.string());
+      } else if (
+          auto allowed = completeness_.note_missing(fmt::format(
+              "the AOF {} may have writes that the RDB files lack. Name the AOF or the RDB file that you want, or move the other away",
+              path.string()));
+          !allowed) {
+        return allowed;
       }
     }
     return {};
@@ -234,6 +271,7 @@ class SourceFinder {
 
   std::vector<RestoreSource>& sources_;
   Completeness& completeness_;
+  const LoadedConfig& config_;
   bool needs_aof_;
 };
 

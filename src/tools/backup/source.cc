@@ -1,5 +1,6 @@
 #include "source.h"
 
+#include <sys/stat.h>
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -20,6 +21,13 @@ std::uint64_t RestoreSource::size_on_disk() const {
     total += error ? 0 : size;
   }
   return total;
+}
+
+bool RestoreSource::was_last_written_before(UnixMillis time) const {
+  return std::ranges::all_of(paths_, [&](const std::string& path) {
+    struct stat status {};
+    return ::stat(path.c_str(), &status) == 0 && status.st_mtime < time.value / 1000;
+  });
 }
 
 bool RestoreSource::has_commands_at(std::uint64_t offset) const {

@@ -48,6 +48,7 @@ class RestoreSource {
   [[nodiscard]] const std::optional<backup::ShardFile>& listed() const { return listed_; }
   [[nodiscard]] const DumpSummary& summary() const { return summary_; }
   [[nodiscard]] std::uint64_t size_on_disk() const;
+  [[nodiscard]] bool was_last_written_before(UnixMillis time) const;
 
  private:
   [[nodiscard]] bool has_commands_at(std::uint64_t offset) const;

@@ -43,6 +43,11 @@ class Restores(unittest.TestCase):
         self.assertIn(text, self.restore(path, *options, status=1))
         self.assertEqual({}, self.target.info("keyspace"))
 
+    def assert_incomplete(self, text, path, keys):
+        self.assert_refused(text, path)
+        self.assertIn(text, self.restore(path, "--allow-incomplete", status=2))
+        self.assertEqual(keys, self.keys())
+
     def keys(self):
         return sorted(texts(self.target.ask("KEYS", "*")))
 
@@ -120,11 +125,6 @@ class Aofs(Restores):
                 self.assert_refused(text, copy)
         self.assert_refused("only one file", path)
 
-    def assert_incomplete(self, text, path, keys):
-        self.assert_refused(text, path)
-        self.assertIn(text, self.restore(path, "--allow-incomplete", status=2))
-        self.assertEqual(keys, self.keys())
-
     def write_aof_directory(self, name, base, *increment):
         """Returns the manifest, which has no checksum, like those of Redis."""
         (self.directory / name).mkdir(parents=True)
@@ -177,10 +177,47 @@ class Dumps(Restores):
         self.write("backup.manifest", tail=b"1.rdb 272\n")
         self.assertNotIn("warning", self.restore(self.directory))
         self.assertEqual(["b"], self.keys())
-        self.write("2.rdb.gz")
-        self.assertIn("2.rdb.gz may hold data", self.restore(self.directory))
+        for name in ("1.rdb.gz", "all.tar"):
+            self.write(name)
+            self.assertIn(f"{name} may hold data", self.restore(self.directory))
         shutil.copy(self.directory / "1.rdb", self.directory / "old.rdb")
         self.assertIn("old.rdb has keys in the same slots", self.restore(self.directory))
+
+    def test_a_compressed_shard(self):
+        dump = shutil.copy(OLD_BACKUPS / "complete/shard-0.rdb", self.directory / "dump.rdb")
+        self.write("2.rdb.gz")
+        self.assertIn("2.rdb.gz may hold data", self.restore(self.directory))
+        dump.rename(self.directory / "1.rdb")
+        self.assert_incomplete("2.rdb.gz may hold data", self.directory, ["b"])
+
+    def test_an_aof_with_the_same_data(self):
+        for binary in (None, reference_binary()):
+            with self.subTest(binary=binary):
+                source = self.server(binary, appendonly="yes")
+                fill_server(source, functions=True, field_expiries=binary is None)
+                source.ask("SAVE")
+                wanted = read_all(source)
+                source.terminate()
+                next(source.folder.glob("appendonlydir/*.incr.aof")).touch()
+                self.assertIn("Skipping the AOF", self.restore(source.folder))
+                assert_holds(self.target, wanted)
+
+    def test_an_aof_with_other_data(self):
+        saved = ("SET a 1 PXAT 4102444800000", "HSET h f 1 g 2", "RPUSH l 1 2", "XADD s 1 f v", "XGROUP CREATE s g 0")
+        self.restore(self.write("a.aof", *saved))
+        self.target.ask("SAVE")
+        dump = shutil.copy(self.target.folder / "dump.rdb", self.directory / "dump.rdb")
+        for later in ("SET b 1", "DEL a", "MOVE a 1", "PEXPIREAT a 4102444800001", "HSET h f 2 g 1", "RPOPLPUSH l l",
+                      "HPEXPIREAT h 4102444800000 FIELDS 1 f", "XGROUP SETID s g 1", "JSON.SET b . 1"):
+            with self.subTest(later=later):
+                aof = self.write("a.aof", *saved, later)
+                self.assert_incomplete("may have writes", self.directory, ["a", "h", "l", "s"])
+        self.restore(dump)
+        # An old AOF is obsolete in a server's data directory. Elsewhere it may belong to another shard.
+        os.utime(aof, (1e9, 1e9))
+        self.assertIn("Skipping the AOF", self.restore(self.directory))
+        dump.rename(self.directory / "b.rdb")
+        self.assert_refused("may have writes", self.directory)
 
     def test_bytes_after_the_snapshot(self):
         first, second = ((OLD_BACKUPS / f"complete/shard-{i}.rdb").read_bytes() for i in (0, 1))

@@ -1,0 +1,56 @@
+#include "content_checksum.h"
+
+#include <skein/append_only/key_commands.h>
+#include <skein/base/checksums.h>
+
+namespace skein {
+
+namespace {
+
+// Hashes the commands that recreate one key. Parts without an order are added up, and the others are chained.
+struct KeyChecksum final : append_only::CommandSink {
+  using Texts = std::span<const std::string_view>;
+
+  static std::uint64_t chain(std::uint64_t hash, Texts texts) {
+    for (const std::string_view text : texts) hash = crc64(hash + text.size() + 1, text);
+    return hash;
+  }
+
+  void write_command(Texts command) override {
+    const std::string_view name = command[0];
+    if (name == "SADD" || name == "HSET") {
+      const std::size_t width = name == "SADD" ? 1 : 2;
+      for (std::size_t i = 2; i < command.size(); i += width) sum += chain(0, command.subspan(i, width));
+    } else if (name == "HPEXPIREAT") {
+      sum += chain(0, command);
+    } else if (name != "RESTORE") {
+      // An AOF does not preserve consumers' idle times (in RESTORE) or a group's ENTRIESREAD.
+      sum = chain(sum, name == "XGROUP" ? command.first(5) : command);
+    }
+  }
+
+  std::uint64_t sum = 0;
+};
+
+}  // namespace
+
+Result<std::uint64_t> content_checksum(RestoreSource& source, const LoadedConfig& config, UnixMillis now) {
+  Completeness strict(false);
+  const RestoreOptions options{config, false, strict};
+  const auto no_progress = [](std::uint64_t) {};
+  std::uint64_t sum = 0;
+  const auto add_key = [&](int db, const Entry& entry) {
+    KeyChecksum key;
+    append_only::write_key_commands(entry, {.avoids_restore = true}, key);
+    if (!entry.expired_at(now)) sum += crc64(key.sum + static_cast<std::uint64_t>(db), entry.key());
+    return Result<void>();
+  };
+  auto read = source.verify(options, no_progress);
+  if (read) read = source.read_keys(options, no_progress, add_key);
+  source.release_memory();
+  if (!read) return read.error();
+  for (const std::string& library : source.summary().libraries) sum += crc64(0, library);
+  return sum;
+}
+
+}  // namespace skein
