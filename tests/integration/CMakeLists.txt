@@ -101,6 +101,10 @@ integration_test(failover/quick_restart_test 120)
 integration_test(failover/restart_test 120)
 integration_test(failover/rolling_restart_test 180 QUICK)
 
+# This test downloads Valkey into its own directory, so that the download does not enable other tests.
+integration_test(families/takeover_test 180 NAME valkey_takeover AREA cluster EXTRA_TOOLS ARGS DebianValkey)
+set_property(TEST integration_valkey_takeover APPEND PROPERTY ENVIRONMENT SKEIN_FAMILIES=${CMAKE_SOURCE_DIR}/build/valkey)
+
 integration_test(hostile/bus_attack_test 120)
 integration_test(hostile/hostile_scripts_test 120)
 integration_test(hostile/hostile_test 300 SERIAL)

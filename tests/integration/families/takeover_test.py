@@ -6,6 +6,7 @@ counted, and printed beside those of the same steps with the cluster's own progr
 """
 
 import os
+import subprocess
 import sys
 import unittest
 
@@ -13,17 +14,17 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import server_binary, wait_until  # noqa: E402
 from testbed.common_data import fill_common, holds_field_expiries, read_key  # noqa: E402
-from testbed.families import for_each  # noqa: E402
+from testbed.families import for_each, release  # noqa: E402
 from testbed.mixed import MixedCluster, Redirected, is_primary  # noqa: E402
 from testbed.node_writer import NodeWriter  # noqa: E402
 from testbed.resp import parse_reply, request_bytes  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.slots import slot_of  # noqa: E402
 
 SKEIN = server_binary()
 
 
-@for_each(["redis-8.8", "valkey-9.1"])
-class Takeover:
+class TakeoverSteps:
     def wait_for_writes(self):
         goals = [writer.acknowledged() + 200 for writer in self.writers]
         wait_until(lambda: all(writer.acknowledged() >= goal for writer, goal in zip(self.writers, goals)), 60, "more writes")
@@ -77,6 +78,19 @@ class Takeover:
               f"{sum(sum(each.values()) for each in errors)} client errors {[each for each in errors if each] or ''}", flush=True)
         return lost
 
+
+class DebianValkey(TakeoverSteps, unittest.TestCase):
+    """CI runs this test. It downloads Valkey if necessary, so it is never skipped."""
+
+    release = release("valkey-8.1")
+
+    def test_to_skein_and_back(self):
+        subprocess.run([REPOSITORY / "scripts/get-families.sh", self.release.name], check=True)
+        self.assertEqual([], self.there_and_back(SKEIN)[:20])
+
+
+@for_each(["redis-8.8", "valkey-9.1"])
+class Takeover(TakeoverSteps):
     def test_to_skein_and_back(self):
         lost = self.there_and_back(SKEIN)
         self.there_and_back(self.release.binary)
