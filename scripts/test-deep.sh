@@ -201,6 +201,42 @@ deep_families() {
   return $status
 }
 
+# build_release COMMIT: builds build/releases/COMMIT/skein-server from the git history, unless it exists.
+build_release() {
+  local cache=$root/build/releases/$1
+  [ ! -x "$cache/skein-server" ] || return 0
+  git cat-file -e "$1^{commit}" || { echo "Release $1 is not in the git history. Use a full clone."; return 1; }
+  rm -rf "$cache/source"
+  git clone --quiet --shared --no-checkout . "$cache/source"
+  git -C "$cache/source" checkout --quiet --detach "$1"
+  # Warnings are off, because some releases treat those of a newer compiler as errors.
+  cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w >/dev/null
+  cmake --build "$cache/source/build/release" --target skein-server -j "$cores"
+  mv "$cache/source/build/release/bin/skein-server" "$cache"
+  rm -rf "$cache/source"
+}
+
+# run_unskipped FILE ARGUMENT...: runs an end-to-end test, and also fails if it skips anything.
+run_unskipped() {
+  /usr/bin/python3 "tests/integration/$1" "${@:2}" 2>&1 | awk '{ print } /^SKIPPED / { skipped = 1 } END { exit skipped }'
+}
+
+# Rolling upgrades from each release that supports one, and replication to that release.
+deep_upgrade() {
+  local commit status=0
+  build release skein-server
+  for commit in d17807b4 413ed43c; do
+    build_release $commit
+    export SKEIN_PREVIOUS=$root/build/releases/$commit/skein-server
+    echo "== $commit: $("$SKEIN_PREVIOUS" --version)"
+    run_unskipped replicas/newer_writes_test.py || status=1
+    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
+    [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
+    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on || status=1
+  done
+  return $status
+}
+
 # The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.
 deep_packages() {
   build release skein-server
@@ -214,7 +250,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy sim fuzz)
-serving=(fresh asan tsan threads trials faults migration paths conformance differential hostile scripts families encryption packages arm64)
+serving=(fresh asan tsan threads trials faults migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

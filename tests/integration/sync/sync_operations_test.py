@@ -92,6 +92,21 @@ class Upgrades(SyncTest):
     def test_from_the_previous_release(self):
         self.upgrade_from(os.environ["SKEIN_PREVIOUS"])
 
+    @unittest.skipUnless(os.environ.get("SKEIN_PREVIOUS"), "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release_with_sync_on(self):
+        self.launch([os.environ["SKEIN_PREVIOUS"]] * 4, save=[3600, 1], cluster_node_timeout=60_000)
+        self.form()
+        self.wait_in_sync()
+        with self.counting() as counter:
+            # Each failover changes the shard record, with old and new nodes as its proposers and voters.
+            for server in (self.replica, self.voters[0], self.voters[1], self.primary):
+                self.upgrade(server)
+                self.wait_in_sync()
+                self.fail_over()
+                self.wait_in_sync()
+                counter.wait_progress()
+            self.kill_primary()
+
     def test_a_redis_replica_joins_later(self):
         self.start()
         with self.counting():
