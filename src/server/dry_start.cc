@@ -11,9 +11,9 @@
 #include <skein/disk/writable.h>
 #include <skein/net/listeners.h>
 #include <skein/server/cluster/start_check.h>
+#include <skein/server/config_files.h>
 #include <skein/server/sentinel/config_lines.h>
 
-#include <skein/server/config_files.h>
 #include "ports/certificates.h"
 #include "ports/listen_settings.h"
 

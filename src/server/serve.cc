@@ -15,6 +15,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/config/parse.h>
 #include <skein/config/title.h>
+#include <skein/server/config_files.h>
 #include <skein/server/dry_start.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/background.h>
@@ -22,7 +23,6 @@
 #include <skein/server/process/process.h>
 #include <skein/server/process/system_checks.h>
 
-#include <skein/server/config_files.h>
 #include "daemon.h"
 
 namespace skein {

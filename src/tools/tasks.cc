@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
-#include "check/config_check.h"
-#include "check/takeover_check.h"
-
 #include <skein/server/config_files.h>
 #include <skein/server/dry_start.h>
+
 #include "backup/backup.h"
 #include "backup/restore.h"
 #include "blocking_client.h"
+#include "check/config_check.h"
+#include "check/takeover_check.h"
 
 namespace skein {
 

@@ -7,8 +7,8 @@
 
 #include <skein/base/clock.h>
 #include <skein/cluster/topology/slot_ranges.h>
-
 #include <skein/server/scratch_node.h>
+
 #include "file_input.h"
 
 namespace skein {

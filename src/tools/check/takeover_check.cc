@@ -15,6 +15,7 @@
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>
+
 #include "library_check.h"
 
 namespace skein {
