@@ -7,6 +7,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/memory.h>
 #include <skein/commands/renaming.h>
+#include <skein/server/process/process.h>
 
 namespace skein {
 
@@ -124,6 +125,24 @@ Result<void> Components::add_sentinel() {
                              process.config_file, started.error().message()));
   }
   return {};
+}
+
+void Components::finish_shutdown() {
+  notify_supervisor(process.supervised, "STOPPING=1\n");
+  // Save nodes.conf before exiting, so that the node restarts as a replica of the new primary.
+  if (stopping.handed_over) role.cluster().carry_out_effects(true);
+  stop_serving();
+  if (!config->pidfile.empty()) log.notice("Removing the pid file.");
+  log.warning(role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."
+                                 : "Skein is now ready to exit, bye bye...");
+}
+
+void Components::stop_serving() {
+  acceptor.stop_listening();
+  replication.stop();
+  turns.close_all();
+  if (role.is_in_cluster()) role.cluster().stop();
+  loop.stop();
 }
 
 }  // namespace skein

@@ -80,6 +80,8 @@ struct Components final : private ClosingListener {
   // lock files and open ports.
   [[nodiscard]] Result<void> add_cluster_member();
   [[nodiscard]] Result<void> add_sentinel();
+  // Closes all ports and connections and stops the event loop, without saving.
+  void stop_serving();
 
   Log& log;
   ProcessEvents& events;
@@ -161,8 +163,16 @@ struct Components final : private ClosingListener {
                         append_only, sentinels, slot_migrations}};
   FinalSave final_save{
       {config, log, process, keyspace, role, loading, snapshots, replication, append_only, stopping}};
-  Shutdown shutdown{{loop, config, log, process, keyspace, role, acceptor, channels, waiting, facts, turns,
-                     turn, replication, sentinels, gatekeeper, role_changes, final_save, stopping}};
+  ReplicaWait replica_wait{
+      {config.settings(), log, keyspace, role, replication, gatekeeper, final_save, stopping}};
+  HandoverInCluster cluster_handover{
+      {loop, config, log, role, gatekeeper, role_changes, replica_wait, stopping}};
+  HandoverViaSentinel sentinel_handover{
+      {config, log, process, channels, replication, sentinels, role_changes, replica_wait, stopping}};
+  ShutdownHandover& handover =
+      config->cluster_enabled ? static_cast<ShutdownHandover&>(cluster_handover) : sentinel_handover;
+  Shutdown shutdown{{loop, log, waiting, turns, turn, handover, replica_wait, final_save, stopping},
+                    [this] { finish_shutdown(); }};
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};
   InfoSource info{{config, process, keyspace, role, acceptor, turns, snapshots, replication, migrations,
@@ -188,6 +198,7 @@ struct Components final : private ClosingListener {
 
  private:
   void add_periodic_tasks();
+  void finish_shutdown();
   // Copies limits and thresholds from the settings into the components. It is cheap and safe to repeat.
   void apply_limits();
   void on_settings_applied(const SettingsChange& change);

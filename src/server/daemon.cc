@@ -107,7 +107,7 @@ void Daemon::give_up(std::string_view why) {
   node_.log.warning(why);
   node_.events.on_startup_failed(why);
   exit_code_ = 1;
-  node_.shutdown.stop_serving();
+  node_.stop_serving();
 }
 
 }  // namespace skein

@@ -42,7 +42,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   }
 
   void on_cluster_changed() override {
-    node_->shutdown.on_cluster_changed();
+    node_->cluster_handover.on_cluster_changed();
     node_->gatekeeper.refresh();
     if (node_->role.is_in_cluster()) {
       const auto left = node_->role.cluster().router().take_left_slots();
@@ -111,7 +111,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   void resume_writers() override { node_->gatekeeper.pause_writes(GateCause::kManualFailover, false); }
 
   void on_handover_ended(const HandoverEnded& outcome) override {
-    node_->shutdown.on_handover_ended(outcome);
+    node_->cluster_handover.on_handover_ended(outcome);
   }
 
   void ask_to_take_over(const AskToTakeOver& whom) override {

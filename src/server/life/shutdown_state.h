@@ -1,4 +1,4 @@
-// Records the progress of a shutdown. Only Shutdown modifies it; other components read it.
+// Records the progress of a shutdown. Only Shutdown and its handover modify it; other components read it.
 #pragma once
 
 #include <optional>

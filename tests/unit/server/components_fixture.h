@@ -103,7 +103,7 @@ class ComponentsTest : public testing::Test, private ProcessEvents {
   }
   // As a kill does: nothing is saved.
   void stop() {
-    if (node_) node_->shutdown.stop_serving();
+    if (node_) node_->stop_serving();
     callers_.clear();
     node_.reset();
   }

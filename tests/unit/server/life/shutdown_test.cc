@@ -70,8 +70,7 @@ TEST_F(ShuttingDown, TheTimeoutEndsTheWaitAndTheLogSaysHowMuchTheReplicaLacks) {
   const std::int64_t acknowledged = offset();
   ASSERT_EQ(say("CONFIG SET shutdown-timeout 2\nSET a 1"), "+OK\r\n+OK\r\n");
   const std::string lacks = std::to_string(offset() - acknowledged);
-  node_->facts.now.mono -= seconds{3};
-  ASSERT_TRUE(node_->shutdown.begin({}));
+  ASSERT_TRUE(node_->shutdown.begin({}, read_boot_clock() - seconds{3}));
   run_ready();
   ASSERT_FALSE(has_ended());
   node_->shutdown.update();

@@ -88,7 +88,7 @@ class MemberTest : public WiredTest {
     neighbours_client_ = &client_of(*neighbour_);
   }
   void stop_neighbour() {
-    if (neighbour_) neighbour_->shutdown.stop_serving();
+    if (neighbour_) neighbour_->stop_serving();
     neighbour_.reset();
   }
   void run_others() override {

@@ -1,0 +1,189 @@
+#include "shutdown_handover.h"
+
+#include <fmt/format.h>
+#include <asio/post.hpp>
+
+#include <skein/base/clock.h>
+#include <skein/pubsub/channels.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/replication/takeover_request.h>
+#include <skein/server/sentinel/sentinel_handover.h>
+
+#include "gates/gatekeeper.h"
+#include "process_info.h"
+#include "role.h"
+#include "role_changes.h"
+
+namespace skein {
+
+bool HandoverInCluster::owns_slots() const {
+  return parts_.role.is_in_cluster() && parts_.role.cluster().node().topology().self().is_voter();
+}
+
+void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
+  if (!(parts_.config->cluster_handover_on_shutdown || is_requested) || !owns_slots()) return;
+  ClusterNode& node = parts_.role.cluster().node();
+  const bool is_up = node.state() == ClusterState::kOk;
+  const bool has_replica = parts_.wait.replicas().any_can_catch_up();
+  facts.can_hand_over = is_up && has_replica;
+  // A failover in another shard takes the cluster down for a moment, which must not end a wait that has
+  // begun.
+  facts.expects_replica = (is_up || parts_.stopping.ending.has_expected_replica()) && !has_replica &&
+                          node.expects_replica(read_boot_clock());
+}
+
+// A cluster handover starts after the current event loop iteration, when all executed writes are in the
+// replication stream.
+void HandoverInCluster::begin() {
+  asio::post(parts_.loop, [this] {
+    if (!parts_.stopping.is_handing_over()) return;
+    handover_begun_ = true;
+    parts_.role.cluster().tell_data();
+    std::vector<AcknowledgedOffset> acknowledged;
+    for (const ShutdownReplicas replicas = parts_.wait.replicas(); const auto& replica : replicas.all()) {
+      // Offset 0 means that the replica has not completed a full sync, so a replica that is in sync at offset
+      // 0 is reported as 1.
+      acknowledged.push_back({replica.ip, replica.port,
+                              replica.has_data_set ? std::max(replica.offset, ReplOffset{1}) : ReplOffset{}});
+    }
+    parts_.role.cluster().node().begin_handover(read_clocks(), acknowledged);
+    parts_.role.cluster().carry_out_effects(false);
+  });
+}
+
+void HandoverInCluster::on_handover_ended(const HandoverEnded& outcome) {
+  if (!parts_.stopping.is_handing_over()) return;
+  if (outcome.handed_over) {
+    on_handed_over();
+  } else if (outcome.ask_as_client) {
+    ask_to_take_over(*outcome.ask_as_client);
+  } else {
+    on_not_handed_over(outcome.why);
+  }
+}
+
+void HandoverInCluster::ask_to_take_over(const HandoverEnded::AskAsClient& target) {
+  const std::string name = fmt::format("{}:{}", target.ip, target.port);
+  parts_.log.notice(fmt::format("Asking {} to take over as primary", name));
+  takeover_request_ = TakeoverRequest::send(
+      parts_.loop,
+      {.host = target.ip,
+       .port = target.port,
+       .way = {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
+       .user = parts_.config->masteruser,
+       .password = parts_.config->masterauth},
+      [this, name](const std::string& why) { on_not_handed_over(fmt::format("{}: {}", name, why)); });
+}
+
+void HandoverInCluster::on_cluster_changed() {
+  // If this node became a replica during the handover, the replica that was sent CLUSTER FAILOVER has taken
+  // over its slots.
+  if (parts_.stopping.is_handing_over() && parts_.role.is_replica()) on_handed_over();
+}
+
+// Stops sending on the cluster bus, so that the other nodes remember this node as a primary that went down.
+// Paused writers get their redirections before the node exits.
+void HandoverInCluster::on_handed_over() {
+  if (std::exchange(parts_.stopping.handed_over, true)) return;
+  handover_begun_ = false;
+  takeover_request_.reset();
+  parts_.role.cluster().fall_silent(true);
+  parts_.log.notice("A replica owns the slots of this node now. Continuing the shutdown.");
+  parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
+  // This pause is set if the node waited for its replicas before the handover.
+  parts_.wait.pause_writes(false);
+  on_done({});
+}
+
+void HandoverInCluster::on_not_handed_over(std::string_view why) {
+  // Writes are not paused while a cluster node chooses its successor.
+  parts_.wait.require_current_offset();
+  on_done(Error(std::string(why)));
+}
+
+void HandoverInCluster::abandon() {
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().stop_spare_search();
+  takeover_request_.reset();
+  if (!std::exchange(handover_begun_, false)) return;
+  parts_.role.cluster().node().abandon_handover(read_clocks());
+  parts_.role.cluster().carry_out_effects(false);
+}
+
+void HandoverInCluster::cancel() {
+  abandon();
+  if (!std::exchange(parts_.stopping.handed_over, false)) return;
+  parts_.role.cluster().fall_silent(false);
+  parts_.role.cluster().node().abandon_handover(read_clocks());
+  parts_.role.cluster().carry_out_effects(false);
+  parts_.role_changes.follow_cluster();
+}
+
+// If the write fence is armed, this node has already requested a failover and may have been replaced.
+void HandoverViaSentinel::fill(EndingFacts& facts, bool /*is_requested*/) const {
+  const bool may_ask = parts_.config->sentinel_handover_on_shutdown &&
+                       !parts_.replication.follows_primary() && !parts_.sentinels.write_fence().is_armed();
+  facts.can_ask_sentinel =
+      parts_.sentinels.is_under_way() || (may_ask && parts_.wait.replicas().is_failover_safe() &&
+                                          !parts_.sentinels.watchers().recent(read_boot_clock()).empty());
+}
+
+void HandoverViaSentinel::begin() {
+  parts_.wait.pause_writes(true);
+  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(parts_.process.run_id));
+  is_announced_ = true;
+  sentinel::FailoverRequester::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
+  const ShutdownReplicas replicas = parts_.wait.replicas();
+  for (const auto& replica : replicas.all()) {
+    if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});
+  }
+  parts_.sentinels.begin(std::move(self), read_boot_clock(),
+                         [this](const Result<sentinel::Address>& promoted) {
+                           on_sentinel_answered(promoted);
+                         });
+}
+
+// Retracts the shutdown announcement if no Sentinel accepted the failover request. Otherwise the Sentinels
+// would soon fail over on their own, possibly to a replica that is missing data.
+void HandoverViaSentinel::retract_announcement() {
+  if (!is_announced_ || parts_.sentinels.write_fence().is_armed()) return;
+  is_announced_ = false;
+  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_stay(parts_.process.run_id));
+}
+
+void HandoverViaSentinel::on_sentinel_answered(const Result<sentinel::Address>& promoted) {
+  if (!promoted) {
+    retract_announcement();
+    return on_done(promoted.error());
+  }
+  parts_.log.notice(fmt::format("The Sentinel reports {}:{} as the new primary. Continuing the shutdown.",
+                                promoted->host, promoted->port));
+  parts_.stopping.new_primary = *promoted;
+  // Usually this node is still a primary here. Writes then stay paused until it exits, and the clients ask a
+  // Sentinel for the new primary.
+  if (parts_.replication.follows_primary()) parts_.wait.pause_writes(false);
+  on_done({});
+}
+
+void HandoverViaSentinel::abandon() {
+  parts_.sentinels.drop();
+  retract_announcement();
+}
+
+void HandoverViaSentinel::cancel() {
+  abandon();
+  const auto promoted = std::exchange(parts_.stopping.new_primary, std::nullopt);
+  if (promoted && !parts_.replication.follows_primary())
+    (void)parts_.replication.follow(promoted->host, static_cast<std::uint16_t>(promoted->port));
+  is_announced_ = false;
+  parts_.role_changes.apply_write_fence();
+}
+
+// A Sentinel that has received the request may be promoting a replica, which would miss any further writes.
+bool HandoverViaSentinel::may_abort() const {
+  return !is_announced_ || !parts_.sentinels.write_fence().is_armed();
+}
+
+void HandoverViaSentinel::after_final_save() { parts_.sentinels.write_fence().renew(); }
+
+}  // namespace skein
