@@ -58,8 +58,7 @@
 #include "ports/certificates.h"
 #include "ports/client_acceptor.h"
 #include "process_info.h"
-#include "reports/condition_source.h"
-#include "reports/info_source.h"
+#include "reports/reports.h"
 #include "resharding/slot_migrations.h"
 #include "scripting/forked_debugging.h"
 #include "scripting/function_copy.h"
@@ -175,9 +174,6 @@ struct Components final : private ClosingListener {
                     [this] { finish_shutdown(); }};
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};
-  InfoSource info{{config, process, keyspace, role, acceptor, turns, snapshots, replication, migrations,
-                   memory_limit, sentinels, lazy_free, expiry, defrag, cron, status, stopping, certificates,
-                   sync_commit}};
   SettingEffects settings_effects;
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
   std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.
@@ -189,9 +185,11 @@ struct Components final : private ClosingListener {
   // The destructor of `long_call` aborts a running script, which still refers to the members above.
   LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
                       loading, replication, stopping}};
-  ConditionSource condition{{config, role, acceptor, facts, gates, access, loading, snapshots, replication,
-                             append_only, memory_limit, sentinels, stopping, long_call, certificates, defrag,
-                             process, keyspace}};
+  ProcessReport process_report{{process, facts, gates, long_call, sentinels, cron, status, stopping}};
+  KeyspaceReport keyspace_report{{config, keyspace, memory_limit, lazy_free, expiry, defrag}};
+  NetworkReport network_report{{config, role, access, acceptor, turns, migrations, certificates}};
+  DurabilityReport durability_report{
+      {config, role, facts, loading, snapshots, replication, append_only, sync_commit}};
   NodeHistory history{stats};
   Dashboard dashboard{{loop, services, keyspace, history, status}};
   HttpEndpoints endpoints{{services, keyspace, access, status, dashboard}};

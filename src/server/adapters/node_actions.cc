@@ -24,9 +24,13 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->lazy_free.free_tables(std::move(tables));
   }
 
-  InfoFacts info_facts() override { return node_->info.facts(); }
-  void reset_statistics() override { node_->info.reset_statistics(); }
-  NodeCondition condition() override { return node_->condition.condition(); }
+  InfoFacts info_facts() override { return collect<InfoFacts>(); }
+  void reset_statistics() override {
+    node_->network_report.reset_statistics();
+    node_->keyspace_report.reset_statistics();
+    node_->durability_report.reset_statistics();
+  }
+  NodeCondition condition() override { return collect<NodeCondition>(); }
   std::string node_summary() override { return node_->dashboard.own_summary(); }
 
   // DEBUG SLEEP also blocks the cluster bus, because other nodes are meant to see this node as failed.
@@ -55,6 +59,17 @@ class NodeActions final : public Adapter<ProcessActions> {
   std::int64_t wall_micros() override { return read_wall_micros(); }
   void set_active_expire(bool on) override { node_->expiry.set_on(on); }
   void pause_cron(bool on) override { node_->cron.pause(on); }
+
+ private:
+  template <typename Report>
+  Report collect() {
+    Report report;
+    node_->process_report.fill(report);
+    node_->keyspace_report.fill(report);
+    node_->network_report.fill(report);
+    node_->durability_report.fill(report);
+    return report;
+  }
 };
 
 }  // namespace

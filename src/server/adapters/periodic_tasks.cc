@@ -31,13 +31,14 @@ void Components::add_periodic_tasks() {
     });
   });
 
-  cron.add(kEveryTick, [this](MonoTime now) { info.sample(stats.total_calls(), now); });
+  cron.add(kEveryTick, [this](MonoTime now) { network_report.sample(stats.total_calls(), now); });
+  cron.add(kEveryTick, [this](MonoTime) { keyspace_report.sample(); });
   cron.add(kEveryTick, [this](MonoTime now) { turns.check_limits(now); });
   cron.add(kEveryTick, [this](MonoTime) { tracking.forget_some(); });
   cron.add(kEveryTick, [this](MonoTime) { waiting.keys().wake_polled(); });
   cron.add(kEveryTick, [this](MonoTime now) {
     if (HotKeys* const hot = stats.traffic.hot_keys(); hot != nullptr && hot->is_due(now))
-      stats.traffic.stop_hot_keys(now, cpu_time_of(info.facts()));
+      stats.traffic.stop_hot_keys(now, cpu_time_of(actions->info_facts()));
   });
   cron.add(kEveryTick, [this](MonoTime) { expiry.sweep(cron.hz()); });
   cron.add(kEveryTick, [this](MonoTime now) { defrag.on_cron(now); });

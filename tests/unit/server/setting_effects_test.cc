@@ -73,12 +73,12 @@ TEST_F(Figures, FlushedKeysCountAsFreedOnceTheHelperThreadIsDone) {
   ASSERT_EQ(ask("DEBUG POPULATE 100"), "+OK\r\n");
   node_->lazy_free.free_tables(node_->keyspace.flush(-1));
   EXPECT_TRUE(node_->lazy_free.frees_tables());
-  EXPECT_EQ(node_->info.facts().lazyfree_pending, 100U);
+  EXPECT_EQ(node_->actions->info_facts().lazyfree_pending, 100U);
   run_until([&] { return !node_->lazy_free.frees_tables(); });
-  EXPECT_EQ(node_->info.facts().lazyfree_pending, 0U);
-  EXPECT_EQ(node_->info.facts().lazyfreed, 100U);
-  node_->info.reset_statistics();
-  EXPECT_EQ(node_->info.facts().lazyfreed, 0U);
+  EXPECT_EQ(node_->actions->info_facts().lazyfree_pending, 0U);
+  EXPECT_EQ(node_->actions->info_facts().lazyfreed, 100U);
+  node_->actions->reset_statistics();
+  EXPECT_EQ(node_->actions->info_facts().lazyfreed, 0U);
 }
 
 TEST_F(Figures, ALargeValueLeavesForTheHelperThreadWhenItsTurnEnds) {
@@ -93,7 +93,7 @@ TEST_F(Figures, ALargeValueLeavesForTheHelperThreadWhenItsTurnEnds) {
 TEST_F(Figures, TheDoctorIsToldOfAPauseAndOfMissingReplicas) {
   ASSERT_TRUE(start({{"min-replicas-to-write", "2"}}));
   ASSERT_EQ(ask("CLIENT PAUSE 100000 WRITE"), "+OK\r\n");
-  const NodeCondition condition = node_->condition.condition();
+  const NodeCondition condition = node_->actions->condition();
   ASSERT_TRUE(condition.pause.has_value());
   EXPECT_FALSE(condition.pause->of_all);
   EXPECT_EQ(condition.replicas_wanted, 2U);

@@ -93,7 +93,7 @@ TEST_F(Gatekeeping, AResignedPrimaryRefusesWritesUntilItIsToldItsRole) {
   node_->sentinels.write_fence().arm();
   ASSERT_TRUE(start());
   EXPECT_THAT(ask("SET a 1"), StartsWith("-READONLY"));
-  EXPECT_TRUE(node_->condition.condition().resigned_for.has_value());
+  EXPECT_TRUE(node_->actions->condition().resigned_for.has_value());
   EXPECT_EQ(ask("REPLICAOF NO ONE\nSET a 1"), "+OK\r\n+OK\r\n");
   EXPECT_THAT(logged(), HasSubstr("This server remains a primary and accepts writes again."));
 }

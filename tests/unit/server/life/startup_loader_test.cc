@@ -97,7 +97,7 @@ TEST_F(Stopping, ASaveThatFailsCallsTheEndOffAndWritersGoOn) {
   EXPECT_THAT(ask("SHUTDOWN"), HasSubstr("The final RDB snapshot could not be saved"));
   EXPECT_FALSE(has_ended());
   EXPECT_FALSE(node_->gates.holds_writers());
-  EXPECT_TRUE(node_->condition.condition().shutdown_refused_ago.has_value());
+  EXPECT_TRUE(node_->actions->condition().shutdown_refused_ago.has_value());
   ask("SHUTDOWN FORCE");
   EXPECT_TRUE(has_ended());
 }

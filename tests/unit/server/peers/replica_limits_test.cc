@@ -74,7 +74,7 @@ TEST_F(LimitsOfReplicas, TheHardLimitCutsTheReplicaThatDoesNotReadAndNoOther) {
   EXPECT_TRUE(deaf.ends());
   EXPECT_EQ(info("connected_slaves"), "1");
   EXPECT_THAT(info("slave0"), HasSubstr("port=7002"));
-  EXPECT_EQ(node_->info.facts().client_output_buffer_limit_disconnections, 1U);
+  EXPECT_EQ(node_->actions->info_facts().client_output_buffer_limit_disconnections, 1U);
 }
 
 TEST_F(LimitsOfReplicas, AReplicaIsNotCutForWhatTheBacklogHoldsAnyway) {

@@ -76,7 +76,7 @@ TEST_F(InfoOfNode, TheTimeIsTheWallClocksAndTheUptimeBeginsWithTheNode) {
   const MonoTime before_start = read_boot_clock();
   boot();
   const std::int64_t before = read_wall_micros();
-  const InfoFacts facts = node_->info.facts();
+  const InfoFacts facts = node_->actions->info_facts();
   EXPECT_GE(facts.wall_micros, before);
   EXPECT_LE(facts.wall_micros, read_wall_micros());
   EXPECT_GE(facts.uptime_seconds, 0);
@@ -102,21 +102,21 @@ TEST_F(InfoOfNode, CountsConnectionsThatWereTakenAndRefused) {
   EXPECT_EQ(field_of(stats, "total_connections_received"), "2");
   EXPECT_EQ(field_of(stats, "rejected_connections"), "1");
   EXPECT_EQ(first.call("CONFIG RESETSTAT"), "+OK");
-  EXPECT_EQ(node_->info.facts().connections_received, 0U);
-  EXPECT_EQ(node_->info.facts().connections_rejected, 0U);
+  EXPECT_EQ(node_->actions->info_facts().connections_received, 0U);
+  EXPECT_EQ(node_->actions->info_facts().connections_rejected, 0U);
 }
 
 TEST_F(InfoOfNode, CountsTheBytesOfClientsInEachDirection) {
   boot();
   EXPECT_EQ(run("SET key value"), "+OK");
   EXPECT_EQ(run("GET key"), "value");
-  const InfoFacts facts = node_->info.facts();
+  const InfoFacts facts = node_->actions->info_facts();
   EXPECT_EQ(facts.net_input_bytes, Wire::encode("SET key value; GET key").size());
   EXPECT_EQ(facts.net_output_bytes, std::string("+OK\r\n$5\r\nvalue\r\n").size());
   EXPECT_EQ(facts.writes, 2U);
-  node_->info.reset_statistics();
-  EXPECT_EQ(node_->info.facts().net_input_bytes, 0U);
-  EXPECT_EQ(node_->info.facts().net_output_bytes, 0U);
+  node_->actions->reset_statistics();
+  EXPECT_EQ(node_->actions->info_facts().net_input_bytes, 0U);
+  EXPECT_EQ(node_->actions->info_facts().net_output_bytes, 0U);
 }
 
 TEST_F(InfoOfNode, UsedMemoryFollowsTheDataAndThePeakStays) {
@@ -155,7 +155,7 @@ TEST_F(InfoOfNode, ProcessorTimeIsTheSystemsFigureInSeconds) {
   boot();
   const rusage before = usage_of(RUSAGE_SELF);
   const rusage thread_before = usage_of(RUSAGE_THREAD);
-  const InfoFacts facts = node_->info.facts();
+  const InfoFacts facts = node_->actions->info_facts();
   EXPECT_GE(facts.cpu_user, seconds_in(before.ru_utime));
   EXPECT_LE(facts.cpu_user, seconds_in(usage_of(RUSAGE_SELF).ru_utime));
   EXPECT_GE(facts.cpu_system, seconds_in(before.ru_stime));

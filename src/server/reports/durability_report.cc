@@ -1,0 +1,67 @@
+#include <fmt/format.h>
+
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/replication/replication.h>
+
+#include "gates/sync_commit.h"
+#include "life/role.h"
+#include "reports.h"
+
+namespace skein {
+
+void DurabilityReport::fill(InfoFacts& facts) const { facts.sync = parts_.sync_commit.figures(); }
+
+void DurabilityReport::fill(NodeCondition& node) const {
+  node.is_replica = parts_.role.is_replica();
+  node.in_cluster = parts_.role.is_in_cluster();
+  node.folder = parts_.config->dir;
+  const PersistenceFacts files = parts_.snapshots.persistence_facts();
+  const AofStatus append_only = parts_.append_only.append_only_facts();
+  node.aof_error = append_only.trouble;
+  node.aof_unwritten_bytes = append_only.unwritten_told;
+  node.kept_copies = files.kept;
+  node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
+  node.last_snapshot_failed = !files.last_background_ok;
+  node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
+  node.cluster_state_unsaved = parts_.role.is_in_cluster() && !parts_.role.cluster().is_saved();
+  if (parts_.loading.shuts_gate()) {
+    const std::uint64_t total = std::max<std::uint64_t>(files.loading_total_bytes, 1);
+    node.loading_percent = static_cast<int>(std::min(100 * files.loading_loaded_bytes / total, 100UL));
+  }
+  node.is_failing_over = parts_.replication.is_failing_over();
+  fill_replication(node);
+}
+
+void DurabilityReport::fill_replication(NodeCondition& node) const {
+  const Now now = parts_.facts.now;
+  const ReplicationFacts facts = parts_.replication.replication_facts();
+  node.replicas = facts.replicas.size();
+  // If no maximum lag is configured, every connected replica counts as in sync.
+  node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
+  if (const PeerAge found = parts_.config->oldest_peer_found; found != PeerAge::kCurrent) {
+    node.lowered_peer = {.version = std::string(name_of(found)),
+                         .by = facts.oldest_peer_lowered_by,
+                         .is_connected = parts_.facts.oldest_replica >= found};
+  }
+  if (facts.refusal)
+    node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};
+  node.replicas_syncing = parts_.replication.replicas_syncing();
+  if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
+    node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);
+  if (!node.is_replica || !facts.primary) return;
+  node.lacking_writes = facts.primary->lacking_writes;
+  if (parts_.replication.is_link_up()) return;
+  node.lost_primary = {.address = fmt::format("{}:{}", facts.primary->host, facts.primary->port),
+                       .down_seconds = facts.primary->link_down_seconds,
+                       .trouble = parts_.replication.sync_trouble(),
+                       .is_copying = parts_.replication.is_awaiting_data(),
+                       .refuses_reads = !parts_.config->replica_serve_stale_data};
+}
+
+void DurabilityReport::reset_statistics() {
+  parts_.snapshots.reset_statistics();
+  parts_.replication.replicas().reset_statistics();
+}
+
+}  // namespace skein

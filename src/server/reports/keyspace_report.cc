@@ -1,0 +1,76 @@
+#include <unistd.h>
+
+#include <fstream>
+
+#include <skein/config/config.h>
+#include <skein/server/restore_marker.h>
+
+#include "keyspace/active_defrag.h"
+#include "keyspace/active_expiry.h"
+#include "keyspace/lazy_free.h"
+#include "keyspace/memory_limit.h"
+#include "reports.h"
+
+namespace skein {
+
+namespace {
+
+std::uint64_t resident_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  statm >> total >> resident;
+  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+}  // namespace
+
+void KeyspaceReport::fill(InfoFacts& facts) {
+  // As in Redis, these statistics are cached, because reading them takes as long as the rest of INFO.
+  if (const MonoTime now = read_boot_clock(); now - cached_at_ >= milliseconds{100}) {
+    cached_at_ = now;
+    allocator_ = read_allocator_figures();
+    resident_ = resident_bytes();
+  }
+  facts.used_memory = allocated_bytes();
+  facts.peak_memory = peak_memory_ = std::max(peak_memory_, facts.used_memory);
+  facts.resident = resident_;
+  facts.allocator_allocated = allocator_.allocated;
+  facts.allocator_active = allocator_.active;
+  facts.allocator_resident = allocator_.resident;
+  facts.allocator_muzzy = allocator_.muzzy;
+  facts.total_system_memory =
+      static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  facts.lazyfree_pending = parts_.lazy_free.pending();
+  facts.lazyfreed = parts_.lazy_free.freed();
+  facts.defrag = parts_.defrag.figures();
+  facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
+  facts.expire_time_cap_reached = parts_.expiry.time_cap_hits();
+  for (int i = 0; i < parts_.keyspace.count(); ++i)
+    facts.expired_stale_percent =
+        std::max(facts.expired_stale_percent, 100 * parts_.keyspace.db(i).stale_share());
+  facts.uncounted_memory = parts_.memory_limit.uncounted();
+  facts.eviction_exceeded_ms = parts_.memory_limit.exceeded_in_all().count() / 1000;
+  facts.eviction_exceeded_now_ms = parts_.memory_limit.exceeded_now().count() / 1000;
+}
+
+void KeyspaceReport::fill(NodeCondition& node) const {
+  if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
+    node.restore_marker = backup::kRestoreMarker;
+  if (const Fragmentation& memory = parts_.defrag.fragmentation();
+      should_suggest_defrag(parts_.config.settings(), memory))
+    node.fragmentation = {.allocated = memory.allocated, .wasted = memory.wasted};
+  if (!parts_.memory_limit.refuses()) return;
+  node.memory_shortage = {.used = allocated_bytes(),
+                          .limit = parts_.config->maxmemory,
+                          .policy = parts_.config.text("maxmemory-policy").value_or("")};
+}
+
+void KeyspaceReport::reset_statistics() {
+  parts_.expiry.reset_statistics();
+  parts_.defrag.reset_statistics();
+  parts_.lazy_free.reset_statistics();
+  parts_.memory_limit.reset_statistics();
+}
+
+}  // namespace skein
