@@ -37,12 +37,27 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       append_only({loop, config, keyspace, dispatcher, facts, turns, stats, snapshots, loading, replication,
                    jobs, log},
                   [this] { gatekeeper.refresh(); }),
+      job_link({loop, keyspace.context().events, role, migration_check, loaded_keys,
+                [this](const MigrationJob& job) {
+                  return std::make_shared<ExportLink>(ExportLink::Parts{loop, config.settings(), log,
+                                                                        cluster->node(), keyspace, commands,
+                                                                        snapshots, replication, job_link},
+                                                      job);
+                },
+                [this](Session& client, const SlotBitmap& slots) {
+                  return std::make_shared<ImportLink>(ImportLink::Parts{config.settings(), keyspace,
+                                                                        dispatcher, memory_limit,
+                                                                        import_saver, migration_gate,
+                                                                        job_link},
+                                                      client, slots, facts.now.mono);
+                },
+                [this] { slot_migrations.advance(); }}),
       settings_effects({config, log, process, role, acceptor, http, commands, stats, sessions, facts, access,
                         replication, append_only, memory_limit, tuning, certificates},
                        {std::move(loaded.as_read), loaded.renamed_commands, loaded.files},
                        [this](const SettingsChange& change) { on_settings_applied(change); }) {
   const auto bind_all = [this](auto&... adapter) { (adapter->bind(*this), ...); };
-  bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions);
+  bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions, resharding);
   turns.tell_of_closing(*this);
   tls.on_link_failed = [this](std::string_view peer, std::string_view why) {
     log.rate_limited("failed TLS connections to other servers", LogLevel::kWarning,
@@ -65,6 +80,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {
     return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);
   };
+  facts.run_import = std::bind_front(&JobLink::run_import, &job_link);
   process.run_id = Random::from_system().hex(40);
   const bool renamed = rename_commands(commands, loaded.renamed_commands).has_value();
   SKEIN_ASSERT(renamed);
@@ -85,6 +101,7 @@ void Components::on_closed(Session& session) {
   channels.forget(session);
   tracking.stop(session);
   monitors.forget(session);
+  dry_runs.on_closed(session);
   slot_migrations.on_closed(session);
 }
 
@@ -95,7 +112,7 @@ Result<void> Components::add_cluster_member() {
   role.set_cluster(*cluster);
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
-  services.slot_migrations = &slot_migrations;
+  services.slot_migrations = resharding.get();
   facts.router = &cluster->router();
   facts.served_slots = cluster->router().served_slots();
   slot_migrations.advance();

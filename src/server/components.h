@@ -59,6 +59,8 @@
 #include "ports/client_acceptor.h"
 #include "process_info.h"
 #include "reports/reports.h"
+#include "resharding/dry_runs.h"
+#include "resharding/rebalancer.h"
 #include "resharding/slot_migrations.h"
 #include "scripting/forked_debugging.h"
 #include "scripting/function_copy.h"
@@ -100,6 +102,7 @@ struct Components final : private ClosingListener {
   std::unique_ptr<Adapter<MemoryLimit::Owner>> memory_owner = make_memory_owner();
   std::unique_ptr<Adapter<ClusterOwner>> cluster_owner = make_cluster_owner();
   std::unique_ptr<Adapter<ProcessActions>> actions = make_node_actions();
+  std::unique_ptr<Adapter<SlotMigrationActions>> resharding = make_resharding_actions();
   Turn& turn = *node_turn;
 
   // These components execute commands and keep the state of clients.
@@ -135,7 +138,7 @@ struct Components final : private ClosingListener {
   ActiveExpiry expiry{{loop, config, keyspace, stats, turn, loading}};
   ActiveDefrag defrag{{loop, config, log, keyspace, stats, turn, loading, snapshots}};
 
-  // These components manage the node as a whole: its role, ports, settings, startup and shutdown.
+  // These components manage the node as a whole: its role, ports and gates.
   SentinelHandover sentinels{loop, config.settings(), log};
   Role role{replication, process.command_line.sentinel};
   ShutdownState stopping;
@@ -154,12 +157,25 @@ struct Components final : private ClosingListener {
                          append_only, migrations, lease, tuning, expiry}};
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping}};
-  SlotMigrations slot_migrations{
-      {loop,        config.settings(), log,          keyspace,   role,         commands,         facts,
-       gates,       dispatcher,        turns,        waiting,    turn,         loading,          snapshots,
-       replication, append_only,       memory_limit, gatekeeper, role_changes, scripts.functions}};
+
+  // These components move slots with atomic slot migration.
+  MigrationCheck migration_check{{config.settings(), keyspace, role, scripts.functions, snapshots,
+                                  replication, append_only, memory_limit}};
+  DryRuns dry_runs{{loop, config.settings(), role, turn, migration_check}};
+  Rebalancer rebalancer{{loop, config.settings(), log, role, dry_runs}};
+  LoadedKeys loaded_keys{{config.settings(), log, role, keyspace, snapshots}};
+  LeftoverKeys leftover_keys{{loop, keyspace, facts, dispatcher, turn, loaded_keys}};
+  ImportSaver import_saver{
+      {loop, config.settings(), log, keyspace, loading, snapshots, replication, append_only}};
+  MigrationGate migration_gate{
+      {gates, dispatcher, turns, waiting, loading, replication, gatekeeper, role_changes}};
+  JobLink job_link;
+  SlotMigrations slot_migrations{{loop, config.settings(), role, turn, replication, migration_gate, job_link,
+                                  import_saver, leftover_keys}};
+
+  // These components start, stop, configure and monitor the node.
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
-                        append_only, sentinels, slot_migrations}};
+                        append_only, sentinels, loaded_keys}};
   FinalSave final_save{
       {config, log, process, keyspace, role, loading, snapshots, replication, append_only, stopping}};
   ReplicaWait replica_wait{

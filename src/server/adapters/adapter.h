@@ -9,6 +9,7 @@
 #include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/snapshots.h>
 #include <skein/services/process_actions.h>
+#include <skein/services/slot_migration_actions.h>
 
 #include "keyspace/memory_limit.h"
 
@@ -31,5 +32,6 @@ class Adapter : public Interface {
 [[nodiscard]] std::unique_ptr<Adapter<MemoryLimit::Owner>> make_memory_owner();
 [[nodiscard]] std::unique_ptr<Adapter<ClusterOwner>> make_cluster_owner();
 [[nodiscard]] std::unique_ptr<Adapter<ProcessActions>> make_node_actions();
+[[nodiscard]] std::unique_ptr<Adapter<SlotMigrationActions>> make_resharding_actions();
 
 }  // namespace skein

@@ -63,7 +63,12 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void on_sync_input() override { node_->sync_commit.on_cluster_input(); }
 
-  void after_input() override { node_->slot_migrations.advance(); }
+  void after_input() override {
+    node_->slot_migrations.advance();
+    // From now on, the primary decides which keys a replica has.
+    if (node_->replication.follows_primary() && node_->replication.is_link_up())
+      node_->loaded_keys.release_all();
+  }
 
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
 
@@ -100,7 +105,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   }
 
   void on_slot_lost(Slot slot) override {
-    node_->slot_migrations.before_slot_is_emptied(slot);
+    node_->loaded_keys.before_slot_is_emptied(slot);
     node_->replication.tell_removal_of(slot);
   }
 

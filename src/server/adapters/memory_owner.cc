@@ -20,8 +20,7 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
   [[nodiscard]] std::size_t uncounted() const override {
     const std::size_t bus = node_->role.is_in_cluster() ? node_->role.cluster().buffered() : 0;
     return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +
-           bus + node_->slot_migrations.buffered() + node_->scripts.engines_memory() +
-           node_->tls.stats().memory;
+           bus + node_->job_link.buffered() + node_->scripts.engines_memory() + node_->tls.stats().memory;
   }
 
   [[nodiscard]] bool frees_pending() const override { return node_->lazy_free.frees_tables(); }

@@ -24,7 +24,7 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "resharding/slot_migrations.h"
+#include "resharding/loaded_keys.h"
 #include "role.h"
 #include "slots_with_keys.h"
 
@@ -89,7 +89,7 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
       outcome = Error(
           fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
-  if (outcome && parts_.role.is_in_cluster()) parts_.slot_migrations.on_loaded(dump);
+  if (outcome && parts_.role.is_in_cluster()) parts_.loaded_keys.on_loaded(dump);
   done_(outcome);
 }
 

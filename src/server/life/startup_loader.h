@@ -15,7 +15,7 @@ class Log;
 class Replication;
 class Role;
 class SentinelHandover;
-class SlotMigrations;
+class LoadedKeys;
 class Snapshots;
 class Turn;
 struct NodeFacts;
@@ -34,7 +34,7 @@ class StartupLoader {
     Replication& replication;
     AppendOnly& append_only;
     SentinelHandover& sentinels;
-    SlotMigrations& slot_migrations;
+    LoadedKeys& loaded_keys;
   };
   explicit StartupLoader(Parts parts) : parts_(parts) {}
 

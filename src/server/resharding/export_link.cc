@@ -243,4 +243,14 @@ void ExportLink::poll(MonoTime now, bool may_fork) {
   }
 }
 
+std::uint64_t ExportLink::cow_bytes() const {
+  return stage_ == Stage::kSnapshot ? parts_.snapshots.persistence_facts().cow_now : 0;
+}
+
+std::string_view ExportLink::describe_wait() const {
+  if (stage_ == Stage::kWaitingForFork && parts_.snapshots.has_child())
+    return "the source must first finish a save or an AOF rewrite or a full sync";
+  return waits_for_save() ? link_messages::kWaitsForSave : "";
+}
+
 }  // namespace skein

@@ -46,8 +46,10 @@ class ExportLink final : private EffectTap {
   // Disconnects, and ends the child process. The listener is not called afterwards.
   void close();
 
-  [[nodiscard]] bool has_snapshot_child() const { return stage_ == Stage::kSnapshot; }
-  [[nodiscard]] bool waits_for_fork() const { return stage_ == Stage::kWaitingForFork; }
+  // Returns the copy-on-write memory of the snapshot's child process.
+  [[nodiscard]] std::uint64_t cow_bytes() const;
+  // Returns why the export is waiting, or an empty string.
+  [[nodiscard]] std::string_view describe_wait() const;
   [[nodiscard]] bool waits_for_save() const { return save_requested_at_.has_value(); }
   [[nodiscard]] bool is_caught_up() const;
   [[nodiscard]] std::size_t buffered() const { return unsent_.behind(); }

@@ -10,6 +10,7 @@
 
 #include "import_saver.h"
 #include "keyspace/memory_limit.h"
+#include "migration_gate.h"
 
 namespace skein {
 
@@ -37,6 +38,8 @@ void ImportLink::send(LinkMessage message, const ShardId& shard) {
 
 void ImportLink::end(std::string_view reason) {
   takes_data_ = false;
+  parts_.saver.cancel();
+  parts_.gate.resume(SuspendReason::kImport);
   if (!reason.empty()) ReplyWriter(client_.begin_push()).error(fmt::format("ERR {}", reason));
 }
 
@@ -47,6 +50,19 @@ void ImportLink::poll(MonoTime now) {
   acked_at_ = now;
   const std::string_view ack[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck};
   push(ack);
+}
+
+std::string_view ImportLink::describe_wait() const {
+  if (parts_.saver.is_pending()) return link_messages::kWaitsForSave;
+  return parts_.gate.do_replicas_lag() ? "a replica of the target is lagging" : "";
+}
+
+bool ImportLink::run_or_delay(std::span<const std::string_view> arguments) {
+  Prepared request{.arguments = arguments};
+  parts_.dispatcher.prepare_original(request, 0);
+  if (parts_.gate.delay_import(client_, request)) return false;
+  run(request);
+  return true;
 }
 
 void ImportLink::run(const Prepared& request) {

@@ -15,6 +15,7 @@ class Dispatcher;
 class ImportSaver;
 class Keyspace;
 class MemoryLimit;
+class MigrationGate;
 struct Prepared;
 struct Settings;
 
@@ -25,7 +26,8 @@ class ImportLink final : private Peer {
     Keyspace& keyspace;
     Dispatcher& dispatcher;
     const MemoryLimit& memory;
-    ImportSaver& saver;  // The owner must cancel its request when the link ends.
+    ImportSaver& saver;
+    MigrationGate& gate;
     link_messages::Listener& listener;
   };
   ImportLink(Parts parts, Session& client, const SlotBitmap& slots, MonoTime now);
@@ -34,15 +36,19 @@ class ImportLink final : private Peer {
   [[nodiscard]] static std::size_t memory_margin(const Settings& settings);
 
   [[nodiscard]] Session& client() const { return client_; }
-  // Runs one request of the source. `request` must have been prepared by its original name.
-  void run(const Prepared& request);
+  // Runs one request of the source. Returns false if the client has been suspended instead.
+  bool run_or_delay(std::span<const std::string_view> arguments);
+  // Returns why the import is waiting, or an empty string.
+  [[nodiscard]] std::string_view describe_wait() const;
   void send(LinkMessage message, const ShardId& shard);
   // Sends ACK, and checks the timeout.
   void poll(MonoTime now);
-  // Sends the reason, if there is one. The source then closes the connection.
+  // Must be called before the link is destroyed. Sends the reason, if there is one. The source then closes
+  // the connection.
   void end(std::string_view reason);
 
  private:
+  void run(const Prepared& request);
   void run_control(std::span<const std::string_view> arguments);
   void on_note(std::string_view note, std::string_view value);
   void report_saved(std::string_view file);

@@ -1,7 +1,7 @@
 #include "import_saver.h"
 
+#include <skein/base/clock.h>
 #include <skein/server/append_only/append_only.h>
-#include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 
 namespace skein {
@@ -22,11 +22,8 @@ void ImportSaver::poll_later() {
 void ImportSaver::poll() {
   // A full sync is replacing the dataset, and with it the keys that were to be saved.
   if (parts_.loading.is_loading()) return finish(Error("the dataset is being replaced"));
-  if (const auto fsynced = parts_.replication.replicas().fsynced()) {
-    if (*fsynced >= request_->offset) return finish({});
-    parts_.append_only.start_fsync();
-    return poll_later();
-  }
+  if (fsync_if_behind(request_->offset)) return poll_later();
+  if (parts_.replication.replicas().fsynced()) return finish({});
   // A save that is already running does not count, because it lacks the latest keys.
   if (!parts_.snapshots.may_fork()) {
     parts_.snapshots.end_stalled_child();
@@ -41,5 +38,26 @@ void ImportSaver::poll() {
 }
 
 void ImportSaver::finish(const Result<void>& outcome) { std::exchange(request_, nullptr)->done(outcome); }
+
+bool ImportSaver::fsync_if_behind(ReplOffset offset) {
+  const auto fsynced = parts_.replication.replicas().fsynced();
+  if (!fsynced || *fsynced >= offset) return false;
+  parts_.append_only.start_fsync();
+  return true;
+}
+
+// This save covers the keys for which no source has waited: those that were moved key by key, came from an
+// older version, or were written while this node was saving.
+void ImportSaver::save_after_imports(bool is_importing, bool is_primary) {
+  // The save waits this long for the next import.
+  constexpr seconds kImportPause{1};
+  if (is_importing) {
+    last_import_at_ = read_boot_clock();
+  } else if (last_import_at_ && read_boot_clock() - *last_import_at_ > kImportPause) {
+    last_import_at_.reset();
+    if (is_primary && !parts_.settings.save.empty() && parts_.keyspace.context().unsaved.count() > 0)
+      request([](const Result<void>& /*logged*/) {});
+  }
+}
 
 }  // namespace skein

@@ -8,20 +8,25 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
+#include <skein/base/time.h>
 
 namespace skein {
 
 class AppendOnly;
+class Keyspace;
 class Loading;
 class Log;
 class Replication;
 class Snapshots;
+struct Settings;
 
 class ImportSaver {
  public:
   struct Parts {
     asio::io_context& loop;
+    const Settings& settings;
     Log& log;
+    Keyspace& keyspace;
     const Loading& loading;
     Snapshots& snapshots;
     Replication& replication;
@@ -37,6 +42,10 @@ class ImportSaver {
   // A save that has begun continues, but `done` is not called.
   void cancel() { request_.reset(); }
   [[nodiscard]] bool is_pending() const { return request_ != nullptr; }
+  // Starts an fsync and returns true if there is an AOF and it is not yet fsynced up to `offset`.
+  bool fsync_if_behind(ReplOffset offset);
+  // Requests a save once a series of imports has ended. It must be called regularly.
+  void save_after_imports(bool is_importing, bool is_primary);
 
  private:
   struct Request {
@@ -50,6 +59,7 @@ class ImportSaver {
 
   Parts parts_;
   asio::steady_timer timer_;
+  std::optional<MonoTime> last_import_at_;  // It is reset when the save after that import is requested.
   std::shared_ptr<Request> request_;  // Callbacks hold weak pointers, which expire when it is cancelled.
 };
 

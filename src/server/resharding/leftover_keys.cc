@@ -3,17 +3,26 @@
 #include <skein/base/clock.h>
 #include <skein/dispatch/dispatcher.h>
 
+#include "loaded_keys.h"
+
 namespace skein {
 
-void LeftoverKeys::set_slots(const SlotBitmap& slots) {
-  slots_.clear();
-  cursor_ = 0;
-  slots.for_each([this](Slot slot) {
-    if (parts_.keyspace.db(0).count_in_slot(slot) > 0) slots_.push_back(slot);
-  });
-}
-
-void LeftoverKeys::resume() {
+void LeftoverKeys::update(const SlotAccess& access, bool is_new, bool may_delete) {
+  if (is_new) {
+    std::vector<Slot> hidden;
+    access.hidden.for_each([&](Slot slot) { hidden.push_back(slot); });
+    parts_.keyspace.context().hidden = HiddenSlots(std::move(hidden));
+  }
+  if (is_new || is_deleting_ != may_delete) {
+    // The keys stay hidden until their copy has been kept, which the next call tries again.
+    is_deleting_ = may_delete && parts_.loaded.keep(access.to_delete);
+    slots_.clear();
+    cursor_ = 0;
+    if (!is_deleting_) return;
+    access.to_delete.for_each([this](Slot slot) {
+      if (parts_.keyspace.db(0).count_in_slot(slot) > 0) slots_.push_back(slot);
+    });
+  }
   if (!slots_.empty() && !slices_.is_scheduled()) slices_.schedule({}, 1);
 }
 

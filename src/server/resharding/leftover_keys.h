@@ -1,9 +1,10 @@
-// Deletes the hidden keys that a slot migration has left on this primary, in short slices.
+// Hides the keys that a slot migration is importing or has left behind. On a primary, it deletes the latter
+// in short slices.
 #pragma once
 
 #include <vector>
 
-#include <skein/cluster/topology/slot_bitmap.h>
+#include <skein/cluster/node/migration/migrator.h>
 
 #include "keyspace/slice_timer.h"
 
@@ -11,6 +12,7 @@ namespace skein {
 
 class Dispatcher;
 class Keyspace;
+class LoadedKeys;
 struct NodeFacts;
 
 class LeftoverKeys {
@@ -21,14 +23,13 @@ class LeftoverKeys {
     const NodeFacts& facts;
     Dispatcher& dispatcher;
     Turn& turn;
+    LoadedKeys& loaded;
   };
   explicit LeftoverKeys(Parts parts)
       : parts_(parts), slices_(parts.loop, parts.turn, [this] { run_slice(); }) {}
 
-  // Replaces the slots whose keys are to be deleted.
-  void set_slots(const SlotBitmap& slots);
-  // Continues the work if it was interrupted, for example by a pause of writes.
-  void resume();
+  // Starts, continues or stops the deletion. `is_new` says that `access` has changed since the last call.
+  void update(const SlotAccess& access, bool is_new, bool may_delete);
 
  private:
   void run_slice();
@@ -37,6 +38,7 @@ class LeftoverKeys {
   SliceTimer slices_;
   std::vector<Slot> slots_;  // Those that still have keys. The last one is being emptied.
   std::uint64_t cursor_ = 0;
+  bool is_deleting_ = false;
 };
 
 }  // namespace skein

@@ -28,6 +28,9 @@ inline constexpr std::string_view kInNoFile = "NONE";
 // The source sends each of its function libraries with this, before the snapshot.
 inline constexpr std::string_view kLibrary = "LIBRARY";
 
+// Both ends give this reason for their wait between kSave and kSaved.
+inline constexpr std::string_view kWaitsForSave = "the target has not saved the keys yet";
+
 inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
     {{LinkMessage::kSnapshotEnd, "SNAPSHOT-EOF"},
      {LinkMessage::kRequestPause, "REQUEST-PAUSE"},

@@ -5,9 +5,11 @@
 #include <skein/base/clock.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
-#include <skein/keyspace/keyspace.h>
+#include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>
+
+#include "life/role.h"
 
 namespace skein {
 
@@ -17,6 +19,9 @@ void LoadedKeys::on_loaded(const std::string& rdb_path) {
   }
   has_loaded_any_ = !unkept_.empty();
   if (!rdb_path.empty()) rdb_ = FileStamp::of(rdb_path);
+  // A replica does not know when its primary will delete the leftovers, so every node keeps its copy now.
+  const SlotMigrator& migrator = parts_.role.cluster().node().migrator();
+  keep(migrator.slot_access().hidden & migrator.marks().leftovers);
 }
 
 void LoadedKeys::release(const SlotBitmap& slots) { unkept_ = unkept_ - slots; }
@@ -50,6 +55,22 @@ bool LoadedKeys::keep(const SlotBitmap& slots) {
   }
   release(wanted);
   return true;
+}
+
+// One copy covers all slots that a claim has taken. The deletion cannot wait if the copy fails, because
+// clients would see the stale keys.
+void LoadedKeys::before_slot_is_emptied(Slot slot) {
+  if (!unkept_.has(slot)) return;
+  const Topology& topology = parts_.role.cluster().node().topology();
+  SlotBitmap lost = unkept_ - topology.slots_of(kSelf);
+  for (const OpenSlot& open : topology.importing()) lost.reset(open.slot);
+  lost.set(slot);
+  keep(lost);
+}
+
+bool LoadedKeys::has_data_on_disk() const {
+  return parts_.settings.appendonly || has_loaded_any_ || parts_.snapshots.completed_saves() > 0 ||
+         (!parts_.settings.save.empty() && parts_.snapshots.persistence_facts().last_background_ok);
 }
 
 }  // namespace skein

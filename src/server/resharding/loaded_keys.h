@@ -13,12 +13,16 @@ namespace skein {
 
 class Keyspace;
 class Log;
+class Role;
 class Snapshots;
+struct Settings;
 
 class LoadedKeys {
  public:
   struct Parts {
+    const Settings& settings;
     Log& log;
+    const Role& role;
     const Keyspace& keyspace;
     Snapshots& snapshots;
   };
@@ -26,9 +30,10 @@ class LoadedKeys {
 
   // Records the slots that have keys now. `rdb_path` is empty if they came from the AOF.
   void on_loaded(const std::string& rdb_path);
-  [[nodiscard]] bool has_loaded_any() const { return has_loaded_any_; }
-  // Returns the slots whose keys must not be deleted before `keep` has succeeded for them.
-  [[nodiscard]] const SlotBitmap& unkept() const { return unkept_; }
+  // Returns whether a restart would bring back some of this node's keys.
+  [[nodiscard]] bool has_data_on_disk() const;
+  // Must be called before the cluster deletes the keys of a slot that it has lost.
+  void before_slot_is_emptied(Slot slot);
   // Records that these slots need no copy, because another node is known to have their current keys.
   void release(const SlotBitmap& slots);
   void release_all() { unkept_ = {}; }

@@ -1,0 +1,69 @@
+// Decides when a slot migration must wait for the rest of the node, and makes clients wait for the migration.
+#pragma once
+
+#include <skein/command/table/spec.h>
+#include <skein/server/replication/replication.h>
+
+#include "gates/gatekeeper.h"
+#include "life/role_changes.h"
+
+namespace skein {
+
+class MigrationGate {
+ public:
+  struct Parts {
+    const GateMask& gates;
+    const Dispatcher& dispatcher;
+    ClientTurns& turns;
+    WaitingRoom& waiting;
+    const Loading& loading;
+    Replication& replication;
+    Gatekeeper& gatekeeper;
+    const RoleChanges& role_changes;
+  };
+  explicit MigrationGate(Parts parts) : parts_(parts) {}
+
+  // Returns whether a migration may append to the replication stream, provided that no script is running.
+  [[nodiscard]] bool may_write() const {
+    return parts_.role_changes.has_begun() && !parts_.loading.is_loading() &&
+           !parts_.replication.follows_primary() && !parts_.dispatcher.is_nesting() &&
+           !parts_.gates.holds_writers();
+  }
+  void pause_writes(bool on) { parts_.gatekeeper.pause_writes(GateCause::kSlotHandover, on); }
+  void resume(SuspendReason reason) {
+    if (parts_.waiting.has(reason)) parts_.turns.resume_later(reason);
+  }
+
+  // Suspends the client of an import link and returns true if its request must wait.
+  bool delay_import(Session& link, const Prepared& request) {
+    if (request.command == nullptr || request.command->spec->group == Group::kCluster || !must_delay_import())
+      return false;
+    parts_.waiting.admit(link, SuspendReason::kImport, *request.command, request.arguments);
+    return true;
+  }
+  // Measures the lag of the replicas, and resumes a delayed import if possible. Returns true if it still
+  // waits.
+  bool poll_import() {
+    do_replicas_lag_ = false;
+    parts_.replication.replicas().for_each_session([this](const ReplicaSession& replica) {
+      do_replicas_lag_ = do_replicas_lag_ || replica.owed > kMaxReplicaLag;
+    });
+    if (must_delay_import()) return parts_.waiting.has(SuspendReason::kImport);
+    resume(SuspendReason::kImport);
+    return false;
+  }
+  [[nodiscard]] bool do_replicas_lag() const { return do_replicas_lag_; }
+
+ private:
+  // An import waits while a replica is this far behind, so that it does not force a full sync.
+  static constexpr std::size_t kMaxReplicaLag = std::size_t{16} << 20;
+
+  [[nodiscard]] bool must_delay_import() const {
+    return do_replicas_lag_ || parts_.gates.shuts(gate::kBusy | gate::kPauseAll | gate::kPauseWrite);
+  }
+
+  Parts parts_;
+  bool do_replicas_lag_ = false;
+};
+
+}  // namespace skein
