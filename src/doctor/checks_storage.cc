@@ -84,6 +84,16 @@ std::optional<Problem> copies_are_kept(const NodeCondition& node) {
       "them), then move or delete them: a save or a full sync may need the disk space"};
 }
 
+std::optional<Problem> kept_copy_is_unwritten(const NodeCondition& node) {
+  if (node.kept_copy_error.empty()) return std::nullopt;
+  return Problem{
+      fmt::format(
+          "a copy of loaded keys whose slots this shard has lost cannot be written, so they wait in memory: {}",
+          node.kept_copy_error),
+      fmt::format("free disk space in {}, or make it writable; the copy is retried automatically",
+                  node.folder)};
+}
+
 std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
   if (!node.cluster_state_unsaved) return std::nullopt;
   return Problem{
@@ -101,6 +111,7 @@ constexpr Check kStorageChecks[] = {
     {"kClusterStateUnsaved", Severity::kCritical, cluster_state_unsaved},
     {"kRestoreUnfinished", Severity::kWarning, restore_is_unfinished},
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
+    {"kKeptCopyUnwritten", Severity::kWarning, kept_copy_is_unwritten},
     {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},
 };

@@ -176,8 +176,8 @@ struct Components final : private ClosingListener {
   // These components start, stop, configure and monitor the node.
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
                         append_only, sentinels, loaded_keys}};
-  FinalSave final_save{
-      {config, log, process, keyspace, role, loading, snapshots, replication, append_only, stopping}};
+  FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
+                        loaded_keys, stopping}};
   ReplicaWait replica_wait{
       {config.settings(), log, keyspace, role, replication, gatekeeper, final_save, stopping}};
   HandoverInCluster cluster_handover{
@@ -202,7 +202,7 @@ struct Components final : private ClosingListener {
   LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
                       loading, replication, stopping}};
   ProcessReport process_report{{process, facts, gates, long_call, sentinels, cron, status, stopping}};
-  KeyspaceReport keyspace_report{{config, keyspace, memory_limit, lazy_free, expiry, defrag}};
+  KeyspaceReport keyspace_report{{config, keyspace, memory_limit, lazy_free, expiry, defrag, loaded_keys}};
   NetworkReport network_report{{config, role, access, acceptor, turns, migrations, certificates}};
   DurabilityReport durability_report{
       {config, role, facts, loading, snapshots, replication, append_only, sync_commit}};

@@ -32,6 +32,7 @@ struct NodeCondition {
   bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
+  std::string kept_copy_error;           // Why a copy of discarded keys cannot be written.
 
   std::string restore_marker;  // The key that an unfinished --restore has written, if this node has it.
 

@@ -76,6 +76,7 @@ struct InfoFacts {
   std::uint64_t total_system_memory = 0;
   std::uint64_t lazyfree_pending = 0;
   std::uint64_t lazyfreed = 0;
+  std::string kept_copy_error;
   std::uint64_t cluster_links_memory = 0;
   std::uint64_t uncounted_memory = 0;  // by maxmemory
   // Stats.

@@ -112,6 +112,8 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
   to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
   if (!kept.empty()) to.field("kept_copy", kept.back());
+  if (const std::string& error = from.facts.kept_copy_error; !error.empty())
+    to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
   write_append_only(facts, append_only, to);
   if (facts.fork_seconds_left) to.field("current_fork_eta_seconds", *facts.fork_seconds_left);
   if (facts.loading || facts.loading_beside) write_loading(facts, from.now.wall.value / 1000, to);

@@ -14,14 +14,19 @@
 #include <skein/server/snapshots/snapshots.h>
 
 #include "process_info.h"
+#include "resharding/loaded_keys.h"
 #include "role.h"
 #include "shutdown_state.h"
 
 namespace skein {
 
 Result<void> FinalSave::save(const ShutdownRequest& request) {
-  auto saved = save_rdb(request);
-  return saved ? flush_aof(request) : saved;
+  parts_.loaded_keys.write_buffered();
+  if (auto saved = save_rdb(request); !saved) return saved;
+  if (!parts_.loaded_keys.has_only_copy() || may_end_unsaved(request, false)) return flush_aof(request);
+  failure_ = Failure::kKeptCopy;
+  return refuse_exit(
+      fmt::format("The kept copy of discarded keys could not be written ({})", parts_.loaded_keys.error()));
 }
 
 bool FinalSave::wants_rdb(const ShutdownRequest& request) const {
@@ -83,6 +88,7 @@ bool FinalSave::take_recovery() {
 }
 
 bool FinalSave::has_recovered() {
+  if (failure_ == Failure::kKeptCopy) return !parts_.loaded_keys.has_only_copy();
   if (failure_ == Failure::kRdb)
     return parts_.config->save.empty() || parts_.snapshots.dumps().last() != dump_at_failure_;
   const AofStatus aof = parts_.append_only.append_only_facts();

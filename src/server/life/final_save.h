@@ -14,6 +14,7 @@ namespace skein {
 class AppendOnly;
 class Config;
 class Keyspace;
+class LoadedKeys;
 class Loading;
 class Log;
 class Replication;
@@ -35,6 +36,7 @@ class FinalSave {
     Snapshots& snapshots;
     Replication& replication;
     AppendOnly& append_only;
+    LoadedKeys& loaded_keys;
     const ShutdownState& stopping;
   };
   explicit FinalSave(Parts parts) : parts_(parts) {}
@@ -49,7 +51,7 @@ class FinalSave {
   [[nodiscard]] bool take_recovery();
 
  private:
-  enum class Failure : std::uint8_t { kNone, kRdb, kAof };
+  enum class Failure : std::uint8_t { kNone, kRdb, kAof, kKeptCopy };
 
   [[nodiscard]] bool has_recovered();
   [[nodiscard]] bool wants_rdb(const ShutdownRequest& request) const;

@@ -10,6 +10,7 @@
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
 #include "reports.h"
+#include "resharding/loaded_keys.h"
 
 namespace skein {
 
@@ -43,6 +44,7 @@ void KeyspaceReport::fill(InfoFacts& facts) {
       static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   facts.lazyfree_pending = parts_.lazy_free.pending();
   facts.lazyfreed = parts_.lazy_free.freed();
+  facts.kept_copy_error = parts_.loaded_keys.error();
   facts.defrag = parts_.defrag.figures();
   facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
   facts.expire_time_cap_reached = parts_.expiry.time_cap_hits();
@@ -55,6 +57,7 @@ void KeyspaceReport::fill(InfoFacts& facts) {
 }
 
 void KeyspaceReport::fill(NodeCondition& node) const {
+  node.kept_copy_error = parts_.loaded_keys.error();
   if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
     node.restore_marker = backup::kRestoreMarker;
   if (const Fragmentation& memory = parts_.defrag.fragmentation();

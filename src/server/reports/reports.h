@@ -23,6 +23,7 @@ class Cron;
 class GateMask;
 class Keyspace;
 class LazyFree;
+class LoadedKeys;
 class Loading;
 class LongCalls;
 class MemoryLimit;
@@ -60,7 +61,7 @@ class ProcessReport {
   MonoTime started_ = read_boot_clock();
 };
 
-// Reports memory use, expiry, eviction and defragmentation.
+// Reports memory use, expiry, eviction, defragmentation and discarded keys.
 class KeyspaceReport {
  public:
   struct Parts {
@@ -70,6 +71,7 @@ class KeyspaceReport {
     LazyFree& lazy_free;
     ActiveExpiry& expiry;
     ActiveDefrag& defrag;
+    const LoadedKeys& loaded_keys;
   };
   explicit KeyspaceReport(Parts parts) : parts_(parts) {}
 

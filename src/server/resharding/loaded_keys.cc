@@ -4,7 +4,6 @@
 
 #include <skein/base/clock.h>
 #include <skein/cluster/node/doctor/doctor.h>
-#include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>
@@ -21,51 +20,79 @@ void LoadedKeys::on_loaded(const std::string& rdb_path) {
   if (!rdb_path.empty()) rdb_ = FileStamp::of(rdb_path);
   // A replica does not know when its primary will delete the leftovers, so every node keeps its copy now.
   const SlotMigrator& migrator = parts_.role.cluster().node().migrator();
-  keep(migrator.slot_access().hidden & migrator.marks().leftovers);
+  const SlotBitmap leftovers = migrator.slot_access().hidden & migrator.marks().leftovers;
+  if (!keep(leftovers) && parts_.role.is_replica()) buffer(leftovers);
 }
 
 void LoadedKeys::release(const SlotBitmap& slots) { unkept_ = unkept_ - slots; }
 
-bool LoadedKeys::keep(const SlotBitmap& slots) {
-  constexpr seconds kRetryInterval{5};
+bool LoadedKeys::is_rdb_unchanged() const { return rdb_ && rdb_ == FileStamp::of(parts_.snapshots.path()); }
+
+LoadedKeys::Copy LoadedKeys::plan_copy(const SlotBitmap& slots) const {
   const SlotBitmap wanted = slots & unkept_;
-  std::vector<Slot> list;
-  std::size_t keys = 0;
+  Copy copy;
   wanted.for_each([&](Slot slot) {
-    list.push_back(slot);
-    keys += parts_.keyspace.db(0).count_in_slot(slot);
+    copy.slots.push_back(slot);
+    copy.keys += parts_.keyspace.db(0).count_in_slot(slot);
   });
-  if (keys > 0) {
-    if (read_boot_clock() < retry_at_) return false;
-    const auto copy =
-        parts_.snapshots.keep_slots(list, rdb_ && rdb_ == FileStamp::of(parts_.snapshots.path()));
-    const std::string what =
-        fmt::format("{} keys that were loaded from disk, in slots that this shard does not own ({})", keys,
-                    describe_slots(wanted));
-    if (!copy) {
-      retry_at_ = read_boot_clock() + kRetryInterval;
-      parts_.log.warning(
-          fmt::format("Cannot keep a copy of {}: {}. Free disk space, or make the directory writable", what,
-                      copy.error().message()));
-      return false;
-    }
+  if (copy.keys == 0) return copy;
+  copy.description =
+      fmt::format("{} keys that were loaded from disk, in slots that this shard does not own ({})", copy.keys,
+                  describe_slots(wanted));
+  return copy;
+}
+
+bool LoadedKeys::write(const Copy& copy) {
+  const auto path = parts_.snapshots.keep_slots(copy.slots, is_rdb_unchanged(), copy.encoded);
+  if (!path) {
+    backoff_.on_failure(read_boot_clock());
+    error_ = path.error().message();
     parts_.log.warning(
-        fmt::format("Discarding {}. A copy is kept as {}. Delete it if the owner of these slots has the keys",
-                    what, *copy));
+        fmt::format("Cannot keep a copy of {}: {}. Free disk space, or make the directory writable",
+                    copy.description, error_));
+    return false;
   }
-  release(wanted);
+  backoff_.reset();
+  parts_.log.warning(
+      fmt::format("Discarding {}. A copy is kept as {}. Delete it if the owner of these slots has the keys",
+                  copy.description, *path));
   return true;
 }
 
+bool LoadedKeys::keep(const SlotBitmap& slots) {
+  const Copy copy = plan_copy(slots);
+  const bool is_kept = copy.keys == 0 || (read_boot_clock() >= backoff_.retry_at() && write(copy));
+  if (is_kept) release(slots);
+  failed_ = slots & unkept_;
+  return is_kept;
+}
+
+void LoadedKeys::buffer(const SlotBitmap& slots) {
+  Copy copy = plan_copy(slots);
+  release(slots);
+  if (copy.keys == 0) return;
+  copy.encoded = parts_.snapshots.encode_slots(copy.slots);
+  parts_.log.warning(fmt::format("Holding a copy of {} in memory until it can be written", copy.description));
+  buffered_.push_back(std::move(copy));
+}
+
+void LoadedKeys::write_buffered() {
+  while (!buffered_.empty() && write(buffered_.front())) buffered_.pop_front();
+}
+
 // One copy covers all slots that a claim has taken. The deletion cannot wait if the copy fails, because
-// clients would see the stale keys.
+// clients would see the stale keys on the replicas, or here if the slot returned.
 void LoadedKeys::before_slot_is_emptied(Slot slot) {
   if (!unkept_.has(slot)) return;
   const Topology& topology = parts_.role.cluster().node().topology();
   SlotBitmap lost = unkept_ - topology.slots_of(kSelf);
   for (const OpenSlot& open : topology.importing()) lost.reset(open.slot);
   lost.set(slot);
-  keep(lost);
+  if (keep(lost)) return;
+  // Hidden keys can wait in the keyspace, where they also survive a restart.
+  lost = lost - parts_.role.cluster().node().migrator().slot_access().hidden;
+  lost.set(slot);
+  buffer(lost);
 }
 
 bool LoadedKeys::has_data_on_disk() const {

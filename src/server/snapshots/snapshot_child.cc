@@ -107,6 +107,10 @@ class KeyDelay {
 
 Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint64_t)>& progress,
                    ByteSink& sink) {
+  for (const std::string& chunk : plan.encoded) {
+    if (auto written = sink.write(chunk); !written) return written;
+  }
+  if (!plan.encoded.empty()) return {};
   if (!plan.slots.empty())
     return append_only::write_slots(plan.keyspace.db(0), plan.slots, {.progress = progress}, sink);
   if (plan.as_commands) {
@@ -142,6 +146,18 @@ Result<void> commit(NewFile& file, const SnapshotPlan& plan, const std::string& 
 }
 
 }  // namespace
+
+std::vector<std::string> encode_snapshot(const SnapshotPlan& plan) {
+  struct ChunkSink final : ByteSink {
+    Result<void> write(std::string_view bytes) override {
+      chunks.emplace_back(bytes);
+      return {};
+    }
+    std::vector<std::string> chunks;
+  } sink;
+  (void)write(plan, {}, sink);  // Only a sink can fail, and this one does not.
+  return std::move(sink.chunks);
+}
 
 Result<void> write_snapshot_file(const SnapshotPlan& plan, const std::string& path) {
   const std::string temporary = folder_of(path) + temporary_name(::getpid());

@@ -33,8 +33,12 @@ struct SnapshotPlan {
   // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
   const DumpKeeper* keeper = nullptr;
   const DumpTarget* place = nullptr;
-  std::span<const Slot> slots{};  // If there are any, only their keys are written, as commands.
+  std::span<const Slot> slots{};           // If there are any, only their keys are written, as commands.
+  std::span<const std::string> encoded{};  // If it is set, this is written instead of the keyspace.
 };
+
+// Returns the content of the file, in chunks.
+[[nodiscard]] std::vector<std::string> encode_snapshot(const SnapshotPlan& plan);
 
 // Writes the file at once, in this process: beside `path` first, then in its place.
 Result<void> write_snapshot_file(const SnapshotPlan& plan, const std::string& path);

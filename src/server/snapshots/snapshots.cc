@@ -14,6 +14,7 @@
 #include <skein/config/config.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/kept_copies.h>
+#include <skein/disk/writable.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>
@@ -94,9 +95,19 @@ class Snapshots::State {
     return ::access(path.c_str(), F_OK) == 0 ? Result<void>() : save_now();
   }
 
-  Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb) {
+  SnapshotPlan plan_slots(std::span<const Slot> slots) {
+    SnapshotPlan partial = plan(own_form(), "");
+    partial.what.slots = slots;
+    partial.facts.replication.reset();
+    return partial;
+  }
+
+  Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb,
+                                 std::span<const std::string> encoded) {
     const DumpTarget place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
-    if (is_in_rdb) {
+    // Making the link may need a save, which requires a complete dataset.
+    if (is_in_rdb &&
+        (encoded.empty() || !(loading_.is_loading() || keyspace_.context().rules.is_held_by_call))) {
       const auto linked = keep_copy(place.file(), read_wall_clock());
       if (!linked) return linked.error();
       if (const std::optional<std::string>& copy = *linked) {
@@ -107,9 +118,12 @@ class Snapshots::State {
       }
     }
     const std::string copy = place.folder() + new_copy_name(place.file(), read_wall_clock());
-    SnapshotPlan partial = plan(own_form(), "");
-    partial.what.slots = slots;
-    partial.facts.replication.reset();
+    // A retry must not fill the disk, which the AOF and nodes.conf also need.
+    std::uint64_t bytes = 0;
+    for (const std::string& chunk : encoded) bytes += chunk.size();
+    if (lacks_disk_space(place.folder(), bytes)) return Error("the disk is full");
+    SnapshotPlan partial = plan_slots(slots);
+    partial.encoded = encoded;
     if (auto written = write_snapshot_file(partial, copy); !written) return written.error();
     // The copies of one process have different slots, so one must not displace another.
     if (!std::exchange(has_kept_slots_, true)) limit_copies(place.file());
@@ -581,8 +595,12 @@ Result<void> Snapshots::make_room(const std::string& path, std::uint64_t keys, c
   return state_->dump().make_room(path, keys, by);
 }
 Result<void> Snapshots::keep_original(const std::string& path) { return state_->keep_original(path); }
-Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_in_rdb) {
-  return state_->keep_slots(slots, is_in_rdb);
+Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_in_rdb,
+                                          std::span<const std::string> encoded) {
+  return state_->keep_slots(slots, is_in_rdb, encoded);
+}
+std::vector<std::string> Snapshots::encode_slots(std::span<const Slot> slots) {
+  return encode_snapshot(state_->plan_slots(slots));
 }
 void Snapshots::reset_statistics() { state_->reset_statistics(); }
 

@@ -13,7 +13,7 @@ from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.migration import MigrationTest, Router, fill, hidden_keys, jobs, start_migration, wait_finished  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
-from testbed.sync import pause, resume, wait_reply  # noqa: E402
+from testbed.sync import pause, request, resume, wait_reply  # noqa: E402
 
 KEY = f"{{{tag_of_slot(5)}}}:5"  # The tests move slots 0 to 99.
 
@@ -41,6 +41,8 @@ class Durability(MigrationTest):
         (copy,) = server.folder.glob("dump.rdb.kept-*")
         self.assertIn(copy.name, server.log())
         self.assertIn("kKeptCopies", findings(server))
+        self.assertNotIn("kKeptCopyUnwritten", findings(server))
+        self.assertNotIn("kept_copy_error", server.info())
         self.assertEqual(keys_in_copy, ask_file(copy, "DBSIZE"))
         wait_until(lambda: hidden_keys(server) == server.ask("CLUSTER", "COUNTKEYSINSLOT", 5) == 0, 30, "the deletion")
 
@@ -120,6 +122,7 @@ class Durability(MigrationTest):
         wait_reply(self.target, f"GET {KEY}", b"$7\r\nvalue-5")
         self.assertIn("Cannot keep a copy of 1000 keys", self.source.log())
         self.assertEqual(1000, hidden_keys(self.source))
+        self.assertIn("kKeptCopyUnwritten", findings(self.source))
         self.source.ask("CONFIG", "SET", "dbfilename", "dump.rdb")
         self.assert_kept(self.source, 1000, 1000)
 
@@ -134,6 +137,28 @@ class Durability(MigrationTest):
         self.target.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(self.source))
         self.target.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(self.target))
         self.assert_kept(self.source, 10, 1010)
+
+    def test_keys_that_a_claim_takes_wait_in_memory_until_their_copy_is_written(self):
+        # This name is too long for the suffix of a copy.
+        self.start_with_saved_keys(**{"dbfilename": "d" * 240, "enable-protected-configs": "yes"})
+        self.source.kill()
+        self.source.start()
+        self.cluster.wait_agreed()
+        for old, new in (self.source, self.target), (self.target, self.source):
+            new.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(old))
+            new.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(new))
+            wait_reply(old, f"GET {KEY}", b"-MOVED")
+        wait_reply(self.source, f"GET {KEY}", b"$-1")
+        self.assertEqual(1000, self.source.ask("DBSIZE"))
+        self.assertIn("Cannot keep a copy of 10 keys", self.source.log())
+        self.assertIn("File name too long", self.source.info()["kept_copy_error"])
+        self.assertIn("kKeptCopyUnwritten", findings(self.source))
+        # The final save replaces the only file that has the keys.
+        self.assertIn(b"kept copy of discarded keys", request(self.source, "SHUTDOWN", "NOW"))
+        self.assertEqual(b"OK", self.source.ask("SET", tag_of_slot(6), 1))
+        self.source.ask("CONFIG", "SET", "dbfilename", "dump.rdb")
+        self.assert_kept(self.source, 10, 10)
+        self.assertEqual(b"value-5", ask_file(self.source.info()["kept_copy"], "GET", KEY))
 
 
 if __name__ == "__main__":
