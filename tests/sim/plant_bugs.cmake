@@ -139,8 +139,11 @@ plant(cluster/node/failover/write_lease.cc
   [[MonoTime{} : sim::planted.ignore_lease ? MonoTime::max() : lease_.end();]])
 
 plant(cluster/forming/survey.cc
-  [[if (latest != nullptr) return latest->plan;]]
-  [[if (latest != nullptr && !sim::planted.plan_anew) return latest->plan;]])
+  [[if (latest.value != Plan{})]]
+  [[if (latest.value != Plan{} && !sim::planted.plan_anew)]])
+plant(cluster/forming/agreement.cc
+  [[= proposer.value();]]
+  [[= sim::planted.plan_anew ? plan_for(survey, us.wish) : proposer.value();]])
 
 plant(cluster/node/rules/takeover.cc
   [[processed < offset_]]
@@ -222,20 +225,20 @@ plant(cluster/node/sync/succession.cc
   [=[return has_member ?]=]
   [=[if (sim::planted.give_up_silent_member && records.has_restarted(records.record()->primary()) && now.mono - *vacant_since_ > seconds{20}) return Action::kRecover;
   return has_member ?]=])
-plant(cluster/node/shard_record/paxos.cc
-  [=[if (is_preparing && vote.value]=]
-  [=[if (!sim::planted.ignore_accepted_value && is_preparing && vote.value]=])
+plant(cluster/node/sync/proposals.cc
+  [=[on_vote(acceptor, *vote)]=]
+  [=[on_vote(acceptor, sim::planted.ignore_accepted_value ? insync::Vote{vote->promised, vote->accepted, {}} : *vote)]=])
 plant(cluster/node/state/shard_records.cc
   [=[unsaved_votes_[base.shard] =]=]
   [=[if (!sim::planted.vote_before_saving) unsaved_votes_[base.shard] =]=])
-plant(cluster/node/shard_record/paxos.cc
-  [=[if (!base_.is_quorum(]=]
-  [=[if (!(sim::planted.break_any_tie && 2 * answered_.size() == base_.acceptors.size()) && !base_.is_quorum(]=])
 plant(cluster/node/sync/proposals.cc
-  [=[proposer_.emplace(*records.record(),]=]
+  [=[return base.is_quorum(]=]
+  [=[return (sim::planted.break_any_tie && 2 * agreed.size() == base.acceptors.size()) || base.is_quorum(]=])
+plant(cluster/node/sync/proposals.cc
+  [=[proposer_.emplace(ballot, [base = *records.record()](]=]
   [=[insync::Record base = *records.record();
   if (sim::planted.count_reachable_acceptors) std::erase_if(base.acceptors, [&](const NodeId& id) { return records.is_unreachable(id); });
-  proposer_.emplace(base,]=])
+  proposer_.emplace(ballot, [base](]=])
 plant(cluster/node/sync/succession.cc
   [[!records.has_abandoned_data()]]
   [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])

@@ -1,8 +1,7 @@
 #include <skein/cluster/forming/agreement.h>
 
 #include <algorithm>
-
-#include <skein/base/paxos_acceptor.h>
+#include <set>
 
 namespace skein::forming {
 
@@ -15,27 +14,23 @@ constexpr std::uint64_t kMaxRoundStep = std::uint64_t{1} << 16;
 
 bool apply_question(FormingState& memory, const Question& question) {
   const Ballot& ballot = question.ballot;
-  if (ballot == Ballot{} || ballot < memory.promised) return false;
-  if (ballot.round - memory.promised.round > kMaxRoundStep) {
+  if (ballot == Ballot{} || ballot < memory.vote.promised) return false;
+  if (ballot.round - memory.vote.promised.round > kMaxRoundStep) {
     // A node whose round is far too low catches up over several requests.
-    memory.promised = {memory.promised.round + kMaxRoundStep, ballot.planner};
+    memory.vote.promised = {memory.vote.promised.round + kMaxRoundStep, ballot.proposer};
     return true;
   }
-  return apply_paxos_request(memory.promised, memory.accepted, ballot, !question.plan.nodes.empty(),
-                             [&] { memory.plan = question.plan; });
+  return memory.vote.apply(ballot, question.plan);
 }
 
 Planner::Step Planner::on_survey(std::span<const SeedView> survey, const LocalNode& us,
                                  const FormingState& own) {
-  Ballot latest = own.promised;
-  bool have_promised = true;
-  bool have_accepted = true;
+  Ballot latest = own.vote.promised;
+  std::set<NodeId> seeds;
   for (const SeedView& view : survey) {
     if (!view.reply) continue;
-    const FormingState& its = view.reply->answer->memory;
-    latest = std::max(latest, its.promised);
-    have_promised = have_promised && its.promised == question_.ballot;
-    have_accepted = have_accepted && its.accepted == question_.ballot;
+    latest = std::max(latest, view.reply->answer->memory.vote.promised);
+    seeds.insert(view.reply->id);
   }
   if (question_.ballot == Ballot{}) {
     question_ = {.asker = us.id, .ballot = {latest.round + 1, us.id}};
@@ -45,9 +40,17 @@ Planner::Step Planner::on_survey(std::span<const SeedView> survey, const LocalNo
     stop();
     return Step::kPreempted;
   }
-  if (!question_.plan.nodes.empty()) return have_accepted ? Step::kAgreed : Step::kWait;
-  if (!have_promised) return Step::kWait;
-  question_.plan = plan_for(survey, us.wish);
+  // Each survey is counted from scratch, because the set of seeds that answer can change.
+  paxos::Proposer<NodeId, Plan> proposer(question_.ballot,
+                                         [&](const auto& agreed) { return agreed == seeds; });
+  if (question_.plan != Plan{}) proposer.propose(question_.plan);
+  paxos::Step step = paxos::Step::kWait;
+  for (const SeedView& view : survey) {
+    if (view.reply) step = proposer.on_vote(view.reply->id, view.reply->answer->memory.vote);
+  }
+  if (step != paxos::Step::kPrepared) return step == paxos::Step::kChosen ? Step::kAgreed : Step::kWait;
+  proposer.propose(plan_for(survey, us.wish));
+  question_.plan = proposer.value();
   return Step::kAsk;
 }
 

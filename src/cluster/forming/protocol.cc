@@ -25,7 +25,7 @@ std::string print(std::uint64_t number) { return std::to_string(number); }
 std::string print(bool flag) { return flag ? "1" : "0"; }
 std::string print(const NodeId& id) { return std::string(id.view()); }
 std::string print(Stage stage) { return std::string(kStageNames[static_cast<std::size_t>(stage)]); }
-std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.planner.view()); }
+std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.proposer.view()); }
 std::string print(const std::vector<std::string>& ips) { return fmt::format("{}", fmt::join(ips, ",")); }
 std::string print(const SlotBitmap& slots) { return format_slot_ranges(slots); }
 std::string print(const Plan& plan) {
@@ -56,7 +56,7 @@ bool read(std::string_view text, Stage& stage) {
 }
 bool read(std::string_view text, Ballot& ballot) {
   return read(take_until(',', text), ballot.round) && ballot.round > 0 && ballot.round < kMaxCounter &&
-         read(text, ballot.planner);
+         read(text, ballot.proposer);
 }
 bool read(std::string_view text, std::vector<std::string>& ips) {
   ips.clear();
@@ -101,9 +101,9 @@ bool read(std::string_view shard_slots, Plan& plan) {
 // Each of these visitors calls `field(name, value)` for every serialized field of its struct.
 constexpr auto kStateFields = [](auto& memory, auto&& field) {
   field("formStage", memory.stage);
-  field("formPromised", memory.promised);
-  field("formAccepted", memory.accepted);
-  field("formPlan", memory.plan);
+  field("formPromised", memory.vote.promised);
+  field("formAccepted", memory.vote.accepted);
+  field("formPlan", memory.vote.value);
 };
 constexpr auto kQuestionFields = [](auto& question, auto&& field) {
   field("asker", question.asker);
@@ -156,8 +156,8 @@ std::optional<Whole> parse_fields(std::string_view text, const Fields& fields) {
 }
 
 bool has_its_plan(const FormingState& memory) {
-  const bool needs_one = memory.stage == Stage::kPlanned || memory.accepted != Ballot{};
-  return needs_one != memory.plan.nodes.empty();
+  const bool needs_one = memory.stage == Stage::kPlanned || memory.vote.accepted != Ballot{};
+  return needs_one != memory.plan().nodes.empty();
 }
 
 }  // namespace

@@ -304,16 +304,15 @@ SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us
 Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
   std::vector<PlanNode> nodes;
   Epoch newest;
-  const FormingState* latest = nullptr;
+  Vote latest;
   for (const SeedView& view : survey) {
     if (!view.reply) continue;
     const SeedReply& reply = *view.reply;
     nodes.push_back({reply.id, {reply.address.ip, reply.address.port, reply.address.bus_port}, 0});
     newest = std::max(newest, reply.current_epoch);
-    const FormingState& memory = reply.answer->memory;
-    if (memory.accepted > (latest != nullptr ? latest->accepted : Ballot{})) latest = &memory;
+    latest.keep_latest(reply.answer->memory.vote);
   }
-  if (latest != nullptr) return latest->plan;
+  if (latest.value != Plan{}) return latest.value;
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
   const std::size_t shards = std::min(std::max(wish.shards_for(survey.size()), dumps.size()), nodes.size());
   return choose_plan(std::move(nodes), shards, newest.next(), dumps, find_zones(survey));

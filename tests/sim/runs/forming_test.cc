@@ -45,7 +45,7 @@ void strike_in_the_middle(Sim& sim, Random& random, const ClusterShape& shape) {
     if (!watched.is_up()) return false;
     const forming::FormingState memory = watched.node().unsaved_state(watched.now()).state.forming;
     return memory.stage != forming::Stage::kNone ||
-           (moment == 0 ? memory.promised : memory.accepted).round > (moment == 2 ? 99 : 0);
+           (moment == 0 ? memory.vote.promised : memory.vote.accepted).round > (moment == 2 ? 99 : 0);
   };
   (void)sim.run_until(has_come, 5s, 1ms);
   sim.run_for(draw_between(random, 0ms, 15ms));

@@ -1,5 +1,5 @@
-// Single-value Paxos, by which empty nodes agree on one cluster layout despite crashes and competing
-// planners.
+// Runs Paxos (base/paxos.h) over surveys of the seeds, so that empty nodes agree on one cluster layout
+// despite crashes and competing planners.
 //
 // A planner (proposer) first asks the seeds to promise to reject older ballots, then asks them to accept a
 // plan. Once a majority has accepted a plan, every later ballot proposes that plan (see plan_for in

@@ -9,16 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/paxos.h>
 #include <skein/cluster/forming/plan.h>
 
 namespace skein::forming {
 
-// A Paxos ballot identifies one attempt by one planner. A higher ballot supersedes a lower one.
-struct Ballot {
-  std::uint64_t round = 0;  // Zero means that there is no ballot.
-  NodeId planner;
-  friend auto operator<=>(const Ballot&, const Ballot&) = default;
-};
+using Ballot = paxos::Ballot<NodeId>;
+using Vote = paxos::Vote<NodeId, Plan>;
 
 enum class Stage : std::uint8_t {
   kNone,
@@ -29,10 +26,10 @@ enum class Stage : std::uint8_t {
 
 struct FormingState {
   Stage stage = Stage::kNone;
-  Ballot promised;  // This node rejects plans with a lower ballot than this.
-  Ballot accepted;  // The ballot in which this node accepted `plan`.
-  Plan plan;
+  Vote vote;  // In stage kPlanned, it has no ballots and its value is the agreed plan.
   friend bool operator==(const FormingState&, const FormingState&) = default;
+
+  [[nodiscard]] const Plan& plan() const { return vote.value; }
 };
 
 struct Question {

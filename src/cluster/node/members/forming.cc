@@ -152,14 +152,14 @@ std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
   if (state_.stage == Stage::kJoining && request_) return request_->wish.seeds;
   if (!has_no_seeds || (state_.stage != Stage::kPlanned && !is_awake)) return settings_.wish.seeds;
   std::vector<ServerAddress> seeds;
-  seeds.reserve(state_.plan.nodes.size());
-  for (const forming::PlanNode& place : state_.plan.nodes) seeds.push_back(place.address);
+  seeds.reserve(state_.plan().nodes.size());
+  for (const forming::PlanNode& place : state_.plan().nodes) seeds.push_back(place.address);
   return seeds;
 }
 
 void Forming::advance(Now now) {
   const bool is_alone = (topology_.assigned_slots() == 0 && count_members() == 1) || has_only_dump();
-  const bool has_place = state_.plan.index_of(self().id).has_value();
+  const bool has_place = state_.plan().index_of(self().id).has_value();
   const bool seeks = is_alone && state_.stage != Stage::kPlanned &&
                      (is_manual() || is_automatic() || has_place || state_.stage == Stage::kJoining);
   if (seeks) {
@@ -224,7 +224,7 @@ bool Forming::learn_plan(Now now) {
   if (is_manual() && !request_->given.commits) return false;
   for (const forming::SeedView& view : uses_.seeds.survey()) {
     if (!view.reply || !view.reply->answer || view.reply->answer->memory.stage != Stage::kPlanned) continue;
-    const forming::Plan& plan = view.reply->answer->memory.plan;
+    const forming::Plan& plan = view.reply->answer->memory.plan();
     // If its epoch has reached the plan's, this node has already applied the plan and was reset afterwards.
     if (!plan.index_of(self().id) || voter_.current_epoch >= plan.first_epoch || !keeps_own_keys(plan))
       continue;
@@ -244,7 +244,7 @@ void Forming::plan(const forming::LocalNode& us, Now now) {
       // plan.
       forming::apply_question(memory, planner_.question());
       save_state(std::move(memory));
-      if (state_.promised != planner_.question().ballot) planner_.stop();
+      if (state_.vote.promised != planner_.question().ballot) planner_.stop();
       break;
     }
     case forming::Planner::Step::kPreempted:
@@ -261,7 +261,7 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   const auto place = plan.index_of(self().id);
   // If the plan does not include this node, the node only announces it, and joins once the others have
   // applied it.
-  save_state({.stage = Stage::kPlanned, .plan = plan});
+  save_state({.stage = Stage::kPlanned, .vote = {.value = plan}});
   if (place) uses_.epochs.assign_epoch(kSelf, {plan.first_epoch.value + *place});
   // Skip past all planned config epochs, so that no election reuses the epoch of a primary that starts late.
   uses_.epochs.learn_current_epoch({plan.first_epoch.value + plan.nodes.size() - 1});
@@ -302,12 +302,12 @@ bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
 // early would never take its planned role, and a node that was reset may be in another cluster. A node
 // discards the plan only after it knows all primaries.
 bool Forming::has_adopted_plan(const forming::SeedReply& reply) const {
-  if (!state_.plan.index_of(reply.id) || !reply.answer) return false;
+  if (!state_.plan().index_of(reply.id) || !reply.answer) return false;
   const forming::Answer& its = *reply.answer;
-  if (its.memory.stage == Stage::kPlanned) return its.memory.plan == state_.plan;
+  if (its.memory.stage == Stage::kPlanned) return its.memory.plan() == state_.plan();
   // Replicas that start late may have met only each other, which does not make them a separate cluster.
   const bool is_in_none =
-      count_members() == 1 || (topology_.assigned_slots() == 0 && state_.plan.index_of(its.cluster));
+      count_members() == 1 || (topology_.assigned_slots() == 0 && state_.plan().index_of(its.cluster));
   const bool joins_no_two = self().slot_count == 0 && (is_in_none || !topology_.find(its.cluster).is_none());
   return its.members > 1 && (its.knows_asker || joins_no_two);
 }
@@ -315,7 +315,7 @@ bool Forming::has_adopted_plan(const forming::SeedReply& reply) const {
 // Returns a human-readable list of the planned primaries whose slots have no owner in this node's view.
 std::string Forming::list_missing_primaries() const {
   std::string lacking;
-  const forming::Plan& plan = state_.plan;
+  const forming::Plan& plan = state_.plan();
   for (std::size_t shard = 0; shard < plan.shards; ++shard) {
     const Slot first = plan.slots.empty() ? plan.slots_of(shard).first : first_slot(plan.slots[shard]);
     if (!topology_.owner(first).is_none()) continue;
@@ -337,7 +337,7 @@ std::string Forming::list_missing_primaries() const {
 }
 
 void Forming::apply_plan(Now now) {
-  const forming::Plan& plan = state_.plan;
+  const forming::Plan& plan = state_.plan();
   const auto place = plan.index_of(self().id);
   const bool is_known =
       meet_seeds([&](const forming::SeedReply& reply) { return has_adopted_plan(reply); }, now.mono) ||

@@ -292,7 +292,7 @@ void ShardRecords::vote(const insync::RecordId& base, const insync::Request& req
   insync::ShardState* state = find(base.shard);
   if (state == nullptr || state->record.id != base || !state->record.has_acceptor(self().id)) return;
   if (!request.is_forced && !request.value && !is_unreachable(state->record.primary().node)) return;
-  if (!insync::apply_request(state->vote, request)) return;
+  if (!state->vote.apply(request.ballot, request.value)) return;
   // Only the vote waits for the save. A barrier would also stop the heartbeats of a node whose disk is full.
   save_lazily();
   unsaved_votes_[base.shard] = outbox_.next_save();

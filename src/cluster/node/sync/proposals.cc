@@ -28,10 +28,19 @@ void Proposals::propose(insync::Record next, bool is_forced, Now now) {
   const bool keeps_members =
       std::ranges::all_of(records.record()->members,
                           [&](const insync::Member& member) { return next.has(member); });
+  // Round 0 is reserved for the first attempt of the record's primary. It needs no prepare phase, because
+  // nothing can have been accepted in a lower ballot.
   const bool skips_prepare = records.leads() && keeps_members && !since_ && highest_round_ == 0;
   const insync::Ballot ballot{skips_prepare ? 0 : ++highest_round_, records.me().incarnation};
   since_ = since_.value_or(now.mono);
-  proposer_.emplace(*records.record(), std::move(next), ballot, is_forced);
+  is_forced_ = is_forced;
+  wanted_ = std::move(next);
+  wanted_.id = records.record()->id;
+  ++wanted_.id.number;
+  proposer_.emplace(ballot, [base = *records.record()](const std::set<NodeId>& agreed) {
+    return base.is_quorum([&](const NodeId& id) { return agreed.contains(id); });
+  });
+  if (skips_prepare) proposer_->propose(wanted_);
   send_request(now);
 }
 
@@ -41,7 +50,7 @@ void Proposals::withdraw() {
 }
 
 void Proposals::send_request(Now now) {
-  uses_.records.set_request(proposer_->request());
+  uses_.records.set_request(insync::Request{proposer_->ballot(), proposer_->value(), is_forced_});
   for (const NodeId& acceptor : uses_.records.record()->acceptors) ping(topology_.find(acceptor), now);
   uses_.records.vote_on_own_request();
 }
@@ -52,7 +61,7 @@ void Proposals::update(Now now) {
     const insync::Record* newest = uses_.records.newest();
     return newest == nullptr ? insync::RecordId{} : newest->id;
   };
-  if (proposer_ && proposer_->request().ballot.proposer != uses_.records.me().incarnation) withdraw();
+  if (proposer_ && proposer_->ballot().proposer != uses_.records.me().incarnation) withdraw();
   const bool was_proposing = proposer_.has_value();
   if (was_proposing && current_id() == base_) count_votes(now);
   if (current_id() == base_) return;
@@ -78,10 +87,10 @@ void Proposals::count_votes(Now now) {
     if (vote == nullptr) continue;
     highest_round_ = std::max(highest_round_, vote->promised.round);
     switch (proposer_->on_vote(acceptor, *vote)) {
-      case insync::Proposer::Step::kWait: break;
-      case insync::Proposer::Step::kSend: return send_request(now);
-      case insync::Proposer::Step::kChosen: return records.learn(*proposer_->request().value);
-      case insync::Proposer::Step::kPreempted:
+      case paxos::Step::kWait: break;
+      case paxos::Step::kPrepared: proposer_->propose(wanted_); return send_request(now);
+      case paxos::Step::kChosen: return records.learn(*proposer_->value());
+      case paxos::Step::kPreempted:
         failures_ = std::min(failures_ + 1, kMaxRetrySteps);
         retry_at_ =
             now.mono + milliseconds{static_cast<std::int64_t>(random_.below(failures_ * kRetryJitterMs))};

@@ -22,7 +22,7 @@ class Proposals final : public Part {
   [[nodiscard]] bool is_stalled(MonoTime now) const {
     return proposer_ && since_ && now - *since_ >= seconds{1};
   }
-  [[nodiscard]] bool is_forced() const { return proposer_ && proposer_->request().is_forced; }
+  [[nodiscard]] bool is_forced() const { return proposer_ && is_forced_; }
   // Requires is_ready(). The record that is chosen may differ from `next`.
   void propose(insync::Record next, bool is_forced, Now now);
   void withdraw();
@@ -46,7 +46,9 @@ class Proposals final : public Part {
 
   const Uses uses_;
   insync::RecordId base_;
-  std::optional<insync::Proposer> proposer_;
+  std::optional<paxos::Proposer<insync::Incarnation, std::optional<insync::Record>>> proposer_;
+  insync::Record wanted_;
+  bool is_forced_ = false;
   std::optional<MonoTime> since_;
   std::uint64_t highest_round_ = 0;
   std::uint64_t failures_ = 0;

@@ -146,7 +146,7 @@ TEST(Talk, IsReadAsItWasWritten) {
   const Plan plan = choose_plan(nodes, 2, {5});
   const Question question{id_of(1), {3, id_of(1)}, plan, true};
   EXPECT_EQ(parse_question(encode(question)), question);
-  const Answer answer{{Stage::kJoining, {4, id_of(2)}, {3, id_of(1)}, plan},
+  const Answer answer{{Stage::kJoining, {{4, id_of(2)}, {3, id_of(1)}, plan}},
                       7,
                       id_of(3),
                       true,
@@ -368,14 +368,14 @@ TEST_F(Surveys, AnOlderBallotIsNotTakenAfterAPromise) {
   (void)step(second, 1);
   put(second, {1});
   put(first, {0, 1, 2, 3, 4, 5});
-  EXPECT_TRUE(answer(1).memory.plan.nodes.empty());
+  EXPECT_TRUE(answer(1).memory.plan().nodes.empty());
   EXPECT_EQ(step(first, 0), Planner::Step::kPreempted);
 }
 
 TEST(Ballots, AStrangerCannotUseThemUp) {
   FormingState memory;
   EXPECT_TRUE(apply_question(memory, {id_of(1), {std::uint64_t{1} << 54, id_of(1)}}));
-  EXPECT_EQ(memory.promised.round, 1U << 16);
+  EXPECT_EQ(memory.vote.promised.round, 1U << 16);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <skein/cluster/bus/packet.h>
-#include <skein/cluster/node/shard_record/paxos.h>
+#include <skein/cluster/node/shard_record/record.h>
 
 namespace skein::insync {
 
@@ -34,6 +34,15 @@ struct PeerStatus {
   std::optional<Candidacy> candidacy;  // Sent only within a shard.
 
   friend bool operator==(const PeerStatus&, const PeerStatus&) = default;
+};
+
+// A Paxos prepare request, or an accept request if it has a value.
+struct Request {
+  Ballot ballot;
+  std::optional<Record> value;
+  bool is_forced = false;  // Acceptors take part even if they can reach the record's primary.
+
+  friend bool operator==(const Request&, const Request&) = default;
 };
 
 struct Message {

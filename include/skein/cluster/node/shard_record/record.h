@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/paxos.h>
 #include <skein/cluster/node/shard_record/lineage.h>
 
 namespace skein::insync {
@@ -74,21 +75,9 @@ struct Record {
 };
 
 // A ballot contains the proposer's incarnation, so a restarted proposer cannot reuse one.
-struct Ballot {
-  std::uint64_t round = 0;
-  Incarnation proposer = 0;
-
-  friend auto operator<=>(const Ballot&, const Ballot&) = default;
-};
-
+using Ballot = paxos::Ballot<Incarnation>;
 // An acceptor's Paxos state for the record that follows the newest one it knows.
-struct Vote {
-  Ballot promised;
-  Ballot accepted;
-  std::optional<Record> value;
-
-  friend bool operator==(const Vote&, const Vote&) = default;
-};
+using Vote = paxos::Vote<Incarnation, std::optional<Record>>;
 
 struct ShardState {
   Record record;
