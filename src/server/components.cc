@@ -36,7 +36,17 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       loading(loop, config.settings(), keyspace, log, [this] { role_changes.on_loading_changed(); }),
       append_only({loop, config, keyspace, dispatcher, facts, turns, stats, snapshots, loading, replication,
                    jobs, log},
-                  [this] { gatekeeper.refresh(); }),
+                  [this] { refresh_gates(); }),
+      sync_commit({config, log, keyspace, facts, gates, call_listeners, turns, replication.stream(), lease,
+                   [this](std::vector<ReplicaAck>& links) {
+                     replication.replicas().for_each_session([&](const ReplicaSession& replica) {
+                       if (!replica.token.empty())
+                         links.push_back({replica.token, replica.sync_acknowledged});
+                     });
+                     return replication.follows_primary();
+                   }}),
+      gatekeeper({loop, facts, gates, turns, [this] { replication.tell_owed_removals(); },
+                  [this] { refresh_gates(); }}),
       job_link({loop, keyspace.context().events, role, migration_check, loaded_keys,
                 [this](const MigrationJob& job) {
                   return std::make_shared<ExportLink>(ExportLink::Parts{loop, config.settings(), log,
@@ -58,6 +68,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
                        [this](const SettingsChange& change) { on_settings_applied(change); }) {
   const auto bind_all = [this](auto&... adapter) { (adapter->bind(*this), ...); };
   bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions, resharding);
+  gatekeeper.set(GateCause::kInCluster, config->cluster_enabled);
   turns.tell_of_closing(*this);
   tls.on_link_failed = [this](std::string_view peer, std::string_view why) {
     log.rate_limited("failed TLS connections to other servers", LogLevel::kWarning,
@@ -110,13 +121,15 @@ Result<void> Components::add_cluster_member() {
   if (!runner) return runner.error();
   cluster = std::move(*runner);
   role.set_cluster(*cluster);
+  lease.set_cluster(cluster->node());
+  sync_commit.set_cluster(cluster->node());
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
   services.slot_migrations = resharding.get();
   facts.router = &cluster->router();
   facts.served_slots = cluster->router().served_slots();
   slot_migrations.advance();
-  gatekeeper.refresh();
+  refresh_gates();
   return {};
 }
 

@@ -83,6 +83,9 @@ struct Components final : private ClosingListener {
   [[nodiscard]] Result<void> add_sentinel();
   // Closes all ports and connections and stops the event loop, without saving.
   void stop_serving();
+  // Recomputes the derived gate causes. It runs after changes of the AOF, replication, the cluster, the
+  // settings and pauses, and periodically because replica lag grows with time.
+  void refresh_gates();
 
   Log& log;
   ProcessEvents& events;
@@ -142,9 +145,8 @@ struct Components final : private ClosingListener {
   SentinelHandover sentinels{loop, config.settings(), log};
   Role role{replication, process.command_line.sentinel};
   ShutdownState stopping;
-  LeaseWatch lease{{role, gates, turns, waiting}};
-  SyncCommit sync_commit{
-      {config, log, keyspace, role, facts, gates, call_listeners, turns, replication, lease}};
+  LeaseWatch lease{{gates, turns, waiting}};
+  SyncCommit sync_commit;
   ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
   HttpServer http{{loop, config.settings(), log, tls},
                   [this](const HttpRequest& request, const HttpPeer& peer) {
@@ -153,8 +155,7 @@ struct Components final : private ClosingListener {
   ProcessTuning tuning{{config, log, jobs, role}};
   Certificates certificates{{loop, config, log, jobs}};
   FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
-  Gatekeeper gatekeeper{{loop, config, log, keyspace, role, facts, gates, access, turns, replication,
-                         append_only, migrations, lease, tuning, expiry}};
+  Gatekeeper gatekeeper;
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping}};
 
@@ -213,6 +214,7 @@ struct Components final : private ClosingListener {
  private:
   void add_periodic_tasks();
   void finish_shutdown();
+  void update_role_causes();
   // Copies limits and thresholds from the settings into the components. It is cheap and safe to repeat.
   void apply_limits();
   void on_settings_applied(const SettingsChange& change);

@@ -43,7 +43,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void on_cluster_changed() override {
     node_->cluster_handover.on_cluster_changed();
-    node_->gatekeeper.refresh();
+    node_->refresh_gates();
     if (node_->role.is_in_cluster()) {
       const auto left = node_->role.cluster().router().take_left_slots();
       if (!left.empty()) node_->watch.on_slots_left(left);

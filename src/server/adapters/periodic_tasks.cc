@@ -53,7 +53,7 @@ void Components::add_periodic_tasks() {
     if (waiting.has(SuspendReason::kSeeds)) turns.resume_later(SuspendReason::kSeeds);
   });
   // The gates and the systemd status are updated last, because the tasks above change their inputs.
-  cron.add(kEveryTick, [this](MonoTime) { gatekeeper.refresh(); });
+  cron.add(kEveryTick, [this](MonoTime) { refresh_gates(); });
   cron.add(kEveryTick, [this](MonoTime) { status.refresh(); });
 }
 

@@ -7,7 +7,7 @@ namespace {
 
 class ReplicationAdapter final : public Adapter<ReplicationOwner> {
  public:
-  void on_replication_changed() override { node_->gatekeeper.refresh(); }
+  void on_replication_changed() override { node_->refresh_gates(); }
 
   void on_following(const PrimaryAddress& primary) override {
     if (!node_->config->cluster_enabled) node_->config.found_primary(primary);

@@ -58,7 +58,7 @@ void Components::on_settings_applied(const SettingsChange& change) {
   if (change.asks_for(SettingAction::kEnterDirectory) || change.asks_for(SettingAction::kLookAtDump))
     snapshots.look_at_place();
   snapshot_owner->on_save_status_changed();
-  gatekeeper.refresh();
+  refresh_gates();
   if (role.is_in_cluster()) role.cluster().apply_settings();
   replication.apply_settings();
   // A replica that has become writable must leave the in-sync set before it takes a write.

@@ -1,23 +1,21 @@
 #include "lease_watch.h"
 
 #include <skein/base/clock.h>
+#include <skein/cluster/node/node.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gate_mask.h>
-#include <skein/server/cluster/cluster_runner.h>
-
-#include "life/role.h"
 
 namespace skein {
 
 void LeaseWatch::update_gate(MonoTime now) {
-  if (!parts_.role.is_in_cluster()) return;
-  parts_.gates.set(GateCause::kLeaseLapsed, now >= parts_.role.cluster().node().write_lease_end());
+  if (node_ == nullptr) return;
+  parts_.gates.set(GateCause::kLeaseLapsed, now >= node_->write_lease_end());
 }
 
 bool LeaseWatch::may_acknowledge() const {
-  if (!parts_.role.is_in_cluster()) return true;
-  const MonoTime end = parts_.role.cluster().node().write_lease_end();
+  if (node_ == nullptr) return true;
+  const MonoTime end = node_->write_lease_end();
   return end == MonoTime::max() || read_boot_clock() < end;
 }
 
@@ -25,10 +23,10 @@ bool LeaseWatch::may_acknowledge() const {
 // client is disconnected and can retry on another node. Commands that were blocked before they ran are
 // dispatched again.
 void LeaseWatch::update_clients() {
-  if (!parts_.role.is_in_cluster()) return;
-  const Topology& topology = parts_.role.cluster().node().topology();
+  if (node_ == nullptr) return;
+  const Topology& topology = node_->topology();
   const bool owns_slots = topology.self().is_voter();
-  const bool serves = parts_.role.cluster().node().state() == ClusterState::kOk;
+  const bool serves = node_->state() == ClusterState::kOk;
   update_gate(read_boot_clock());
   const bool held = !parts_.gates.holds(GateCause::kLeaseLapsed);
   if ((owned_slots_ && !owns_slots) || (!held && !serves)) {

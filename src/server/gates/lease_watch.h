@@ -13,19 +13,20 @@
 namespace skein {
 
 class ClientTurns;
+class ClusterNode;
 class GateMask;
-class Role;
 class WaitingRoom;
 
 class LeaseWatch {
  public:
   struct Parts {
-    const Role& role;
     GateMask& gates;
     ClientTurns& turns;
     WaitingRoom& waiting;
   };
   explicit LeaseWatch(Parts parts) : parts_(parts) {}
+  // Until this is called, the node is standalone and needs no lease.
+  void set_cluster(const ClusterNode& node) { node_ = &node; }
 
   // Blocks write commands if the lease has expired at `now`, and allows them otherwise.
   void update_gate(MonoTime now);
@@ -36,6 +37,7 @@ class LeaseWatch {
 
  private:
   Parts parts_;
+  const ClusterNode* node_ = nullptr;
   // These fields record the slot ownership that the last update_clients call saw.
   bool owned_slots_ = false;
   std::uint64_t slots_seen_ = 0;

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/server/cluster/cluster_runner.h>
+#include <skein/cluster/node/node.h>
+#include <skein/config/config.h>
+#include <skein/replication/log.h>
 #include <skein/server/log/log.h>
-#include <skein/server/replication/replication.h>
 
 #include "lease_watch.h"
-#include "life/role.h"
 
 namespace skein {
 
@@ -21,19 +21,15 @@ constexpr ReplOffset kNothingCommitted{-1};
 // The deletion of a key that has just expired enters the stream only at the end of the iteration.
 CommitSource::Progress SyncCommit::progress() const {
   return {.committed = state_.offset.value_or(kNothingCommitted),
-          .end = parts_.replication.offset() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1),
+          .end = parts_.stream.end() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1),
           .is_failing = state_.lacks_replicas || has_no_data_,
           .refuses_keys = refuses_keys_};
 }
 
 void SyncCommit::update(MonoTime now) {
   links_.clear();
-  parts_.replication.replicas().for_each_session([this](const ReplicaSession& replica) {
-    if (!replica.token.empty()) links_.push_back({replica.token, replica.sync_acknowledged});
-  });
-  const auto end =
-      parts_.replication.follows_primary() ? std::nullopt : std::optional(parts_.replication.offset());
-  const CommitState next = parts_.role.cluster().node().commit(links_, end, now);
+  const auto end = parts_.read_links(links_) ? std::nullopt : std::optional(parts_.stream.end());
+  const CommitState next = node_->commit(links_, end, now);
   const bool ends_term = next.term != state_.term;
   // A script that is running has not propagated its writes yet. The old term stays in force until it has, so
   // that its client is disconnected too.
@@ -61,11 +57,11 @@ void SyncCommit::update(MonoTime now) {
 }
 
 void SyncCommit::on_cluster_input() {
-  if (!parts_.role.is_in_cluster()) return;
+  if (node_ == nullptr) return;
   const MonoTime now = read_boot_clock();
   update(now);
   if (!state_.is_on) return;
-  const ClusterNode& node = parts_.role.cluster().node();
+  const ClusterNode& node = *node_;
   // A running script keeps the routing that it started with.
   if (!parts_.keyspace.context().rules.is_held_by_call) {
     refuses_keys_ = node.state() != ClusterState::kOk && !parts_.config->cluster_allow_reads_when_down;
@@ -78,7 +74,7 @@ void SyncCommit::on_cluster_input() {
 }
 
 void SyncCommit::on_end_of_turn() {
-  keys_.assign_offset(parts_.replication.offset());
+  keys_.assign_offset(parts_.stream.end());
   update(parts_.facts.now.mono);
   if (state_.is_on && state_.offset) parts_.turns.on_committed(Commit::kInSyncSet, *state_.offset);
 }
@@ -103,7 +99,7 @@ std::optional<CommitFigures> SyncCommit::figures() const {
   const MonoTime now = parts_.facts.now.mono;
   const ReplOffset committed = state_.offset.value_or(ReplOffset{});
   CommitFigures figures{.offset = committed.value,
-                        .lag_bytes = parts_.replication.offset() - committed,
+                        .lag_bytes = parts_.stream.end() - committed,
                         .lag = std::chrono::duration_cast<milliseconds>(
                             now - gate_.held().oldest(Commit::kInSyncSet, now)),
                         .dropped_clients = dropped_clients_};

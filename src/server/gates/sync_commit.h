@@ -9,11 +9,11 @@
 
 namespace skein {
 
+class ClusterNode;
 class Config;
 class LeaseWatch;
 class Log;
-class Replication;
-class Role;
+class ReplicationLog;
 
 class SyncCommit final : private CommitSource {
  public:
@@ -21,16 +21,18 @@ class SyncCommit final : private CommitSource {
     const Config& config;
     Log& log;
     Keyspace& keyspace;
-    const Role& role;
     const NodeFacts& facts;
     GateMask& gates;
     CallListeners& listeners;
     ClientTurns& turns;
-    Replication& replication;
+    const ReplicationLog& stream;
     LeaseWatch& lease;
+    // Appends the replicas' acknowledgements, and returns whether this node replicates from another one.
+    std::function<bool(std::vector<ReplicaAck>&)> read_links;
   };
   explicit SyncCommit(Parts parts)
-      : parts_(parts), gate_(parts.turns.gate()), keys_(gate_.keys(Commit::kInSyncSet)) {}
+      : parts_(std::move(parts)), gate_(parts_.turns.gate()), keys_(gate_.keys(Commit::kInSyncSet)) {}
+  void set_cluster(ClusterNode& node) { node_ = &node; }
 
   // Returns whether this node is a primary whose replies wait for the in-sync set.
   [[nodiscard]] bool is_on() const { return state_.is_on; }
@@ -49,6 +51,7 @@ class SyncCommit final : private CommitSource {
   void report_dropped(std::size_t clients, std::string_view why);
 
   Parts parts_;
+  ClusterNode* node_ = nullptr;
   ReplyGate& gate_;
   UncommittedKeys& keys_;
   CommitState state_;

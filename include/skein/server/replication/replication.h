@@ -135,6 +135,7 @@ class Replication final : public ReplicationActions,
   ReplOffset ask_for_last_acknowledgements();
   [[nodiscard]] bool has_enough_replicas(Now now) const;
   [[nodiscard]] ReplOffset offset() const { return log_.end(); }
+  [[nodiscard]] const ReplicationLog& stream() const { return log_; }
   [[nodiscard]] ReplOffset last_write() const { return log_.last_write(); }
   [[nodiscard]] bool lacks_writes() const { return link_.lacks_writes(); }
   [[nodiscard]] bool has_diverged() const { return link_.has_diverged(); }

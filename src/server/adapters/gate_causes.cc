@@ -1,0 +1,44 @@
+// Derives the gate causes that combine the role, the settings and the AOF status. It also applies the side
+// effects of the role and of pauses: whether expired keys are deleted, the role letter in the log, and the
+// OOM score.
+#include "components.h"
+
+namespace skein {
+
+void Components::refresh_gates() {
+  gates.set(GateCause::kDebugGuarded, !access.allows_everybody(Guarded::kDebug));
+  facts.file_trouble = append_only.write_error();
+  facts.file_is_replaced = append_only.is_being_replaced();
+  gates.set(GateCause::kFileFails, !facts.file_trouble.empty());
+  gates.set(GateCause::kFileLacksChanges, append_only.refuses_dirty_reads());
+  update_role_causes();
+  if (role.is_replica()) migrations.end_all();
+  // Keys must not expire while writes are paused. They must not expire during loading either, because the
+  // commands being replayed ran while the keys were still alive.
+  keyspace.context().rules.delete_expired = !role.is_replica() && !gates.holds(GateCause::kLoading) &&
+                                            !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
+  expiry.on_replica().set_role(role.is_replica(), !config->replica_read_only);
+  log.set_role(role.letter());
+  (void)tuning.apply_oom_score();
+  lease.update_gate(facts.now.mono);
+}
+
+void Components::update_role_causes() {
+  const bool replica = role.is_replica();
+  const bool resigned = !replica && gatekeeper.is_resigned();
+  const PrimaryAddress& primary = config->replicaof;
+  const bool redirects = replica && !config->cluster_enabled && !primary.host.empty();
+  facts.primary_address = redirects ? primary.host + ':' + std::to_string(primary.port) : "";
+  gates.set(GateCause::kBeingPromoted, role.is_being_promoted());
+  // While the restart guard is active, the node's slots are down. cluster-allow-reads-when-down would still
+  // allow reads of data that the node has lost, so reply with LOADING.
+  gates.set(GateCause::kHoldingBack, role.is_in_cluster() && role.cluster().node().is_holding_back() &&
+                                         config->cluster_allow_reads_when_down);
+  gates.set(GateCause::kReadOnlyReplica, replica && config->replica_read_only);
+  gates.set(GateCause::kPrimaryLost,
+            replica && !config->replica_serve_stale_data && !replication.is_link_up());
+  gates.set(GateCause::kResigned, resigned);
+  gates.set(GateCause::kFewReplicas, !replica && !resigned && !replication.has_enough_replicas(facts.now));
+}
+
+}  // namespace skein
