@@ -19,6 +19,7 @@ skein_layer(cluster/forming SELDOM SEES base cluster/topology)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
 skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
             FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members migration)
+skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
@@ -70,7 +71,8 @@ skein_layer(disk SELDOM SEES base)
 # The node that acts, a subject a folder; what joins them is in `server` itself.
 skein_layer(server/log SEES base config LIBS spdlog::spdlog)
 skein_layer(server/process SELDOM SEES base config)
-skein_layer(server/clients SEES base resp config keyspace replication command/table session command dispatch net)
+skein_layer(server/clients SEES base resp config keyspace replication replication/commit cluster/node command/table session command dispatch services net server/log
+            FOLDERS gates)
 skein_layer(server/snapshots SELDOM SEES base config keyspace persist append_only services disk server/log server/process)
 skein_layer(server/replication SEES base resp config stats keyspace persist replication command/table session command dispatch services net disk
                                     server/log server/process server/clients server/snapshots
@@ -84,7 +86,7 @@ skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services 
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
                         append_only
-            FOLDERS adapters gates keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
+            FOLDERS adapters keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 # Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.
 set_source_files_properties(src/server/monitoring/http_request.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)

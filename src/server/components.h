@@ -20,6 +20,9 @@
 #include <skein/scripting/scripts.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gates/gatekeeper.h>
+#include <skein/server/clients/gates/lease_watch.h>
+#include <skein/server/clients/gates/sync_commit.h>
 #include <skein/server/clients/wait_clock.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
@@ -37,9 +40,6 @@
 
 #include "adapters/adapter.h"
 #include "cron.h"
-#include "gates/gatekeeper.h"
-#include "gates/lease_watch.h"
-#include "gates/sync_commit.h"
 #include "keyspace/active_defrag.h"
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 
 #include "final_save.h"
-#include "gates/gatekeeper.h"
 #include "role.h"
 
 namespace skein {

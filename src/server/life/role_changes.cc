@@ -10,13 +10,13 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/pubsub/key_notices.h>
 #include <skein/server/clients/client_turns.h>
+#include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "gates/gatekeeper.h"
 #include "role.h"
 #include "shutdown_state.h"
 #include "slots_with_keys.h"

@@ -5,12 +5,12 @@
 
 #include <skein/base/clock.h>
 #include <skein/pubsub/channels.h>
+#include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/replication/takeover_request.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 
-#include "gates/gatekeeper.h"
 #include "process_info.h"
 #include "role.h"
 #include "role_changes.h"

@@ -11,7 +11,7 @@
 #include <skein/base/text.h>
 #include <skein/config/config.h>
 #include <skein/net/resp_client.h>
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 
 #include "migration_exchange.h"
 

@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/gates/sync_commit.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
 
-#include "gates/sync_commit.h"
 #include "life/role.h"
 #include "reports.h"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/services/long_calls.h>
 #include <skein/session/session.h>

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <skein/command/table/spec.h>
+#include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/replication/replication.h>
 
-#include "gates/gatekeeper.h"
 #include "life/role_changes.h"
 
 namespace skein {

@@ -11,7 +11,7 @@
 #include <skein/dispatch/dispatcher.h>
 #include <skein/scripting/script_stack.h>
 #include <skein/server/clients/client_turns.h>
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 #include <skein/server/clients/wait_clock.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>

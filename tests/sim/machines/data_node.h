@@ -7,7 +7,7 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/node/node.h>
-#include <skein/replication/held_replies.h>
+#include <skein/replication/commit/held_replies.h>
 
 #include <functional>
 #include <list>

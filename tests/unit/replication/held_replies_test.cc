@@ -1,5 +1,5 @@
 // Tests for holding replies until an offset is committed.
-#include <skein/replication/held_replies.h>
+#include <skein/replication/commit/held_replies.h>
 
 #include <string>
 

@@ -2,7 +2,7 @@
 // call these functions between Turn::begin and Turn::end.
 #pragma once
 
-#include <skein/server/clients/reply_gate.h>
+#include <skein/server/clients/gates/reply_gate.h>
 #include <skein/server/clients/time_budget.h>
 #include <skein/session/waiting_room.h>
 

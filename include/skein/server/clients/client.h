@@ -2,7 +2,7 @@
 #pragma once
 
 #include <skein/net/client_net.h>
-#include <skein/replication/held_replies.h>
+#include <skein/replication/commit/held_replies.h>
 #include <skein/resp/request_parser.h>
 #include <skein/session/session.h>
 

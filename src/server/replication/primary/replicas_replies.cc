@@ -10,7 +10,7 @@
 #include <algorithm>
 
 #include <skein/base/clock.h>
-#include <skein/server/clients/reply_gate.h>
+#include <skein/server/clients/gates/reply_gate.h>
 
 namespace skein {
 

@@ -1,5 +1,5 @@
 // Tests for what happens to clients when their replies are held and released.
-#include <skein/server/clients/reply_gate.h>
+#include <skein/server/clients/gates/reply_gate.h>
 
 #include "clients_fixture.h"
 

@@ -1,5 +1,5 @@
 // Tests for tracking changed keys by replication offset.
-#include <skein/server/clients/uncommitted_keys.h>
+#include <skein/server/clients/gates/uncommitted_reads.h>
 
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@ class UncommittedKeysTest : public testing::Test {
     keys_.on_changed({0, key, KeyEvent::kSet});
   }
   Keyspace keyspace_{1, false, 1};
-  UncommittedKeys keys_{keyspace_};
+  UncommittedReads keys_{keyspace_};
 };
 
 TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {

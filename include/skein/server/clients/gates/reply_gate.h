@@ -1,13 +1,13 @@
-// Connects HeldReplies (replication/held_replies.h) to the server's clients. It decides which replies need a
-// hold, and wakes or disconnects a client when its hold ends.
+// Connects HeldReplies (replication/commit/held_replies.h) to the server's clients. It decides which replies
+// need a hold, and wakes or disconnects a client when its hold ends.
 #pragma once
 
 #include <optional>
 #include <span>
 
 #include <skein/server/clients/clients.h>
+#include <skein/server/clients/gates/uncommitted_reads.h>
 #include <skein/server/clients/turn.h>
-#include <skein/server/clients/uncommitted_keys.h>
 
 namespace skein {
 
@@ -33,12 +33,12 @@ class ReplyGate {
       : clients_(clients),
         facts_(facts),
         turn_(turn),
-        tracks_{{{Commit::kDurable, 1, UncommittedKeys(keyspace)},
-                 {Commit::kInSyncSet, 2, UncommittedKeys(keyspace)}}} {}
+        tracks_{{{Commit::kDurable, 1, UncommittedReads(keyspace)},
+                 {Commit::kInSyncSet, 2, UncommittedReads(keyspace)}}} {}
 
   // Makes replies wait for the commit offset of `source`. With nullptr, new replies do not wait for it.
   void set_source(Commit commit, const CommitSource* source);
-  [[nodiscard]] UncommittedKeys& keys(Commit commit) { return track_of(commit).keys; }
+  [[nodiscard]] UncommittedReads& keys(Commit commit) { return track_of(commit).keys; }
   [[nodiscard]] Held& held() { return held_; }
 
   // Returns true if this is a cluster node whose lease lets writes execute now. Such a write needs another
@@ -89,7 +89,7 @@ class ReplyGate {
   struct Track {
     Commit commit;
     std::uint8_t bit;  // In Client::Turn::shows_uncommitted.
-    UncommittedKeys keys;
+    UncommittedReads keys;
     const CommitSource* source = nullptr;
   };
 

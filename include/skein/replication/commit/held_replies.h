@@ -1,5 +1,5 @@
 // Holds a client's replies until an offset of the replication stream is committed. This class does no I/O and
-// reads no clock, so the server (server/clients/reply_gate.h) and the simulator run the same code.
+// reads no clock, so the server (ReplyGate) and the simulator run the same code.
 //
 // Replies must be sent in order, so a hold applies to all of a client's pending output. The last step before
 // a write is acknowledged is always `check_lease`, because the primary may have been replaced since the write

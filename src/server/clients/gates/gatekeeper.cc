@@ -1,4 +1,4 @@
-#include "gatekeeper.h"
+#include <skein/server/clients/gates/gatekeeper.h>
 
 #include <algorithm>
 

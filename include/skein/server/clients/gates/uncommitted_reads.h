@@ -16,9 +16,9 @@
 
 namespace skein {
 
-class UncommittedKeys final : public KeyListener, public CallListener {
+class UncommittedReads final : public KeyListener, public CallListener {
  public:
-  explicit UncommittedKeys(Keyspace& keyspace) : keyspace_(keyspace) {}
+  explicit UncommittedReads(Keyspace& keyspace) : keyspace_(keyspace) {}
 
   // Starts or stops tracking the given events. Stopping forgets all changes, and is required before stream
   // offsets restart.

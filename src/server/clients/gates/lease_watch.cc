@@ -1,10 +1,10 @@
-#include "lease_watch.h"
+#include <skein/server/clients/gates/lease_watch.h>
 
 #include <skein/base/clock.h>
 #include <skein/cluster/node/node.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/server/clients/client_turns.h>
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include <skein/server/clients/reply_gate.h>
+#include <skein/server/clients/gates/reply_gate.h>
 
 #include <skein/dispatch/transactions.h>
 
@@ -12,7 +12,7 @@ bool has_uncommitted_write(const Session& session, const CommitSource::Progress&
 }
 
 // A command that the gates have refused shows nothing. They do not know about the function libraries.
-bool shows_change(UncommittedKeys& keys, const CommitSource::Progress& progress, const Session& session,
+bool shows_change(UncommittedReads& keys, const CommitSource::Progress& progress, const Session& session,
                   const Prepared& request) {
   if (request.command == nullptr || (progress.refuses_keys && request.hinted)) return false;
   if (!progress.is_failing) return keys.shown_by(session, request);

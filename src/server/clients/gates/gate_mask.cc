@@ -1,5 +1,5 @@
 #include <skein/command/node_facts.h>
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 
 namespace skein {
 

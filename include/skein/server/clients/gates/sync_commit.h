@@ -4,7 +4,7 @@
 
 #include <skein/cluster/node/sync/commit.h>
 #include <skein/server/clients/client_turns.h>
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 #include <skein/services/info_facts.h>
 
 namespace skein {
@@ -53,7 +53,7 @@ class SyncCommit final : private CommitSource {
   Parts parts_;
   ClusterNode* node_ = nullptr;
   ReplyGate& gate_;
-  UncommittedKeys& keys_;
+  UncommittedReads& keys_;
   CommitState state_;
   std::vector<ReplicaAck> links_;
   bool refuses_keys_ = false;  // Commands with keys get CLUSTERDOWN.

@@ -8,7 +8,7 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/server/clients/gate_mask.h>
+#include <skein/server/clients/gates/gate_mask.h>
 #include <skein/services/client_actions.h>
 
 namespace skein {

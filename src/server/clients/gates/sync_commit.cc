@@ -1,4 +1,4 @@
-#include "sync_commit.h"
+#include <skein/server/clients/gates/sync_commit.h>
 
 #include <fmt/format.h>
 
@@ -6,9 +6,8 @@
 #include <skein/cluster/node/node.h>
 #include <skein/config/config.h>
 #include <skein/replication/log.h>
+#include <skein/server/clients/gates/lease_watch.h>
 #include <skein/server/log/log.h>
-
-#include "lease_watch.h"
 
 namespace skein {
 
