@@ -8,7 +8,7 @@ list(REMOVE_ITEM sim_test_sources ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs_test.
 
 add_library(skein_sim STATIC ${sim_sources})
 target_include_directories(skein_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(skein_sim PUBLIC skein_cluster_node skein_replication skein_source_root GTest::gmock GTest::gtest)
+target_link_libraries(skein_sim PUBLIC skein_cluster_node skein_replication skein_replication_commit skein_source_root GTest::gmock GTest::gtest)
 target_precompile_headers(skein_sim REUSE_FROM skein_test_pch)
 
 function(skein_sim_test name program)
@@ -82,7 +82,7 @@ function(skein_plant program list)
 endfunction()
 
 skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc)
-skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node)
+skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node replication_commit)
 
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc)
 target_link_libraries(sentinel_bugs_tests PRIVATE skein_sentinel_sim)

@@ -243,6 +243,23 @@ plant(cluster/node/sync/succession.cc
   [[!records.has_abandoned_data()]]
   [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
 
+# Holding replies until their commit.
+plant(replication/commit/uncommitted_keys.cc
+  [[changed_at_[bucket] = latest_ = end;]]
+  [[changed_at_[bucket] = latest_ = sim::planted.assign_previous_offset ? latest_ : end;]])
+plant(replication/commit/commit_machine.cc
+  [[value_or(kNothingCommitted)]]
+  [[value_or(sim::planted.commit_inherited_keys ? ReplOffset{} : kNothingCommitted)]])
+plant(replication/commit/commit_machine.cc
+  [[release(*state_.offset);]]
+  [[release(sim::planted.release_past_commit ? kAllOffsets : *state_.offset);]])
+plant(replication/commit/commit_machine.cc
+  [[next.is_on && is_replicating]]
+  [[next.is_on && (is_replicating || sim::planted.clear_keys_while_serving)]])
+plant(replication/commit/commit_machine.cc
+  [[&& !keys_.empty();]]
+  [[&& !keys_.empty() && !sim::planted.read_without_replicas;]])
+
 # The handover rules of atomic slot migration.
 plant(cluster/node/migration/migration_jobs.cc
   [[steps_.push_back({.kind = Step::kPauseWrites});]]

@@ -63,6 +63,13 @@ struct PlantedBugs {
   bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum
   bool count_reachable_acceptors = false;  // 12: counts the quorum among the nodes that it can reach
 
+  // These bugs are in the code that holds replies until their commit.
+  bool assign_previous_offset = false;    // gives a changed key the offset from before its change
+  bool commit_inherited_keys = false;     // holds only the reads of keys that it has changed itself
+  bool release_past_commit = false;       // releases replies that lie after the commit offset
+  bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue
+  bool read_without_replicas = false;     // serves uncommitted keys while it has too few replicas
+
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;
 };

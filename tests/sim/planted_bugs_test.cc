@@ -168,6 +168,11 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
   const std::pair<bool PlantedBugs::*, std::string_view> omissions[] = {
       {&PlantedBugs::commit_without_members, "lagging_member_is_promoted"},
       {&PlantedBugs::show_inherited_data, "inherited_write_is_read"},
+      {&PlantedBugs::assign_previous_offset, "uncommitted_write_is_read"},
+      {&PlantedBugs::commit_inherited_keys, "inherited_write_is_read"},
+      {&PlantedBugs::release_past_commit, "lagging_member_is_promoted"},
+      {&PlantedBugs::clear_keys_while_serving, "uncommitted_write_is_read"},
+      {&PlantedBugs::read_without_replicas, "uncommitted_write_is_read"},
       {&PlantedBugs::remove_before_chosen, "removal_is_not_chosen"},
       {&PlantedBugs::add_lagging_replica, "replica_returns_slowly"},
       {&PlantedBugs::ignore_joiners, "replica_returns_slowly"},

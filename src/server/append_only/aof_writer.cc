@@ -179,7 +179,7 @@ void AofWriter::write_async(bool syncs) {
   job->end.offset = end_of_stream();
   job->writes = true;
   job->syncs = syncs;
-  if (syncs) parts_.turns.gate().keys(Commit::kDurable).assign_offset(job->end.offset);
+  if (syncs) parts_.turns.gate().keys(Commit::kDurable).on_propagated(job->end.offset);
   run(write_, write_thread_, job);
 }
 

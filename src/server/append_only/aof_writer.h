@@ -102,7 +102,7 @@ class AofWriter final : public CommitSource {
   // Applies a change of `appendfsync`.
   void apply_settings();
 
-  [[nodiscard]] Progress progress() const override;
+  [[nodiscard]] CommitProgress progress() const override;
   [[nodiscard]] ReplOffset end_of_stream() const;
 
   // Returns true if reads of uncommitted keys must be refused, as they are after a write error under

@@ -67,7 +67,7 @@ void AofWriter::apply_settings() {
   parts_.turns.on_committed(Commit::kDurable, end_of_stream());
 }
 
-CommitSource::Progress AofWriter::progress() const {
+CommitProgress AofWriter::progress() const {
   const ReplOffset committed = std::max(committed_, acks_.acked());
   if (error_.empty()) return {.committed = committed, .end = end_of_stream()};
   // While writes are refused, only Pub/Sub messages and expiry extend the stream. Replies do not wait for

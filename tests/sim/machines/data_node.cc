@@ -33,6 +33,8 @@ ReplicationId replication_id_of(std::uint64_t history) {
   return *ReplicationId::parse({digits.data(), digits.size()});
 }
 
+std::uint64_t hash_of_key(Slot slot, KeyNumber key) { return (std::uint64_t{slot.value} * 40503) + key; }
+
 }  // namespace
 
 enum class DataNode::MessageKind : std::uint8_t {
@@ -88,8 +90,8 @@ void DataNode::end() {
   held_ = {};
   flights_.clear();
   acks_.clear();
-  commit_ = {};
-  changed_at_.clear();
+  commit_.emplace(*this);
+  uncommitted_ = {};
   takeover_link_ = {};
   migration_.reset();
 }
@@ -135,10 +137,12 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   if (!leaves_to.is_none() && data_.value(request.slot, request.key) == 0) {
     return {Verdict::kAsk, topology.node(leaves_to).id};
   }
-  if (commit_.lacks_replicas && (!request.is_read || is_uncommitted(request.slot, request.key)))
+  if (request.is_read
+          ? commit_->refuses_uncommitted_reads() && uncommitted_.has(hash_of_key(request.slot, request.key))
+          : commit_->state().lacks_replicas)
     return {Verdict::kRefused, {}};
   // As in the server, a promoted node takes no write until it has stopped replicating.
-  const bool is_being_promoted = commit_.is_on && source_;
+  const bool is_being_promoted = commit_->is_on() && source_;
   const bool waits =
       is_in_flight(request.slot, request.key) || (!request.is_read && (!may_write() || is_being_promoted));
   return {waits ? Verdict::kWait : Verdict::kServe, {}};
@@ -162,12 +166,8 @@ void DataNode::execute(WriteRequest request) {
     request.value = witness_.writes().on_write(host_, request.slot, request.key);
     change({request.value, request.key, request.slot});
   }
-  const bool waits = is_uncommitted(request.slot, request.key);
   auto reply = std::make_shared<Reply>(Reply{std::move(request), {}, {}});
-  if (waits) {
-    held_.hold(Commit::kInSyncSet, reply, data_.offset(), host_.now().mono);
-    return update_commit();
-  }
+  if (hold_uncommitted(reply)) return;
   if (reply->request.is_read) return acknowledge(reply);
   reply->holds.require_lease();
   // The reply is sent at the end of the event loop iteration. The node may have lost its lease by then.
@@ -196,10 +196,23 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
   queue_.after(network_.draw_delay(machine_), [told = request.reply, reply] { told(reply); });
 }
 
-bool DataNode::is_uncommitted(Slot slot, KeyNumber key) const {
-  if (!commit_.is_on) return false;
-  const auto changed = changed_at_.find({slot, key});
-  return !commit_.offset || (changed != changed_at_.end() && changed->second > *commit_.offset);
+bool DataNode::hold_uncommitted(const std::shared_ptr<Reply>& reply) {
+  if (!commit_->is_on()) return false;
+  const WriteRequest& request = reply->request;
+  const CommitProgress progress = commit_->progress_at(data_.offset());
+  // Like the server, this relies on the reads that `progress` reports as refused not getting here.
+  const auto shows_change = [&] {
+    return !progress.is_failing && !progress.refuses_keys &&
+           uncommitted_.has(hash_of_key(request.slot, request.key));
+  };
+  if (!progress.must_hold(request.is_read ? ReplOffset{} : data_.offset(), shows_change)) return false;
+  held_.hold(Commit::kInSyncSet, reply, progress.end, host_.now().mono);
+  update_commit();
+  return true;
+}
+
+void DataNode::release(Commit commit, ReplOffset committed) {
+  for (const auto& hold : held_.release(commit, committed)) acknowledge(hold.client);
 }
 
 void DataNode::update_commit() {
@@ -207,23 +220,16 @@ void DataNode::update_commit() {
   std::vector<ReplicaAck> links;
   std::erase_if(acks_, [&](const auto& entry) { return !replicas_.contains(entry.first); });
   for (const auto& [link, ack] : acks_) links.push_back(ack);
-  const CommitState before =
-      std::exchange(commit_, host_.commit(links, source_ ? std::nullopt : std::optional(data_.offset())));
-  const MonoTime now = host_.now().mono;
-  static_cast<void>(held_.expire(Commit::kInSyncSet, commit_.term != before.term
-                                                         ? now
-                                                         : now - 2 * host_.settings().node_timeout));
-  if (!commit_.is_on) changed_at_.clear();
-  if (commit_.is_on && !commit_.offset) return;
-  for (const auto& hold : held_.release(Commit::kInSyncSet, commit_.is_on ? *commit_.offset : kAllOffsets))
-    acknowledge(hold.client);
+  const auto end = source_ ? std::nullopt : std::optional(data_.offset());
+  commit_->apply(host_.commit(links, end), !end, false);
+  commit_->settle(host_.node(), host_.now().mono, false, false);
 }
 
 void DataNode::look_again() {
   update_commit();
   if (flights_.empty() && held_.empty(Commit::kLease) && waiting_.empty()) return;
   land();
-  for (const auto& hold : held_.release(Commit::kLease, kAllOffsets)) acknowledge(hold.client);
+  release(Commit::kLease, kAllOffsets);
   for (auto requests = std::exchange(waiting_, {}); !requests.empty(); requests.pop_front()) {
     write(std::move(requests.front()));
   }
@@ -232,7 +238,10 @@ void DataNode::look_again() {
 void DataNode::change(const Change& change) {
   data_.apply(change);
   migration_.on_change(change);
-  if (commit_.is_on) changed_at_[{change.slot, change.key}] = data_.offset();
+  if (commit_->is_on()) {
+    uncommitted_.add(hash_of_key(change.slot, change.key));
+    uncommitted_.assign_offset(data_.offset());
+  }
   for (const auto& [link, acknowledged] : replicas_) {
     send(link, {MessageKind::kStream, data_.history(), data_.offset().value}, {change});
   }
@@ -493,19 +502,14 @@ void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
   change(key);
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
   reply->holds.require_lease();
-  if (commit_.is_on) {
-    held_.hold(Commit::kInSyncSet, reply, data_.offset(), host_.now().mono);
-    return update_commit();
-  }
+  if (hold_uncommitted(reply)) return;
   if (replicas_.empty()) return acknowledge(reply);
   held_.hold(Commit::kAnyReplica, reply, data_.offset(), host_.now().mono);
   release_restores();
 }
 
 void DataNode::release_restores() {
-  for (const auto& [link, offset] : replicas_) {
-    for (const auto& hold : held_.release(Commit::kAnyReplica, offset)) acknowledge(hold.client);
-  }
+  for (const auto& [link, offset] : replicas_) release(Commit::kAnyReplica, offset);
   for (const auto& hold : held_.expire(Commit::kAnyReplica, host_.now().mono - kLandingLimit))
     acknowledge(hold.client);
 }

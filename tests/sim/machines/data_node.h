@@ -7,7 +7,7 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/node/node.h>
-#include <skein/replication/commit/held_replies.h>
+#include <skein/replication/commit/commit_machine.h>
 
 #include <functional>
 #include <list>
@@ -114,6 +114,21 @@ class DataNode final : public Peer, public SlotKeys {
     LinkId link;
     HoldState holds;
   };
+  // Performs the actions of the product's commit logic on this node's replies.
+  class Commits final : public CommitMachine {
+   public:
+    explicit Commits(DataNode& node) : CommitMachine(node.uncommitted_), node_(node) {}
+
+   private:
+    void on_mode_changed() override { node_.uncommitted_.set_enabled(is_on()); }
+    void release(ReplOffset committed) override { node_.release(Commit::kInSyncSet, committed); }
+    void drop_all() override { drop_overdue(MonoTime::max()); }
+    void drop_overdue(MonoTime since) override {
+      static_cast<void>(node_.held_.expire(Commit::kInSyncSet, since));
+    }
+
+    DataNode& node_;
+  };
   enum class MessageKind : std::uint8_t;
   struct Message;
 
@@ -136,7 +151,9 @@ class DataNode final : public Peer, public SlotKeys {
   void on_restored(LinkId link, bool is_done);
   void release_restores();
   void update_commit();
-  [[nodiscard]] bool is_uncommitted(Slot slot, KeyNumber key) const;
+  // Returns whether the reply has to wait for the in-sync set, and holds it if so.
+  bool hold_uncommitted(const std::shared_ptr<Reply>& reply);
+  void release(Commit commit, ReplOffset committed);
   void send(LinkId link, const Message& message, const std::vector<Change>& changes = {});
   [[nodiscard]] bool may_take_key(Slot slot) const;
 
@@ -169,9 +186,9 @@ class DataNode final : public Peer, public SlotKeys {
   MonoTime last_ping_{};
   // For synchronous replication.
   std::map<LinkId, ReplicaAck> acks_;
-  CommitState commit_;
-  std::map<std::pair<Slot, KeyNumber>, ReplOffset> changed_at_;
-  LinkId takeover_link_;  // to the replica that was asked to take over last
+  UncommittedKeys uncommitted_;
+  std::optional<Commits> commit_{std::in_place, *this};  // It is replaced when the process ends.
+  LinkId takeover_link_;                                 // to the replica that was asked to take over last
 };
 
 }  // namespace skein::sim

@@ -30,6 +30,16 @@ void inherited_write_is_read(SyncStage& stage) {
   stage.await_write(stage.host(6), 10s);
 }
 
+// A write can never be committed. It is read before and after the primary finds that it has too few replicas,
+// and then its client times out.
+void uncommitted_write_is_read(SyncStage& stage) {
+  stage.cut_replication(stage.primary, stage.replica);
+  stage.write(stage.primary);
+  stage.request(stage.primary, true, 3s);
+  stage.request(stage.primary, true, 100ms);
+  stage.sim.run_for(2s);
+}
+
 // The primary holds its lease, but cannot get the removal of its replica accepted.
 void removal_is_not_chosen(SyncStage& stage) {
   stage.sim.cut_off(stage.primary.id());
@@ -233,6 +243,7 @@ std::span<const SyncScenario> sync_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"lagging_member_is_promoted", {}, lagging_member_is_promoted},
       {"inherited_write_is_read", {.replicas_each = 2}, inherited_write_is_read},
+      {"uncommitted_write_is_read", {.min_sync_replicas = 1}, uncommitted_write_is_read},
       {"removal_is_not_chosen", {.node_timeout = 15s}, removal_is_not_chosen},
       {"replica_returns_slowly", {}, replica_returns_slowly},
       {"only_member_dies", {}, only_member_dies},

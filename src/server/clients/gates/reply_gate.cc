@@ -6,13 +6,8 @@ namespace skein {
 
 namespace {
 
-// The client's last write can lie after the end of the stream if it was made under an earlier replication ID.
-bool has_uncommitted_write(const Session& session, const CommitSource::Progress& progress) {
-  return session.written > std::max(progress.committed, ReplOffset{}) && session.written <= progress.end;
-}
-
 // A command that the gates have refused shows nothing. They do not know about the function libraries.
-bool shows_change(UncommittedReads& keys, const CommitSource::Progress& progress, const Session& session,
+bool shows_change(UncommittedReads& keys, const CommitProgress& progress, const Session& session,
                   const Prepared& request) {
   if (request.command == nullptr || (progress.refuses_keys && request.hinted)) return false;
   if (!progress.is_failing) return keys.shown_by(session, request);
@@ -47,12 +42,11 @@ void ReplyGate::set_source(Commit commit, const CommitSource* source) {
 void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
   for (Track& track : tracks_) {
     if (track.source == nullptr || (client.turn.shows_uncommitted & track.bit) != 0) continue;
-    const CommitSource::Progress progress = track.source->progress();
-    // A change that was not propagated is never committed, so a reply must not wait for it.
-    if (progress.end <= progress.committed) continue;
-    if (has_uncommitted_write(client.session, progress) ||
-        (request != nullptr && shows_change(track.keys, progress, client.session, *request)))
-      client.turn.shows_uncommitted |= track.bit;
+    const CommitProgress progress = track.source->progress();
+    const auto shows = [&] {
+      return request != nullptr && shows_change(track.keys, progress, client.session, *request);
+    };
+    if (progress.must_hold(client.session.written, shows)) client.turn.shows_uncommitted |= track.bit;
   }
 }
 
@@ -60,7 +54,7 @@ void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
 void ReplyGate::after_wait(Client& client) {
   for (const Track& track : tracks_) {
     if (track.source == nullptr) continue;
-    const CommitSource::Progress progress = track.source->progress();
+    const CommitProgress progress = track.source->progress();
     const bool has_changes = track.commit == Commit::kDurable ||
                              (!track.keys.empty() && may_show_data(client.session.last_command));
     if (has_changes && !progress.is_failing && !progress.refuses_keys && progress.end > progress.committed)
@@ -73,7 +67,7 @@ void ReplyGate::hold_uncommitted(Client& client) {
   const std::uint8_t shown = std::exchange(client.turn.shows_uncommitted, 0);
   for (const Track& track : tracks_) {
     if (track.source == nullptr || (shown & track.bit) == 0) continue;
-    const CommitSource::Progress progress = track.source->progress();
+    const CommitProgress progress = track.source->progress();
     if (progress.end > progress.committed) held_.hold(track.commit, &client, progress.end, facts_.now.mono);
   }
 }
@@ -84,7 +78,7 @@ std::size_t ReplyGate::abandon(Commit commit) {
   clients_.each([&](Client& client) {
     if (client.life == Client::Life::kClosed || track.source == nullptr) return;
     if (Held::contains(commit, &client) || (client.turn.shows_uncommitted & track.bit) != 0 ||
-        has_uncommitted_write(client.session, track.source->progress())) {
+        track.source->progress().is_uncommitted(client.session.written)) {
       drop(client);
       ++dropped;
     }

@@ -16,7 +16,7 @@ class SlowFile final : public CommitSource {
     turns_.gate().keys(Commit::kDurable).set_tracking(true, KeyEvents::kAll & ~kEventsByTime);
   }
   ~SlowFile() override { turns_.gate().set_source(Commit::kDurable, nullptr); }
-  [[nodiscard]] Progress progress() const override { return {.committed = committed_, .end = kEnd}; }
+  [[nodiscard]] CommitProgress progress() const override { return {.committed = committed_, .end = kEnd}; }
   void commit(ReplOffset offset) {
     committed_ = offset;
     turns_.on_committed(Commit::kDurable, offset);

@@ -22,9 +22,9 @@ TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {
   EXPECT_TRUE(keys_.empty());
   change(1);
   change(2);
-  keys_.assign_offset({10});
+  keys_.on_propagated({10});
   change(2);
-  keys_.assign_offset({20});
+  keys_.on_propagated({20});
   change(3);
   keys_.commit({9});
   EXPECT_TRUE(keys_.has(1) && keys_.has(2) && keys_.has(3));
@@ -34,7 +34,7 @@ TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {
   keys_.commit({25});
   EXPECT_FALSE(keys_.has(2));
   EXPECT_TRUE(keys_.has(3)) << "its change has no offset yet";
-  keys_.assign_offset({30});
+  keys_.on_propagated({30});
   keys_.commit({30});
   EXPECT_TRUE(keys_.empty());
 }
@@ -42,7 +42,7 @@ TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {
 TEST_F(UncommittedKeysTest, AFlushChangesAllKeys) {
   keys_.on_flushed(0);
   EXPECT_TRUE(keys_.has(7));
-  keys_.assign_offset({10});
+  keys_.on_propagated({10});
   EXPECT_TRUE(keys_.has(7));
   keys_.commit({10});
   EXPECT_FALSE(keys_.has(7));
@@ -51,7 +51,7 @@ TEST_F(UncommittedKeysTest, AFlushChangesAllKeys) {
 TEST_F(UncommittedKeysTest, ChangesOfAnUnfinishedScriptGetNoOffset) {
   change(1);
   keyspace_.context().rules.is_half_changed = true;
-  keys_.assign_offset({10});
+  keys_.on_propagated({10});
   keys_.commit({10});
   EXPECT_TRUE(keys_.has(1));
 }
@@ -59,13 +59,13 @@ TEST_F(UncommittedKeysTest, ChangesOfAnUnfinishedScriptGetNoOffset) {
 TEST_F(UncommittedKeysTest, StoppingForgetsChangesAndOffsets) {
   keys_.commit({100});
   change(2);
-  keys_.assign_offset({110});
+  keys_.on_propagated({110});
   keys_.on_flushed(0);
   keys_.set_tracking(false, KeyEvents::kAll & ~kEventsByTime);
   EXPECT_TRUE(keys_.empty());
   keys_.set_tracking(true, KeyEvents::kAll);
   change(1);
-  keys_.assign_offset({10});
+  keys_.on_propagated({10});
   EXPECT_TRUE(keys_.has(1));
   EXPECT_FALSE(keys_.has(2));
 }

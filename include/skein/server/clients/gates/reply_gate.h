@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 
+#include <skein/replication/commit/commit_machine.h>
 #include <skein/server/clients/clients.h>
 #include <skein/server/clients/gates/uncommitted_reads.h>
 #include <skein/server/clients/turn.h>
@@ -15,14 +16,8 @@ namespace skein {
 // and SyncCommit for Commit::kInSyncSet.
 class CommitSource {
  public:
-  struct Progress {
-    ReplOffset committed;       // Replies may show the writes up to this offset.
-    ReplOffset end;             // No write that clients can have seen lies after this offset.
-    bool is_failing = false;    // If set, writes and reads of uncommitted keys are refused before they run.
-    bool refuses_keys = false;  // If set, all commands with keys are refused before they run.
-  };
   virtual ~CommitSource() = default;
-  [[nodiscard]] virtual Progress progress() const = 0;
+  [[nodiscard]] virtual CommitProgress progress() const = 0;
 };
 
 class ReplyGate {

@@ -1,21 +1,19 @@
 // The server's side of synchronous replication. It passes the replicas' acknowledgements to the cluster node,
-// and applies the resulting commit offset to the held replies and the gates.
+// and performs CommitMachine's actions on the clients and the gates.
 #pragma once
 
-#include <skein/cluster/node/sync/commit.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gates/gate_mask.h>
 #include <skein/services/info_facts.h>
 
 namespace skein {
 
-class ClusterNode;
 class Config;
 class LeaseWatch;
 class Log;
 class ReplicationLog;
 
-class SyncCommit final : private CommitSource {
+class SyncCommit final : private CommitSource, public CommitMachine {
  public:
   struct Parts {
     const Config& config;
@@ -31,11 +29,9 @@ class SyncCommit final : private CommitSource {
     std::function<bool(std::vector<ReplicaAck>&)> read_links;
   };
   explicit SyncCommit(Parts parts)
-      : parts_(std::move(parts)), gate_(parts_.turns.gate()), keys_(gate_.keys(Commit::kInSyncSet)) {}
+      : CommitMachine(parts.turns.gate().keys(Commit::kInSyncSet)), parts_(std::move(parts)) {}
   void set_cluster(ClusterNode& node) { node_ = &node; }
 
-  // Returns whether this node is a primary whose replies wait for the in-sync set.
-  [[nodiscard]] bool is_on() const { return state_.is_on; }
   // Called after each input to the cluster node, possibly from within a command.
   void on_cluster_input();
   // Called while is_on(), when the writes of an event loop iteration are in the replication stream.
@@ -46,18 +42,20 @@ class SyncCommit final : private CommitSource {
   [[nodiscard]] std::optional<CommitFigures> figures() const;
 
  private:
-  [[nodiscard]] Progress progress() const override;
+  [[nodiscard]] CommitProgress progress() const override;
+  void on_mode_changed() override;
+  void release(ReplOffset committed) override { gate_.release(Commit::kInSyncSet, committed); }
+  void drop_all() override;
+  void drop_overdue(MonoTime since) override;
+  [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_held_by_call; }
   void update(MonoTime now);
   void report_dropped(std::size_t clients, std::string_view why);
 
   Parts parts_;
   ClusterNode* node_ = nullptr;
-  ReplyGate& gate_;
-  UncommittedReads& keys_;
-  CommitState state_;
+  ReplyGate& gate_ = parts_.turns.gate();
+  UncommittedReads& reads_ = gate_.keys(Commit::kInSyncSet);
   std::vector<ReplicaAck> links_;
-  bool refuses_keys_ = false;  // Commands with keys get CLUSTERDOWN.
-  bool has_no_data_ = false;   // This node refuses clients until the shard has a primary.
   std::uint64_t dropped_clients_ = 0;
 };
 

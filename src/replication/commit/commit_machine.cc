@@ -1,0 +1,36 @@
+#include <skein/replication/commit/commit_machine.h>
+
+#include <skein/cluster/node/node.h>
+
+namespace skein {
+
+bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_script) {
+  const bool ends_term = next.term != state_.term;
+  // A script that is running has not propagated its writes yet. The old term stays in force until it has, so
+  // that its client is disconnected too.
+  if (ends_term && state_.is_on && in_script) return false;
+  if (ends_term && state_.is_on) drop_all();
+
+  const CommitState before = std::exchange(state_, next);
+  if (next.is_on != before.is_on || next.lacks_replicas != before.lacks_replicas) on_mode_changed();
+  // The offsets can start over when this primary restores its data from a replica.
+  if (next.is_on && is_replicating) keys_.clear();
+  next.is_on ? keys_.commit(next.offset.value_or(kNothingCommitted)) : release(kAllOffsets);
+  return ends_term || next.offset.has_value() != before.offset.has_value();
+}
+
+void CommitMachine::settle(const ClusterNode& node, MonoTime now, bool allows_reads_when_down,
+                           bool in_script) {
+  if (!state_.is_on) return;
+  // A running script keeps the routing that it started with.
+  if (!in_script) {
+    refuses_keys_ = node.state() != ClusterState::kOk && !allows_reads_when_down;
+    has_no_data_ = node.is_holding_back() && !state_.offset;
+  }
+  if (state_.offset) release(*state_.offset);
+  drop_overdue(now - 2 * node.settings().node_timeout);
+}
+
+bool CommitMachine::refuses_uncommitted_reads() const { return state_.lacks_replicas && !keys_.empty(); }
+
+}  // namespace skein
