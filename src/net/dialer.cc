@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include <asio/io_context.hpp>
@@ -44,23 +45,28 @@ std::optional<NameLookup::Places> look_up_now(const std::string& host, std::uint
   return found;
 }
 
+DialledNow not_connected(int error) {
+  return {DialEnd::kNoConnection, {}, std::system_category().message(error)};
+}
+
 DialledNow connect_now(const tcp::endpoint& there, const std::string& source, MonoTime deadline) {
   const int descriptor = ::socket(there.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return {};
+  if (descriptor < 0) return not_connected(errno);
   ByteStream stream(descriptor);
   SocketOptions(descriptor).set_no_delay(true);
   if (!source.empty()) {
     asio::error_code error;
     const tcp::endpoint own(asio::ip::make_address(source, error), 0);
-    if (error || ::bind(descriptor, own.data(), static_cast<socklen_t>(own.size())) != 0) return {};
+    if (error || ::bind(descriptor, own.data(), static_cast<socklen_t>(own.size())) != 0)
+      return not_connected(error ? error.value() : errno);
   }
   if (::connect(descriptor, there.data(), static_cast<socklen_t>(there.size())) != 0) {
-    if (errno != EINPROGRESS) return {};
+    if (errno != EINPROGRESS) return not_connected(errno);
     if (!stream.wait_writable(deadline)) return {DialEnd::kTooLate, {}};
     int failure = 0;
     socklen_t size = sizeof failure;
     ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &size);
-    if (failure != 0) return {};
+    if (failure != 0) return not_connected(failure);
   }
   return {DialEnd::kConnected, std::move(stream)};
 }
@@ -74,14 +80,14 @@ DialledNow dial_now(const asio::any_io_executor& executor, const std::string& ho
   if (places->empty()) return {DialEnd::kNameUnknown, {}};
   for (const tcp::endpoint& there : *places) {
     DialledNow dialled = connect_now(there, way.source, deadline);
-    if (dialled.end == DialEnd::kNoConnection) continue;
+    if (dialled.end == DialEnd::kNoConnection && &there != &places->back()) continue;
     if (dialled.end != DialEnd::kConnected || !way.uses_tls) return dialled;
     HandshakeResult shaken =
         Tls::of(executor).handshake_blocking(std::move(dialled.stream),
                                              way.tls_name.empty() ? host : way.tls_name, deadline);
-    if (!shaken.stream.is_open())
-      Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
-    return {shaken.stream.is_open() ? DialEnd::kConnected : DialEnd::kNoHandshake, std::move(shaken.stream)};
+    if (shaken.stream.is_open()) return {DialEnd::kConnected, std::move(shaken.stream)};
+    Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
+    return {DialEnd::kNoHandshake, {}, "TLS handshake: " + shaken.why};
   }
   return {};
 }

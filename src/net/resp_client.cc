@@ -6,6 +6,9 @@
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 
+#include <skein/resp/login.h>
+#include <skein/resp/request_text.h>
+
 namespace skein {
 
 namespace {
@@ -16,9 +19,38 @@ RespClient::Failure dial_failure(DialEnd end) {
   return end == DialEnd::kTooLate ? RespClient::Failure::kConnectTimeout : RespClient::Failure::kConnect;
 }
 
+// System errors get no prefix, because a replica's log lines contain them exactly as in Redis.
+std::string describe_client_failure(RespClient::Failure failure, const std::string& cause) {
+  using Failure = RespClient::Failure;
+  switch (failure) {
+    case Failure::kResolve: return "cannot resolve the host name" + (cause.empty() ? "" : ": " + cause);
+    case Failure::kConnectTimeout: return "timed out while connecting";
+    case Failure::kWrite: return cause.empty() ? "timed out while sending" : cause;
+    case Failure::kRead: return cause.empty() ? "timed out waiting for a reply" : cause;
+    case Failure::kProtocol: return "protocol error: " + cause;
+    case Failure::kLogin: return std::string(kAuthFailed).append(errors::shown(cause, kMaxPeerError));
+    default: return cause;
+  }
+}
+
+std::string cause_of(const asio::error_code& error) {
+  if (!error || would_block(error)) return {};
+  return error == asio::error::eof ? "connection lost" : error.message();
+}
+
+bool refuses_login(const Reply& reply) {
+  return reply.kind == Reply::Kind::kError && !says_no_password_needed(reply.text);
+}
+
 }  // namespace
 
+void RespClient::log_in(const std::string& user, const std::string& password) {
+  awaits_login_ = !password.empty();
+  if (awaits_login_) request_text::append(queued_, auth_command(user, password));
+}
+
 void RespClient::connect(const std::string& host, std::uint16_t port, const DialWay& way) {
+  count_down();
   dialer_ = std::make_shared<Dialer>(stream_.executor(), way);
   dialer_->start(host, port, [self = shared_from_this()](DialEnd end, LoopStream stream, const auto& why) {
     self->dialer_.reset();
@@ -26,22 +58,41 @@ void RespClient::connect(const std::string& host, std::uint16_t port, const Dial
     self->stream_ = std::move(stream);
     self->flush();
     if (self->owner_ != nullptr) self->owner_->on_socket_up();
+    if (self->reader_) self->await_readable();
+  });
+}
+
+void RespClient::count_down(int ticks) {
+  if (timeout_ == milliseconds{0} || owner_ == nullptr) return;
+  if (ticks == 0 && !stream_.is_open()) return fail(Failure::kConnectTimeout, {});
+  if (ticks == 0) return fail(unsent() != 0 ? Failure::kWrite : Failure::kRead, {});
+  timer_ = std::make_shared<asio::steady_timer>(stream_.executor(), nanoseconds(timeout_) / kTimeoutTicks);
+  // Destroying a timer does not stop a handler that is already queued, so the handler checks for that.
+  timer_->async_wait([self = shared_from_this(), timer = std::weak_ptr(timer_), ticks](const auto&) {
+    if (!timer.expired()) self->count_down(ticks - 1);
   });
 }
 
 void RespClient::close() {
+  timer_.reset();
   owner_ = nullptr;
   borrowed_ = {};
   stream_.close();
   if (dialer_ != nullptr) std::exchange(dialer_, nullptr)->cancel();
 }
 
-void RespClient::fail(Failure failure, const std::string& why) {
+bool RespClient::set_failure(Failure failure, const std::string& cause) {
+  failure_ = failure;
+  why_ = describe_client_failure(failure, cause);
+  return false;
+}
+
+void RespClient::fail(Failure failure, const std::string& cause) {
   Owner* const owner = owner_;
   if (owner == nullptr) return;
-  failure_ = failure;
+  set_failure(failure, cause);
   close();
-  owner->on_socket_down(why);
+  owner->on_socket_down(why_);
 }
 
 void RespClient::fail_later(Failure failure, std::string why) {
@@ -52,6 +103,13 @@ void RespClient::fail_later(Failure failure, std::string why) {
 void RespClient::send(std::string_view bytes) {
   if (owner_ == nullptr) return;
   queued_ += bytes;
+  flush();
+}
+
+void RespClient::send_command(const std::vector<std::string>& arguments) {
+  if (owner_ == nullptr) return;
+  if (awaited_replies_++ == 0) count_down();
+  request_text::append(queued_, arguments);
   flush();
 }
 
@@ -101,12 +159,6 @@ void RespClient::read(std::span<char> into) {
   asio::post(stream_.executor(), [self = shared_from_this()] { self->receive(); });
 }
 
-void RespClient::read_replies(std::size_t max_bytes, std::size_t max_elements) {
-  reader_.emplace(max_bytes, max_elements);
-  into_ = {};
-  await_readable();
-}
-
 void RespClient::await_readable() {
   if (owner_ == nullptr || std::exchange(awaits_input_, true)) return;
   stream_.when_readable([self = shared_from_this()](const asio::error_code& error) {
@@ -122,36 +174,39 @@ void RespClient::receive() {
   asio::error_code error;
   const std::string_view bytes(buffer.data(), stream_.read(buffer, error));
   if (would_block(error)) return await_readable();
-  if (error) return fail(Failure::kRead, error == asio::error::eof ? "connection lost" : error.message());
+  if (error) return fail(Failure::kRead, cause_of(error));
   filled_buffer_ = bytes.size() == into_.size();
   if (reader_) {
-    // The callback for one reply may close the client, in which case the remaining replies are dropped.
-    const auto parsed = reader_->read(bytes, [this](const Reply& reply) {
-      if (owner_ != nullptr) owner_->on_socket_reply(reply);
-    });
-    if (!parsed) return fail(Failure::kRead, parsed.error().message());
+    const auto parsed = reader_->read(bytes, [this](const Reply& reply) { deliver(reply); });
+    if (!parsed) return fail(Failure::kProtocol, parsed.error().message());
   } else {
     owner_->on_socket_read(bytes);
   }
   if (into_.empty()) await_readable();
 }
 
+void RespClient::deliver(const Reply& reply) {
+  // The callback for one reply may close the client, in which case the remaining replies are dropped.
+  if (owner_ == nullptr) return;
+  if (awaits_login_ && refuses_login(reply)) return fail(Failure::kLogin, reply.text);
+  if (std::exchange(awaits_login_, false)) return;
+  if (awaited_replies_ > 0) --awaited_replies_;
+  awaited_replies_ > 0 ? count_down() : timer_.reset();
+  owner_->on_socket_reply(reply);
+}
+
 bool RespClient::connect_blocking(const std::string& host, std::uint16_t port, const DialWay& way,
                                   MonoTime deadline) {
   DialledNow dialled = dial_now(stream_.executor(), host, port, way, deadline);
-  if (dialled.end != DialEnd::kConnected) failure_ = dial_failure(dialled.end);
   stream_ = LoopStream(stream_.executor(), std::move(dialled.stream));
-  return stream_.is_open();
+  return stream_.is_open() || set_failure(dial_failure(dialled.end), dialled.why);
 }
 
 bool RespClient::send_blocking(std::string_view head, std::string_view body, MonoTime deadline) {
   borrowed_ = {head, body};
-  while (!write_borrowed()) {
-    if (borrowed_size() == 0) return true;
-    if (!stream_.stream().wait_writable(deadline)) break;
-  }
-  failure_ = Failure::kWrite;
-  return false;
+  asio::error_code error = write_borrowed();
+  while (!error && borrowed_size() != 0 && stream_.stream().wait_writable(deadline)) error = write_borrowed();
+  return (!error && borrowed_size() == 0) || set_failure(Failure::kWrite, cause_of(error));
 }
 
 std::string_view RespClient::read_blocking(std::span<char> into, MonoTime deadline) {
@@ -160,8 +215,29 @@ std::string_view RespClient::read_blocking(std::span<char> into, MonoTime deadli
     const std::size_t size = stream_.read(into, error);
     if (!error) return {into.data(), size};
   } while (would_block(error) && stream_.stream().wait_readable(deadline));
-  failure_ = Failure::kRead;
+  set_failure(Failure::kRead, cause_of(error));
   return {};
+}
+
+bool RespClient::receive_blocking(std::vector<Reply>& replies, std::size_t count, std::span<char> buffer,
+                                  MonoTime deadline) {
+  while (reader_ && replies.size() < count) {
+    const std::string_view input = read_blocking(buffer, deadline);
+    if (input.empty()) return false;
+    const auto parsed = reader_->read(input, [&](const Reply& reply) { replies.push_back(reply); });
+    if (!parsed) return set_failure(Failure::kProtocol, parsed.error().message());
+  }
+  return replies.size() >= count;
+}
+
+bool RespClient::log_in_blocking(const std::string& user, const std::string& password, MonoTime deadline) {
+  log_in(user, password);
+  if (!std::exchange(awaits_login_, false)) return true;
+  std::array<char, kReadSize> buffer;
+  std::vector<Reply> replies;
+  return send_blocking(std::exchange(queued_, {}), {}, deadline) &&
+         receive_blocking(replies, 1, buffer, deadline) &&
+         (!refuses_login(replies[0]) || set_failure(Failure::kLogin, replies[0].text));
 }
 
 }  // namespace skein

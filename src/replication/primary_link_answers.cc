@@ -10,6 +10,7 @@
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/replication/valkey_version.h>
+#include <skein/resp/login.h>
 #include <skein/resp/missing_right.h>
 #include <skein/resp/request_text.h>
 
@@ -27,12 +28,6 @@ constexpr std::int64_t kMaxOffset = std::int64_t{1} << 62;
 bool starts_with_any(std::string_view line, std::initializer_list<std::string_view> beginnings) {
   return std::any_of(beginnings.begin(), beginnings.end(),
                      [&](std::string_view b) { return line.starts_with(b); });
-}
-
-// The primary has no password, which is no reason to stay away: 7.0's words, and those before 6.0.
-bool says_no_password_needed(std::string_view line) {
-  return line.find("without any password configured") != std::string_view::npos ||
-         line.find("no password is set") != std::string_view::npos;
 }
 
 }  // namespace
@@ -103,11 +98,7 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   std::vector<Question> open;
   std::string bytes;
   if (!settings_.password.empty()) {
-    if (settings_.user.empty()) {
-      request_text::append(bytes, {"AUTH", settings_.password});
-    } else {
-      request_text::append(bytes, {"AUTH", settings_.user, settings_.password});
-    }
+    request_text::append(bytes, auth_command(settings_.user, settings_.password));
     open.push_back(Question::kAuth);
   }
   request_text::append(bytes, {"REPLCONF", "listening-port", fmt::format("{}", settings_.listening_port)});

@@ -22,9 +22,6 @@ void append_word(std::string& to, std::string_view word) {
   to.append("\r\n", kTailRoom);
 }
 
-void append(std::string& to, std::initializer_list<std::string_view> words) {
-  append_head(to, '*', words.size());
-  for (const std::string_view word : words) append_word(to, word);
-}
+void append(std::string& to, std::initializer_list<std::string_view> words) { append<>(to, words); }
 
 }  // namespace skein::request_text

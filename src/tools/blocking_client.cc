@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/base/text.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/resp/request_text.h>
 
@@ -37,62 +36,47 @@ Result<Login> parse_login(const std::string& named, const Settings& settings) {
   return login;
 }
 
-void append_command(std::string& bytes, const BlockingClient::Words& words) {
-  request_text::append_head(bytes, '*', words.size());
-  for (const std::string_view word : words) request_text::append_word(bytes, word);
-}
-
 Result<void> BlockingClient::connect(const Login& login, const ServerAddress& address) {
   constexpr seconds kConnectTimeout{10};
   if (login.tls != nullptr) Tls::of(loop_.get_executor()).use(login.tls);
+  client_.read_replies(kLargestReply, kMostReplyParts);
   if (!client_.connect_blocking(address.host, address.port, {.uses_tls = login.tls != nullptr},
-                                read_boot_clock() + kConnectTimeout)) {
-    if (client_.failure() == RespClient::Failure::kResolve) return Error("cannot resolve the host name");
-    if (client_.failure() == RespClient::Failure::kHandshake) return Error("the TLS handshake failed");
-    return Error("the connection was refused or timed out");
-  }
-  if (login.password.empty()) return {};
-  const auto replies =
-      ask({login.user.empty() ? Words{"AUTH", login.password} : Words{"AUTH", login.user, login.password}});
-  if (!replies) return replies.error();
-  // A server without a password rejects AUTH but still executes commands.
-  const Reply& reply = replies->front();
-  if (reply.kind != Reply::Kind::kError || reply.text.starts_with("ERR AUTH")) return {};
-  return Error("AUTH failed with " + quote(reply.text));
+                                read_boot_clock() + kConnectTimeout) ||
+      !client_.log_in_blocking(login.user, login.password, read_boot_clock() + timeout_))
+    return last_error();
+  has_replied_ = !login.password.empty();
+  return {};
 }
 
-Error BlockingClient::lost_connection() const {
-  return Error(has_replied_ ? "the connection was lost or timed out. See that server's log"
-                            : "the connection was lost or timed out; check whether that port requires TLS");
+Error BlockingClient::last_error() const {
+  using Failure = RespClient::Failure;
+  if (client_.failure() != Failure::kRead && client_.failure() != Failure::kWrite)
+    return Error(client_.why());
+  return Error(client_.why() +
+               (has_replied_ ? ". See that server's log" : "; check whether that port requires TLS"));
 }
 
 Result<void> BlockingClient::send(std::string_view bytes) {
-  if (!client_.send_blocking(bytes, {}, read_boot_clock() + timeout_)) return lost_connection();
+  if (!client_.send_blocking(bytes, {}, read_boot_clock() + timeout_)) return last_error();
   return {};
 }
 
 Result<std::string_view> BlockingClient::read() {
   const std::string_view input = client_.read_blocking(buffer_, read_boot_clock() + timeout_);
-  if (input.empty()) return lost_connection();
+  if (input.empty()) return last_error();
   return input;
 }
 
 Result<std::vector<Reply>> BlockingClient::receive(std::size_t count) {
-  const MonoTime deadline = read_boot_clock() + timeout_;
   std::vector<Reply> replies;
-  while (replies.size() < count) {
-    const std::string_view input = client_.read_blocking(buffer_, deadline);
-    if (input.empty()) return lost_connection();
-    const auto parsed = reader_.read(input, [&](const Reply& reply) { replies.push_back(reply); });
-    if (!parsed) return parsed.error().within("the server sent an invalid reply");
-    has_replied_ = true;
-  }
+  if (!client_.receive_blocking(replies, count, buffer_, read_boot_clock() + timeout_)) return last_error();
+  has_replied_ = true;
   return replies;
 }
 
 Result<std::vector<Reply>> BlockingClient::ask(const std::vector<Words>& requests) {
   std::string bytes;
-  for (const Words& words : requests) append_command(bytes, words);
+  for (const Words& words : requests) request_text::append(bytes, words);
   if (auto sent = send(bytes); !sent) return sent.error();
   return receive(requests.size());
 }

@@ -52,16 +52,13 @@ class BlockingClient {
   static constexpr std::size_t kMostReplyParts = std::size_t{1} << 20;
   static constexpr std::size_t kReadSize = std::size_t{256} << 10;
 
-  [[nodiscard]] Error lost_connection() const;
+  [[nodiscard]] Error last_error() const;
 
   seconds timeout_;
   bool has_replied_ = false;
   asio::io_context loop_;
   RespClient client_{loop_.get_executor()};
-  ReplyReader reader_{kLargestReply, kMostReplyParts};
   std::vector<char> buffer_ = std::vector<char>(kReadSize);
 };
-
-void append_command(std::string& bytes, const BlockingClient::Words& words);
 
 }  // namespace skein

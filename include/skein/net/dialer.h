@@ -75,6 +75,7 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
 struct DialledNow {
   DialEnd end = DialEnd::kNoConnection;
   ByteStream stream;
+  std::string why = {};  // As for Dialer::Done, but only after kNoConnection and kNoHandshake.
 };
 [[nodiscard]] DialledNow dial_now(const asio::any_io_executor& executor, const std::string& host,
                                   std::uint16_t port, const DialWay& way, MonoTime deadline);

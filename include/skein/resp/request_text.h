@@ -40,6 +40,11 @@ inline char* write_word(char* to, std::string_view word) {
 void append_head(std::string& to, char sign, std::size_t number);
 void append_word(std::string& to, std::string_view word);
 // Appends a complete command to `to`.
+template <typename Words>
+void append(std::string& to, const Words& words) {
+  append_head(to, '*', words.size());
+  for (const std::string_view word : words) append_word(to, word);
+}
 void append(std::string& to, std::initializer_list<std::string_view> words);
 
 }  // namespace skein::request_text

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/resp/login.h>
 #include <skein/sentinel/hello.h>
 
 namespace skein::sentinel {
@@ -118,12 +119,7 @@ void Links::send_handshake(Instance& instance, Channel channel) {
   const std::string& own =
       state_.settings.password.empty() ? state_.settings.requirepass : state_.settings.password;
   const std::string& password = is_server ? instance.shard.settings.password : own;
-  if (!password.empty()) {
-    std::vector<std::string> words{"AUTH"};
-    if (!user.empty()) words.push_back(user);
-    words.push_back(password);
-    send(instance, channel, ReplyUse::kNone, std::move(words));
-  }
+  if (!password.empty()) send(instance, channel, ReplyUse::kNone, auth_command(user, password));
   send(instance, channel, ReplyUse::kNone,
        {"CLIENT", "SETNAME",
         fmt::format("sentinel-{}-{}", state_.run_id.substr(0, 8),

@@ -124,14 +124,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     node_->log.notice(fmt::format(
         "Asking {} to take over as primary, because that replica has the data that this node has lost",
         name));
-    takeover_request_ = TakeoverRequest::send(
-        node_->loop,
-        {.host = whom.ip,
-         .port = whom.port,
-         .way = {.source = node_->config->bind_source_addr, .uses_tls = node_->config->tls_replication},
-         .user = node_->config->masteruser,
-         .password = node_->config->masterauth,
-         .without_primary = true},
+    takeover_request_ = std::make_unique<TakeoverRequest>(
+        node_->loop, node_->config.settings(), whom.ip, whom.port, /*force=*/true,
         [this, name](const std::string& why) {
           node_->log.warning(fmt::format("The request for replica {} to take over failed: {}", name, why));
         });
@@ -146,7 +140,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
  private:
   // The pending request that asks a replica to take over because this node has lost its data.
-  std::shared_ptr<TakeoverRequest> takeover_request_;
+  std::unique_ptr<TakeoverRequest> takeover_request_;
 };
 
 }  // namespace

@@ -66,14 +66,11 @@ void HandoverInCluster::on_handover_ended(const HandoverEnded& outcome) {
 void HandoverInCluster::ask_to_take_over(const HandoverEnded::AskAsClient& target) {
   const std::string name = fmt::format("{}:{}", target.ip, target.port);
   parts_.log.notice(fmt::format("Asking {} to take over as primary", name));
-  takeover_request_ = TakeoverRequest::send(
-      parts_.loop,
-      {.host = target.ip,
-       .port = target.port,
-       .way = {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication},
-       .user = parts_.config->masteruser,
-       .password = parts_.config->masterauth},
-      [this, name](const std::string& why) { on_not_handed_over(fmt::format("{}: {}", name, why)); });
+  takeover_request_ =
+      std::make_shared<TakeoverRequest>(parts_.loop, parts_.config.settings(), target.ip, target.port,
+                                        /*force=*/false, [this, name](const std::string& why) {
+                                          on_not_handed_over(fmt::format("{}: {}", name, why));
+                                        });
 }
 
 void HandoverInCluster::on_cluster_changed() {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/resp/request_text.h>
 #include <skein/services/migration_actions.h>
 
 namespace skein {
@@ -13,25 +14,18 @@ namespace {
 // An error is one line; more than this without an end is none.
 constexpr std::size_t kLongestLine = 64UL * 1024;
 
-void add_bulk(std::string& out, std::string_view word) {
-  out += fmt::format("${}\r\n{}\r\n", word.size(), word);
-}
-
 }  // namespace
 
 MigrationExchange::MigrationExchange(const Migration& migration, std::optional<std::int64_t> selected)
     : migration_(migration) {
   if (migration.password) {
-    head_ += migration.user ? "*3\r\n" : "*2\r\n";
-    add_bulk(head_, "AUTH");
-    if (migration.user) add_bulk(head_, *migration.user);
-    add_bulk(head_, *migration.password);
+    // Unlike in auth_command(), an empty user name is sent as the client gave it.
+    migration.user ? request_text::append(head_, {"AUTH", *migration.user, *migration.password})
+                   : request_text::append(head_, {"AUTH", *migration.password});
     ++head_answers_;
   }
   if (selected != migration.target_db) {
-    head_ += "*2\r\n";
-    add_bulk(head_, "SELECT");
-    add_bulk(head_, fmt::format("{}", migration.target_db));
+    request_text::append(head_, {"SELECT", fmt::format("{}", migration.target_db)});
     ++head_answers_;
   }
   arrived_.reserve(migration.keys.size());

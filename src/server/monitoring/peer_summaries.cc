@@ -25,8 +25,8 @@ void take_summary(PeerSummaries::Peer& peer, const Reply& reply) {
   if (!std::exchange(peer.is_waiting, false)) return fail_peer(peer, "The node sent an unexpected reply");
   if (reply.kind == Reply::Kind::kError) {
     const bool is_unsupported = reply.text.starts_with("ERR unknown");
-    return fail_peer(peer,
-                     is_unsupported ? "This version does not report figures" : NodeClient::explain(reply));
+    return fail_peer(peer, is_unsupported ? "This version does not report figures"
+                                          : explain_peer_error(reply.text));
   }
   if (!reply.text.starts_with('{') || reply.text.find('\0') != std::string::npos ||
       !nlohmann::json::accept(reply.text))
@@ -51,8 +51,6 @@ void PeerSummaries::refresh(const ClusterNode& node, MonoTime now) {
     if (index == kSelf || other.in_handshake() || node.is_hearsay(index) || !other.address.is_known()) return;
     Peer& peer = peers_[other.id];
     const nanoseconds waited = peer.asked_at ? now - *peer.asked_at : nanoseconds::max();
-    if (peer.is_waiting && waited > kSummaryTimeout)
-      fail_peer(peer, "The node does not answer on its client port");
     if (!peer.is_waiting && !other.has_failed() && waited >= interval_for(topology.node_count()))
       ask(node, other, peer, now);
   });
@@ -62,9 +60,11 @@ void PeerSummaries::ask(const ClusterNode& self, const Node& node, Peer& peer, M
   if (peer.client == nullptr) {
     peer.client = std::make_unique<NodeClient>(
         loop_, settings_, self, node,
-        NodeClient::Callbacks{.on_reply = [&peer](const Reply& reply) { take_summary(peer, reply); },
-                              .on_failed = [&peer](const std::string& why) { fail_peer(peer, why); }});
-    peer.client->limit_replies(kMaxSummaryBytes);
+        NodeClient::Options{.on_reply = [&peer](const Reply& reply) { take_summary(peer, reply); },
+                            .on_failed =
+                                [&peer](const std::string& why) { fail_peer(peer, explain_peer_error(why)); },
+                            .timeout = kSummaryTimeout,
+                            .max_reply_bytes = kMaxSummaryBytes});
   }
   peer.client->send_command({"CLUSTER", "SUMMARY"});
   peer.asked_at = now;

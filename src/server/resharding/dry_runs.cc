@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <skein/base/clock.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/clients/turn.h>
@@ -138,7 +137,7 @@ void DryRuns::probe_permission(Run& run, const NodeId& id, const std::vector<std
 
 void DryRuns::report_error(Run& run, const NodeId& id, const Reply& error) const {
   run.reports[id].problems.insert(fmt::format("{}: A request to {} failed: {}", name_of(node().id()),
-                                              name_of(id), NodeClient::explain(error)));
+                                              name_of(id), explain_peer_error(error.text)));
 }
 
 void DryRuns::report_unchecked(Run& run, const NodeId& id) const {
@@ -149,7 +148,6 @@ void DryRuns::report_unchecked(Run& run, const NodeId& id) const {
 
 void DryRuns::ask(Run& run, const NodeId& id, const std::vector<std::string>& command, OnReply on_reply) {
   Connection& connection = run.connections[id];
-  if (connection.pending.empty()) connection.heard_at = read_boot_clock();
   connection.pending.push_back(std::move(on_reply));
   const NodeIndex index = node().topology().find(id);
   if (index.is_none() || !node().topology().node(index).address.is_known())
@@ -158,17 +156,15 @@ void DryRuns::ask(Run& run, const NodeId& id, const std::vector<std::string>& co
   if (connection.client == nullptr) {
     const auto on_next = [&connection](const Reply& reply) {
       if (connection.pending.empty()) return;
-      connection.heard_at = read_boot_clock();
       const OnReply next = std::move(connection.pending.front());
       connection.pending.pop_front();
       next(reply);
     };
-    const auto on_failed = [&connection](const std::string& reason) {
-      connection.failure = "no connection: " + reason;
-    };
-    connection.client =
-        std::make_unique<NodeClient>(parts_.loop, parts_.settings, node(), node().topology().node(index),
-                                     NodeClient::Callbacks{.on_reply = on_next, .on_failed = on_failed});
+    const auto on_failed = [&connection](const std::string& reason) { connection.failure = reason; };
+    const seconds timeout = run.plan.empty() ? kStepCheckTimeout : 2 * kStepCheckTimeout;
+    connection.client = std::make_unique<NodeClient>(
+        parts_.loop, parts_.settings, node(), node().topology().node(index),
+        NodeClient::Options{.on_reply = on_next, .on_failed = on_failed, .timeout = timeout});
   }
   connection.client->send_command(command);
 }
@@ -187,11 +183,7 @@ void DryRuns::poll_later() {
 }
 
 bool DryRuns::settle(Run& run) {
-  const seconds timeout = run.plan.empty() ? kStepCheckTimeout : 2 * kStepCheckTimeout;
   for (auto& [id, connection] : run.connections) {
-    if (connection.failure.empty() && !connection.pending.empty() &&
-        read_boot_clock() - connection.heard_at > timeout)
-      connection.failure = "it did not answer in time";
     if (connection.failure.empty()) continue;
     connection.client.reset();
     for (const OnReply& on_reply : std::exchange(connection.pending, {}))

@@ -41,7 +41,6 @@ class DryRuns {
   struct Connection {
     std::unique_ptr<NodeClient> client;
     std::deque<OnReply> pending;
-    MonoTime heard_at{};
     std::string failure;
   };
   struct Run {

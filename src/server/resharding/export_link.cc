@@ -32,12 +32,12 @@ ExportLink::ExportLink(Parts parts, const MigrationJob& job)
   const Topology& topology = parts_.node.topology();
   client_ = std::make_unique<NodeClient>(
       parts_.loop, parts_.settings, parts_.node, topology.node(topology.find(job.target)),
-      NodeClient::Callbacks{.on_reply = [this](const Reply& reply) { on_reply(reply); },
-                            .on_failed =
-                                [this](const std::string& why) {
-                                  fail("the connection to the target failed: " + why);
-                                },
-                            .on_written = [this] { on_written(); }});
+      NodeClient::Options{.on_reply = [this](const Reply& reply) { on_reply(reply); },
+                          .on_failed =
+                              [this](const std::string& why) {
+                                fail("the connection to the target failed: " + explain_peer_error(why));
+                              },
+                          .on_written = [this] { on_written(); }});
   std::vector<std::string> establish{"CLUSTER",        "SYNCSLOTS", "ESTABLISH",  "SOURCE",
                                      job.source.str(), "NAME",      job.id.str(), "SLOTSRANGE"};
   const SlotRuns runs(slots_.wire());
@@ -67,8 +67,8 @@ void ExportLink::on_reply(const Reply& reply) {
   if (reply.kind == Reply::Kind::kError) {
     const bool is_busy = reply.text.starts_with("TRYAGAIN") || reply.text.starts_with("BUSY");
     if (stage_ != Stage::kEstablishing || !is_busy)
-      return fail("the target replied: " + NodeClient::explain(reply));
-    return parts_.listener.on_link_message(LinkMessage::kBusy, NodeClient::explain(reply));
+      return fail("the target replied: " + explain_peer_error(reply.text));
+    return parts_.listener.on_link_message(LinkMessage::kBusy, explain_peer_error(reply.text));
   }
   if (stage_ == Stage::kEstablishing && reply.kind == Reply::Kind::kStatus) {
     stage_ = Stage::kAccepted;

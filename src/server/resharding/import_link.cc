@@ -23,8 +23,7 @@ ImportLink::ImportLink(Parts parts, Session& client, const SlotBitmap& slots, Mo
 
 void ImportLink::push(std::span<const std::string_view> words) {
   std::string bytes;
-  request_text::append_head(bytes, '*', words.size());
-  for (const std::string_view word : words) request_text::append_word(bytes, word);
+  request_text::append(bytes, words);
   client_.begin_push().append(bytes);
 }
 

@@ -146,7 +146,7 @@ void Rebalancer::pair_next() {
     // Two nodes that have just joined may not know each other yet.
     if (is_unknown_node(reply) && pairing_retries_++ < kPairingTimeout / kStatusInterval)
       return after(kStatusInterval, [this] { next_step(); });
-    finish(State::kFailed, message_ + " failed: " + NodeClient::explain(reply));
+    finish(State::kFailed, message_ + " failed: " + explain_peer_error(reply.text));
   });
 }
 
@@ -183,7 +183,7 @@ void Rebalancer::start_job() {
     command.insert(command.end(), {std::to_string(first.value), std::to_string(last.value)});
   command.insert(command.end(), {"NODE", job.target.str()});
   ask(job.source, command, [this](const Reply& reply) {
-    if (reply.kind == Reply::Kind::kError) return on_job_state("failed", NodeClient::explain(reply));
+    if (reply.kind == Reply::Kind::kError) return on_job_state("failed", explain_peer_error(reply.text));
     await_job(read_boot_clock() + kStatusInterval);
   });
 }
@@ -201,7 +201,7 @@ void Rebalancer::await_job(MonoTime ask_at) {
     }
     if (!has_moved(job) && read_boot_clock() < ask_at) return await_job(ask_at);
     ask(job.source, {"CLUSTER", "GETSLOTMIGRATIONS"}, [this](const Reply& reply) {
-      if (reply.kind == Reply::Kind::kError) return on_job_state("failed", NodeClient::explain(reply));
+      if (reply.kind == Reply::Kind::kError) return on_job_state("failed", explain_peer_error(reply.text));
       const std::string ranges = format_slot_ranges(jobs_.front().slots, ' ');
       for (const Reply& entry : reply.parts) {
         if (entry.field("operation") == "EXPORT" && entry.field("slot_ranges") == ranges)
@@ -288,7 +288,7 @@ void Rebalancer::forget_next() {
   removals_.pop_front();
   ask(member, {"CLUSTER", "FORGET", removed.str()}, [this, id = member](const Reply& reply) {
     if (reply.kind == Reply::Kind::kError && !is_unknown_node(reply)) {
-      failed_removals_ += fmt::format(" {} ({})", name_of(id), NodeClient::explain(reply));
+      failed_removals_ += fmt::format(" {} ({})", name_of(id), explain_peer_error(reply.text));
       std::erase_if(removals_, [&](const auto& removal) { return removal.first == id; });
     }
     forget_next();
@@ -308,12 +308,12 @@ void Rebalancer::ask(const NodeId& id, const std::vector<std::string>& command, 
     client_node_ = id;
     client_ =
         std::make_unique<NodeClient>(parts_.loop, parts_.settings, node(), topology.node(topology.find(id)),
-                                     NodeClient::Callbacks{.on_reply =
-                                                               [this](const Reply& reply) { answer(reply); },
-                                                           .on_failed = on_failed});
+                                     NodeClient::Options{.on_reply =
+                                                             [this](const Reply& reply) { answer(reply); },
+                                                         .on_failed = on_failed,
+                                                         .timeout = kCommandTimeout});
   }
   client_->send_command(command);
-  after(kCommandTimeout, [on_failed] { on_failed("the node did not answer in time"); });
 }
 
 void Rebalancer::answer(const Reply& reply) {

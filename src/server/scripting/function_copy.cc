@@ -13,7 +13,6 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/resp/reply_errors.h>
-#include <skein/resp/request_text.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
@@ -42,37 +41,25 @@ bool FunctionCopy::is_needed() const {
 }
 
 void FunctionCopy::start_attempt() {
-  disconnect();
+  client_.reset();
   const ClusterNode& node = parts_.role.cluster().node();
   const std::vector<NodeIndex> sources = node.primaries_with_functions();
   if (!is_needed() || sources.empty()) return;
   const Node& source = node.topology().node(sources[attempts_++ % sources.size()]);
   source_ = name_node(source);
-  timer_.expires_after(kFunctionCopyTimeout);
-  timer_.async_wait([this](const asio::error_code& cancelled) {
-    if (!cancelled && socket_ != nullptr) retry_later("timed out");
-  });
-  socket_ = std::make_shared<RespClient>(parts_.loop.get_executor(), this);
-  socket_->connect(source.address.ip, source.address.port_for(node.settings().replication_port_kind()),
-                   {.source = parts_.config->bind_source_addr, .uses_tls = parts_.config->tls_replication});
+  timer_.cancel();
+  client_ = std::make_unique<NodeClient>(
+      parts_.loop, parts_.config.settings(), node, source,
+      NodeClient::Options{.on_reply = [this](const Reply& reply) { on_reply(reply); },
+                          .on_failed = [this](const std::string& why) { retry_later(why); },
+                          .timeout = kFunctionCopyTimeout,
+                          .max_reply_bytes = parts_.config->proto_max_bulk_len,
+                          .max_reply_elements = 1});
+  client_->send_command({"FUNCTION", "DUMP"});
 }
 
-void FunctionCopy::on_socket_up() {
-  const Settings& settings = parts_.config.settings();
-  std::string requests;
-  awaits_auth_reply_ = !settings.masterauth.empty();
-  if (awaits_auth_reply_) {
-    const std::string user = settings.masteruser.empty() ? "default" : settings.masteruser;
-    request_text::append(requests, {"AUTH", user, settings.masterauth});
-  }
-  request_text::append(requests, {"FUNCTION", "DUMP"});
-  socket_->send(requests);
-  socket_->read_replies(settings.proto_max_bulk_len, 1);
-}
-
-void FunctionCopy::on_socket_reply(const Reply& reply) {
-  if (std::exchange(awaits_auth_reply_, false) && reply.kind != Reply::Kind::kError) return;
-  disconnect();
+void FunctionCopy::on_reply(const Reply& reply) {
+  client_.reset();
   if (!is_needed()) return;
   if (const auto installed = install(reply); !installed) retry_later(installed.error().message());
 }
@@ -106,16 +93,11 @@ void FunctionCopy::retry_later(const std::string& why) {
         "or you load them with FUNCTION LOAD. The copy uses masteruser and masterauth, and needs +function|dump",
         source_, why));
   }
-  disconnect();
+  client_.reset();
   timer_.expires_after(kFunctionCopyRetry);
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (!cancelled) start_attempt();
   });
-}
-
-void FunctionCopy::disconnect() {
-  if (socket_ != nullptr) socket_->close();
-  socket_.reset();
 }
 
 }  // namespace skein

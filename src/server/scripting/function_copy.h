@@ -7,12 +7,11 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
-#include <skein/net/resp_client.h>
+#include "resharding/node_client.h"
 
 namespace skein {
 
@@ -23,7 +22,7 @@ class Log;
 class Role;
 struct NodeFacts;
 
-class FunctionCopy final : public RespClient::Owner {
+class FunctionCopy {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -35,7 +34,6 @@ class FunctionCopy final : public RespClient::Owner {
     Dispatcher& dispatcher;
   };
   explicit FunctionCopy(Parts parts) : parts_(parts), timer_(parts.loop) {}
-  ~FunctionCopy() override { disconnect(); }
 
   // Starts the copy if this node has just got its first slot, has no libraries, and another primary has
   // some. A failed copy is retried for as long as the last two hold. Requires cluster mode.
@@ -44,21 +42,17 @@ class FunctionCopy final : public RespClient::Owner {
  private:
   [[nodiscard]] bool is_needed() const;
   void start_attempt();
-  void on_socket_up() override;
-  void on_socket_reply(const Reply& reply) override;
-  void on_socket_down(const std::string& why) override { retry_later(why); }
+  void on_reply(const Reply& reply);
   [[nodiscard]] Result<void> install(const Reply& dump);
   void retry_later(const std::string& why);
-  void disconnect();
 
   Parts parts_;
-  asio::steady_timer timer_;  // The timeout of an attempt, or the delay before the next one.
+  asio::steady_timer timer_;  // The delay before the next attempt.
   bool was_spare_ = false;
   std::size_t attempts_ = 0;
   std::string source_;
   std::string last_error_;
-  std::shared_ptr<RespClient> socket_;
-  bool awaits_auth_reply_ = false;
+  std::unique_ptr<NodeClient> client_;
 };
 
 }  // namespace skein

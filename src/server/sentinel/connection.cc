@@ -12,12 +12,6 @@ void SentinelConnection::open(const std::string& host, std::uint16_t port, const
   client_->connect(host, port, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
 }
 
-void SentinelConnection::on_socket_up() {
-  constexpr std::size_t kMaxReplyBytes = 1024UL * 1024;  // A typical INFO reply has only a few kilobytes.
-  flush();
-  client_->read_replies(kMaxReplyBytes, max_elements_);
-}
-
 void SentinelConnection::send(std::vector<std::string> command) {
   queued_.push_back(std::move(command));
   if (client_->stream().is_open()) flush();
@@ -26,12 +20,11 @@ void SentinelConnection::send(std::vector<std::string> command) {
 void SentinelConnection::flush() {
   std::string bytes;
   for (auto& command : std::exchange(queued_, {})) {
-    request_text::append_head(bytes, '*', command.size());
     for (std::string& argument : command) {
       if (const std::size_t at = argument.find(sentinel::kOwnIp); at != std::string::npos)
         argument.replace(at, std::string_view(sentinel::kOwnIp).size(), client_->stream().local().ip);
-      request_text::append_word(bytes, argument);
     }
+    request_text::append(bytes, command);
   }
   client_->send(bytes);
 }

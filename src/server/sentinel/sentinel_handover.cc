@@ -40,7 +40,7 @@ void SentinelHandover::ask_next() {
   connection_ = std::make_shared<SentinelConnection>(
       loop_.get_executor(),
       SentinelConnection::Hooks{.on_reply = [this](const Reply& reply) { take(request_->on_reply(reply)); },
-                                .on_closed = [this] { skip_sentinel("the connection has failed"); }},
+                                .on_closed = [this](const std::string& why) { skip_sentinel(why); }},
       kMostParts);
   connection_->open(hello.host, static_cast<std::uint16_t>(hello.port), settings_);
   start_reply_timeout();

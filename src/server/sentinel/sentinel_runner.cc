@@ -148,7 +148,7 @@ void SentinelRunner::open(const sentinel::Open& open) {
   hooks.on_reply = [this, key](const Reply& reply) {
     carry_out(sentinel_.on_reply(key.first, key.second, reply, read_clocks()));
   };
-  hooks.on_closed = [this, key] {
+  hooks.on_closed = [this, key](const std::string& /*why*/) {
     connections_.erase(key);
     carry_out(sentinel_.on_closed(key.first, key.second, read_clocks()));
   };

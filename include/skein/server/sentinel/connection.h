@@ -18,13 +18,14 @@ class SentinelConnection final : public std::enable_shared_from_this<SentinelCon
  public:
   struct Hooks {
     std::function<void(const Reply&)> on_reply;
-    std::function<void()> on_closed;  // It is called once if the connection fails, but not after close().
+    // It is called once if the connection fails, but not after close().
+    std::function<void(const std::string& why)> on_closed;
   };
   // `max_elements` limits the size of a reply. The default fits SENTINEL MASTER, which has about 25 fields.
   SentinelConnection(const asio::any_io_executor& executor, Hooks hooks, std::size_t max_elements = 128)
-      : hooks_(std::move(hooks)),
-        client_(std::make_shared<RespClient>(executor, this)),
-        max_elements_(max_elements) {}
+      : hooks_(std::move(hooks)), client_(std::make_shared<RespClient>(executor, this)) {
+    client_->read_replies(kMaxReplyBytes, max_elements);
+  }
   ~SentinelConnection() override { close(); }
 
   void open(const std::string& host, std::uint16_t port, const Settings& settings);
@@ -33,15 +34,16 @@ class SentinelConnection final : public std::enable_shared_from_this<SentinelCon
   void close() { client_->close(); }
 
  private:
+  static constexpr std::size_t kMaxReplyBytes = 1024UL * 1024;  // A typical INFO reply has a few kilobytes.
+
   void flush();
-  void on_socket_up() override;
+  void on_socket_up() override { flush(); }
   // shared_from_this() keeps the hook alive while it runs, because it may release this connection.
   void on_socket_reply(const Reply& reply) override { shared_from_this()->hooks_.on_reply(reply); }
-  void on_socket_down(const std::string& /*why*/) override { shared_from_this()->hooks_.on_closed(); }
+  void on_socket_down(const std::string& why) override { shared_from_this()->hooks_.on_closed(why); }
 
   Hooks hooks_;
   std::shared_ptr<RespClient> client_;
-  std::size_t max_elements_;
   std::vector<std::vector<std::string>> queued_;
 };
 

@@ -226,7 +226,7 @@ void Replicas::State::doom(Follower& follower) {
   follower.doomed = true;
   changed_ = true;
   plan_.on_left(follower.session.id());
-  if (follower.question != nullptr) follower.question->cancel();
+  follower.question.reset();
   follower.checked.reset();
   follower.stream.reset();
   follower.payload.reset();

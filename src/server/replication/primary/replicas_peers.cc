@@ -83,8 +83,7 @@ bool Replicas::State::ask_port(Follower& follower) {
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
   if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kMaxProbes) return false;
   const DialWay way{.source = parts_.config->bind_source_addr, .uses_tls = follower.session.uses_tls};
-  follower.question = std::make_shared<VersionProbe>(parts_.loop.get_executor());
-  follower.question->ask(*place, way, [this, &follower](std::optional<RdbAudience> audience) {
+  const auto on_answer = [this, &follower](std::optional<RdbAudience> audience) {
     follower.question.reset();
     if (audience) {
       follower.is_presumed = false;
@@ -92,7 +91,8 @@ bool Replicas::State::ask_port(Follower& follower) {
     }
     admit(follower);
     remove_doomed();
-  });
+  };
+  follower.question = std::make_unique<VersionProbe>(parts_.loop.get_executor(), *place, way, on_answer);
   return true;
 }
 

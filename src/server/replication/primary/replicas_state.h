@@ -56,9 +56,6 @@ struct SyncSnapshot {
 struct Follower {
   Follower(Session& its_session, ClientConnection& its_connection)
       : session(its_session), connection(its_connection) {}
-  ~Follower() {
-    if (question != nullptr) question->cancel();
-  }
   Follower(const Follower&) = delete;
   Follower& operator=(const Follower&) = delete;
 
@@ -70,7 +67,7 @@ struct Follower {
   std::string asked_id;
   std::int64_t asked_byte = -1;
 
-  std::shared_ptr<VersionProbe> question;  // while its port is being asked
+  std::unique_ptr<VersionProbe> question;  // while its port is being asked
   RdbAudience audience;
   bool is_presumed = false;  // `audience` is neither told nor answered
   bool is_admitted = false;

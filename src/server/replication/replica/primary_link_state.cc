@@ -172,8 +172,7 @@ void PrimaryLink::State::acknowledge() {
   const std::string told = std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
   if (!holds_field_expiries(oldest)) words.insert(words.end(), {"capa", told});
   std::string request;
-  request_text::append_head(request, '*', words.size());
-  for (const std::string_view word : words) request_text::append_word(request, word);
+  request_text::append(request, words);
   socket_->send(std::move(request));
 }
 
