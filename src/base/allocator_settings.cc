@@ -20,7 +20,7 @@ Result<std::optional<std::int64_t>> allocator_number(const std::string&, std::op
 Result<std::string> allocator_text(const std::string&, const std::optional<std::string>&) {
   return Error(std::strerror(ENOENT));
 }
-Result<void> allocator_act(const std::string&) { return Error(std::strerror(ENOENT)); }
+Result<void> run_allocator_action(const std::string&) { return Error(std::strerror(ENOENT)); }
 
 #else
 
@@ -28,7 +28,7 @@ namespace {
 
 // The mallctl names whose values are strings. jemalloc does not report types, and reading a number as a
 // string would dereference an invalid pointer.
-constexpr std::array kTexts{
+constexpr std::array kStringSettings{
     std::string_view{"version"},          std::string_view{"config.malloc_conf"},
     std::string_view{"opt.dss"},          std::string_view{"opt.junk"},
     std::string_view{"opt.zero_realloc"}, std::string_view{"opt.percpu_arena"},
@@ -37,7 +37,7 @@ constexpr std::array kTexts{
 };
 
 bool is_text(std::string_view name) {
-  return std::find(kTexts.begin(), kTexts.end(), name) != kTexts.end() ||
+  return std::find(kStringSettings.begin(), kStringSettings.end(), name) != kStringSettings.end() ||
          (name.starts_with("arena.") && name.ends_with(".dss"));
 }
 
@@ -87,7 +87,7 @@ Result<std::string> allocator_text(const std::string& name, const std::optional<
   return before;
 }
 
-Result<void> allocator_act(const std::string& name) {
+Result<void> run_allocator_action(const std::string& name) {
   if (const int problem = mallctl(name.c_str(), nullptr, nullptr, nullptr, 0); problem != 0)
     return Error(std::strerror(problem));
   return {};

@@ -73,24 +73,24 @@ bool has_shadow_stack() {
 #endif
 
 // The saved execution context of either the fiber or its caller.
-struct StackSide {
+struct StackContext {
   void* top = nullptr;  // Stays null if swapcontext is used.
   const void* bottom = nullptr;
   std::size_t size = 0;
-  void* kept_by_asan = nullptr;
-  void* known_to_tsan = nullptr;
+  void* asan_fake_stack = nullptr;
+  void* tsan_fiber = nullptr;
   ucontext_t context{};
 };
 
 }  // namespace
 
 struct Fiber::State {
-  [[gnu::always_inline]] void change(StackSide& from, StackSide& to) {
+  [[gnu::always_inline]] void switch_stack(StackContext& from, StackContext& to) {
     if (__sanitizer_start_switch_fiber != nullptr)
-      __sanitizer_start_switch_fiber(&from.kept_by_asan, to.bottom, to.size);
+      __sanitizer_start_switch_fiber(&from.asan_fake_stack, to.bottom, to.size);
     if (__tsan_switch_to_fiber != nullptr) {
-      from.known_to_tsan = __tsan_get_current_fiber();
-      __tsan_switch_to_fiber(to.known_to_tsan, 0);
+      from.tsan_fiber = __tsan_get_current_fiber();
+      __tsan_switch_to_fiber(to.tsan_fiber, 0);
     }
 #ifdef SKEIN_OWN_SWITCH
     if (to.top != nullptr) {
@@ -101,32 +101,32 @@ struct Fiber::State {
 #else
     swapcontext(&from.context, &to.context);
 #endif
-    arrive(from, to);
+    finish_switch(from, to);
   }
-  static void arrive(StackSide& here, StackSide& left) {
+  static void finish_switch(StackContext& here, StackContext& left) {
     if (__sanitizer_finish_switch_fiber != nullptr)
-      __sanitizer_finish_switch_fiber(here.kept_by_asan, &left.bottom, &left.size);
+      __sanitizer_finish_switch_fiber(here.asan_fake_stack, &left.bottom, &left.size);
   }
 
-  [[noreturn]] static void serve(State* self) {
-    arrive(self->inside, self->outside);
+  [[noreturn]] static void fiber_main(State* self) {
+    finish_switch(self->inside, self->outside);
     for (;;) {
       self->work();
       self->is_paused = false;
-      self->change(self->inside, self->outside);
+      self->switch_stack(self->inside, self->outside);
     }
   }
 
   void prepare(char* bottom, std::size_t size) {
     inside.bottom = bottom;
     inside.size = size;
-    if (__tsan_create_fiber != nullptr) inside.known_to_tsan = __tsan_create_fiber(0);
+    if (__tsan_create_fiber != nullptr) inside.tsan_fiber = __tsan_create_fiber(0);
 #ifdef SKEIN_OWN_SWITCH
     if (!has_shadow_stack()) {
       // Build the initial frame for skein_switch_stack. From the top, it holds a null return address that
       // ends backtraces, the entry function, and six saved registers.
       void** const top = reinterpret_cast<void**>(bottom + size);
-      top[-2] = reinterpret_cast<void*>(serve);
+      top[-2] = reinterpret_cast<void*>(fiber_main);
       inside.top = static_cast<void*>(top - 8);
       return;
     }
@@ -136,7 +136,7 @@ struct Fiber::State {
     // makecontext passes only int arguments, so the pointer is split into two halves.
     const auto address = reinterpret_cast<std::uint64_t>(this);
     void (*const begin)(unsigned, unsigned) = [](unsigned high, unsigned low) {
-      serve(reinterpret_cast<State*>(std::uint64_t{high} << 32 | low));
+      fiber_main(reinterpret_cast<State*>(std::uint64_t{high} << 32 | low));
     };
     makecontext(&inside.context, reinterpret_cast<void (*)()>(begin), 2, static_cast<unsigned>(address >> 32),
                 static_cast<unsigned>(address));
@@ -144,8 +144,8 @@ struct Fiber::State {
 
   std::function<void()> work;
   char* memory = nullptr;
-  StackSide inside;
-  StackSide outside;
+  StackContext inside;
+  StackContext outside;
   bool is_paused = false;
 };
 
@@ -168,20 +168,20 @@ Fiber::Fiber(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 Fiber::~Fiber() {
   SKEIN_ASSERT(!state_->is_paused);
-  if (__tsan_destroy_fiber != nullptr) __tsan_destroy_fiber(state_->inside.known_to_tsan);
+  if (__tsan_destroy_fiber != nullptr) __tsan_destroy_fiber(state_->inside.tsan_fiber);
   if (__asan_unpoison_memory_region != nullptr)
     __asan_unpoison_memory_region(state_->memory + kStackGuard, state_->inside.size);
   munmap(state_->memory, kStackGuard + state_->inside.size);
 }
 
 bool Fiber::run() {
-  state_->change(state_->outside, state_->inside);
+  state_->switch_stack(state_->outside, state_->inside);
   return !state_->is_paused;
 }
 
 void Fiber::pause() {
   state_->is_paused = true;
-  state_->change(state_->inside, state_->outside);
+  state_->switch_stack(state_->inside, state_->outside);
 }
 
 }  // namespace skein

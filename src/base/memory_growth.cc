@@ -3,7 +3,7 @@
 #ifdef SKEIN_SANITIZED
 
 namespace skein {
-void make_new_pages_ahead() {}
+void enable_heap_prefaulting() {}
 }  // namespace skein
 
 #else
@@ -27,62 +27,63 @@ namespace {
 
 // The bytes to prefault at a time, which takes about 20 microseconds. Larger allocations are not prefaulted,
 // because they may be mostly spare capacity.
-constexpr std::size_t kAhead = 128UL * 1024;
+constexpr std::size_t kPrefaultBytes = 128UL * 1024;
 
 // jemalloc maps memory in regions, and allocates from the start of each. These variables hold the end of the
 // newest region and how far it has been prefaulted. A race between threads is harmless: a few pages are
 // prefaulted twice or not at all.
 std::atomic<std::uintptr_t> region_end{0};
-std::atomic<std::uintptr_t> made_to{0};
-std::atomic<bool> is_known_here{true};
+std::atomic<std::uintptr_t> prefaulted_end{0};
+std::atomic<bool> can_prefault{true};
 
 extent_hooks_t* original = nullptr;
 extent_hooks_t hooks;
 
-void* grow(extent_hooks_t* /*own*/, void* at, std::size_t size, std::size_t alignment, bool* zero,
-           bool* commit, unsigned arena) {
+void* alloc_extent(extent_hooks_t* /*own*/, void* at, std::size_t size, std::size_t alignment, bool* zero,
+                   bool* commit, unsigned arena) {
   void* const region = original->alloc(original, at, size, alignment, zero, commit, arena);
   if (region != nullptr) {
     const auto begin = reinterpret_cast<std::uintptr_t>(region);
     region_end = 0;
-    made_to = begin;
+    prefaulted_end = begin;
     region_end = begin + size;
   }
   return region;
 }
 
-void make_pages(std::uintptr_t begin, std::size_t size) {
+void prefault(std::uintptr_t begin, std::size_t size) {
   const std::uintptr_t end = begin + size;
   // Read this before `region_end`, so that the compare-exchange below fails if a new region starts in
   // between.
-  std::uintptr_t made = made_to;
+  std::uintptr_t prefaulted = prefaulted_end;
   const std::uintptr_t region = region_end;
-  if (end <= made || end > region) return;
-  const std::uintptr_t next = size > kAhead ? end : std::min(region, end + kAhead);
-  if (!made_to.compare_exchange_strong(made, next) || size > kAhead) return;
+  if (end <= prefaulted || end > region) return;
+  const std::uintptr_t next = size > kPrefaultBytes ? end : std::min(region, end + kPrefaultBytes);
+  if (!prefaulted_end.compare_exchange_strong(prefaulted, next) || size > kPrefaultBytes) return;
   const int error = errno;  // A successful allocation must not change errno.
-  made = std::max(made, begin);
-  if (::madvise(reinterpret_cast<void*>(made), next - made, MADV_POPULATE_WRITE) != 0 && errno == EINVAL)
-    is_known_here = false;
+  prefaulted = std::max(prefaulted, begin);
+  if (::madvise(reinterpret_cast<void*>(prefaulted), next - prefaulted, MADV_POPULATE_WRITE) != 0 &&
+      errno == EINVAL)
+    can_prefault = false;
   errno = error;
 }
 
-bool cut(extent_hooks_t* /*own*/, void* at, std::size_t size, std::size_t front, std::size_t rest,
-         bool committed, unsigned arena) {
-  if (is_known_here.load(std::memory_order_relaxed)) make_pages(reinterpret_cast<std::uintptr_t>(at), front);
+bool split_extent(extent_hooks_t* /*own*/, void* at, std::size_t size, std::size_t front, std::size_t rest,
+                  bool committed, unsigned arena) {
+  if (can_prefault.load(std::memory_order_relaxed)) prefault(reinterpret_cast<std::uintptr_t>(at), front);
   return original->split(original, at, size, front, rest, committed, arena);
 }
 
 }  // namespace
 
-void make_new_pages_ahead() {
+void enable_heap_prefaulting() {
   if (original != nullptr) return;
   const std::string name = "arena." + std::to_string(current_arena()) + ".extent_hooks";
   std::size_t size = sizeof original;
   if (mallctl(name.c_str(), static_cast<void*>(&original), &size, nullptr, 0) != 0) return;
   hooks = *original;
-  hooks.alloc = grow;
-  hooks.split = cut;
+  hooks.alloc = alloc_extent;
+  hooks.split = split_extent;
   extent_hooks_t* own = &hooks;
   mallctl(name.c_str(), nullptr, nullptr, static_cast<void*>(&own), sizeof own);
 }

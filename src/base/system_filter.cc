@@ -26,10 +26,10 @@ namespace {
 constexpr int kFirstOwnDescriptor = 3;
 
 // Makes the system call with arguments that give it no effect.
-void call_in_vain(RiskyCall call) {
+void probe_call(RiskyCall call) {
   switch (call) {
     case RiskyCall::kChangeOwner: ::syscall(SYS_fchown, -1, -1, -1); return;
-    case RiskyCall::kChooseProcessors: ::syscall(SYS_sched_setaffinity, 0, 0, nullptr); return;
+    case RiskyCall::kSetAffinity: ::syscall(SYS_sched_setaffinity, 0, 0, nullptr); return;
     case RiskyCall::kCloseRange: ::syscall(SYS_close_range, ~0U, ~0U, 0); return;
     case RiskyCall::kMemfdCreate: ::syscall(SYS_memfd_create, nullptr, 0); return;
     case RiskyCall::kIoRing:
@@ -53,7 +53,7 @@ std::optional<bool> child_survives(RiskyCall call) {
   char byte = 0;
   if (child == 0) {
     ::prctl(PR_SET_DUMPABLE, 0);  // Avoid a core dump if the filter kills this child.
-    call_in_vain(call);
+    probe_call(call);
     ::_exit(::write(ends[1], &byte, 1) == 1 ? 0 : 1);
   }
   ::close(ends[1]);

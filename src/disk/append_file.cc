@@ -19,7 +19,7 @@ namespace skein {
 Result<AppendFile> AppendFile::create(const std::string& path) { return open(path, O_CREAT | O_TRUNC); }
 Result<AppendFile> AppendFile::open(const std::string& path) { return open(path, 0); }
 
-bool AppendFile::is_held(const std::string& path) {
+bool AppendFile::is_locked(const std::string& path) {
   const Descriptor file(open_retrying(path, O_RDONLY));
   return file.is_open() && ::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
@@ -37,29 +37,31 @@ Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return Error("another server is writing to the file").within(path);
   if ((flags & O_TRUNC) != 0 && ::ftruncate(descriptor, 0) != 0) return system_error("truncate").within(path);
-  struct stat facts {};
-  if (::fstat(descriptor, &facts) != 0) return system_error("stat").within(path);
-  file.size_ = static_cast<std::uint64_t>(facts.st_size);
+  struct stat info {};
+  if (::fstat(descriptor, &info) != 0) return system_error("stat").within(path);
+  file.size_ = static_cast<std::uint64_t>(info.st_size);
   return file;
 }
 
 AppendFile::AppendFile(AppendFile&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)), size_(other.size_), has_half_(other.has_half_) {}
+    : descriptor_(std::exchange(other.descriptor_, -1)),
+      size_(other.size_),
+      has_partial_write_(other.has_partial_write_) {}
 
 AppendFile::~AppendFile() {
   if (descriptor_ >= 0) ::close(descriptor_);
 }
 
 Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
-  constexpr std::size_t kAtOnce = 64;
-  std::array<iovec, kAtOnce> parts;
-  if (has_half_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0)
+  constexpr std::size_t kMaxIovecs = 64;
+  std::array<iovec, kMaxIovecs> parts;
+  if (has_partial_write_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0)
     return Error(std::strerror(errno));
-  has_half_ = false;
+  has_partial_write_ = false;
   std::uint64_t at = size_;
   std::size_t skip = 0;  // The bytes of the first piece that are already written.
   while (!pieces.empty()) {
-    const std::size_t count = std::min(pieces.size(), kAtOnce);
+    const std::size_t count = std::min(pieces.size(), kMaxIovecs);
     for (std::size_t i = 0; i < count; ++i)
       parts[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
     parts[0] = {const_cast<char*>(pieces[0].data()) + skip, pieces[0].size() - skip};
@@ -69,7 +71,7 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
     if (written < 0) {
       const Error error(std::strerror(errno));  // The error omits the path, because it is sent to clients.
       // Roll back the partial write, so that readers do not see an incomplete record.
-      has_half_ = at > size_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0;
+      has_partial_write_ = at > size_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0;
       return error;
     }
     at += static_cast<std::uint64_t>(written);
@@ -85,8 +87,8 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
 }
 
 bool AppendFile::has_name() const {
-  struct stat facts {};
-  return ::fstat(descriptor_, &facts) != 0 || facts.st_nlink > 0;
+  struct stat info {};
+  return ::fstat(descriptor_, &info) != 0 || info.st_nlink > 0;
 }
 
 Result<void> AppendFile::sync() {

@@ -43,8 +43,8 @@ std::string parent_of(const std::string& path) {
 // device, and on overlayfs ordinary files have a different device than their directory.
 std::string mount_of(const std::string& path) {
   const Descriptor opened(open_retrying(path, O_PATH));
-  std::ifstream facts(fmt::format("/proc/self/fdinfo/{}", opened.get()));
-  for (std::string line; std::getline(facts, line);) {
+  std::ifstream info(fmt::format("/proc/self/fdinfo/{}", opened.get()));
+  for (std::string line; std::getline(info, line);) {
     if (line.starts_with("mnt_id:")) return line;
   }
   return {};
@@ -53,13 +53,13 @@ std::string mount_of(const std::string& path) {
 // Resolves symlinks to the final path, which need not exist. Returns nullopt for a link owned by another
 // non-root user, who could otherwise make this process create files anywhere.
 std::optional<std::string> follow_links(fs::path path) {
-  constexpr int kMostLinks = 40;
-  for (int i = 0; i < kMostLinks; ++i) {
-    struct stat facts {};
-    if (::lstat(path.c_str(), &facts) != 0)
+  constexpr int kMaxSymlinks = 40;
+  for (int i = 0; i < kMaxSymlinks; ++i) {
+    struct stat info {};
+    if (::lstat(path.c_str(), &info) != 0)
       return errno == ENOENT ? std::optional(path.string()) : std::nullopt;
-    if (S_ISREG(facts.st_mode)) return path.string();
-    if (!S_ISLNK(facts.st_mode) || (facts.st_uid != 0 && facts.st_uid != ::geteuid())) return std::nullopt;
+    if (S_ISREG(info.st_mode)) return path.string();
+    if (!S_ISLNK(info.st_mode) || (info.st_uid != 0 && info.st_uid != ::geteuid())) return std::nullopt;
     std::error_code failed;
     path = path.parent_path() / fs::read_symlink(path, failed);
     if (failed) return std::nullopt;
@@ -70,10 +70,9 @@ std::optional<std::string> follow_links(fs::path path) {
 // Identifies a file by inode, size and mtime. The inode is needed because a backup may have the same size and
 // mtime. If inode numbers are unstable, a save replaces the symlink instead of its target, which is safe.
 std::string stamp_of(const std::string& path) {
-  struct stat facts {};
-  if (::stat(path.c_str(), &facts) != 0) return {};
-  return fmt::format("({} {} {}.{})", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
-                     facts.st_mtim.tv_nsec);
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) return {};
+  return fmt::format("({} {} {}.{})", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
 
 Result<void> copy_from(const FileReader& source, std::uint64_t from, std::uint64_t until, int descriptor) {
@@ -108,30 +107,30 @@ Result<void> overwrite(const std::string& path, const FileReader& source) {
 
 }  // namespace
 
-bool can_write_folder(const std::string& folder) {
-  return ::access(folder.empty() ? "." : folder.c_str(), W_OK) == 0 || errno == ENOENT;
+bool can_write_directory(const std::string& directory) {
+  return ::access(directory.empty() ? "." : directory.c_str(), W_OK) == 0 || errno == ENOENT;
 }
 
 DumpTarget::DumpTarget(std::string name) : name_(std::move(name)), file_(name_) {
-  struct stat facts {};
-  if (::lstat(name_.c_str(), &facts) != 0) return;
-  if (S_ISREG(facts.st_mode) && mount_of(name_) != mount_of(parent_of(name_))) kind_ = Kind::kMounted;
-  if (!S_ISLNK(facts.st_mode)) return;
+  struct stat info {};
+  if (::lstat(name_.c_str(), &info) != 0) return;
+  if (S_ISREG(info.st_mode) && mount_of(name_) != mount_of(parent_of(name_))) kind_ = Kind::kMounted;
+  if (!S_ISLNK(info.st_mode)) return;
   kind_ = Kind::kOtherLink;
   const auto target = follow_links(name_);
   if (!target || ::access(parent_of(*target).c_str(), W_OK) != 0) return;
   const auto there = FileStamp::of(*target);
-  if (there && there->size > 0 && !is_noted(*target)) return;
+  if (there && there->size > 0 && !is_marked(*target)) return;
   if (there && mount_of(*target) != mount_of(parent_of(*target))) return;
   kind_ = Kind::kOwnLink;
   file_ = *target;
 }
 
-std::string DumpTarget::folder() const { return file_.substr(0, file_.rfind('/') + 1); }
+std::string DumpTarget::directory() const { return file_.substr(0, file_.rfind('/') + 1); }
 
 Result<void> DumpTarget::put(NewFile& fresh) const {
   if (kind_ != Kind::kMounted) {
-    note_as_own(fresh.path());
+    mark_as_own(fresh.path());
     return fresh.commit(file_);
   }
   if (auto named = fresh.commit(whole_copy()); !named) return named;
@@ -150,16 +149,18 @@ Result<void> DumpTarget::copy_in() const {
   if (!copy) return copy.error();
   auto done = overwrite(file_, *copy);
   if (!done && is_half_written()) return done.error().within("a complete copy is in " + whole_copy());
-  if (done) note_as_own(file_);
+  if (done) mark_as_own(file_);
   ::unlink(whole_copy().c_str());
   return done ? sync_folder_of(name_) : done;
 }
 
-std::string DumpTarget::note_attribute() const { return "user.skein." + fs::path(name_).filename().string(); }
+std::string DumpTarget::marker_attribute() const {
+  return "user.skein." + fs::path(name_).filename().string();
+}
 
 // The marker file's name includes a hash of the link's path, because servers in other directories may link to
 // the same target.
-std::string DumpTarget::note_beside(const std::string& target) const {
+std::string DumpTarget::marker_path(const std::string& target) const {
   return fmt::format("{}/.{}.{:08x}.saved", parent_of(target), fs::path(target).filename().string(),
                      crc32c(0, name_));
 }
@@ -167,30 +168,30 @@ std::string DumpTarget::note_beside(const std::string& target) const {
 // The ownership marker is an extended attribute of the data directory or, if that cannot be set, a hidden
 // file next to the link's target. It also lists the old RDB file, in case the process dies before the rename.
 // Errors are ignored, because without a marker a save safely replaces the link instead of its target.
-void DumpTarget::note_as_own(const std::string& path) const {
+void DumpTarget::mark_as_own(const std::string& path) const {
   const bool is_linked = kind_ == Kind::kOwnLink;
-  const std::string note = stamp_of(path) + (is_linked ? stamp_of(file_) : "");
-  if (::setxattr(parent_of(name_).c_str(), note_attribute().c_str(), note.data(), note.size(), 0) == 0)
+  const std::string marker = stamp_of(path) + (is_linked ? stamp_of(file_) : "");
+  if (::setxattr(parent_of(name_).c_str(), marker_attribute().c_str(), marker.data(), marker.size(), 0) == 0)
     return;
   if (!is_linked && kind_ != Kind::kMounted) return;
-  auto file = NewFile::create(note_beside(file_) + ".new", false);
-  if (file && file->write(note)) (void)file->commit(note_beside(file_));
+  auto file = NewFile::create(marker_path(file_) + ".new", false);
+  if (file && file->write(marker)) (void)file->commit(marker_path(file_));
 }
 
-bool DumpTarget::is_noted(const std::string& target) const {
+bool DumpTarget::is_marked(const std::string& target) const {
   std::array<char, 256> bytes{};
   const ssize_t size =
-      ::getxattr(parent_of(name_).c_str(), note_attribute().c_str(), bytes.data(), bytes.size());
-  std::string notes(bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+      ::getxattr(parent_of(name_).c_str(), marker_attribute().c_str(), bytes.data(), bytes.size());
+  std::string markers(bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
   // Also look for a marker next to the link, because the target may previously have been bind-mounted at that
   // path.
   for (const std::string& beside : {target, name_}) {
-    const auto file = FileReader::open(note_beside(beside));
+    const auto file = FileReader::open(marker_path(beside));
     if (!file) continue;
-    if (const auto got = file->read_at(0, bytes)) notes.append(bytes.data(), *got);
+    if (const auto got = file->read_at(0, bytes)) markers.append(bytes.data(), *got);
   }
   const std::string stamp = stamp_of(target);
-  return !stamp.empty() && notes.find(stamp) != std::string::npos;
+  return !stamp.empty() && markers.find(stamp) != std::string::npos;
 }
 
 }  // namespace skein

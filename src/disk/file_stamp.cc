@@ -6,10 +6,10 @@ namespace skein {
 
 std::optional<FileStamp> FileStamp::of(const std::string& path) {
   constexpr std::int64_t kSecond = 1'000'000'000;
-  struct stat facts {};
-  if (::stat(path.c_str(), &facts) != 0) return std::nullopt;
-  return FileStamp{.size = static_cast<std::uint64_t>(facts.st_size),
-                   .changed = facts.st_mtim.tv_sec * kSecond + facts.st_mtim.tv_nsec};
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) return std::nullopt;
+  return FileStamp{.size = static_cast<std::uint64_t>(info.st_size),
+                   .changed = info.st_mtim.tv_sec * kSecond + info.st_mtim.tv_nsec};
 }
 
 bool operator==(const FileStamp& one, const FileStamp& other) {

@@ -29,14 +29,14 @@ Result<void> sync(const char* path, int flags, std::string_view what) {
 
 }  // namespace
 
-Result<void> sync_folder(const std::string& folder) {
-  return sync(folder.empty() ? "." : folder.c_str(), O_DIRECTORY, "directory");
+Result<void> sync_directory(const std::string& directory) {
+  return sync(directory.empty() ? "." : directory.c_str(), O_DIRECTORY, "directory");
 }
 
 Result<void> sync_content(const std::string& path) { return sync(path.c_str(), 0, "file"); }
 
 Result<void> sync_folder_of(const std::string& path) {
-  return sync_folder(std::filesystem::path(path).parent_path().string());
+  return sync_directory(std::filesystem::path(path).parent_path().string());
 }
 
 }  // namespace skein

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kMark = ".kept-";
 // The maximum number of directory entries to scan, so that a huge directory does not stall the server.
-constexpr int kMostFiles = 200'000;
+constexpr int kMaxScannedFiles = 200'000;
 constexpr std::string_view kTimeForm = "dddddddd-dddddd";
 
 bool is_time(std::string_view text) {
@@ -40,7 +40,7 @@ UnixMillis time_of_copy(const std::string& name) {
 
 // Returns whether `rest` is empty or the suffix of an AOF file. Files with other suffixes were named by the
 // operator, and must not be deleted with the copy.
-bool ends_part(std::string_view rest) {
+bool is_copy_suffix(std::string_view rest) {
   return rest.empty() ||
          (rest.starts_with('.') && (rest.ends_with(".manifest") || rest.ends_with(".base.rdb") ||
                                     rest.ends_with(".base.aof") || rest.ends_with(".incr.aof")));
@@ -51,9 +51,9 @@ void for_each_part(const std::string& path, Act&& act) {
   const fs::path file(path);
   const std::string name = file.filename().string();
   std::error_code failed;
-  const fs::path folder = file.has_parent_path() ? file.parent_path() : fs::path(".");
-  int left = kMostFiles;
-  for (fs::directory_iterator entry(folder, failed), end; !failed && entry != end && left > 0;
+  const fs::path directory = file.has_parent_path() ? file.parent_path() : fs::path(".");
+  int left = kMaxScannedFiles;
+  for (fs::directory_iterator entry(directory, failed), end; !failed && entry != end && left > 0;
        entry.increment(failed), --left) {
     const std::string found = entry->path().filename().string();
     if (const std::string_view copy = copy_of(found, name); !copy.empty()) act(copy, *entry);
@@ -71,7 +71,7 @@ Result<void> copy_mounted(const std::string& path, const std::string& copy) {
 
 }  // namespace
 
-bool is_fuller(const DataSize& one, const DataSize& other) {
+bool has_more_data(const DataSize& one, const DataSize& other) {
   return one.keys && other.keys ? *one.keys > *other.keys : one.bytes > other.bytes;
 }
 
@@ -88,11 +88,11 @@ std::string_view copy_of(std::string_view name, std::string_view file) {
   const bool is_copy = !file.empty() && name.size() >= size && name.starts_with(file) &&
                        name.substr(file.size()).starts_with(kMark) &&
                        is_time(name.substr(file.size() + kMark.size(), kTimeForm.size())) &&
-                       ends_part(name.substr(size));
+                       is_copy_suffix(name.substr(size));
   return is_copy ? name.substr(0, size) : std::string_view();
 }
 
-std::vector<KeptCopy> choose_superfluous(std::vector<KeptCopy> copies) {
+std::vector<KeptCopy> choose_copies_to_delete(std::vector<KeptCopy> copies) {
   if (copies.size() <= 2) return {};
   copies.pop_back();
   copies.erase(std::max_element(copies.begin(), copies.end(),
@@ -124,7 +124,7 @@ std::string new_copy_name(const std::string& path, UnixMillis now) {
 }
 
 void limit_copies(const std::string& path) {
-  const std::vector<KeptCopy> superfluous = choose_superfluous(find_copies(path));
+  const std::vector<KeptCopy> superfluous = choose_copies_to_delete(find_copies(path));
   if (superfluous.empty()) return;
   std::vector<fs::path> parts;
   for_each_part(path, [&](std::string_view copy, const fs::directory_entry& part) {
@@ -137,15 +137,16 @@ void limit_copies(const std::string& path) {
 }
 
 Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now) {
-  struct stat facts {};
-  if (::lstat(path.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_size == 0)
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) || info.st_size == 0)
     return std::optional<std::string>();
-  const fs::path folder = fs::path(path).parent_path();
+  const fs::path directory = fs::path(path).parent_path();
   std::error_code gone;
   for (const KeptCopy& copy : find_copies(path)) {
-    if (fs::equivalent(folder / copy.name, path, gone)) return std::optional((folder / copy.name).string());
+    if (fs::equivalent(directory / copy.name, path, gone))
+      return std::optional((directory / copy.name).string());
   }
-  const std::string copy = (folder / new_copy_name(path, now)).string();
+  const std::string copy = (directory / new_copy_name(path, now)).string();
   if (::link(path.c_str(), copy.c_str()) != 0 && ::rename(path.c_str(), copy.c_str()) != 0) {
     const auto copied = errno == EBUSY ? copy_mounted(path, copy) : system_error("rename");
     if (!copied) return copied.error().within(copy);

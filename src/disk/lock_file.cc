@@ -30,15 +30,15 @@ LockFile& LockFile::operator=(LockFile&& other) noexcept {
 }
 
 std::string LockFile::read() const {
-  char note[4096];
-  const ssize_t got = ::pread(descriptor_, note, sizeof note, 0);
-  return {note, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};
+  char record[4096];
+  const ssize_t got = ::pread(descriptor_, record, sizeof record, 0);
+  return {record, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};
 }
 
-Result<void> LockFile::write(std::string_view note, bool sync) const {
-  const ssize_t written = ::pwrite(descriptor_, note.data(), note.size(), 0);
+Result<void> LockFile::write(std::string_view record, bool sync) const {
+  const ssize_t written = ::pwrite(descriptor_, record.data(), record.size(), 0);
   if (written < 0) return system_error("write");
-  if (static_cast<std::size_t>(written) != note.size()) return Error("short write to the lock file");
+  if (static_cast<std::size_t>(written) != record.size()) return Error("short write to the lock file");
   if (sync && ::fsync(descriptor_) != 0) return system_error("fsync");
   return {};
 }

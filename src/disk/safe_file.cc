@@ -205,7 +205,7 @@ Result<void> LockedFile::overwrite(std::string_view content) {
 }
 
 Result<void> LockedFile::overwrite_behind_copy(std::string_view content) {
-  if (content.empty() || !can_write_folder(std::filesystem::path(path_).parent_path()))
+  if (content.empty() || !can_write_directory(std::filesystem::path(path_).parent_path()))
     return overwrite(content);
   const auto begin_with = [&](char first) {
     auto written = write_at(descriptor_, {&first, 1}, 0);

@@ -19,12 +19,12 @@ bool is_for_what_keys_hold(const FailedCall& failed) {
     return std::ranges::any_of(known, [&](std::string_view text) { return error.starts_with(text); });
   };
   if (!error.starts_with("ERR")) return true;
-  if (failed.command->traits.compiles) return !is_among(errors::kOfLibraryWords);
+  if (failed.command->traits.compiles) return !is_among(errors::kBadFunctionArguments);
   // For string commands such as INCR, these errors refer to the stored value. For all others, they refer to
   // an argument.
   if (error == errors::kNotInteger || error == errors::kNotFloat)
     return failed.command->spec->group == Group::kString;
-  return is_among(errors::kOfKeys);
+  return is_among(errors::kDataDependent);
 }
 
 }  // namespace

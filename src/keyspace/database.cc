@@ -106,12 +106,12 @@ void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered&
   } else {
     if (done.entry != altered.before || altered.had_expiry != done.entry->has_expiry())
       put(key, altered.at, done.entry);
-    if (altered.due.thing != nullptr || done.entry->has_expiring_fields()) [[unlikely]] {
+    if (altered.due.object != nullptr || done.entry->has_expiring_fields()) [[unlikely]] {
       // Most changes leave the earliest expiry, and the entry where it lies.
       const auto due = done.entry->has_expiring_fields() ? due_item(*done.entry) : ExpiryQueue::Item{};
-      if (due.thing != altered.due.thing || due.time != altered.due.time) {
-        if (altered.due.thing != nullptr) due_hashes_.erase(altered.due);
-        if (due.thing != nullptr) due_hashes_.insert(due);
+      if (due.object != altered.due.object || due.time != altered.due.time) {
+        if (altered.due.object != nullptr) due_hashes_.erase(altered.due);
+        if (due.object != nullptr) due_hashes_.insert(due);
       }
     }
     freshen(*done.entry);

@@ -50,7 +50,7 @@ Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std:
   return hash.entry();
 }
 
-void Database::expire_fields(const KeyRef& key, std::span<const std::string_view> words, std::size_t step) {
+void Database::expire_fields(const KeyRef& key, std::span<const std::string_view> args, std::size_t step) {
   if (due_hashes_.empty() || due_hashes_.front().time >= expired_before()) return;
   Table::Place at;
   const Entry* entry = live(key, at);
@@ -58,9 +58,9 @@ void Database::expire_fields(const KeyRef& key, std::span<const std::string_view
   const HashView hash(*entry);
   if (hash.earliest_expiry() >= expired_before()) return;
   std::vector<std::string> fields;
-  for (std::size_t i = 0; i < words.size(); i += step) {
-    const auto expiry = hash.expiry_of(words[i]);
-    if (expiry && *expiry < expired_before()) fields.emplace_back(words[i]);
+  for (std::size_t i = 0; i < args.size(); i += step) {
+    const auto expiry = hash.expiry_of(args[i]);
+    if (expiry && *expiry < expired_before()) fields.emplace_back(args[i]);
   }
   // This cannot empty the hash, because live() only returns a hash that has an unexpired field.
   if (!fields.empty()) remove_fields(key, at, std::move(fields));
@@ -72,7 +72,7 @@ bool Database::expire_some_fields() {
   const std::uint64_t enough = context_.counters.expired_fields + kFieldsAtOnce;
   std::vector<std::string> keys;
   due_hashes_.walk_before(context_.now, [&](const ExpiryQueue::Item& item) {
-    const std::string_view key = static_cast<const Entry*>(item.thing)->key();
+    const std::string_view key = static_cast<const Entry*>(item.object)->key();
     if (!context_.has_pinned_keys() || !context_.is_pinned(ref(key))) keys.emplace_back(key);
     return keys.size() < kHashesAtOnce;
   });

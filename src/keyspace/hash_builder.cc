@@ -9,7 +9,7 @@ namespace skein {
 bool HashBuilder::fits_listpack(std::string_view field, std::string_view value) const {
   return field_hashes_.size() < rules_.hash_entries &&
          std::max(field.size(), value.size()) <= rules_.hash_value &&
-         elements_.size() + field.size() + value.size() < packed::kLongestListpack / 2;
+         elements_.size() + field.size() + value.size() < packed::kMaxListpackBytes / 2;
 }
 
 bool HashBuilder::put(std::string_view key, std::string_view field, std::string_view value,

@@ -6,7 +6,7 @@
 namespace skein {
 
 using packed::Listpack;
-using packed::Wanted;
+using packed::SearchValue;
 
 void HashEditor::unpack() {
   auto table = std::make_unique<FieldTable>(rules_.hash_seed);
@@ -29,20 +29,20 @@ void HashEditor::store_times(std::size_t listpack, std::span<const packed::Field
   packed::FieldTimes::write(entry_->mutable_bytes(), listpack, times);
 }
 
-void HashEditor::set_time(std::size_t place, std::optional<UnixMillis> expiry) {
+void HashEditor::set_time(std::size_t offset, std::optional<UnixMillis> expiry) {
   if (!expiry && !entry_->has_expiring_fields()) return;
   const HashView hash(*entry_);
   if (const std::size_t count = hash.times_.size();
-      expiry && count > 0 && hash.times_.at(count - 1).place < place) {
+      expiry && count > 0 && hash.times_.at(count - 1).offset < offset) {
     const std::size_t size = packed_bytes(*entry_).size();
-    entry_ = Entry::resize(entry_, Encoding::kExpiringPackedHash, size + packed::FieldTimes::kEach,
+    entry_ = Entry::resize(entry_, Encoding::kExpiringPackedHash, size + packed::FieldTimes::kRecordBytes,
                            Entry::Room::kTight);
-    return packed::FieldTimes::append(entry_->mutable_bytes(), size, {place, *expiry});
+    return packed::FieldTimes::append(entry_->mutable_bytes(), size, {offset, *expiry});
   }
   auto times = hash.times_.all();
-  auto at = std::find_if(times.begin(), times.end(), [&](const auto& time) { return time.place >= place; });
-  if (at != times.end() && at->place == place) at = times.erase(at);
-  if (expiry) times.insert(at, {place, *expiry});
+  auto at = std::find_if(times.begin(), times.end(), [&](const auto& time) { return time.offset >= offset; });
+  if (at != times.end() && at->offset == offset) at = times.erase(at);
+  if (expiry) times.insert(at, {offset, *expiry});
   store_times(hash.list_.bytes().size(), times);
 }
 
@@ -50,9 +50,9 @@ void HashEditor::splice_with_times(const packed::Splice& change, std::size_t fie
   const HashView hash(*entry_);
   const std::size_t listpack = change.size_after(hash.list_.bytes().size());
   auto times = hash.times_.all();
-  std::erase_if(times, [&](const auto& time) { return time.place == field; });
+  std::erase_if(times, [&](const auto& time) { return time.offset == field; });
   for (auto& time : times) {
-    if (time.place > change.at) time.place = change.size_after(time.place);
+    if (time.offset > change.at) time.offset = change.size_after(time.offset);
   }
   entry_ = splice(entry_, change);
   store_times(listpack, times);
@@ -68,8 +68,8 @@ bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> ex
     return found.has_value();
   }
   const Listpack list = this->list();
-  std::size_t at = next_field_ != 0 ? list.find(next_field_, Wanted(field), 2) : list.end();
-  if (at == list.end()) at = list.find(list.begin(), Wanted(field), 2);
+  std::size_t at = next_field_ != 0 ? list.find(next_field_, SearchValue(field), 2) : list.end();
+  if (at == list.end()) at = list.find(list.begin(), SearchValue(field), 2);
   if (at == list.end()) return false;
   next_field_ = list.next(list.next(at));
   set_time(at, expiry);
@@ -81,7 +81,7 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
     entry_ = Entry::create(key_, Encoding::kPackedHash, packed::empty_listpack(), std::nullopt);
   }
   const bool is_short = std::max(field.size(), value.size()) <= rules_.hash_value;
-  if (table() == nullptr && !(is_short && has_room_for(*entry_, field.size() + value.size()))) unpack();
+  if (table() == nullptr && !(is_short && listpack_can_grow(*entry_, field.size() + value.size()))) unpack();
   if (table() != nullptr) {
     const bool is_new = table()->put(field, value);
     if (entry_->has_expiring_fields()) relabel_table();
@@ -90,7 +90,7 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
 
   const Listpack list = this->list();
   packed_.clear();
-  const std::size_t at = list.find(list.begin(), Wanted(field), 2);
+  const std::size_t at = list.find(list.begin(), SearchValue(field), 2);
   if (at != list.end()) {
     const std::size_t old = list.next(at);
     packed::append_element(packed_, value);
@@ -108,21 +108,21 @@ bool HashEditor::put(std::string_view field, std::string_view value) {
 }
 
 std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
-  constexpr std::size_t kMost = 32;  // The batch is small because the duplicate check is quadratic.
+  constexpr std::size_t kMaxBatch = 32;  // The batch is small because the duplicate check is quadratic.
   if (entry_ != nullptr && entry_->encoding() != Encoding::kPackedHash) return 0;
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);
-  const std::size_t room =
-      std::min(kMost, rules_.hash_entries - std::min(rules_.hash_entries, list.count() / 2));
+  const std::size_t batch =
+      std::min(kMaxBatch, rules_.hash_entries - std::min(rules_.hash_entries, list.count() / 2));
   packed_.clear();
   std::size_t count = 0;
-  for (; count < std::min(room, pairs.size() / 2); ++count) {
+  for (; count < std::min(batch, pairs.size() / 2); ++count) {
     const std::string_view field = pairs[2 * count];
     const std::string_view value = pairs[2 * count + 1];
     bool is_new =
         std::max(field.size(), value.size()) <= rules_.hash_value &&
-        list.bytes().size() + packed_.size() + field.size() + value.size() < packed::kLongestListpack / 2 &&
-        (entry_ == nullptr || list.find(list.begin(), Wanted(field), 2) == list.end());
+        list.bytes().size() + packed_.size() + field.size() + value.size() < packed::kMaxListpackBytes / 2 &&
+        (entry_ == nullptr || list.find(list.begin(), SearchValue(field), 2) == list.end());
     for (std::size_t i = 0; i < count && is_new; ++i) is_new = pairs[2 * i] != field;
     if (!is_new) break;
     packed::append_element(packed_, field);
@@ -147,7 +147,7 @@ bool HashEditor::erase(std::string_view field) {
     return was_there;
   }
   const Listpack list = this->list();
-  const std::size_t at = list.find(list.begin(), Wanted(field), 2);
+  const std::size_t at = list.find(list.begin(), SearchValue(field), 2);
   if (at == list.end()) return false;
   splice_list({.at = at, .removed = list.next(list.next(at)) - at, .elements = -2}, at);
   return true;

@@ -3,7 +3,7 @@
 
 namespace skein {
 
-void HashView::see_expiries(UnixMillis expired_before) {
+void HashView::load_expiries(UnixMillis expired_before) {
   expired_before_ = expired_before;
   if (table_ != nullptr) {
     earliest_ = table_->expiries()->front().time;
@@ -20,14 +20,14 @@ std::optional<std::string_view> HashView::find(std::string_view field, Scratch& 
     const auto found = table_->find(field);
     return found && shows(*found) ? std::optional(found->value) : std::nullopt;
   }
-  const std::size_t at = list_.find(list_.begin(), packed::Wanted(field), 2);
+  const std::size_t at = list_.find(list_.begin(), packed::SearchValue(field), 2);
   if (at == list_.end() || !shows(at)) return std::nullopt;
   return list_.at(list_.next(at)).bytes(scratch);
 }
 
 std::optional<UnixMillis> HashView::expiry_of(std::string_view field) const {
   if (!has_expiries()) return std::nullopt;
-  if (table_ == nullptr) return times_.find(list_.find(list_.begin(), packed::Wanted(field), 2));
+  if (table_ == nullptr) return times_.find(list_.find(list_.begin(), packed::SearchValue(field), 2));
   const auto found = table_->find(field);
   return found ? found->expiry() : std::nullopt;
 }
@@ -49,19 +49,19 @@ bool HashView::is_all_hidden() const {
   return expiries.size() == stored() && expiries.back().time < expired_before_;
 }
 
-std::vector<std::string> HashView::hidden(std::size_t most) const {
+std::vector<std::string> HashView::hidden(std::size_t limit) const {
   std::vector<std::string> names;
   if (!hides_fields()) return names;
   if (table_ != nullptr) {
     table_->expiries()->walk_before(expired_before_, [&](const ExpiryQueue::Item& item) {
       names.emplace_back(FieldTable::field_of(item).name);
-      return names.size() < most;
+      return names.size() < limit;
     });
   }
   Scratch scratch;
-  for (std::size_t i = 0; i < times_.size() && names.size() < most; ++i) {
+  for (std::size_t i = 0; i < times_.size() && names.size() < limit; ++i) {
     const packed::FieldTime time = times_.at(i);
-    if (time.expiry < expired_before_) names.emplace_back(list_.at(time.place).bytes(scratch));
+    if (time.expiry < expired_before_) names.emplace_back(list_.at(time.offset).bytes(scratch));
   }
   return names;
 }

@@ -8,7 +8,7 @@ namespace skein {
 namespace {
 
 // The size limit of a single-listpack list. It is small because LPUSH moves the whole listpack.
-constexpr std::size_t kMostPackedBytes = 1024;
+constexpr std::size_t kMaxPackedListBytes = 1024;
 
 List::Piece piece_of(std::string_view listpack) {
   const packed::Listpack list(listpack);
@@ -22,7 +22,7 @@ using packed::Listpack;
 void ListEditor::unpack() {
   auto list = std::make_unique<List>(List::Limits{.bytes = rules_.list_bytes,
                                                   .elements = rules_.list_elements,
-                                                  .plain_ends = rules_.list_plain_ends});
+                                                  .compress_depth = rules_.list_compress_depth});
   list->append(piece_of(packed_bytes(*entry_)));
   entry_ = Entry::assign_object(entry_, Encoding::kListBuffers, std::move(list), true);
 }
@@ -32,7 +32,7 @@ bool ListEditor::replace_packed_at(std::size_t index, std::size_t removed, std::
     entry_ = Entry::create(key_, Encoding::kPackedList, packed::empty_listpack(), std::nullopt);
   if (list() != nullptr) return false;
   const Listpack list(packed_bytes(*entry_));
-  if (list.bytes().size() + packed::element_size(text) > kMostPackedBytes) {
+  if (list.bytes().size() + packed::element_size(text) > kMaxPackedListBytes) {
     unpack();
     return false;
   }
@@ -58,7 +58,7 @@ void ListEditor::push_all(End end, std::span<const std::string_view> texts) {
   if (stays_packed) {
     std::size_t bytes = entry_ != nullptr ? packed_bytes(*entry_).size() : packed::empty_listpack().size();
     for (const std::string_view text : texts) bytes += packed::element_size(text);
-    stays_packed = bytes <= kMostPackedBytes;
+    stays_packed = bytes <= kMaxPackedListBytes;
   }
   if (!stays_packed) {
     for (const std::string_view text : texts) push(end, text);
@@ -83,7 +83,7 @@ void ListEditor::append(std::string_view listpack) {
     entry_ = Entry::create(key_, Encoding::kPackedList, packed::empty_listpack(), std::nullopt);
   if (list() == nullptr) {
     const Listpack packed(packed_bytes(*entry_));
-    if (packed.bytes().size() + piece.elements.size() <= kMostPackedBytes) {
+    if (packed.bytes().size() + piece.elements.size() <= kMaxPackedListBytes) {
       entry_ =
           splice(entry_,
                  {.at = packed.end(), .inserted = piece.elements, .elements = static_cast<int>(piece.count)});

@@ -13,7 +13,7 @@ namespace skein {
 constexpr std::size_t kMaxPackedSetBytes = std::size_t{64} << 20;
 
 using packed::Listpack;
-using packed::Wanted;
+using packed::SearchValue;
 
 bool SetView::has(std::string_view member) const {
   if (table_ != nullptr) return table_->has(member);
@@ -22,7 +22,7 @@ bool SetView::has(std::string_view member) const {
     return number && packed::Intset(bytes_).has(*number);
   }
   const Listpack list(bytes_);
-  return list.find(list.begin(), Wanted(member)) != list.end();
+  return list.find(list.begin(), SearchValue(member)) != list.end();
 }
 
 bool SetEditor::fits_packed(std::string_view member) const {
@@ -89,7 +89,7 @@ bool SetEditor::erase(std::string_view member) {
     return true;
   }
   const Listpack list(packed_bytes(*entry_));
-  const std::size_t at = list.find(list.begin(), Wanted(member));
+  const std::size_t at = list.find(list.begin(), SearchValue(member));
   if (at == list.end()) return false;
   entry_ = splice(entry_, {.at = at, .removed = list.next(at) - at, .elements = -1});
   return true;

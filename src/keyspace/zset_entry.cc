@@ -9,7 +9,7 @@
 namespace skein {
 
 using packed::Listpack;
-using packed::Wanted;
+using packed::SearchValue;
 
 double read_score(const packed::Element& element) {
   if (element.is_number) return static_cast<double>(element.number);
@@ -54,9 +54,9 @@ class Packing {
   explicit Packing(const ValueRules& rules) : rules_(rules) {}
   void add(std::string_view member, double score) {
     // An upper bound for the score, the element headers and the backlens.
-    constexpr std::size_t kAround = 64;
+    constexpr std::size_t kOverhead = 64;
     fits_ = fits_ && ++count_ <= rules_.zset_entries && member.size() <= rules_.zset_value &&
-            elements_.size() + member.size() + kAround <= packed::kLongestListpack;
+            elements_.size() + member.size() + kOverhead <= packed::kMaxListpackBytes;
     if (!fits_) return;
     packed::append_element(elements_, member);
     append_score(elements_, score);
@@ -75,13 +75,13 @@ class Packing {
 
 std::optional<double> ZsetView::score(std::string_view member) const {
   if (tree_ != nullptr) return tree_->score(member);
-  const std::size_t at = list_.find(list_.begin(), Wanted(member), 2);
+  const std::size_t at = list_.find(list_.begin(), SearchValue(member), 2);
   return at != list_.end() ? std::optional(read_score(list_.at(list_.next(at)))) : std::nullopt;
 }
 
 std::optional<std::size_t> ZsetView::rank(std::string_view member) const {
   if (tree_ != nullptr) return tree_->rank(member);
-  const Wanted wanted(member);
+  const SearchValue wanted(member);
   std::size_t rank = 0;
   for (std::size_t at = list_.begin(); at != list_.end(); at = list_.next(list_.next(at)), ++rank) {
     if (wanted.is(list_.at(at))) return rank;
@@ -89,15 +89,16 @@ std::optional<std::size_t> ZsetView::rank(std::string_view member) const {
   return std::nullopt;
 }
 
-std::size_t ZsetView::rank_of_score(double score, bool behind) const {
-  if (tree_ != nullptr) return tree_->rank_of_score(score, behind);
-  return count_first(list_, [&](std::string_view, double s) { return s < score || (behind && s == score); });
+std::size_t ZsetView::rank_of_score(double score, bool inclusive) const {
+  if (tree_ != nullptr) return tree_->rank_of_score(score, inclusive);
+  return count_first(list_,
+                     [&](std::string_view, double s) { return s < score || (inclusive && s == score); });
 }
 
-std::size_t ZsetView::rank_of_member(std::string_view member, bool behind) const {
-  if (tree_ != nullptr) return tree_->rank_of_member(member, behind);
+std::size_t ZsetView::rank_of_member(std::string_view member, bool inclusive) const {
+  if (tree_ != nullptr) return tree_->rank_of_member(member, inclusive);
   return count_first(list_,
-                     [&](std::string_view m, double) { return m < member || (behind && m == member); });
+                     [&](std::string_view m, double) { return m < member || (inclusive && m == member); });
 }
 
 void ZsetEditor::unpack() {
@@ -121,7 +122,7 @@ SortedSet::Put ZsetEditor::put(std::string_view member, double score) {
   if (entry_ == nullptr)
     entry_ = Entry::create(key_, Encoding::kPackedZset, packed::empty_listpack(), std::nullopt);
   const bool is_short = member.size() <= rules_.zset_value;
-  if (tree() == nullptr && !(is_short && has_room_for(*entry_, member.size()))) unpack();
+  if (tree() == nullptr && !(is_short && listpack_can_grow(*entry_, member.size()))) unpack();
   if (tree() != nullptr) return tree()->put(member, score);
 
   const auto before = ZsetView(*entry_).score(member);
@@ -146,7 +147,7 @@ bool ZsetEditor::erase(std::string_view member) {
   if (entry_ == nullptr) return false;
   if (tree() != nullptr) return tree()->erase(member);
   const Listpack list(packed_bytes(*entry_));
-  const std::size_t at = list.find(list.begin(), Wanted(member), 2);
+  const std::size_t at = list.find(list.begin(), SearchValue(member), 2);
   if (at == list.end()) return false;
   entry_ = splice(entry_, {.at = at, .removed = list.next(list.next(at)) - at, .elements = -2});
   return true;

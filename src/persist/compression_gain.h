@@ -18,29 +18,29 @@ class CompressionGain {
     Size& same = of(size);
     // Hash the counter, because taking every eighth string would sample only the fields or only the values of
     // a hash.
-    return same.saved >= kLittle || (++same.passed_over * 0x9E3779B9U) >> kTriedShift == 0;
+    return same.saved >= kMinSaving || (++same.skipped * 0x9E3779B9U) >> kTriedShift == 0;
   }
 
   // Records that compression saved `saved` of `size` bytes. Pass 0 if the value was left uncompressed.
   void note(std::size_t size, std::size_t saved) {
     Size& same = of(size);
-    const auto share = static_cast<std::uint32_t>(saved * kAll / size);
-    same.saved += share / kRemembered - same.saved / kRemembered;
+    const auto share = static_cast<std::uint32_t>(saved * kScale / size);
+    same.saved += share / kWindow - same.saved / kWindow;
   }
 
  private:
   // Ratios are fixed-point numbers in which this value means 100%.
-  static constexpr std::uint32_t kAll = 1U << 24;
+  static constexpr std::uint32_t kScale = 1U << 24;
   // Compression is mostly skipped below this average saving, so skipping enlarges the file by only about this
   // ratio.
-  static constexpr std::uint32_t kLittle = kAll / 64;
+  static constexpr std::uint32_t kMinSaving = kScale / 64;
   static constexpr int kTriedShift = 29;  // Keeps 3 of 32 hash bits, which selects one value in eight.
   // The moving average covers about this many values.
-  static constexpr std::uint32_t kRemembered = 32;
+  static constexpr std::uint32_t kWindow = 32;
 
   struct Size {
-    std::uint32_t saved = kAll;
-    std::uint32_t passed_over = 0;
+    std::uint32_t saved = kScale;
+    std::uint32_t skipped = 0;
   };
   Size& of(std::size_t size) { return sizes_[static_cast<std::size_t>(std::bit_width(size))]; }
 

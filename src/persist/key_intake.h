@@ -20,11 +20,11 @@
 
 namespace skein::rdb {
 
-class KeyIntake {
+class KeyInserter {
  public:
   // A null `into` selects a dry run, which hashes keys with `seed` to find duplicates. See RdbLoadOptions for
   // `on_entry`.
-  KeyIntake(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry = {});
+  KeyInserter(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry = {});
 
   // select() sets the database for the following keys, and expect() reserves space in it.
   void select(int db);
@@ -38,12 +38,12 @@ class KeyIntake {
 
   // Start and finish decoding the queued values. The caller may do other work in between, and may reuse the
   // input buffer afterwards.
-  void begin_making();
-  void end_making();
+  void begin_decoding();
+  void end_decoding();
   // Inserts the decoded records into the keyspace.
-  void place();
+  void insert_decoded();
   // Decodes and inserts all queued records.
-  void place_all();
+  void insert_all();
   // Completes the pending insertions and frees unused reserved space. Call it after the last insert_all().
   void finish();
 
@@ -59,18 +59,18 @@ class KeyIntake {
 
  private:
   void take(KeyRecord& record);
-  void refuse_twice(const std::optional<Batch::Duplicate>& duplicate);
-  void refuse_twice(std::optional<std::uint64_t> offset);
+  void reject_duplicate(const std::optional<Batch::Duplicate>& duplicate);
+  void reject_duplicate(std::optional<std::uint64_t> offset);
 
   std::function<void(int, const Entry&)> on_entry_;
   std::optional<Batch> batch_;
   std::optional<SeenKeys> seen_;  // Detects duplicate keys in a dry run.
   int db_ = 0;
-  ValueMakers makers_;
+  ParallelDecoder decoder_;
   std::vector<KeyRecord> waiting_;
-  std::vector<KeyRecord> making_;
-  std::vector<KeyRecord> made_;   // Records that are decoded but not inserted yet.
-  std::vector<KeyRecord> spare_;  // An empty vector, kept to reuse its capacity.
+  std::vector<KeyRecord> decoding_;
+  std::vector<KeyRecord> decoded_;  // Records that are decoded but not inserted yet.
+  std::vector<KeyRecord> spare_;    // An empty vector, kept to reuse its capacity.
   // Stores the key names of the records that are queued or being decoded.
   std::pmr::monotonic_buffer_resource keys_{16UL * 1024};
   std::optional<Refusal> refusal_;

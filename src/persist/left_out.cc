@@ -38,7 +38,7 @@ void Unsupported::count_in(const std::string& name, const std::string& shown_key
   ++count_;
   if (const auto known = std::ranges::find(kinds_, name, &Kind::name); known != kinds_.end()) {
     ++known->count;
-  } else if (kinds_.size() < kMostKinds) {
+  } else if (kinds_.size() < kMaxKinds) {
     kinds_.push_back({name, shown_key, 1});
   }
 }
@@ -66,7 +66,7 @@ std::vector<std::string> LossCounts::lines() const {
   for (std::size_t i = 0; i < counts_.size(); ++i) {
     if (counts_[i].keys > 0)
       lines.push_back(
-          fmt::format("{}: {}", count_keys(counts_[i].keys, counts_[i].first_key), kLossWords[i]));
+          fmt::format("{}: {}", count_keys(counts_[i].keys, counts_[i].first_key), kLossMessages[i]));
   }
   return lines;
 }

@@ -33,7 +33,7 @@ class Unsupported {
     std::uint64_t count = 0;
   };
   // Bounds memory use, because a file can contain any number of module types.
-  static constexpr std::size_t kMostKinds = 16;
+  static constexpr std::size_t kMaxKinds = 16;
 
   void count_in(const std::string& name, const std::string& shown_key);
 
@@ -55,7 +55,7 @@ class LossCounts {
     std::uint64_t keys = 0;
     std::string first_key;
   };
-  std::array<Count, kLossWords.size()> counts_;
+  std::array<Count, kLossMessages.size()> counts_;
 };
 
 }  // namespace skein::rdb

@@ -1,6 +1,6 @@
 // The loader's place in the file and what each record does there. Where records end is
 // rdb_framer.h's business, what values look like rdb_types.h's, how keys get into the keyspace
-// key_intake.h's, what AUX fields mean records/file_metadata.h's.
+// key_inserter.h's, what AUX fields mean records/file_metadata.h's.
 #include <skein/persist/rdb_loader.h>
 
 #include <algorithm>
@@ -39,7 +39,7 @@ constexpr std::size_t kKeptBuffer = 1024UL * 1024;
 class RdbLoader::State {
  public:
   State(Keyspace* into, RdbLoadOptions options)
-      : keyspace_(into), options_(std::move(options)), intake_(into, options_.seed, options_.on_entry) {
+      : keyspace_(into), options_(std::move(options)), inserter_(into, options_.seed, options_.on_entry) {
     if (into != nullptr) rules_ = into->context().rules.values;
   }
 
@@ -54,24 +54,24 @@ class RdbLoader::State {
 
   [[nodiscard]] Result<void> finish() {
     if (failure_) return *failure_;
-    place_all();
+    insert_all();
     if (failure_ || is_complete()) return outcome();
     return error_at(offset(), "the data is truncated");
   }
 
   [[nodiscard]] bool cannot_hold() const { return failure_ && cannot_hold_; }
   [[nodiscard]] bool could_skip() const { return failure_ && could_skip_; }
-  [[nodiscard]] bool is_tried() const { return rdb::is_tried(version_); }
+  [[nodiscard]] bool is_tested() const { return rdb::is_tested(version_); }
   [[nodiscard]] bool is_complete() const { return phase_ == Phase::kComplete && !failure_; }
   [[nodiscard]] std::uint64_t offset() const { return taken_ + waiting_.size(); }
   [[nodiscard]] std::uint64_t scraps() const { return scraps_; }
-  [[nodiscard]] std::uint64_t loaded() const { return intake_.loaded(); }
-  [[nodiscard]] std::uint64_t expired() const { return intake_.expired(); }
+  [[nodiscard]] std::uint64_t loaded() const { return inserter_.loaded(); }
+  [[nodiscard]] std::uint64_t expired() const { return inserter_.expired(); }
   [[nodiscard]] std::uint64_t expiring() const { return expiring_; }
   [[nodiscard]] const RdbFacts& facts() const { return file_metadata_.facts(); }
   [[nodiscard]] std::string skipped() const { return unsupported_.summary(); }
   [[nodiscard]] std::vector<std::string> remarks() const {
-    std::vector<std::string> lines = intake_.losses().lines();
+    std::vector<std::string> lines = inserter_.losses().lines();
     if (idle_modules_.count() > 0)
       lines.push_back("skipped module data that contains only numbers: " + idle_modules_.summary());
     return lines;
@@ -83,7 +83,7 @@ class RdbLoader::State {
   Result<void> outcome() {
     if (!failure_) return {};
     // The keyspace holds what came before the damage.
-    intake_.finish();
+    inserter_.finish();
     return *failure_;
   }
 
@@ -110,15 +110,15 @@ class RdbLoader::State {
       waiting_.append(slice.substr(used, more));
       used += more;
       if (waiting_.size() < wanted_ || take_records(waiting_) == 0) continue;
-      if (intake_.needs_bytes()) place_all();
+      if (inserter_.needs_bytes()) insert_all();
       waiting_.clear();
       if (waiting_.capacity() > kKeptBuffer) waiting_.shrink_to_fit();
     }
-    intake_.begin_making();
+    inserter_.begin_decoding();
     if (phase_ <= Phase::kValue) sum_up_to(slice.size());
-    intake_.end_making();
+    inserter_.end_decoding();
     // Then it may take long until the next comes.
-    if (slice.size() < kSlice) intake_.place();
+    if (slice.size() < kSlice) inserter_.insert_decoded();
     take_refusal();
   }
 
@@ -157,9 +157,10 @@ class RdbLoader::State {
       case Framer::Look::kWhole: break;
       case Framer::Look::kMore: wanted_ = framer_.extent().wanted; return 0;
       default:
-        place_all();
+        insert_all();
         if (!failure_)
-          cannot_hold_ = look == Framer::Look::kUnreadable || (look == Framer::Look::kUnknown && !is_tried());
+          cannot_hold_ =
+              look == Framer::Look::kUnreadable || (look == Framer::Look::kUnknown && !is_tested());
         fail(Error(rdb::refuse_record(lineage_, framer_, look, bytes, taken_)));
         return 0;
     }
@@ -220,7 +221,7 @@ class RdbLoader::State {
   }
 
   void on_end(std::size_t size) {
-    intake_.finish();
+    inserter_.finish();
     take_refusal();
     if (keyspace_ != nullptr) keyspace_->libraries().add_texts(facts().functions);
     // One byte is never left waiting, so the record is in the slice, and the sum ends behind it.
@@ -242,7 +243,7 @@ class RdbLoader::State {
   void on_opcode(std::uint8_t code, std::string_view operands, std::size_t size) {
     const bool belongs_to_key = code == opcode::kExpiryMillis || code == opcode::kExpirySeconds ||
                                 code == opcode::kIdle || code == opcode::kFrequency;
-    if (!belongs_to_key) place_all();
+    if (!belongs_to_key) insert_all();
     if (failure_) return;
     if (!belongs_to_key && begin_operands(code)) return;
     Reader reader(operands, scratch_);
@@ -253,7 +254,7 @@ class RdbLoader::State {
         if (options_.tell && !failure_) options_.tell(taken_ + size, fmt::format("Selecting DB ID {}", db_));
         break;
       case opcode::kResizeDb:
-        if (const auto keys = reader.length()) intake_.expect(*keys);
+        if (const auto keys = reader.length()) inserter_.expect(*keys);
         break;
       case opcode::kExpiryMillis: set_expiry(reader.little_endian<std::int64_t>()); break;
       case opcode::kExpirySeconds:
@@ -313,7 +314,7 @@ class RdbLoader::State {
         unsupported_.add_record(record_at_, "an unfinished slot import");
         break;
       case rdb::LongRecord::kModuleAux: {
-        const rdb::ModuleReading& data = operands_.module_aux();
+        const rdb::ModuleSkipper& data = operands_.module_aux();
         (data.has_strings() ? unsupported_ : idle_modules_)
             .add_record(record_at_, "data of the module type " + quote(data.module()));
         break;
@@ -340,7 +341,7 @@ class RdbLoader::State {
       return;
     }
     db_ = static_cast<int>(*db);
-    intake_.select(db_);
+    inserter_.select(db_);
     take_refusal();
   }
 
@@ -392,8 +393,8 @@ class RdbLoader::State {
     const bool may_wait = (stays || key->size() <= kLongestKept) && !is_unsupported_;
     if (const std::size_t value_size = may_wait ? pass_over(type, bytes.substr(size)) : 0; value_size != 0) {
       rdb::KeyRecord record = record_of(target, bytes.substr(size, value_size));
-      if (!stays) record.target.key = intake_.keep_key(*key);
-      intake_.add(std::move(record));
+      if (!stays) record.target.key = inserter_.keep_key(*key);
+      inserter_.add(std::move(record));
       return size + value_size;
     }
     under_way_.begin(type, target);
@@ -414,7 +415,7 @@ class RdbLoader::State {
             .bytes = bytes,
             .use = std::exchange(use_, {}),
             .at = record_at_,
-            .is_gone = is_gone_,
+            .is_expired = is_gone_,
             .losses = std::exchange(losses_, {})};
   }
 
@@ -448,22 +449,22 @@ class RdbLoader::State {
                                           : rdb::show_type(*type_, value_.module()));
       return;
     }
-    record.is_made = true;
+    record.is_decoded = true;
     record.is_empty = value_.is_empty() && !is_unsupported_;
     record.losses.add(value_.losses());
     if (record.target.keep && !record.is_empty) record.entry = value_.finish();
-    intake_.add(std::move(record));
+    inserter_.add(std::move(record));
     // A dry run needs its key, which is about to go.
-    if (keyspace_ == nullptr) place_all();
+    if (keyspace_ == nullptr) insert_all();
   }
 
   // Puts every key that has come whole in its place.
-  void place_all() {
-    intake_.place_all();
+  void insert_all() {
+    inserter_.insert_all();
     take_refusal();
   }
   void take_refusal() {
-    if (const auto& refusal = intake_.refusal(); refusal && !failure_)
+    if (const auto& refusal = inserter_.refusal(); refusal && !failure_)
       failure_ = error_at(refusal->offset, refusal->what);
   }
   static Error error_at(std::uint64_t offset, std::string_view what) {
@@ -472,14 +473,14 @@ class RdbLoader::State {
 
   // The records that came before the error are judged first.
   void fail(Error error) {
-    place_all();
+    insert_all();
     if (!failure_) failure_ = std::move(error);
   }
   void fail_at(std::uint64_t offset, std::string_view what) { fail(error_at(offset, what)); }
 
   // Fails because of data that this node cannot hold.
   void refuse_at(std::uint64_t offset, std::string_view what) {
-    place_all();
+    insert_all();
     if (!failure_) cannot_hold_ = true;
     fail_at(offset, what);
   }
@@ -487,7 +488,7 @@ class RdbLoader::State {
   Keyspace* keyspace_;
   RdbLoadOptions options_;
   ValueRules rules_;
-  rdb::KeyIntake intake_;
+  rdb::KeyInserter inserter_;
   std::optional<Error> failure_;
   bool cannot_hold_ = false;  // the failure is one of these
   bool could_skip_ = false;   // and skips_unsupported would have loaded the rest
@@ -514,7 +515,7 @@ class RdbLoader::State {
   bool is_unsupported_ = false;
   rdb::Losses losses_;                              // by the opcodes in front of it
   std::size_t owed_room_ = options_.owed_removals;  // for names of keys that are gone
-  rdb::ValueMaker under_way_;                       // of a value of which more has to come
+  rdb::ValueDecoder under_way_;                     // of a value of which more has to come
   rdb::ValueReader& value_ = under_way_.value();
   rdb::ValueReader ahead_{scratch_};
 
@@ -545,7 +546,7 @@ Result<void> RdbLoader::feed(std::string_view bytes) { return state_->feed(bytes
 bool RdbLoader::is_complete() const { return state_->is_complete(); }
 bool RdbLoader::cannot_hold() const { return state_->cannot_hold(); }
 bool RdbLoader::could_skip() const { return state_->could_skip(); }
-bool RdbLoader::is_tried() const { return state_->is_tried(); }
+bool RdbLoader::is_tested() const { return state_->is_tested(); }
 std::string RdbLoader::skipped() const { return state_->skipped(); }
 std::vector<std::string> RdbLoader::remarks() const { return state_->remarks(); }
 Result<void> RdbLoader::finish() { return state_->finish(); }

@@ -29,6 +29,6 @@ inline constexpr VersionSpan kValkeyVersions{80, 81};  // Valkey 9.0 to 9.2
 
 // Returns whether this RDB version was tested with files from real servers (up to Redis 8.8 and Valkey 9.1).
 // Later versions are implemented from descriptions, so a parse error in them may not mean corruption.
-[[nodiscard]] constexpr bool is_tried(int version) { return version <= 14 || version == 80; }
+[[nodiscard]] constexpr bool is_tested(int version) { return version <= 14 || version == 80; }
 
 }  // namespace skein::rdb

@@ -36,7 +36,7 @@ Pushes::Place Pushes::write(std::size_t form, std::initializer_list<std::string_
   SharedText text = recent_[form];
   // If only `recent_` and `text` reference the buffer, all its messages have been sent and it can be reused.
   if (text.users() == 2) text.writable().clear();
-  if (text.room() < size) {
+  if (text.spare_capacity() < size) {
     std::string bytes;
     bytes.reserve(std::max(size, kRoom));
     text = SharedText(std::move(bytes));

@@ -120,7 +120,7 @@ void Output::share(const SharedText& shared, std::string_view bytes) {
   link(block);
   cursor_ = end_ = const_cast<char*>(bytes.data() + bytes.size());
   if (observer_ != nullptr) [[unlikely]]
-    report_growth(sizeof(Block) + (bytes.size() + shared.room()) / shared.users());
+    report_growth(sizeof(Block) + (bytes.size() + shared.spare_capacity()) / shared.users());
 }
 
 void Output::end_at(std::size_t size) {

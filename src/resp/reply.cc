@@ -9,7 +9,7 @@ namespace skein {
 
 namespace {
 
-constexpr int kDeepest = 8;
+constexpr int kMaxReplyDepth = 8;
 
 // Consumes one line and returns it without its CRLF. Returns nullopt if the line is incomplete.
 std::optional<std::string_view> take_line(std::string_view& left) {
@@ -20,23 +20,23 @@ std::optional<std::string_view> take_line(std::string_view& left) {
   return line;
 }
 
-enum class Outcome : std::uint8_t { kWhole, kPart, kNonsense };
+enum class Outcome : std::uint8_t { kComplete, kIncomplete, kInvalid };
 
 Outcome read_text(std::string_view& left, std::int64_t size, Reply& reply) {
-  if (size < 0) return Outcome::kWhole;
+  if (size < 0) return Outcome::kComplete;
   const auto length = static_cast<std::size_t>(size);
-  if (left.size() < length + 2) return Outcome::kPart;
+  if (left.size() < length + 2) return Outcome::kIncomplete;
   reply.kind = Reply::Kind::kText;
   reply.text = left.substr(0, length);
   left.remove_prefix(length + 2);
-  return Outcome::kWhole;
+  return Outcome::kComplete;
 }
 
 // `parts_left` is the number of array elements that the reply may still have.
-Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t& room) {
+Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t& parts_left) {
   const auto line = take_line(left);
-  if (!line) return Outcome::kPart;
-  if (line->empty() || depth > kDeepest) return Outcome::kNonsense;
+  if (!line) return Outcome::kIncomplete;
+  if (line->empty() || depth > kMaxReplyDepth) return Outcome::kInvalid;
   const std::string_view rest = line->substr(1);
   const auto number = parse_int64(rest);
   switch (line->front()) {
@@ -44,47 +44,48 @@ Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t
     case '-':
       reply.kind = line->front() == '+' ? Reply::Kind::kStatus : Reply::Kind::kError;
       reply.text = rest;
-      return Outcome::kWhole;
+      return Outcome::kComplete;
     case ':':
-      if (!number) return Outcome::kNonsense;
+      if (!number) return Outcome::kInvalid;
       reply.kind = Reply::Kind::kNumber;
       reply.number = *number;
-      return Outcome::kWhole;
-    case '$': return number ? read_text(left, *number, reply) : Outcome::kNonsense;
+      return Outcome::kComplete;
+    case '$': return number ? read_text(left, *number, reply) : Outcome::kInvalid;
     case '*':
-      if (!number) return Outcome::kNonsense;
-      if (*number < 0) return Outcome::kWhole;
-      if (*number > room) return Outcome::kNonsense;
-      room -= *number;
+      if (!number) return Outcome::kInvalid;
+      if (*number < 0) return Outcome::kComplete;
+      if (*number > parts_left) return Outcome::kInvalid;
+      parts_left -= *number;
       reply.kind = Reply::Kind::kList;
       for (std::int64_t i = 0; i < *number; ++i) {
         Reply part;
-        if (const Outcome outcome = read_reply(left, part, depth + 1, room); outcome != Outcome::kWhole)
+        if (const Outcome outcome = read_reply(left, part, depth + 1, parts_left);
+            outcome != Outcome::kComplete)
           return outcome;
         reply.parts.push_back(std::move(part));
       }
-      return Outcome::kWhole;
-    default: return Outcome::kNonsense;
+      return Outcome::kComplete;
+    default: return Outcome::kInvalid;
   }
 }
 
 }  // namespace
 
 Result<void> ReplyReader::read(std::string_view bytes, const std::function<void(const Reply&)>& on_reply) {
-  kept_ += bytes;
-  std::string_view left = kept_;
+  buffer_ += bytes;
+  std::string_view left = buffer_;
   while (!left.empty()) {
-    std::string_view behind = left;
+    std::string_view after = left;
     Reply reply;
-    auto room = static_cast<std::int64_t>(most_parts_);
-    const Outcome outcome = read_reply(behind, reply, 0, room);
-    if (outcome == Outcome::kNonsense) return Error("the reply is invalid RESP or has too many parts");
-    if (outcome == Outcome::kPart) break;
-    left = behind;
+    auto parts_left = static_cast<std::int64_t>(max_parts_);
+    const Outcome outcome = read_reply(after, reply, 0, parts_left);
+    if (outcome == Outcome::kInvalid) return Error("the reply is invalid RESP or has too many parts");
+    if (outcome == Outcome::kIncomplete) break;
+    left = after;
     on_reply(reply);
   }
-  kept_.erase(0, kept_.size() - left.size());
-  if (kept_.size() > most_) return Error("the reply is too long");
+  buffer_.erase(0, buffer_.size() - left.size());
+  if (buffer_.size() > max_bytes_) return Error("the reply is too long");
   return {};
 }
 

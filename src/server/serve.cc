@@ -214,7 +214,7 @@ Result<int> serve(const std::string& program, const BuildInfo& build, CommandLin
     starter = std::move(*daemonized);
   }
   count_this_thread();
-  make_new_pages_ahead();
+  enable_heap_prefaulting();
   const bool configured =
       !process.config_file.empty() || process.standard_input || !process.command_line.options.empty();
   announce(log, build, *loaded, configured);

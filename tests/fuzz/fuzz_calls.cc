@@ -212,12 +212,12 @@ void fuzz_primary_words(Input input) {
     bed.dispatcher.prepare_original(request, link.session.db);
     if (!is_on_data(request.command) || !refuse_in_stream(request, "").empty() || !is_bounded(words)) return;
     const std::uint64_t errors = link.session.writer().errors();
-    const std::uint64_t changes = bed.keyspace.context().unsaved.ever();
+    const std::uint64_t changes = bed.keyspace.context().unsaved.total();
     bed.dispatcher.apply(link.session, request);
     const auto failures = bed.dispatcher.failures();
     expect(failures.empty() == (link.session.writer().errors() == errors), "no error goes unnoticed");
     if (!failures.empty() && request.command->traits.said_by_primaries)
-      expect(bed.keyspace.context().unsaved.ever() == changes, "a word that is refused changes nothing");
+      expect(bed.keyspace.context().unsaved.total() == changes, "a word that is refused changes nothing");
     link.session.suspended.reset();
     link.session.output().clear();
   });

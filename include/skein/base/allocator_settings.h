@@ -22,6 +22,6 @@ namespace skein {
                                                  const std::optional<std::string>& value);
 
 // Runs a mallctl action that takes no value, such as thread.tcache.flush.
-[[nodiscard]] Result<void> allocator_act(const std::string& name);
+[[nodiscard]] Result<void> run_allocator_action(const std::string& name);
 
 }  // namespace skein

@@ -6,6 +6,6 @@ namespace skein {
 // Makes the calling thread's jemalloc arena prefault new memory up to 128 KiB ahead of use. Faulting pages in
 // one at a time would take a fifth of the time of loading a dataset. Has no effect before Linux 5.14 or in
 // sanitizer builds.
-void make_new_pages_ahead();
+void enable_heap_prefaulting();
 
 }  // namespace skein

@@ -9,7 +9,7 @@
 
 namespace skein {
 
-enum class RiskyCall : std::uint8_t { kChangeOwner, kChooseProcessors, kCloseRange, kMemfdCreate, kIoRing };
+enum class RiskyCall : std::uint8_t { kChangeOwner, kSetAffinity, kCloseRange, kMemfdCreate, kIoRing };
 
 // Returns false if the system call would kill the process. An allowed call may still fail. The first query
 // for each call may fork, which is slow in a large process; the result is cached.

@@ -18,7 +18,7 @@ class AppendFile {
   // Opens an existing file. Fails if another process has locked it.
   static Result<AppendFile> open(const std::string& path);
   // Returns whether the file is locked, in which case open() would fail.
-  [[nodiscard]] static bool is_held(const std::string& path);
+  [[nodiscard]] static bool is_locked(const std::string& path);
 
   AppendFile(AppendFile&& other) noexcept;
   AppendFile& operator=(AppendFile&& other) = delete;
@@ -40,7 +40,7 @@ class AppendFile {
   int descriptor_;
   std::uint64_t size_;
   // Whether a failed append left bytes at the end of the file that must still be truncated.
-  bool has_half_ = false;
+  bool has_partial_write_ = false;
 };
 
 }  // namespace skein

@@ -21,7 +21,7 @@ class NewFile;
 
 // Returns false if permissions or a read-only mount prevent creating files in the directory. An empty path
 // means the working directory.
-[[nodiscard]] bool can_write_folder(const std::string& folder);
+[[nodiscard]] bool can_write_directory(const std::string& directory);
 
 class DumpTarget {
  public:
@@ -33,13 +33,13 @@ class DumpTarget {
   [[nodiscard]] Kind kind() const { return kind_; }
   // Return the path that a new RDB file replaces, and its directory, which is empty or ends with '/'.
   [[nodiscard]] const std::string& file() const { return file_; }
-  [[nodiscard]] std::string folder() const;
+  [[nodiscard]] std::string directory() const;
 
   // Installs `fresh` as the RDB file. It must already be fsynced, and be in directory().
   [[nodiscard]] Result<void> put(NewFile& fresh) const;
   // Records that this server wrote the file at `path`, so that a later save may replace it through a symlink.
   // Call this before renaming the file to file().
-  void note_as_own(const std::string& path) const;
+  void mark_as_own(const std::string& path) const;
 
   // Returns the path of the complete copy from which a bind-mounted RDB file is repaired after an interrupted
   // save.
@@ -49,9 +49,9 @@ class DumpTarget {
   [[nodiscard]] Result<void> copy_in() const;
 
  private:
-  [[nodiscard]] std::string note_beside(const std::string& target) const;
-  [[nodiscard]] std::string note_attribute() const;
-  [[nodiscard]] bool is_noted(const std::string& target) const;
+  [[nodiscard]] std::string marker_path(const std::string& target) const;
+  [[nodiscard]] std::string marker_attribute() const;
+  [[nodiscard]] bool is_marked(const std::string& target) const;
 
   std::string name_;
   std::string file_;

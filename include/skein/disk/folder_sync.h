@@ -9,7 +9,7 @@ namespace skein {
 
 // Fsyncs a directory, so that file creations, renames and deletions in it survive a power failure. An empty
 // path means the working directory.
-Result<void> sync_folder(const std::string& folder);
+Result<void> sync_directory(const std::string& directory);
 // Fsyncs the directory that contains `path`.
 Result<void> sync_folder_of(const std::string& path);
 // Fsyncs a file, including data written by other processes. Needs only read permission.

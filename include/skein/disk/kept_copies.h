@@ -22,7 +22,7 @@ struct DataSize {
   std::uint64_t bytes = 0;            // The total size of the dataset's files.
 };
 // Returns whether `one` is larger than `other`. Compares key counts if both are known, and otherwise bytes.
-[[nodiscard]] bool is_fuller(const DataSize& one, const DataSize& other);
+[[nodiscard]] bool has_more_data(const DataSize& one, const DataSize& other);
 
 struct KeptCopy {
   std::string name;  // The file name, or the common prefix of a multi-part AOF's files.
@@ -36,7 +36,7 @@ struct KeptCopy {
 [[nodiscard]] std::string_view copy_of(std::string_view name, std::string_view file);
 // Returns the copies to delete: all except the newest and the largest of the rest. Input and result are
 // ordered oldest first.
-[[nodiscard]] std::vector<KeptCopy> choose_superfluous(std::vector<KeptCopy> copies);
+[[nodiscard]] std::vector<KeptCopy> choose_copies_to_delete(std::vector<KeptCopy> copies);
 
 // Returns the safety copies of the file at `path`, oldest first.
 [[nodiscard]] std::vector<KeptCopy> find_copies(const std::string& path);

@@ -23,7 +23,7 @@ class LockFile {
   [[nodiscard]] std::string read() const;
   // Overwrites the stored record, and fsyncs it if `sync` is set. All records must have the same length,
   // because the file is not truncated.
-  Result<void> write(std::string_view note, bool sync) const;
+  Result<void> write(std::string_view record, bool sync) const;
 
  private:
   explicit LockFile(int descriptor) : descriptor_(descriptor) {}

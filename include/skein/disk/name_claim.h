@@ -9,7 +9,7 @@ namespace skein {
 
 class NameClaim {
  public:
-  NameClaim(const std::string& folder, std::string_view name);
+  NameClaim(const std::string& directory, std::string_view name);
   ~NameClaim();
   NameClaim(const NameClaim&) = delete;
   NameClaim& operator=(const NameClaim&) = delete;
@@ -19,7 +19,7 @@ class NameClaim {
 
  private:
   int descriptor_;
-  long place_;  // The offset of the locked byte, which is a hash of the name.
+  long offset_;  // The offset of the locked byte, which is a hash of the name.
 };
 
 }  // namespace skein

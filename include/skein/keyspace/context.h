@@ -52,11 +52,11 @@ struct KeyspaceCounters {
 
 // The deletion of an expired or evicted key that has not been propagated yet. If `fields` is not empty, only
 // those hash fields were deleted.
-struct OwedRemoval {
-  OwedRemoval(int in_db, std::string_view by_command, std::string_view of_key,
-              std::vector<std::string> of_fields = {})
+struct PendingRemoval {
+  PendingRemoval(int in_db, std::string_view by_command, std::string_view of_key,
+                 std::vector<std::string> of_fields = {})
       : db(in_db), command(by_command), key(of_key), fields(std::move(of_fields)) {}
-  friend bool operator==(const OwedRemoval&, const OwedRemoval&) = default;
+  friend bool operator==(const PendingRemoval&, const PendingRemoval&) = default;
 
   int db;
   std::string_view command;  // The command to propagate. It must be a string literal.
@@ -67,7 +67,7 @@ struct OwedRemoval {
 // Work that the databases queue for the server. Each list is filled only if its `collects_` flag is set.
 struct DeferredWork {
   // Deletions to propagate to replicas and the AOF.
-  std::vector<OwedRemoval> removals;
+  std::vector<PendingRemoval> removals;
   bool collects_removals = false;
   // Large deleted values, to be freed on a background thread.
   std::vector<std::unique_ptr<ValueObject>> discarded;
@@ -80,7 +80,7 @@ class UnsavedChanges {
  public:
   [[nodiscard]] std::uint64_t count() const { return count_; }
   // Returns the number of all changes, saved or not. It never decreases.
-  [[nodiscard]] std::uint64_t ever() const { return saved_ + count_; }
+  [[nodiscard]] std::uint64_t total() const { return saved_ + count_; }
   // Records a successful save. `included` is the value that count() had when the save started.
   void on_saved(std::uint64_t included) {
     saved_ += std::min(count_, included);

@@ -23,9 +23,9 @@ struct DbKeyView {
 
 struct DbKeyHash {
   using is_transparent = void;
-  template <typename AnyPlace>
-  std::size_t operator()(const AnyPlace& place) const {
-    return place.hash + static_cast<std::size_t>(place.db);
+  template <typename AnyKey>
+  std::size_t operator()(const AnyKey& key) const {
+    return key.hash + static_cast<std::size_t>(key.db);
   }
 };
 struct DbKeyEqual {

@@ -33,7 +33,7 @@ class HashView {
   [[gnu::always_inline]] explicit HashView(const Entry& entry, UnixMillis expired_before = {})
       : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {
     if (entry.has_expiring_fields()) [[unlikely]]
-      see_expiries(expired_before);
+      load_expiries(expired_before);
   }
 
   [[nodiscard]] bool is_packed() const { return table_ == nullptr; }
@@ -49,7 +49,7 @@ class HashView {
   [[nodiscard]] bool hides_fields() const { return earliest_ < expired_before_; }
   [[nodiscard]] bool is_all_hidden() const;
   // Returns the names of up to `limit` fields that have expired but are still stored.
-  [[nodiscard]] std::vector<std::string> hidden(std::size_t most) const;
+  [[nodiscard]] std::vector<std::string> hidden(std::size_t limit) const;
 
   // Calls `visit(field, value)` for each unexpired field. The strings are valid only during the call.
   template <typename Visit>
@@ -104,14 +104,14 @@ class HashView {
   friend class HashEditor;
   static constexpr UnixMillis kNever{INT64_MAX};
 
-  void see_expiries(UnixMillis expired_before);
+  void load_expiries(UnixMillis expired_before);
   [[nodiscard]] std::size_t stored() const { return table_ != nullptr ? table_->size() : list_.count() / 2; }
   [[nodiscard]] std::size_t count_hidden() const;
   [[nodiscard]] bool shows(const FieldTable::Field& field) const {
     return !hides_fields() || field.expiry().value_or(kNever) >= expired_before_;
   }
-  [[nodiscard]] bool shows(std::size_t place) const {
-    return !hides_fields() || times_.find(place).value_or(kNever) >= expired_before_;
+  [[nodiscard]] bool shows(std::size_t offset) const {
+    return !hides_fields() || times_.find(offset).value_or(kNever) >= expired_before_;
   }
   [[nodiscard]] FieldTable::Field pick_in_table(Random& random) const;
   [[nodiscard]] std::size_t pick_in_list(Random& random) const;
@@ -188,7 +188,7 @@ class HashEditor {
   }
   // Applies `change` to a listpack that has field TTLs, and clears the TTL of the field at offset `field`.
   void splice_with_times(const packed::Splice& change, std::size_t field);
-  void set_time(std::size_t place, std::optional<UnixMillis> expiry);
+  void set_time(std::size_t offset, std::optional<UnixMillis> expiry);
   void store_times(std::size_t listpack, std::span<const packed::FieldTime> times);
   // The fast path of put_all: appends leading pairs in one splice, stopping at a field that exists or exceeds
   // the listpack limits. Returns the number of fields added.

@@ -24,9 +24,9 @@ namespace skein {
                                      std::string_view elements, std::size_t count);
 
 // Returns whether strings of `bytes` bytes in total can be added without exceeding the maximum listpack size.
-[[nodiscard]] inline bool has_room_for(const Entry& entry, std::size_t bytes) {
-  constexpr std::size_t kAround = 32;  // An upper bound for the element headers and backlens.
-  return packed_bytes(entry).size() + bytes + kAround <= packed::kLongestListpack;
+[[nodiscard]] inline bool listpack_can_grow(const Entry& entry, std::size_t bytes) {
+  constexpr std::size_t kOverhead = 32;  // An upper bound for the element headers and backlens.
+  return packed_bytes(entry).size() + bytes + kOverhead <= packed::kMaxListpackBytes;
 }
 
 }  // namespace skein

@@ -61,8 +61,8 @@ class SetView {
   void each_while(Visit&& visit) const {
     if (table_ != nullptr)
       return table_->each_while([&](const FieldTable::Field& field) { return visit(field.name); });
-    bool goes_on = true;  // Listpacks and intsets are small, so the loop need not exit early.
-    each([&](std::string_view member) { goes_on = goes_on && visit(member); });
+    bool continues = true;  // Listpacks and intsets are small, so the loop need not exit early.
+    each([&](std::string_view member) { continues = continues && visit(member); });
   }
   // Runs one SSCAN step, and returns the next cursor, or 0 at the end. A listpack or intset is visited
   // completely in one step.

@@ -18,7 +18,7 @@ struct ValueRules {
   // The limits of one buffer of a long list (list-max-listpack-size).
   std::size_t list_bytes = 8192;
   std::size_t list_elements = SIZE_MAX;
-  std::size_t list_plain_ends = 0;  // The value of list-compress-depth. 0 disables compression.
+  std::size_t list_compress_depth = 0;  // The value of list-compress-depth. 0 disables compression.
   // The values of stream-node-max-bytes and stream-node-max-entries. 0 means no limit.
   std::size_t stream_bytes = 4096;
   std::size_t stream_entries = 100;

@@ -37,8 +37,8 @@ class ZsetView {
   [[nodiscard]] std::optional<std::size_t> rank(std::string_view member) const;
   // Return the number of members that sort before the given score or member. With `inclusive`, equal ones
   // count too.
-  [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
-  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
+  [[nodiscard]] std::size_t rank_of_score(double score, bool inclusive) const;
+  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
   // Calls `visit(member, score)` for up to `count` members, starting at `rank` and moving forwards or
   // backwards. The string is valid only during the call.

@@ -82,7 +82,7 @@ class RdbLoader {
   // After an error: with `skips_unsupported` the rest would have been loaded.
   [[nodiscard]] bool could_skip() const;
   // False where the file's version is known from descriptions alone: what looks like damage may be none.
-  [[nodiscard]] bool is_tried() const;
+  [[nodiscard]] bool is_tested() const;
   // What cannot be held, by kinds and with a key of each; empty: nothing.
   [[nodiscard]] std::string skipped() const;
   // For the log: what keys were loaded without, and what else was passed over.

@@ -16,7 +16,7 @@ inline constexpr std::string_view kFieldNotInteger = "ERR hash value is not an i
 inline constexpr std::string_view kFieldNotFloat = "ERR hash value is not a float";
 inline constexpr std::string_view kScoreNotNumber = "ERR resulting score is not a number (NaN)";
 inline constexpr std::string_view kSortedNotNumbers = "ERR One or more scores can't be converted into double";
-inline constexpr std::string_view kNoSuchPlace = "ERR could not decode requested zset member";
+inline constexpr std::string_view kNoSuchGeoMember = "ERR could not decode requested zset member";
 inline constexpr std::string_view kNoSuchHyperLogLog = "ERR The specified key does not exist";
 inline constexpr std::string_view kGroupNeedsStream =
     "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM "
@@ -32,19 +32,18 @@ inline constexpr std::string_view kAddedCountTooSmall =
 inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
 
 // Errors with their own code, such as WRONGTYPE, NOGROUP and BUSYKEY, also count as data-dependent.
-inline constexpr std::string_view kOfKeys[] = {kNoSuchKey,        kOutOfRange,         kOverflow,
-                                               kNotFinite,        kStringTooLong,      kComparesNoString,
-                                               kFieldNotInteger,  kFieldNotFloat,      kScoreNotNumber,
-                                               kSortedNotNumbers, kNoSuchPlace,        kNoSuchHyperLogLog,
-                                               kGroupNeedsStream, kStreamExhausted,    kAddedIdTooSmall,
-                                               kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
+inline constexpr std::string_view kDataDependent[] = {
+    kNoSuchKey,        kOutOfRange,         kOverflow,         kNotFinite,       kStringTooLong,
+    kComparesNoString, kFieldNotInteger,    kFieldNotFloat,    kScoreNotNumber,  kSortedNotNumbers,
+    kNoSuchGeoMember,  kNoSuchHyperLogLog,  kGroupNeedsStream, kStreamExhausted, kAddedIdTooSmall,
+    kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
 
 // The errors that FUNCTION LOAD and FUNCTION RESTORE return for invalid arguments. All their other errors,
 // such as a compile error or a duplicate name, count as data-dependent.
 inline constexpr std::string_view kUnknownLoadOption = "ERR Unknown option given";
 inline constexpr std::string_view kUnknownRestorePolicy =
     "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.";
-inline constexpr std::string_view kOfLibraryWords[] = {kUnknownLoadOption, kUnknownRestorePolicy,
-                                                       kBadPayload};
+inline constexpr std::string_view kBadFunctionArguments[] = {kUnknownLoadOption, kUnknownRestorePolicy,
+                                                             kBadPayload};
 
 }  // namespace skein::errors

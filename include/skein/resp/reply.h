@@ -36,14 +36,14 @@ class ReplyReader {
  public:
   // Limits a reply to `max_bytes` buffered bytes and `max_parts` array elements. This bounds both memory and
   // CPU time, because an incomplete reply is parsed again on each read.
-  ReplyReader(std::size_t most, std::size_t most_parts) : most_(most), most_parts_(most_parts) {}
+  ReplyReader(std::size_t max_bytes, std::size_t max_parts) : max_bytes_(max_bytes), max_parts_(max_parts) {}
 
   Result<void> read(std::string_view bytes, const std::function<void(const Reply&)>& on_reply);
 
  private:
-  std::string kept_;  // The bytes received so far of an incomplete reply.
-  const std::size_t most_;
-  const std::size_t most_parts_;
+  std::string buffer_;  // The bytes received so far of an incomplete reply.
+  const std::size_t max_bytes_;
+  const std::size_t max_parts_;
 };
 
 }  // namespace skein

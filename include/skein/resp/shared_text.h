@@ -31,7 +31,7 @@ class SharedText {
   // The string stays valid while any reference to it exists. This object must not be null.
   [[nodiscard]] const std::string& text() const { return body_->text; }
   // Returns how many bytes can be appended without reallocating.
-  [[nodiscard]] std::size_t room() const {
+  [[nodiscard]] std::size_t spare_capacity() const {
     return body_ != nullptr ? body_->text.capacity() - body_->text.size() : 0;
   }
   // The caller may append up to spare_capacity() bytes. It may replace the contents only if it holds the only

@@ -30,7 +30,7 @@ void debug_allocator_text(Call& call) {
   const std::string name(call.arg(2));
   // VOID invokes a mallctl that performs an action and has no value, such as a purge.
   if (call.size() > 3 && call.is_word(3, "void")) {
-    if (const auto done = allocator_act(name); !done) return reply_mallctl_error(call, done.error());
+    if (const auto done = run_allocator_action(name); !done) return reply_mallctl_error(call, done.error());
     return call.reply.ok();
   }
   const auto value = call.size() > 3 ? std::optional(std::string(call.arg(3))) : std::nullopt;

@@ -61,7 +61,7 @@ class GeoSearchParser {
     options_.has_centre = true;
     if (source_ == nullptr) return true;
     const auto score = ZsetView(*source_).score(call_.arg(at));
-    if (!score) return refuse(errors::kNoSuchPlace);
+    if (!score) return refuse(errors::kNoSuchGeoMember);
     options_.area.centre = geo::decode(geo::code_of(*score));
     return true;
   }

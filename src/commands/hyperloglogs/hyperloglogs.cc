@@ -18,7 +18,7 @@ constexpr std::string_view kCorruptHllError = "INVALIDOBJ Corrupted HLL object d
 bool is_hyperloglog(Call& call, const Entry& entry) {
   if (!is_of_type(call, entry, ValueType::kString)) return false;
   Entry::Scratch scratch;
-  if (hll::is_one(entry.bytes(scratch))) return true;
+  if (hll::is_valid(entry.bytes(scratch))) return true;
   call.reply.error("WRONGTYPE Key is not a valid HyperLogLog string value.");
   return false;
 }
@@ -41,15 +41,15 @@ std::optional<std::size_t> add_to_sparse(std::string_view before, std::span<cons
                                          std::size_t sparse_bytes, std::string& bytes) {
   std::size_t changes = 0;
   for (const std::string_view element : elements) {
-    const hll::Mark mark = hll::mark_of(element);
+    const hll::RegisterUpdate update = hll::register_for(element);
     // Most elements change no register, so copy the value only when one does.
-    hll::Raised raised = bytes.empty() ? hll::would_raise(before, mark) : hll::Raised::kYes;
-    if (raised == hll::Raised::kYes) {
+    hll::RaiseResult raised = bytes.empty() ? hll::would_raise(before, update) : hll::RaiseResult::kYes;
+    if (raised == hll::RaiseResult::kYes) {
       if (bytes.empty()) bytes = before;
-      raised = hll::raise(bytes, mark, sparse_bytes);
+      raised = hll::raise(bytes, update, sparse_bytes);
     }
-    if (raised == hll::Raised::kDamaged) return std::nullopt;
-    changes += raised == hll::Raised::kYes ? 1 : 0;
+    if (raised == hll::RaiseResult::kCorrupt) return std::nullopt;
+    changes += raised == hll::RaiseResult::kYes ? 1 : 0;
   }
   return changes;
 }
@@ -62,7 +62,7 @@ void pfadd(Call& call) {
     std::size_t changes = 0;
     if (is_dense(before)) {
       for (const std::string_view element : elements)
-        changes += hll::raise_dense(before->mutable_bytes(), hll::mark_of(element)) ? 1 : 0;
+        changes += hll::raise_dense(before->mutable_bytes(), hll::register_for(element)) ? 1 : 0;
       call.reply.integer(changes > 0 ? 1 : 0);
       return {before, changes};
     }
@@ -76,7 +76,7 @@ void pfadd(Call& call) {
     changes = *raised + (before == nullptr ? 1 : 0);
     call.reply.integer(changes > 0 ? 1 : 0);
     if (changes == 0) return {before};
-    hll::forget_estimate(bytes.data());
+    hll::invalidate_estimate(bytes.data());
     return {assign_bytes(key.bytes, before, bytes), changes};
   });
 }
@@ -114,14 +114,14 @@ void pfcount(Call& call) {
   Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) return call.reply.integer(0);
   if (!is_hyperloglog(call, *entry)) return;
-  auto estimate = hll::known_estimate(hll_bytes(*entry));
+  auto estimate = hll::cached_estimate(hll_bytes(*entry));
   if (!estimate) {
     hll::Registers registers{};
     if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
     estimate = hll::estimate(registers);
     // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
     // identical value.
-    hll::keep_estimate(entry->mutable_bytes(), *estimate);
+    hll::cache_estimate(entry->mutable_bytes(), *estimate);
     call.db().edited(key, *entry, KeyEvent::kRecounted);
   }
   call.reply.integer(static_cast<std::int64_t>(*estimate));
@@ -166,7 +166,7 @@ void pfmerge(Call& call) {
       if (registers[i] != 0)
         (void)hll::raise(bytes, {i, registers[i]}, call.db().value_rules().hll_sparse_bytes);
     }
-    hll::forget_estimate(bytes.data());
+    hll::invalidate_estimate(bytes.data());
     return assign_bytes(key.bytes, before, bytes);
   });
   call.reply.ok();
@@ -251,9 +251,9 @@ void pfselftest(Call& call) {
   std::string dense = hll::make();
   if (!hll::make_dense(dense)) return call.reply.error("TESTFAILED cannot convert an empty HyperLogLog");
   for (std::size_t i = 1; i <= kElements; ++i) {
-    const hll::Mark mark = hll::mark_of(fmt::format("element:{}", i));
+    const hll::RegisterUpdate update = hll::register_for(fmt::format("element:{}", i));
     const bool differs =
-        hll::raise(sparse, mark, call.db().value_rules().hll_sparse_bytes) != hll::raise(dense, mark, 0);
+        hll::raise(sparse, update, call.db().value_rules().hll_sparse_bytes) != hll::raise(dense, update, 0);
     if (differs) return call.reply.error("TESTFAILED dense/sparse disagree");
     if ((i & (i - 1)) != 0) continue;
     hll::Registers registers{};

@@ -93,7 +93,7 @@ constexpr CommandSpec kRpushx{
 
 // Returns the index of the first element equal to `text`, or the list's length if there is none.
 std::size_t find_element(const ListView& list, std::string_view text) {
-  const packed::Wanted wanted(text);
+  const packed::SearchValue wanted(text);
   std::size_t index = 0;
   list.walk(0, list.size(), false, [&](const packed::Element& element) {
     if (wanted.is(element)) return false;

@@ -152,7 +152,7 @@ void lpos(Call& call) {
       1;
   if (options->rank == INT64_MIN) to_skip = 0;  // Redis skips no matches for this rank.
   const std::size_t wanted = options->count ? (*options->count == 0 ? SIZE_MAX : *options->count) : 1;
-  const packed::Wanted element(call.arg(2));
+  const packed::SearchValue element(call.arg(2));
   std::vector<std::size_t> indexes;
   std::size_t index = backwards ? list.size() - 1 : 0;
   list.walk(index, options->max_len == 0 ? list.size() : options->max_len, backwards,

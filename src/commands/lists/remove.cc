@@ -10,7 +10,7 @@ namespace {
 // Removes up to `count` elements equal to `text`, starting at the tail if `backwards` is set. Returns the
 // number removed.
 std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t count, bool backwards) {
-  const packed::Wanted wanted(text);
+  const packed::SearchValue wanted(text);
   std::vector<std::size_t> indexes;
   std::size_t index = backwards ? list.size() - 1 : 0;
   ListView(*list.entry()).walk(index, list.size(), backwards, [&](const packed::Element& element) {

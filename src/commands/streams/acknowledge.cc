@@ -209,7 +209,7 @@ void xnack(Call& call) {
     if (!exists && call.origin != CallOrigin::kPrimary) continue;
     if (!is_pending) group.add_pending({.id = id, .consumer = &group.placeholder(), .deliveries = 0});
     PendingEntry& entry = *group.find_pending(id);
-    group.hand_over(entry, group.placeholder());
+    group.reassign(entry, group.placeholder());
     group.set_delivered(entry, {});
     entry.deliveries = request->deliveries_after(entry.deliveries);
     claims.add(entry);

@@ -153,7 +153,7 @@ class TrimOptionParser {
       return false;
     }
     if (trim_.trim.whole_nodes)
-      trim_.trim.most = limit_.value_or(default_trim_limit(call_.db().value_rules()));
+      trim_.trim.limit = limit_.value_or(default_trim_limit(call_.db().value_rules()));
     return true;
   }
 
@@ -245,7 +245,7 @@ void xadd(Call& call) {
     if (before.last_id() == kLastStreamId) return refuse(errors::kStreamExhausted);
     const auto id = next_id(call, before, options);
     if (!id) return refuse(errors::kAddedIdTooSmall);
-    if (bytes > packed::kLongestListpack) return refuse("ERR Elements are too large to be stored");
+    if (bytes > packed::kMaxListpackBytes) return refuse("ERR Elements are too large to be stored");
     Stream& stream = editor.make();
     stream.append(*id, pairs, editor.limits());
     call.reply.bulk(StreamIdText(*id));

@@ -153,7 +153,7 @@ void xpending(Call& call) {
     at->group->pending().walk(range->from, take);
   } else if (const StreamConsumer* consumer = at->group->find_consumer(call.arg(range->consumer_at));
              consumer != nullptr && !consumer->is_placeholder()) {
-    consumer->pending.walk(range->from, [&](const StreamConsumer::Own& own) {
+    consumer->pending.walk(range->from, [&](const StreamConsumer::PendingId& own) {
       return take(*at->group->find_pending(own.id));
     });
   }
@@ -226,7 +226,7 @@ class EntryClaimer {
     return *consumer_;
   }
   void take(PendingEntry& entry) {
-    group_.hand_over(entry, consumer());
+    group_.reassign(entry, consumer());
     group_.set_delivered(entry, delivered);
     entry.deliveries = deliveries.value_or(just_id ? entry.deliveries : one_more_delivery(entry));
     taken_.push_back(entry.id);

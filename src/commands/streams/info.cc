@@ -110,7 +110,7 @@ void reply_consumer(Call& call, const StreamGroup& group, const StreamConsumer& 
   std::size_t left = std::min(consumer.pending.size(), limit);
   call.reply.array(left);
   if (left == 0) return;
-  consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
+  consumer.pending.walk({}, [&](const StreamConsumer::PendingId& own) {
     const PendingEntry& entry = *group.pending().at_or_after(own.id);
     call.reply.array(3);
     call.reply.bulk(StreamIdText(entry.id));

@@ -204,7 +204,7 @@ std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& opti
   std::vector<StreamReply::Part> parts;
   const auto from = next_of(query.after);
   if (!from) return parts;
-  consumer.pending.walk(*from, [&](const StreamConsumer::Own& own) {
+  consumer.pending.walk(*from, [&](const StreamConsumer::PendingId& own) {
     parts.push_back({own.id, std::nullopt});
     return parts.size() != options.count;
   });
@@ -235,7 +235,7 @@ std::vector<StreamReply::Part> claim_idle_entries(Call& call, const XreadOptions
       parts.push_back({id, entry, call.now.wall.value - pending.delivered.value, pending.deliveries});
       return false;
     });
-    group.hand_over(pending, consumer);
+    group.reassign(pending, consumer);
     group.set_delivered(pending, call.now.wall);
     pending.deliveries = one_more_delivery(pending);
     claims.add(pending);
@@ -256,7 +256,7 @@ void deliver(Call& call, const XreadOptions& options, const StreamQuery& query, 
     const PendingEntry fresh{.id = part.id, .consumer = &consumer, .delivered = call.now.wall};
     // The entry may already be pending if XGROUP SETID has moved the group backwards.
     if (PendingEntry* old = group.find_pending(part.id)) {
-      group.hand_over(*old, consumer);
+      group.reassign(*old, consumer);
       group.set_delivered(*old, fresh.delivered);
       old->deliveries = fresh.deliveries;
     } else {

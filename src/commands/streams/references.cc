@@ -76,7 +76,7 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
   StreamId from;
   for (std::size_t node = 0; node < stream_.nodes() && !is_done && from <= end; ++node) {
     const auto [last, live] = stream_.summarize_node(node);
-    if (trim.most != 0 && removed() + live > trim.most) break;
+    if (trim.limit != 0 && removed() + live > trim.limit) break;
     const std::size_t left = stream_.size() - removed();
     const bool is_wholly_due = left - std::min(left, trim.length) >= live || last < trim.before;
     stream_.walk(from, std::min(last, end), [&](const Stream::Entry& entry) {

@@ -4,12 +4,12 @@
 
 namespace skein::packed {
 
-std::optional<UnixMillis> FieldTimes::find(std::size_t place) const {
+std::optional<UnixMillis> FieldTimes::find(std::size_t offset) const {
   for (std::size_t low = 0, high = size(); low < high;) {
     const std::size_t middle = (low + high) / 2;
     const FieldTime time = at(middle);
-    if (time.place == place) return time.expiry;
-    if (time.place < place) {
+    if (time.offset == offset) return time.expiry;
+    if (time.offset < offset) {
       low = middle + 1;
     } else {
       high = middle;
@@ -27,11 +27,11 @@ std::vector<FieldTime> FieldTimes::all() const {
 
 void FieldTimes::append(char* bytes, std::size_t size, const FieldTime& time) {
   const std::int64_t earliest = std::min(FieldTimes({bytes, size}).earliest(), time.expiry).value;
-  const auto place = static_cast<std::uint32_t>(time.place);
+  const auto offset = static_cast<std::uint32_t>(time.offset);
   char* const to = bytes + size - sizeof earliest;
-  std::memcpy(to, &place, sizeof place);
-  std::memcpy(to + sizeof place, &time.expiry.value, sizeof time.expiry.value);
-  std::memcpy(to + kEach, &earliest, sizeof earliest);
+  std::memcpy(to, &offset, sizeof offset);
+  std::memcpy(to + sizeof offset, &time.expiry.value, sizeof time.expiry.value);
+  std::memcpy(to + kRecordBytes, &earliest, sizeof earliest);
 }
 
 void FieldTimes::write(char* bytes, std::size_t listpack, std::span<const FieldTime> times) {
@@ -41,11 +41,11 @@ void FieldTimes::write(char* bytes, std::size_t listpack, std::span<const FieldT
   char* to = bytes + listpack;
   std::int64_t earliest = INT64_MAX;
   for (const FieldTime& time : times) {
-    const auto place = static_cast<std::uint32_t>(time.place);
-    std::memcpy(to, &place, sizeof place);
-    std::memcpy(to + sizeof place, &time.expiry.value, sizeof time.expiry.value);
+    const auto offset = static_cast<std::uint32_t>(time.offset);
+    std::memcpy(to, &offset, sizeof offset);
+    std::memcpy(to + sizeof offset, &time.expiry.value, sizeof time.expiry.value);
     earliest = std::min(earliest, time.expiry.value);
-    to += kEach;
+    to += kRecordBytes;
   }
   std::memcpy(to, &earliest, sizeof earliest);
 }

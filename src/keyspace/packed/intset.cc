@@ -59,8 +59,8 @@ std::string empty_intset() {
 }
 
 bool insert(std::string& intset, std::int64_t number) {
-  const auto [index, is_there] = Intset(intset).find(number);
-  if (is_there) return false;
+  const auto [index, exists] = Intset(intset).find(number);
+  if (exists) return false;
   const std::size_t count = Intset(intset).count();
   std::size_t width = load<std::uint32_t>(intset.data());
   if (width_for(number) > width) {
@@ -74,8 +74,8 @@ bool insert(std::string& intset, std::int64_t number) {
 }
 
 bool erase(std::string& intset, std::int64_t number) {
-  const auto [index, is_there] = Intset(intset).find(number);
-  if (!is_there) return false;
+  const auto [index, exists] = Intset(intset).find(number);
+  if (!exists) return false;
   const std::size_t width = load<std::uint32_t>(intset.data());
   intset.erase(kIntsetHeader + index * width, width);
   store(intset.data() + 4, static_cast<std::uint32_t>(Intset(intset).count() - 1));

@@ -9,9 +9,9 @@ namespace skein::packed {
 namespace {
 
 // A bounds-checked reader whose methods return nullopt if too few bytes remain.
-class Rest {
+class LegacyReader {
  public:
-  explicit Rest(std::string_view bytes) : bytes_(bytes) {}
+  explicit LegacyReader(std::string_view bytes) : bytes_(bytes) {}
   [[nodiscard]] std::optional<std::string_view> take(std::size_t size) {
     if (size > bytes_.size()) return std::nullopt;
     const std::string_view taken = bytes_.substr(0, size);
@@ -29,22 +29,22 @@ class Rest {
   std::string_view bytes_;
 };
 
-constexpr const char* kCut = "a ziplist has a truncated element";
+constexpr const char* kTruncatedZiplist = "a ziplist has a truncated element";
 
-std::optional<Element> number_of(Rest& rest, std::size_t width) {
+std::optional<Element> number_of(LegacyReader& rest, std::size_t width) {
   const auto bytes = rest.take(width);
   if (!bytes) return std::nullopt;
   return Element{.number = load_signed(bytes->data(), width), .is_number = true};
 }
 
-std::optional<Element> text_of(Rest& rest, std::size_t size) {
+std::optional<Element> text_of(LegacyReader& rest, std::size_t size) {
   const auto text = rest.take(size);
   if (!text) return std::nullopt;
   return Element{.text = *text};
 }
 
 // Decodes one ziplist element. String lengths are big-endian, with 6, 14 or 32 bits.
-std::optional<Element> read_value(Rest& rest) {
+std::optional<Element> read_value(LegacyReader& rest) {
   const auto first = rest.byte();
   if (!first) return std::nullopt;
   switch (*first >> 6) {
@@ -83,8 +83,8 @@ const char* read_ziplist(std::string_view bytes, const TakeElement& take) {
   if (bytes.size() < kHeader + 1) return "a ziplist that is too short for its header";
   if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a ziplist has a wrong size in its header";
   if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a ziplist has no end marker";
-  const auto said = load<std::uint16_t>(bytes.data() + 8);
-  Rest rest(bytes.substr(kHeader, bytes.size() - kHeader - 1));
+  const auto header_count = load<std::uint16_t>(bytes.data() + 8);
+  LegacyReader rest(bytes.substr(kHeader, bytes.size() - kHeader - 1));
   std::size_t count = 0;
   std::size_t before = 0;
   std::size_t last_at = kHeader;
@@ -92,29 +92,29 @@ const char* read_ziplist(std::string_view bytes, const TakeElement& take) {
     const std::size_t from = rest.left();
     last_at = bytes.size() - 1 - from;
     const auto back = rest.byte();
-    std::size_t told = *back;
+    std::size_t prevlen = *back;
     if (*back == 0xfe) {
       const auto wide = rest.take(4);
-      if (!wide) return kCut;
-      told = load<std::uint32_t>(wide->data());
+      if (!wide) return kTruncatedZiplist;
+      prevlen = load<std::uint32_t>(wide->data());
     }
-    if (*back == 0xff || told != before) return "a ziplist has a wrong previous-entry length";
+    if (*back == 0xff || prevlen != before) return "a ziplist has a wrong previous-entry length";
     const auto element = read_value(rest);
-    if (!element) return kCut;
+    if (!element) return kTruncatedZiplist;
     if (const char* problem = take(*element)) return problem;
     before = from - rest.left();
   }
-  if (said != 0xffff && said != count) return "a ziplist has a wrong element count";
+  if (header_count != 0xffff && header_count != count) return "a ziplist has a wrong element count";
   if (load<std::uint32_t>(bytes.data() + 4) != last_at) return "a ziplist has a wrong tail offset";
   return nullptr;
 }
 
 const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
-  constexpr const char* kCutMap = "a zipmap has a truncated element";
+  constexpr const char* kTruncatedZipmap = "a zipmap has a truncated element";
   if (bytes.size() < 2) return "a zipmap that is too short";
   if (static_cast<std::uint8_t>(bytes.back()) != 0xff) return "a zipmap has no end marker";
-  const auto said = static_cast<std::uint8_t>(bytes[0]);
-  Rest rest(bytes.substr(1, bytes.size() - 2));
+  const auto header_count = static_cast<std::uint8_t>(bytes[0]);
+  LegacyReader rest(bytes.substr(1, bytes.size() - 2));
   const auto length = [&rest]() -> std::optional<std::size_t> {
     const auto first = rest.byte();
     if (!first || *first == 0xff) return std::nullopt;
@@ -129,16 +129,16 @@ const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
   for (; rest.left() > 0; ++pairs) {
     const auto field_size = length();
     const auto field = field_size ? rest.take(*field_size) : std::nullopt;
-    if (!field) return kCutMap;
+    if (!field) return kTruncatedZipmap;
     const auto value_size = length();
     // This byte counts the padding after the value, left over from a longer value.
     const auto unused = value_size ? rest.byte() : std::nullopt;
     const auto value = unused ? rest.take(*value_size) : std::nullopt;
-    if (!value || !rest.take(*unused)) return kCutMap;
+    if (!value || !rest.take(*unused)) return kTruncatedZipmap;
     if (const char* problem = take({.text = *field})) return problem;
     if (const char* problem = take({.text = *value})) return problem;
   }
-  if (said < 0xfe && said != pairs) return "a zipmap has a wrong pair count";
+  if (header_count < 0xfe && header_count != pairs) return "a zipmap has a wrong pair count";
   return nullptr;
 }
 

@@ -51,7 +51,7 @@ Head read_head(const char* at) {
 }
 
 // Returns the width of the backlen that follows an element of `size` bytes and allows backward traversal.
-constexpr std::size_t back_size(std::size_t size) {
+constexpr std::size_t backlen_size(std::size_t size) {
   if (size <= 127) return 1;
   if (size < 16383) return 2;
   if (size < 2097151) return 3;
@@ -61,9 +61,9 @@ constexpr std::size_t back_size(std::size_t size) {
 
 // Encodes the backlen of an element of `size` bytes, and passes it to `put(bytes, count)`.
 template <typename Put>
-void put_back(std::size_t size, Put&& put) {
+void put_backlen(std::size_t size, Put&& put) {
   char bytes[5];
-  const std::size_t count = back_size(size);
+  const std::size_t count = backlen_size(size);
   for (std::size_t i = 0; i < count; ++i)
     bytes[count - 1 - i] = static_cast<char>(((size >> (7 * i)) & 0x7f) | (i + 1 < count ? 0x80 : 0));
   put(bytes, count);
@@ -116,7 +116,7 @@ std::size_t detail::any_size_before(const char* end) {
 
 std::size_t detail::any_size_at(const char* at) {
   const std::size_t size = read_head(at).size();
-  return size + back_size(size);
+  return size + backlen_size(size);
 }
 
 Element detail::read_any_element(const char* at) {
@@ -129,7 +129,7 @@ std::string_view Element::write_number(Scratch& scratch) const {
   return {scratch.data(), write_int64(scratch.data(), number)};
 }
 
-Wanted::Wanted(std::string_view text) : text_(text), number_(as_number(text)) {}
+SearchValue::SearchValue(std::string_view text) : text_(text), number_(as_number(text)) {}
 
 std::size_t element_size(std::string_view text) {
   std::size_t size;
@@ -138,7 +138,7 @@ std::size_t element_size(std::string_view text) {
   } else {
     size = text.size() + (text.size() < 64 ? 1 : text.size() < 4096 ? 2 : 5);
   }
-  return size + back_size(size);
+  return size + backlen_size(size);
 }
 
 namespace {
@@ -160,7 +160,7 @@ void put_element(std::int64_t n, Put&& put) {
       std::memcpy(bytes + 1, &bits, size - 1);
   }
   put(bytes, size);
-  put_back(size, put);
+  put_backlen(size, put);
 }
 
 template <typename Put>
@@ -181,7 +181,7 @@ void put_element(std::string_view text, Put&& put) {
   }
   put(head, size);
   put(text.data(), text.size());
-  put_back(size + text.size(), put);
+  put_backlen(size + text.size(), put);
 }
 
 auto appending_to(std::string& to) {
@@ -201,8 +201,8 @@ void write_element(char* to, std::string_view text) {
 }
 
 std::size_t Listpack::count() const {
-  const auto said = load<std::uint16_t>(bytes_.data() + 4);
-  if (said != kUncounted) return said;
+  const auto header_count = load<std::uint16_t>(bytes_.data() + 4);
+  if (header_count != kUncounted) return header_count;
   std::size_t count = 0;
   for (std::size_t at = begin(); at != end(); at = next(at)) ++count;
   return count;
@@ -210,12 +210,12 @@ std::size_t Listpack::count() const {
 
 namespace {
 
-constexpr std::size_t kTogether = 8;
+constexpr std::size_t kSkipBatch = 8;
 
 // Returns whether `count` bytes that are `step` apart, starting at `first`, are all equal.
-bool is_each(const char* first, std::size_t step, std::size_t places) {
+bool all_bytes_equal(const char* first, std::size_t step, std::size_t count) {
   bool is = true;
-  for (std::size_t i = 1; i < places; ++i) is &= first[i * step] == *first;
+  for (std::size_t i = 1; i < count; ++i) is &= first[i * step] == *first;
   return is;
 }
 
@@ -224,16 +224,16 @@ bool is_each(const char* first, std::size_t step, std::size_t places) {
 // Adjacent elements often have the same size, so try to skip eight at once by comparing the encoding bytes at
 // the predicted offsets. The CPU can do these loads in parallel, unlike those of a sequential walk.
 const char* skip(const char* at, std::size_t count, const char* limit) {
-  for (; count >= kTogether; count -= kTogether) {
+  for (; count >= kSkipBatch; count -= kSkipBatch) {
     const std::size_t size = size_at(at);
     const auto first = static_cast<std::uint8_t>(*at);
     // The first byte determines the size, except for strings of 64 bytes or more.
-    const bool tells_size = first < 0xe0 || first > 0xf0;
-    if (tells_size && static_cast<std::size_t>(limit - at) >= kTogether * size &&
-        is_each(at, size, kTogether)) {
-      at += kTogether * size;
+    const bool is_size_in_byte = first < 0xe0 || first > 0xf0;
+    if (is_size_in_byte && static_cast<std::size_t>(limit - at) >= kSkipBatch * size &&
+        all_bytes_equal(at, size, kSkipBatch)) {
+      at += kSkipBatch * size;
     } else {
-      for (std::size_t i = 0; i < kTogether; ++i) at += size_at(at);
+      for (std::size_t i = 0; i < kSkipBatch; ++i) at += size_at(at);
     }
   }
   for (; count > 0; --count) at += size_at(at);
@@ -241,14 +241,14 @@ const char* skip(const char* at, std::size_t count, const char* limit) {
 }
 
 const char* skip_back(const char* end, std::size_t count, const char* limit) {
-  for (; count >= kTogether; count -= kTogether) {
+  for (; count >= kSkipBatch; count -= kSkipBatch) {
     const std::size_t size = size_before(end);
-    const bool tells_size = static_cast<std::uint8_t>(end[-1]) < 0x80;
-    if (tells_size && static_cast<std::size_t>(end - limit) >= kTogether * size &&
-        is_each(end - 1 - (kTogether - 1) * size, size, kTogether)) {
-      end -= kTogether * size;
+    const bool is_size_in_byte = static_cast<std::uint8_t>(end[-1]) < 0x80;
+    if (is_size_in_byte && static_cast<std::size_t>(end - limit) >= kSkipBatch * size &&
+        all_bytes_equal(end - 1 - (kSkipBatch - 1) * size, size, kSkipBatch)) {
+      end -= kSkipBatch * size;
     } else {
-      for (std::size_t i = 0; i < kTogether; ++i) end -= size_before(end);
+      for (std::size_t i = 0; i < kSkipBatch; ++i) end -= size_before(end);
     }
   }
   for (; count > 0; --count) end -= size_before(end);
@@ -269,10 +269,10 @@ std::size_t Listpack::seek(std::int64_t index) const {
   return at;
 }
 
-std::size_t Listpack::find(std::size_t from, const Wanted& wanted, std::size_t step) const {
-  for (std::size_t place = from; place != end();) {
-    if (wanted.is(at(place))) return place;
-    for (std::size_t i = 0; i < step && place != end(); ++i) place = next(place);
+std::size_t Listpack::find(std::size_t from, const SearchValue& wanted, std::size_t step) const {
+  for (std::size_t offset = from; offset != end();) {
+    if (wanted.is(at(offset))) return offset;
+    for (std::size_t i = 0; i < step && offset != end(); ++i) offset = next(offset);
   }
   return end();
 }
@@ -326,19 +326,19 @@ const char* check_listpack(std::string_view bytes) {
     const std::size_t needed = first == 0xf0 ? 5 : first >= 0xe0 && first < 0xf0 ? 2 : 1;
     if (needed > left) return "a listpack has a truncated element";
     const std::size_t size = read_head(bytes.data() + at).size();
-    if (size > left || size + back_size(size) > left) return "a listpack has a truncated element";
+    if (size > left || size + backlen_size(size) > left) return "a listpack has a truncated element";
     // The backlen must match, so that backward traversal finds the same elements.
-    if (size_before(bytes.data() + at + size + back_size(size)) != size + back_size(size)) {
+    if (size_before(bytes.data() + at + size + backlen_size(size)) != size + backlen_size(size)) {
       return "a listpack has a wrong back-length";
     }
     // Reject an integer that is encoded as a string, because searches would not find it.
     if (const Element element = read_element(bytes.data() + at);
         !element.is_number && parse_int64(element.text))
       return "a listpack has an integer encoded as a string";
-    at += size + back_size(size);
+    at += size + backlen_size(size);
   }
-  const auto said = load<std::uint16_t>(bytes.data() + 4);
-  if (said != kUncounted && said != count) return "a listpack has a wrong element count";
+  const auto header_count = load<std::uint16_t>(bytes.data() + 4);
+  if (header_count != kUncounted && header_count != count) return "a listpack has a wrong element count";
   return nullptr;
 }
 
@@ -350,7 +350,7 @@ constexpr std::string_view kPaddedStart{"\0\xff", 2};
 constexpr std::string_view kMinimalStart = "\x7f";
 
 constexpr bool is_ambiguous_size(std::size_t size) {
-  return size > kShortestAmbiguousText && back_size(size) != back_size(size - 1);
+  return size > kShortestAmbiguousText && backlen_size(size) != backlen_size(size - 1);
 }
 
 // Calls `visit` with the offset of each ambiguous backlen. Stops at an element that exceeds the listpack.
@@ -359,7 +359,7 @@ void each_ambiguous_backlen(std::string_view listpack, Visit&& visit) {
   for (std::size_t at = kListpackHeader; at + kShortestAmbiguousText < listpack.size();) {
     const std::size_t size = read_head(listpack.data() + at).size();
     const std::size_t backlen = at + size;
-    at = backlen + back_size(size);
+    at = backlen + backlen_size(size);
     if (backlen >= listpack.size() || !is_ambiguous_size(size)) continue;
     visit(backlen);
     if (listpack.substr(backlen).starts_with(kMinimalStart)) --at;
@@ -404,31 +404,32 @@ std::string_view with_minimal_backlens(std::string_view listpack, std::string& s
   return replace_backlens(listpack, kPaddedStart, kMinimalStart, storage);
 }
 
-bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed) {
+bool has_duplicates(const Listpack& list, std::size_t step, std::uint64_t hash_seed) {
   // An open-addressing set of element offsets, in which 0 marks a free slot. Its size is a power of two, and
   // doubles when it is half full.
-  std::vector<std::uint32_t> places(64);
+  std::vector<std::uint32_t> offsets(64);
   std::size_t count = 0;
   // Returns the slot that holds `text`, or the free slot where it would be inserted.
   const auto slot_of = [&](std::string_view text) {
     Element::Scratch scratch;
-    std::size_t slot = hash_key(text, hash_seed) & (places.size() - 1);
-    while (places[slot] != 0 && list.at(places[slot]).bytes(scratch) != text)
-      slot = (slot + 1) & (places.size() - 1);
+    std::size_t slot = hash_key(text, hash_seed) & (offsets.size() - 1);
+    while (offsets[slot] != 0 && list.at(offsets[slot]).bytes(scratch) != text)
+      slot = (slot + 1) & (offsets.size() - 1);
     return slot;
   };
   const auto add = [&](std::size_t at) {
     Element::Scratch scratch;
-    std::uint32_t& place = places[slot_of(list.at(at).bytes(scratch))];
-    return std::exchange(place, static_cast<std::uint32_t>(at)) == 0;
+    std::uint32_t& offset = offsets[slot_of(list.at(at).bytes(scratch))];
+    return std::exchange(offset, static_cast<std::uint32_t>(at)) == 0;
   };
   std::size_t i = 0;
   for (std::size_t at = list.begin(); at != list.end(); at = list.next(at), ++i) {
     if (i % step != 0) continue;
     if (!add(at)) return true;
-    if (2 * ++count < places.size()) continue;
-    for (const std::uint32_t place : std::exchange(places, std::vector<std::uint32_t>(2 * places.size()))) {
-      if (place != 0) add(place);
+    if (2 * ++count < offsets.size()) continue;
+    for (const std::uint32_t offset :
+         std::exchange(offsets, std::vector<std::uint32_t>(2 * offsets.size()))) {
+      if (offset != 0) add(offset);
     }
   }
   return false;

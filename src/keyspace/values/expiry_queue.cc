@@ -40,7 +40,7 @@ void ExpiryQueue::erase(Item item) {
   SKEIN_ASSERT(run != runs_.end());
   auto& items = run->second;
   const auto at = std::lower_bound(items.begin(), items.end(), item, Earlier{});
-  SKEIN_ASSERT(at != items.end() && at->thing == item.thing);
+  SKEIN_ASSERT(at != items.end() && at->object == item.object);
   items.erase(at);
   --size_;
   if (items.empty()) {

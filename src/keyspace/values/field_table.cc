@@ -81,17 +81,17 @@ std::optional<UnixMillis> FieldTable::Field::expiry() const {
 }
 
 FieldTable::Field FieldTable::field_of(const ExpiryQueue::Item& item) {
-  return static_cast<const Record*>(item.thing)->field();
+  return static_cast<const Record*>(item.object)->field();
 }
 
-void FieldTable::enlist(const Record& record) {
+void FieldTable::track_expiry(const Record& record) {
   const auto expiry = record.field().expiry();
   if (!expiry) return;
   if (expiries_ == nullptr) expiries_ = std::make_unique<ExpiryQueue>();
   expiries_->insert({*expiry, &record});
 }
 
-void FieldTable::unlist(const Record& record) {
+void FieldTable::untrack_expiry(const Record& record) {
   const auto expiry = record.field().expiry();
   if (!expiry) return;
   expiries_->erase({*expiry, &record});
@@ -103,14 +103,14 @@ FieldTable::~FieldTable() {
 }
 
 std::optional<FieldTable::Field> FieldTable::find(std::string_view name) const {
-  const auto place =
+  const auto slot =
       table_.find(hash_key(name, seed_), [&](const Record& record) { return record.field().name == name; });
-  if (!place) return std::nullopt;
-  return place.get()->field();
+  if (!slot) return std::nullopt;
+  return slot.get()->field();
 }
 
-bool FieldTable::fetch_part(std::span<const std::string_view> words, int step) const {
-  const std::uint64_t hash = hash_key(words.front(), seed_);
+bool FieldTable::fetch_part(std::span<const std::string_view> args, int step) const {
+  const std::uint64_t hash = hash_key(args.front(), seed_);
   if (step == 0) {
     table_.prefetch_bucket(hash);
   } else {
@@ -121,16 +121,16 @@ bool FieldTable::fetch_part(std::span<const std::string_view> words, int step) c
 
 bool FieldTable::put(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
   const std::uint64_t hash = hash_key(name, seed_);
-  const auto place = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
-  if (place && !expiry && place.get()->set_value(value)) return false;
+  const auto slot = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
+  if (slot && !expiry && slot.get()->set_value(value)) return false;
   Record* record = Record::create(name, value, expiry);
-  enlist(*record);
+  track_expiry(*record);
   bytes_ += record->allocated();
-  if (place) {
-    Record* old = place.get();
-    table_.replace(place, record, !expiry);
+  if (slot) {
+    Record* old = slot.get();
+    table_.replace(slot, record, !expiry);
     bytes_ -= old->allocated();
-    unlist(*old);
+    untrack_expiry(*old);
     Record::destroy(old);
     return false;
   }
@@ -141,12 +141,12 @@ bool FieldTable::put(std::string_view name, std::string_view value, std::optiona
 
 bool FieldTable::erase(std::string_view name) {
   const std::uint64_t hash = hash_key(name, seed_);
-  const auto place = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
-  if (!place) return false;
-  Record* record = place.get();
+  const auto slot = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
+  if (!slot) return false;
+  Record* record = slot.get();
   table_.erase(hash, record);
   bytes_ -= record->allocated();
-  unlist(*record);
+  untrack_expiry(*record);
   Record::destroy(record);
   return true;
 }
@@ -154,9 +154,9 @@ bool FieldTable::erase(std::string_view name) {
 // Uses rejection sampling: picks a random bucket and a random index in it, and retries if the bucket has
 // fewer records. Fields in crowded buckets are therefore as likely to be chosen as any others.
 FieldTable::Field FieldTable::pick(Random& random) const {
-  constexpr std::size_t kPlaces = 24;
+  constexpr std::size_t kSampleRange = 24;
   for (;;) {
-    std::size_t wanted = random.below(kPlaces);
+    std::size_t wanted = random.below(kSampleRange);
     const Record* found = nullptr;
     const auto below = [&random](std::uint64_t bound) { return random.below(bound); };
     table_.sample(below, 1, 1, false, [&](const Record& record) {
@@ -190,8 +190,8 @@ std::uint64_t FieldTable::defragment_step(std::uint64_t cursor, Relocator& reloc
 }
 
 void FieldTable::each_while(const std::function<bool(const Field&)>& visit) const {
-  bool goes_on = true;
-  table_.walk([&](const Record& record) { goes_on = goes_on && visit(record.field()); }, goes_on);
+  bool continues = true;
+  table_.walk([&](const Record& record) { continues = continues && visit(record.field()); }, continues);
 }
 
 std::uint64_t FieldTable::scan(std::uint64_t cursor, const std::function<void(const Field&)>& visit) const {
@@ -202,14 +202,14 @@ std::uint64_t FieldTable::scan_some(std::uint64_t cursor, std::size_t count,
                                     const std::function<void(const Field&)>& visit) const {
   std::size_t seen = 0;
   // As in Redis, take at most ten steps per requested field.
-  std::size_t looks = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
+  std::size_t steps_left = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
   const std::function<void(const Field&)> counted = [&](const Field& field) {
     ++seen;
     visit(field);
   };
   do {
     cursor = scan(cursor, counted);
-  } while (cursor != 0 && seen < count && --looks > 0);
+  } while (cursor != 0 && seen < count && --steps_left > 0);
   return cursor;
 }
 

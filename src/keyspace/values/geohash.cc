@@ -14,8 +14,8 @@ constexpr double kEarthRadius = 6372797.560856;
 constexpr double kHalfEquator = 20037726.37;
 
 struct Span {
-  double least;
-  double most;
+  double min;
+  double max;
 };
 constexpr Span kLongitudes{-180, 180};
 constexpr Span kLatitudes{-85.05112878, 85.05112878};
@@ -48,18 +48,19 @@ std::uint32_t gather(std::uint64_t bits) {
 }
 std::uint64_t bits_of(Cell cell) { return spread(cell.y) | spread(cell.x) << 1; }
 
-std::uint32_t place_in(double value, Span span, unsigned steps) {
-  const double part = (value - span.least) / (span.most - span.least);
+std::uint32_t cell_index(double value, Span span, unsigned steps) {
+  const double part = (value - span.min) / (span.max - span.min);
   return static_cast<std::uint32_t>(part * static_cast<double>(std::uint64_t{1} << steps));
 }
 Cell cell_at(Point point, unsigned steps, Span latitudes = kLatitudes) {
-  return {place_in(point.longitude, kLongitudes, steps), place_in(point.latitude, latitudes, steps), steps};
+  return {cell_index(point.longitude, kLongitudes, steps), cell_index(point.latitude, latitudes, steps),
+          steps};
 }
 
-Span span_of(std::uint32_t place, Span all, unsigned steps) {
-  const double scale = all.most - all.least;
+Span span_of(std::uint32_t index, Span all, unsigned steps) {
+  const double scale = all.max - all.min;
   const auto cells = static_cast<double>(std::uint64_t{1} << steps);
-  return {all.least + place / cells * scale, all.least + (place + 1.0) / cells * scale};
+  return {all.min + index / cells * scale, all.min + (index + 1.0) / cells * scale};
 }
 Span longitudes_of(Cell cell) { return span_of(cell.x, kLongitudes, cell.steps); }
 Span latitudes_of(Cell cell) { return span_of(cell.y, kLatitudes, cell.steps); }
@@ -143,8 +144,8 @@ constexpr double kRoundedUp = 1 + 1e-9;
 }  // namespace
 
 bool is_on_map(Point point) {
-  return point.longitude >= kLongitudes.least && point.longitude <= kLongitudes.most &&
-         point.latitude >= kLatitudes.least && point.latitude <= kLatitudes.most;
+  return point.longitude >= kLongitudes.min && point.longitude <= kLongitudes.max &&
+         point.latitude >= kLatitudes.min && point.latitude <= kLatitudes.max;
 }
 
 std::uint64_t encode(Point point) { return bits_of(cell_at(point, kSteps)); }
@@ -152,17 +153,18 @@ std::uint64_t encode(Point point) { return bits_of(cell_at(point, kSteps)); }
 Point decode(std::uint64_t code) {
   const Cell cell{gather(code >> 1), gather(code), kSteps};
   const auto middle = [](Span span, Span all) {
-    return std::clamp((span.least + span.most) / 2, all.least, all.most);
+    return std::clamp((span.min + span.max) / 2, all.min, all.max);
   };
   return {middle(longitudes_of(cell), kLongitudes), middle(latitudes_of(cell), kLatitudes)};
 }
 
 std::string text_of(Point point) {
   constexpr char kLetters[] = "0123456789bcdefghjkmnpqrstuvwxyz";
-  constexpr int kTold = 10;  // 52 bits fill only ten characters, so the eleventh is always '0'.
+  constexpr int kEncodedChars = 10;  // 52 bits fill only ten characters, so the eleventh is always '0'.
   const std::uint64_t bits = bits_of(cell_at(point, kSteps, {-90, 90}));
   std::string text;
-  for (int i = 1; i <= kTold; ++i) text += kLetters[bits >> (2 * kSteps - 5 * static_cast<unsigned>(i)) & 31];
+  for (int i = 1; i <= kEncodedChars; ++i)
+    text += kLetters[bits >> (2 * kSteps - 5 * static_cast<unsigned>(i)) & 31];
   return text + '0';
 }
 
@@ -183,12 +185,12 @@ Area polygon_of(std::vector<Point> corners) {
   for (double* sum : {&x, &y, &z}) *sum /= static_cast<double>(corners.size());
   Area area{.centre = {degrees(std::atan2(y, x)), degrees(std::atan2(z, std::sqrt(x * x + y * y)))}};
   const auto [across, up] = bounds_of_corners(corners);
-  for (const double longitude : {across.least, across.most}) {
-    for (const double latitude : {up.least, up.most})
+  for (const double longitude : {across.min, across.max}) {
+    for (const double latitude : {up.min, up.max})
       area.radius = std::max(area.radius, distance(area.centre, {longitude, latitude}));
   }
   // The center of a polygon around a pole can be outside the latitude range of geohashes.
-  area.centre.latitude = std::clamp(area.centre.latitude, kLatitudes.least, kLatitudes.most);
+  area.centre.latitude = std::clamp(area.centre.latitude, kLatitudes.min, kLatitudes.max);
   area.corners = std::move(corners);
   return area;
 }
@@ -220,10 +222,10 @@ Cover cover(const Area& area) {
   Cell centre = cell_at(area.centre, steps);
   // If the center is near the edge of its cell, the neighboring cells may not cover the area. Use larger
   // cells in that case.
-  const bool is_short = latitudes_of(moved(centre, 0, 1)).most < bounds.latitudes.most ||
-                        latitudes_of(moved(centre, 0, -1)).least > bounds.latitudes.least ||
-                        longitudes_of(moved(centre, 1, 0)).most < bounds.longitudes.most ||
-                        longitudes_of(moved(centre, -1, 0)).least > bounds.longitudes.least;
+  const bool is_short = latitudes_of(moved(centre, 0, 1)).max < bounds.latitudes.max ||
+                        latitudes_of(moved(centre, 0, -1)).min > bounds.latitudes.min ||
+                        longitudes_of(moved(centre, 1, 0)).max < bounds.longitudes.max ||
+                        longitudes_of(moved(centre, -1, 0)).min > bounds.longitudes.min;
   if (steps > 1 && is_short) centre = cell_at(area.centre, --steps);
 
   constexpr std::pair<int, int> kOrder[] = {{0, 0}, {0, 1},  {0, -1}, {1, 0},  {-1, 0},
@@ -232,9 +234,8 @@ Cover cover(const Area& area) {
   const Span up = latitudes_of(centre);
   const auto is_needed = [&](int x, int y) {
     if (steps < 2) return true;
-    return !(y < 0 && up.least < bounds.latitudes.least) && !(y > 0 && up.most > bounds.latitudes.most) &&
-           !(x < 0 && across.least < bounds.longitudes.least) &&
-           !(x > 0 && across.most > bounds.longitudes.most);
+    return !(y < 0 && up.min < bounds.latitudes.min) && !(y > 0 && up.max > bounds.latitudes.max) &&
+           !(x < 0 && across.min < bounds.longitudes.min) && !(x > 0 && across.max > bounds.longitudes.max);
   };
   Cover cover;
   const unsigned shift = 2 * (kSteps - steps);

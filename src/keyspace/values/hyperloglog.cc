@@ -19,7 +19,7 @@ constexpr unsigned kIndexBits = 14;
 constexpr unsigned kRestBits = 64 - kIndexBits;
 constexpr unsigned kRegisterBits = 6;
 constexpr std::size_t kDenseSize = kHead + kRegisters * kRegisterBits / 8;
-constexpr std::uint8_t kMostInRun = 32;  // The sparse VAL opcode has five bits for the register value.
+constexpr std::uint8_t kMaxSparseValue = 32;  // The sparse VAL opcode has five bits for the register value.
 
 // MurmurHash64A with Redis's seed, so that elements map to the same registers as in Redis.
 std::uint64_t hash_element(std::string_view element) {
@@ -100,7 +100,7 @@ Found find_run(std::string_view bytes, std::size_t index) {
 // Merges adjacent VAL opcodes with the same value if the result fits in one opcode. To produce the same bytes
 // as Redis, it examines only five opcodes, starting with the one before the change.
 void join_runs(std::string& bytes, std::size_t at) {
-  for (int looks = 5; looks > 0 && at < bytes.size(); --looks) {
+  for (int steps_left = 5; steps_left > 0 && at < bytes.size(); --steps_left) {
     const Run run = run_at(bytes, at);
     const std::size_t next = at + run.bytes;
     if (run.value != 0 && next < bytes.size()) {
@@ -173,13 +173,13 @@ double tau(double x) {
 
 }  // namespace
 
-Mark mark_of(std::string_view element) {
+RegisterUpdate register_for(std::string_view element) {
   const std::uint64_t hash = hash_element(element);
   const std::uint64_t rest = hash >> kIndexBits | std::uint64_t{1} << kRestBits;
   return {hash % kRegisters, static_cast<std::uint8_t>(std::countr_zero(rest) + 1)};
 }
 
-bool is_one(std::string_view bytes) {
+bool is_valid(std::string_view bytes) {
   if (bytes.size() < kHead || !bytes.starts_with(kMagic)) return false;
   const std::uint8_t form = byte_at(bytes, kMagic.size());
   return form == 1 || (form == 0 && bytes.size() == kDenseSize);
@@ -195,44 +195,44 @@ std::string make() {
   return bytes;
 }
 
-Raised would_raise(std::string_view sparse, Mark mark) {
-  const Found found = find_run(sparse, mark.index);
-  if (found.run.bytes == 0) return Raised::kDamaged;
-  return found.run.value < mark.value ? Raised::kYes : Raised::kNo;
+RaiseResult would_raise(std::string_view sparse, RegisterUpdate update) {
+  const Found found = find_run(sparse, update.index);
+  if (found.run.bytes == 0) return RaiseResult::kCorrupt;
+  return found.run.value < update.value ? RaiseResult::kYes : RaiseResult::kNo;
 }
 
-Raised raise(std::string& bytes, Mark mark, std::size_t sparse_bytes) {
-  if (!is_sparse(bytes)) return raise_dense(bytes.data(), mark) ? Raised::kYes : Raised::kNo;
-  if (mark.value <= kMostInRun) {
-    const Found found = find_run(bytes, mark.index);
-    if (found.run.bytes == 0) return Raised::kDamaged;
-    if (found.run.value >= mark.value) return Raised::kNo;
+RaiseResult raise(std::string& bytes, RegisterUpdate update, std::size_t sparse_bytes) {
+  if (!is_sparse(bytes)) return raise_dense(bytes.data(), update) ? RaiseResult::kYes : RaiseResult::kNo;
+  if (update.value <= kMaxSparseValue) {
+    const Found found = find_run(bytes, update.index);
+    if (found.run.bytes == 0) return RaiseResult::kCorrupt;
+    if (found.run.value >= update.value) return RaiseResult::kNo;
     std::string split;
-    append_run(split, found.run.value, mark.index - found.first);
-    append_run(split, mark.value, 1);
-    append_run(split, found.run.value, found.first + found.run.registers - mark.index - 1);
+    append_run(split, found.run.value, update.index - found.first);
+    append_run(split, update.value, 1);
+    append_run(split, found.run.value, found.first + found.run.registers - update.index - 1);
     if (split.size() <= found.run.bytes || bytes.size() + split.size() - found.run.bytes <= sparse_bytes) {
       bytes.replace(found.at, found.run.bytes, split);
       join_runs(bytes, found.before);
-      forget_estimate(bytes.data());
-      return Raised::kYes;
+      invalidate_estimate(bytes.data());
+      return RaiseResult::kYes;
     }
   }
-  if (!make_dense(bytes)) return Raised::kDamaged;
-  return raise_dense(bytes.data(), mark) ? Raised::kYes : Raised::kNo;
+  if (!make_dense(bytes)) return RaiseResult::kCorrupt;
+  return raise_dense(bytes.data(), update) ? RaiseResult::kYes : RaiseResult::kNo;
 }
 
-bool raise_dense(char* bytes, Mark mark) {
-  const std::size_t bit = mark.index * kRegisterBits;
+bool raise_dense(char* bytes, RegisterUpdate update) {
+  const std::size_t bit = update.index * kRegisterBits;
   auto* at = reinterpret_cast<std::uint8_t*>(bytes + kHead + bit / 8);
   const auto shift = static_cast<unsigned>(bit % 8);
   const bool is_split = shift > 8 - kRegisterBits;
   const unsigned word = at[0] | (is_split ? static_cast<unsigned>(at[1]) << 8 : 0U);
-  if ((word >> shift & 0x3FU) >= mark.value) return false;
-  const unsigned changed = (word & ~(0x3FU << shift)) | static_cast<unsigned>(mark.value) << shift;
+  if ((word >> shift & 0x3FU) >= update.value) return false;
+  const unsigned changed = (word & ~(0x3FU << shift)) | static_cast<unsigned>(update.value) << shift;
   at[0] = static_cast<std::uint8_t>(changed);
   if (is_split) at[1] = static_cast<std::uint8_t>(changed >> 8);
-  forget_estimate(bytes);
+  invalidate_estimate(bytes);
   return true;
 }
 
@@ -242,10 +242,10 @@ bool make_dense(std::string& bytes) {
   dense[kMagic.size()] = 0;
   dense.resize(kDenseSize);
   const std::string head = dense.substr(0, kHead);
-  const bool is_sound = each_register(bytes, [&](std::size_t index, std::uint8_t value) {
+  const bool is_intact = each_register(bytes, [&](std::size_t index, std::uint8_t value) {
     raise_dense(dense.data(), {index, value});
   });
-  if (!is_sound) return false;
+  if (!is_intact) return false;
   dense.replace(0, kHead, head);  // Restore the cached estimate, which raise_dense marked as stale.
   bytes = std::move(dense);
   return true;
@@ -277,18 +277,18 @@ std::uint64_t estimate(const Registers& registers) {
   return static_cast<std::uint64_t>(std::llroundl(static_cast<long double>(kAlpha * kAll * kAll / z)));
 }
 
-std::optional<std::uint64_t> known_estimate(std::string_view bytes) {
+std::optional<std::uint64_t> cached_estimate(std::string_view bytes) {
   std::uint64_t estimate = 0;
   std::memcpy(&estimate, bytes.data() + kEstimateAt, sizeof estimate);
   if (estimate >> 63 != 0) return std::nullopt;
   return estimate;
 }
 
-void keep_estimate(char* bytes, std::uint64_t estimate) {
+void cache_estimate(char* bytes, std::uint64_t estimate) {
   std::memcpy(bytes + kEstimateAt, &estimate, sizeof estimate);
 }
 
-void forget_estimate(char* bytes) {
+void invalidate_estimate(char* bytes) {
   char& last = bytes[kHead - 1];
   last = static_cast<char>(static_cast<std::uint8_t>(last) | 0x80U);
 }

@@ -16,8 +16,8 @@ constexpr std::size_t kFirstCapacity = 256;
 
 // Only buffers in this size range are compressed. Smaller ones save too little, and larger ones would be too
 // slow to decompress on each read.
-constexpr std::size_t kLeastCompressed = 48;
-constexpr std::size_t kMostCompressed = 65536;
+constexpr std::size_t kMinCompressBytes = 48;
+constexpr std::size_t kMaxCompressBytes = 65536;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ void List::push(End end, std::string_view text) {
   if (buffers_.empty() || !has_room(to_head ? buffers_.front() : buffers_.back(), size)) {
     const std::size_t capacity = std::max(kFirstCapacity, size);
     const Buffer fresh = create(capacity, to_head ? capacity : 0);
-    if (!buffers_.empty()) seal(to_head ? buffers_.front() : buffers_.back());
+    if (!buffers_.empty()) shrink_to_fit(to_head ? buffers_.front() : buffers_.back());
     if (to_head) {
       buffers_.push_front(fresh);
     } else {
@@ -69,7 +69,7 @@ void List::append(const Piece& piece) {
       push(End::kTail, packed::read_element(at).bytes(scratch));
     return;
   }
-  if (!buffers_.empty()) seal(buffers_.back());
+  if (!buffers_.empty()) shrink_to_fit(buffers_.back());
   Buffer fresh = create(piece.elements.size(), 0);
   std::memcpy(fresh.memory, piece.elements.data(), piece.elements.size());
   fresh.end = static_cast<std::uint32_t>(piece.elements.size());
@@ -82,8 +82,8 @@ void List::append(const Piece& piece) {
 packed::Element List::peek(End end) const {
   if (end == End::kHead) return packed::read_element(buffers_.front().view().data());
   const std::string_view last = buffers_.back().view();
-  const char* behind = last.data() + last.size();
-  return packed::read_element(behind - packed::size_before(behind));
+  const char* after = last.data() + last.size();
+  return packed::read_element(after - packed::size_before(after));
 }
 
 void List::pop(End end) {
@@ -104,10 +104,10 @@ packed::Element List::at(std::size_t index) const { return packed::read_element(
 
 void List::set(std::size_t index, std::string_view text) {
   const std::size_t size = packed::element_size(text);
-  const Place place = find_to_edit(index);
-  Buffer& buffer = buffers_[place.buffer];
-  const std::size_t offset = static_cast<std::size_t>(place.at - buffer.memory) - buffer.begin;
-  const std::size_t old = packed::size_at(place.at);
+  const Position position = find_to_edit(index);
+  Buffer& buffer = buffers_[position.buffer];
+  const std::size_t offset = static_cast<std::size_t>(position.at - buffer.memory) - buffer.begin;
+  const std::size_t old = packed::size_at(position.at);
   if (size > old && buffer.size() - old + size > limits_.bytes && buffer.count > 1) {
     erase(index, 1);
     insert(index, text);
@@ -119,16 +119,16 @@ void List::set(std::size_t index, std::string_view text) {
     close(buffer, offset, old - size);
   }
   packed::write_element(buffer.memory + buffer.begin + offset, text);
-  compress_middle(place.buffer);
+  compress_middle(position.buffer);
 }
 
 void List::insert(std::size_t index, std::string_view text) {
   if (index == 0) return push(End::kHead, text);
   if (index == size_) return push(End::kTail, text);
   const std::size_t size = packed::element_size(text);
-  const Place place = find_to_edit(index);
-  std::size_t at = place.buffer;
-  std::size_t offset = static_cast<std::size_t>(place.at - buffers_[at].memory) - buffers_[at].begin;
+  const Position position = find_to_edit(index);
+  std::size_t at = position.buffer;
+  std::size_t offset = static_cast<std::size_t>(position.at - buffers_[at].memory) - buffers_[at].begin;
   if (!has_room(buffers_[at], size)) {
     // The buffer is full, so split it at the insertion point. Append the element to the buffer before that
     // point, or give it a new buffer if it does not fit.
@@ -170,12 +170,12 @@ void List::erase(std::size_t index, std::size_t count) {
       drop(at);
       continue;
     }
-    const Place place = find_to_edit(index);
-    Buffer& buffer = buffers_[place.buffer];
-    const std::size_t offset = static_cast<std::size_t>(place.at - buffer.memory) - buffer.begin;
+    const Position position = find_to_edit(index);
+    Buffer& buffer = buffers_[position.buffer];
+    const std::size_t offset = static_cast<std::size_t>(position.at - buffer.memory) - buffer.begin;
     std::size_t bytes = 0;
     for (; count > 0 && offset + bytes < buffer.size(); --count, --buffer.count, --size_) {
-      bytes += packed::size_at(place.at + bytes);
+      bytes += packed::size_at(position.at + bytes);
     }
     close(buffer, offset, bytes);
   }
@@ -190,12 +190,12 @@ std::pair<std::size_t, std::size_t> List::locate(std::size_t index) const {
     return {buffer, index};
   }
   std::size_t buffer = buffers_.size() - 1;
-  std::size_t behind = size_ - index;  // The number of elements from `index` to the tail.
-  for (; behind > buffers_[buffer].count; --buffer) behind -= buffers_[buffer].count;
-  return {buffer, buffers_[buffer].count - behind};
+  std::size_t after = size_ - index;  // The number of elements from `index` to the tail.
+  for (; after > buffers_[buffer].count; --buffer) after -= buffers_[buffer].count;
+  return {buffer, buffers_[buffer].count - after};
 }
 
-List::Place List::find(std::size_t index) const {
+List::Position List::find(std::size_t index) const {
   const auto [buffer, inner] = locate(index);
   const std::string_view elements = elements_of(buffers_[buffer]);
   const std::size_t count = buffers_[buffer].count;
@@ -206,7 +206,7 @@ List::Place List::find(std::size_t index) const {
                              : packed::skip_back(end, count - inner, begin)};
 }
 
-List::Place List::find_to_edit(std::size_t index) {
+List::Position List::find_to_edit(std::size_t index) {
   if (compressed_ > 0) decompress(buffers_[locate(index).first]);
   return find(index);
 }
@@ -214,27 +214,27 @@ List::Place List::find_to_edit(std::size_t index) {
 std::string_view List::elements_of(const Buffer& buffer) {
   if (!buffer.is_compressed()) [[likely]]
     return buffer.view();
-  thread_local const auto room = std::make_unique<std::array<char, kMostCompressed>>();
-  const unsigned size = lzf_decompress(buffer.memory, buffer.end, room->data(), kMostCompressed);
-  return {room->data(), size};
+  thread_local const auto space = std::make_unique<std::array<char, kMaxCompressBytes>>();
+  const unsigned size = lzf_decompress(buffer.memory, buffer.end, space->data(), kMaxCompressBytes);
+  return {space->data(), size};
 }
 
-bool List::step(Place& place) const {
-  place.at += packed::size_at(place.at);
-  if (place.at != place.elements.data() + place.elements.size()) return true;
-  if (++place.buffer == buffers_.size()) return false;
-  place.elements = elements_of(buffers_[place.buffer]);
-  place.at = place.elements.data();
+bool List::step(Position& position) const {
+  position.at += packed::size_at(position.at);
+  if (position.at != position.elements.data() + position.elements.size()) return true;
+  if (++position.buffer == buffers_.size()) return false;
+  position.elements = elements_of(buffers_[position.buffer]);
+  position.at = position.elements.data();
   return true;
 }
 
-bool List::step_back(Place& place) const {
-  if (place.at == place.elements.data()) {
-    if (place.buffer == 0) return false;
-    place.elements = elements_of(buffers_[--place.buffer]);
-    place.at = place.elements.data() + place.elements.size();
+bool List::step_back(Position& position) const {
+  if (position.at == position.elements.data()) {
+    if (position.buffer == 0) return false;
+    position.elements = elements_of(buffers_[--position.buffer]);
+    position.at = position.elements.data() + position.elements.size();
   }
-  place.at -= packed::size_before(place.at);
+  position.at -= packed::size_before(position.at);
   return true;
 }
 
@@ -261,10 +261,10 @@ void List::reallocate(Buffer& buffer, std::size_t capacity, std::size_t begin) {
 }
 
 char* List::open(Buffer& buffer, std::size_t offset, std::size_t size) const {
-  const std::size_t behind = buffer.size() - offset;
-  const bool forwards = offset >= behind;
-  const std::size_t room = forwards ? buffer.capacity - buffer.end : buffer.begin;
-  if (room < size) {
+  const std::size_t after = buffer.size() - offset;
+  const bool forwards = offset >= after;
+  const std::size_t space = forwards ? buffer.capacity - buffer.end : buffer.begin;
+  if (space < size) {
     const std::size_t needed = buffer.size() + size;
     // Grow by 50%, up to the buffer size limit.
     const std::size_t capacity = std::max(needed, std::min(needed + needed / 2, limits_.bytes));
@@ -272,7 +272,7 @@ char* List::open(Buffer& buffer, std::size_t offset, std::size_t size) const {
   }
   char* const from = buffer.memory + buffer.begin;
   if (forwards) {
-    std::memmove(from + offset + size, from + offset, behind);
+    std::memmove(from + offset + size, from + offset, after);
     buffer.end += static_cast<std::uint32_t>(size);
     return from + offset;
   }
@@ -283,9 +283,9 @@ char* List::open(Buffer& buffer, std::size_t offset, std::size_t size) const {
 
 void List::close(Buffer& buffer, std::size_t offset, std::size_t size) {
   char* const from = buffer.memory + buffer.begin;
-  const std::size_t behind = buffer.size() - offset - size;
-  if (offset >= behind) {
-    std::memmove(from + offset, from + offset + size, behind);
+  const std::size_t after = buffer.size() - offset - size;
+  if (offset >= after) {
+    std::memmove(from + offset, from + offset + size, after);
     buffer.end -= static_cast<std::uint32_t>(size);
   } else {
     std::memmove(from + size, from, offset);
@@ -293,20 +293,20 @@ void List::close(Buffer& buffer, std::size_t offset, std::size_t size) {
   }
 }
 
-void List::seal(Buffer& buffer) {
+void List::shrink_to_fit(Buffer& buffer) {
   if (allocation_size(buffer.size()) < buffer.capacity) reallocate(buffer, buffer.size(), 0);
 }
 
 void List::compress(Buffer& buffer) {
   const std::size_t size = buffer.size();
-  if (buffer.is_compressed() || size < kLeastCompressed || size > kMostCompressed) return;
-  std::array<char, kMostCompressed> room;
+  if (buffer.is_compressed() || size < kMinCompressBytes || size > kMaxCompressBytes) return;
+  std::array<char, kMaxCompressBytes> space;
   // A buffer that would shrink by less than an eighth stays as it is.
-  const unsigned packed = lzf_compress(buffer.memory + buffer.begin, static_cast<unsigned>(size), room.data(),
-                                       static_cast<unsigned>(size - size / 8));
+  const unsigned packed = lzf_compress(buffer.memory + buffer.begin, static_cast<unsigned>(size),
+                                       space.data(), static_cast<unsigned>(size - size / 8));
   if (packed == 0) return;
   Buffer fresh = create(packed, 0);
-  std::memcpy(fresh.memory, room.data(), packed);
+  std::memcpy(fresh.memory, space.data(), packed);
   fresh.end = packed;
   fresh.count = buffer.count;
   fresh.begin = Buffer::kCompressed;
@@ -328,9 +328,9 @@ void List::decompress(Buffer& buffer) {
 }
 
 void List::compress_middle(std::size_t changed) {
-  if (limits_.plain_ends == 0) return;
+  if (limits_.compress_depth == 0) return;
   const std::size_t all = buffers_.size();
-  const std::size_t plain = std::min(limits_.plain_ends, all);
+  const std::size_t plain = std::min(limits_.compress_depth, all);
   for (std::size_t i = 0; i < plain && compressed_ > 0; ++i) {
     decompress(buffers_[i]);
     decompress(buffers_[all - 1 - i]);

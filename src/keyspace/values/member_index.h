@@ -34,12 +34,12 @@ class MemberIndex {
   }
 
   // Calls `contains` for each leaf that may hold a member with this hash, until it returns true.
-  template <typename IsThere>
-  bool find(std::uint64_t hash, IsThere&& is_there) const {
+  template <typename Contains>
+  bool find(std::uint64_t hash, Contains&& contains) const {
     if (heads_.size() == 0) return false;
     for (const Bucket* bucket = &head(hash); bucket != nullptr; bucket = bucket->next()) {
       for (unsigned hits = bucket->matches(tag_of(hash)); hits != 0; hits &= hits - 1) {
-        if (is_there(bucket->leaves[std::countr_zero(hits)])) return true;
+        if (contains(bucket->leaves[std::countr_zero(hits)])) return true;
       }
     }
     return false;
@@ -59,7 +59,7 @@ class MemberIndex {
   }
   void erase(std::uint64_t hash, LeafId leaf) {
     Bucket& first = head(hash);
-    auto [bucket, i] = place(first, tag_of(hash), leaf);
+    auto [bucket, i] = find_slot(first, tag_of(hash), leaf);
     bucket->used = static_cast<std::uint16_t>(bucket->used & ~(1U << i));
     if (first.chained) drain(first, first);
     --size_;
@@ -67,7 +67,7 @@ class MemberIndex {
   }
   // Records that a member has moved to another leaf.
   void move(std::uint64_t hash, LeafId from, LeafId to) {
-    auto [bucket, i] = place(head(hash), tag_of(hash), from);
+    auto [bucket, i] = find_slot(head(hash), tag_of(hash), from);
     bucket->leaves[i] = to;
   }
 
@@ -120,7 +120,7 @@ class MemberIndex {
     LeafId leaves[kSlots];
 
     void clear() { used = chained = unused = 0; }
-    [[nodiscard]] unsigned places() const { return chained != 0 ? 0x3ffU : 0xfffU; }
+    [[nodiscard]] unsigned slot_mask() const { return chained != 0 ? 0x3ffU : 0xfffU; }
     [[nodiscard]] Bucket* next() const {
       if (chained == 0) return nullptr;
       Bucket* bucket;
@@ -136,9 +136,9 @@ class MemberIndex {
       return (equal_bytes(low, tag) | equal_bytes(high, tag) << 8) & used;
     }
     bool put_here(std::uint8_t tag, LeafId leaf) {
-      const unsigned room = ~unsigned{used} & places();
-      if (room == 0) return false;
-      const int i = std::countr_zero(room);
+      const unsigned free_slots = ~unsigned{used} & slot_mask();
+      if (free_slots == 0) return false;
+      const int i = std::countr_zero(free_slots);
       used = static_cast<std::uint16_t>(used | (1U << i));
       tags[i] = tag;
       leaves[i] = leaf;
@@ -197,11 +197,11 @@ class MemberIndex {
   }
   [[nodiscard]] Bucket& head(std::uint64_t hash) const { return heads_[index_of(hash)]; }
 
-  struct Place {
+  struct Position {
     Bucket* bucket;
     int i;
   };
-  static Place place(Bucket& first, std::uint8_t tag, LeafId leaf) {
+  static Position find_slot(Bucket& first, std::uint8_t tag, LeafId leaf) {
     for (Bucket* bucket = &first; bucket != nullptr; bucket = bucket->next()) {
       for (unsigned hits = bucket->matches(tag); hits != 0; hits &= hits - 1) {
         const int i = std::countr_zero(hits);

@@ -27,8 +27,8 @@ class PagedArray {
 
   // Appends an uninitialized element and returns it.
   T& push() {
-    if (pages_ == 1 && first_room_ < kPage) {
-      if (size_ == first_room_) enlarge_first();
+    if (pages_ == 1 && first_capacity_ < kPage) {
+      if (size_ == first_capacity_) enlarge_first();
     } else if (size_ == pages_ * kPage) {
       add_page();
     }
@@ -42,9 +42,9 @@ class PagedArray {
   }
 
   [[nodiscard]] std::size_t memory() const {
-    std::size_t bytes = pages_ * kPageBytes - (pages_ > 0 ? (kPage - first_room_) * sizeof(T) : 0) +
-                        books_.capacity() * sizeof(Book);
-    for (const Book& book : books_) bytes += book.capacity() * sizeof(T*);
+    std::size_t bytes = pages_ * kPageBytes - (pages_ > 0 ? (kPage - first_capacity_) * sizeof(T) : 0) +
+                        groups_.capacity() * sizeof(PageGroup);
+    for (const PageGroup& group : groups_) bytes += group.capacity() * sizeof(T*);
     return bytes;
   }
   [[nodiscard]] std::size_t pages() const { return pages_; }
@@ -52,42 +52,44 @@ class PagedArray {
   void defragment_at(std::size_t i, Relocator& relocator) {
     if (i % kPage != 0 || i >= size_) return;
     const std::size_t number = i / kPage;
-    relocator.relocate(books_[number / kBook][number % kBook], i == 0 ? first_room_ * sizeof(T) : kPageBytes);
+    relocator.relocate(groups_[number / kPagesPerGroup][number % kPagesPerGroup],
+                       i == 0 ? first_capacity_ * sizeof(T) : kPageBytes);
   }
 
  private:
   // Page pointers are stored in groups of limited size, so that adding a page never copies a long vector.
-  using Book = std::vector<T*>;
-  static constexpr std::size_t kBook = 512;
+  using PageGroup = std::vector<T*>;
+  static constexpr std::size_t kPagesPerGroup = 512;
   static constexpr std::size_t kPageBytes = kPage * sizeof(T);
-  static constexpr std::size_t kLeast = sizeof(T) < kCacheLine ? kCacheLine / sizeof(T) : 1;
-  static_assert(kPage % kLeast == 0 && (kPage & (kPage - 1)) == 0);
+  static constexpr std::size_t kMinCapacity = sizeof(T) < kCacheLine ? kCacheLine / sizeof(T) : 1;
+  static_assert(kPage % kMinCapacity == 0 && (kPage & (kPage - 1)) == 0);
 
-  [[nodiscard]] T* page(std::size_t i) const { return books_[i / kBook][i % kBook]; }
+  [[nodiscard]] T* page(std::size_t i) const { return groups_[i / kPagesPerGroup][i % kPagesPerGroup]; }
   void add_page() {
-    if (pages_ % kBook == 0) books_.emplace_back();
-    if (pages_ == 0) first_room_ = kLeast;
-    books_.back().push_back(static_cast<T*>(allocate_lines(pages_ == 0 ? kLeast * sizeof(T) : kPageBytes)));
+    if (pages_ % kPagesPerGroup == 0) groups_.emplace_back();
+    if (pages_ == 0) first_capacity_ = kMinCapacity;
+    groups_.back().push_back(
+        static_cast<T*>(allocate_lines(pages_ == 0 ? kMinCapacity * sizeof(T) : kPageBytes)));
     ++pages_;
   }
   void enlarge_first() {
-    T*& first = books_[0][0];
-    auto* larger = static_cast<T*>(allocate_lines(2 * first_room_ * sizeof(T)));
-    std::memcpy(static_cast<void*>(larger), first, first_room_ * sizeof(T));
-    release_lines(first, first_room_ * sizeof(T));
+    T*& first = groups_[0][0];
+    auto* larger = static_cast<T*>(allocate_lines(2 * first_capacity_ * sizeof(T)));
+    std::memcpy(static_cast<void*>(larger), first, first_capacity_ * sizeof(T));
+    release_lines(first, first_capacity_ * sizeof(T));
     first = larger;
-    first_room_ *= 2;
+    first_capacity_ *= 2;
   }
   void drop_page() {
     --pages_;
-    release_lines(books_.back().back(), pages_ == 0 ? first_room_ * sizeof(T) : kPageBytes);
-    books_.back().pop_back();
-    if (books_.back().empty()) books_.pop_back();
+    release_lines(groups_.back().back(), pages_ == 0 ? first_capacity_ * sizeof(T) : kPageBytes);
+    groups_.back().pop_back();
+    if (groups_.back().empty()) groups_.pop_back();
   }
 
-  std::vector<Book> books_;
+  std::vector<PageGroup> groups_;
   std::size_t pages_ = 0;
-  std::size_t first_room_ = 0;  // The capacity of the first page, in elements.
+  std::size_t first_capacity_ = 0;  // The capacity of the first page, in elements.
   std::size_t size_ = 0;
 };
 

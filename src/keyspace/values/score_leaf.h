@@ -22,7 +22,7 @@ struct ScoreLeaf {
   static constexpr std::size_t kBytes = 2048;
   // A tree's first leaf starts at this size, and doubles until it reaches kBytes.
   static constexpr std::size_t kFirstBytes = 256;
-  static constexpr unsigned kMost = 128;
+  static constexpr unsigned kMaxCount = 128;
 
   ScoreNode* parent;
   ScoreLeaf* previous;
@@ -144,14 +144,14 @@ struct ScoreLeaf {
   [[nodiscard]] std::size_t used() const { return capacity_ - std::size_t{records_} + count * kArrays; }
   static constexpr std::size_t kArrays = sizeof(double) + sizeof(std::uint16_t) + 1;
   [[nodiscard]] bool fits(std::size_t record) const {
-    return count < kMost && array_end(room_for(count + 1U)) + record <= records_;
+    return count < kMaxCount && array_end(slots_for(count + 1U)) + record <= records_;
   }
 
   // Inserts a member at index `at`, and returns the address at which the caller must write its record.
   // Requires fits(record).
   char* insert(unsigned at, double score, std::uint8_t tag, std::size_t record) {
-    const unsigned wanted = room_for(count + 1U);
-    if (slots_ < count + 1U || array_end(slots_) + record > records_) set_room(wanted);
+    const unsigned wanted = slots_for(count + 1U);
+    if (slots_ < count + 1U || array_end(slots_) + record > records_) resize_arrays(wanted);
     std::memmove(tags() + at + 1, tags() + at, count - at);
     std::memmove(offsets() + at + 1, offsets() + at, (count - at) * sizeof(std::uint16_t));
     std::memmove(scores() + at + 1, scores() + at, (count - at) * sizeof(double));
@@ -176,10 +176,10 @@ struct ScoreLeaf {
       if (all[i] < gone) all[i] = static_cast<std::uint16_t>(all[i] + size);
     }
     records_ = static_cast<std::uint16_t>(records_ + size);
-    const unsigned behind = count - at - 1;
-    std::memmove(scores() + at, scores() + at + 1, behind * sizeof(double));
-    std::memmove(offsets() + at, offsets() + at + 1, behind * sizeof(std::uint16_t));
-    std::memmove(tags() + at, tags() + at + 1, behind);
+    const unsigned after = count - at - 1;
+    std::memmove(scores() + at, scores() + at + 1, after * sizeof(double));
+    std::memmove(offsets() + at, offsets() + at + 1, after * sizeof(std::uint16_t));
+    std::memmove(tags() + at, tags() + at + 1, after);
     --count;
   }
 
@@ -200,10 +200,10 @@ struct ScoreLeaf {
     std::memcpy(&there, record.data() + 1, sizeof there);
     return there;
   }
-  [[nodiscard]] static unsigned room_for(unsigned members) { return (members + kStep - 1) / kStep * kStep; }
+  [[nodiscard]] static unsigned slots_for(unsigned members) { return (members + kStep - 1) / kStep * kStep; }
   [[nodiscard]] static std::size_t array_end(unsigned slots) { return sizeof(ScoreLeaf) + slots * kArrays; }
   // Resizes the three arrays to `slots` entries. The scores stay in place, and the offsets and tags move.
-  void set_room(unsigned slots) {
+  void resize_arrays(unsigned slots) {
     char* const from = bytes() + sizeof(ScoreLeaf);
     char* const old_offsets = from + slots_ * sizeof(double);
     char* const old_tags = old_offsets + slots_ * sizeof(std::uint16_t);

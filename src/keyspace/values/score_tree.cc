@@ -11,7 +11,7 @@ namespace {
 
 // If a sibling has at least this many free bytes, a full leaf moves members to it instead of splitting.
 constexpr std::size_t kWorthMoving = ScoreLeaf::kBytes / 4;
-constexpr std::size_t kRoom = ScoreLeaf::kBytes - sizeof(ScoreLeaf);
+constexpr std::size_t kLeafPayloadBytes = ScoreLeaf::kBytes - sizeof(ScoreLeaf);
 
 // Returns how many members the left leaf should get, so that the bytes of `leaves` are divided as evenly as
 // possible. Both halves fit if the leaves had kWorthMoving free bytes.
@@ -64,10 +64,10 @@ const ScoreLeaf* ScoreTree::last_leaf(const ScoreNode& node, unsigned child) {
   return static_cast<const ScoreLeaf*>(at);
 }
 
-bool ScoreTree::is_behind(const Key& key, const ScoreNode& node, unsigned child) {
-  const ScoreNode::Edge& edge = node.edges[child];
-  if (key.score != edge.score) return key.score > edge.score;
-  if (key.prefix != edge.prefix) return key.prefix > edge.prefix;
+bool ScoreTree::is_after(const Key& key, const ScoreNode& node, unsigned child) {
+  const ScoreNode::Separator& separator = node.separators[child];
+  if (key.score != separator.score) return key.score > separator.score;
+  if (key.prefix != separator.prefix) return key.prefix > separator.prefix;
   // Score and prefix tie, so compare with the child's last member. Its score can be lower than the
   // separator's, if the member that the separator came from was deleted.
   const ScoreLeaf* leaf = last_leaf(node, child);
@@ -75,7 +75,7 @@ bool ScoreTree::is_behind(const Key& key, const ScoreNode& node, unsigned child)
   return last < key.score || leaf->member(leaf->count - 1U) < key.member;
 }
 
-ScoreTree::Place ScoreTree::descend(const Key& key) const {
+ScoreTree::Position ScoreTree::descend(const Key& key) const {
   const void* at = root_;
   for (unsigned level = level_; level > 0; --level) {
     const auto* node = static_cast<const ScoreNode*>(at);
@@ -83,7 +83,7 @@ ScoreTree::Place ScoreTree::descend(const Key& key) const {
     unsigned to = node->count - 1U;
     while (from < to) {
       const unsigned middle = (from + to) / 2;
-      if (is_behind(key, *node, middle)) {
+      if (is_after(key, *node, middle)) {
         from = middle + 1;
       } else {
         to = middle;
@@ -95,7 +95,7 @@ ScoreTree::Place ScoreTree::descend(const Key& key) const {
   return {leaf, leaf->lower(key.score, key.member)};
 }
 
-unsigned ScoreTree::place_in(const ScoreNode& node, const void* child) {
+unsigned ScoreTree::child_index(const ScoreNode& node, const void* child) {
   unsigned i = 0;
   while (node.children[i] != child) ++i;
   return i;
@@ -104,31 +104,31 @@ unsigned ScoreTree::place_in(const ScoreNode& node, const void* child) {
 void ScoreTree::add_size(const ScoreLeaf& leaf, std::int64_t change) {
   const void* child = &leaf;
   for (ScoreNode* node = leaf.parent; node != nullptr; node = node->parent) {
-    node->sizes[place_in(*node, child)] += static_cast<std::uint64_t>(change);
+    node->sizes[child_index(*node, child)] += static_cast<std::uint64_t>(change);
     child = node;
   }
   size_ += static_cast<std::size_t>(change);
 }
 
-ScoreTree::Place ScoreTree::insert(double score, std::uint8_t tag, std::string_view record,
-                                   std::string_view member) {
+ScoreTree::Position ScoreTree::insert(double score, std::uint8_t tag, std::string_view record,
+                                      std::string_view member) {
   if (root_ == nullptr) root_ = first_ = create_leaf(ScoreLeaf::kFirstBytes);
   const Key key = key_of(score, member);
-  Place place = descend(key);
-  while (!place.leaf->fits(record.size()) && place.leaf->capacity() < ScoreLeaf::kBytes)
-    [[unlikely]] place.leaf = enlarge_only_leaf();
-  if (!place.leaf->fits(record.size())) [[unlikely]] {
-    make_room(place);
-    place = descend(key);
+  Position position = descend(key);
+  while (!position.leaf->fits(record.size()) && position.leaf->capacity() < ScoreLeaf::kBytes)
+    [[unlikely]] position.leaf = enlarge_only_leaf();
+  if (!position.leaf->fits(record.size())) [[unlikely]] {
+    make_room(position);
+    position = descend(key);
     // Moving members to a sibling may not free enough space for a large record, but a split always does.
-    if (!place.leaf->fits(record.size())) {
-      split(*place.leaf, half_of({place.leaf}));
-      place = descend(key);
+    if (!position.leaf->fits(record.size())) {
+      split(*position.leaf, half_of({position.leaf}));
+      position = descend(key);
     }
   }
-  std::memcpy(place.leaf->insert(place.at, score, tag, record.size()), record.data(), record.size());
-  add_size(*place.leaf, 1);
-  return place;
+  std::memcpy(position.leaf->insert(position.at, score, tag, record.size()), record.data(), record.size());
+  add_size(*position.leaf, 1);
+  return position;
 }
 
 ScoreLeaf* ScoreTree::enlarge_only_leaf() {
@@ -140,29 +140,31 @@ ScoreLeaf* ScoreTree::enlarge_only_leaf() {
   return fresh;
 }
 
-void ScoreTree::erase(Place place) {
-  place.leaf->erase(place.at);
-  add_size(*place.leaf, -1);
+void ScoreTree::erase(Position position) {
+  position.leaf->erase(position.at);
+  add_size(*position.leaf, -1);
 }
 
-void ScoreTree::make_room(Place place) {
-  ScoreLeaf& leaf = *place.leaf;
+void ScoreTree::make_room(Position position) {
+  ScoreLeaf& leaf = *position.leaf;
   // Split unevenly at either end of the tree, so that inserting in sorted order leaves full leaves.
-  if (leaf.next == nullptr && place.at == leaf.count) return split(leaf, leaf.count);
-  if (leaf.previous == nullptr && place.at == 0) return split(leaf, 1);
+  if (leaf.next == nullptr && position.at == leaf.count) return split(leaf, leaf.count);
+  if (leaf.previous == nullptr && position.at == 0) return split(leaf, 1);
   if (ScoreNode* node = leaf.parent; node != nullptr) {
-    const unsigned at = place_in(*node, &leaf);
-    const auto has_room = [](const ScoreLeaf& other) { return kRoom - other.used() >= kWorthMoving; };
+    const unsigned at = child_index(*node, &leaf);
+    const auto has_room = [](const ScoreLeaf& other) {
+      return kLeafPayloadBytes - other.used() >= kWorthMoving;
+    };
     if (at > 0 && has_room(*leaf.previous)) {
-      return spread(*leaf.previous, leaf, half_of({leaf.previous, &leaf}));
+      return redistribute(*leaf.previous, leaf, half_of({leaf.previous, &leaf}));
     }
     if (at + 1U < node->count && has_room(*leaf.next))
-      return spread(leaf, *leaf.next, half_of({&leaf, leaf.next}));
+      return redistribute(leaf, *leaf.next, half_of({&leaf, leaf.next}));
   }
   split(leaf, half_of({&leaf}));
 }
 
-void ScoreTree::spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
+void ScoreTree::redistribute(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
   alignas(ScoreLeaf) char copies[2][ScoreLeaf::kBytes];
   std::memcpy(copies[0], &left, ScoreLeaf::kBytes);
   std::memcpy(copies[1], &right, ScoreLeaf::kBytes);
@@ -174,14 +176,14 @@ void ScoreTree::spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
     for (unsigned j = 0; j < from.count; ++j, ++i) {
       ScoreLeaf& to = i < keep ? left : right;
       to.append(from, j);
-      if (to.id != from.id) moves_.on_moved(from.member(j), from.id, to.id);
+      if (to.id != from.id) observer_.on_moved(from.member(j), from.id, to.id);
     }
   }
   ScoreNode& node = *left.parent;
-  const unsigned at = place_in(node, &left);
+  const unsigned at = child_index(node, &left);
   node.sizes[at] = left.count;
   node.sizes[at + 1] = right.count;
-  set_edge(node, at);
+  set_separator(node, at);
 }
 
 // Moves all members after the first `keep` to a new right sibling.
@@ -191,14 +193,14 @@ void ScoreTree::split(ScoreLeaf& leaf, unsigned keep) {
     level_ = 1;
     insert_child(*leaf.parent, 0, &leaf, leaf.count);
   }
-  if (leaf.parent->count == ScoreNode::kMost) split(*leaf.parent);
+  if (leaf.parent->count == ScoreNode::kMaxCount) split(*leaf.parent);
   ScoreLeaf* fresh = create_leaf();
   fresh->previous = &leaf;
   fresh->next = leaf.next;
   if (leaf.next != nullptr) leaf.next->previous = fresh;
   leaf.next = fresh;
-  insert_child(*leaf.parent, place_in(*leaf.parent, &leaf) + 1, fresh, 0);
-  spread(leaf, *fresh, keep);
+  insert_child(*leaf.parent, child_index(*leaf.parent, &leaf) + 1, fresh, 0);
+  redistribute(leaf, *fresh, keep);
 }
 
 void ScoreTree::split(ScoreNode& node) {
@@ -206,33 +208,33 @@ void ScoreTree::split(ScoreNode& node) {
     root_ = node.parent = create_node(++level_);
     insert_child(*node.parent, 0, &node, size_);
   }
-  if (node.parent->count == ScoreNode::kMost) split(*node.parent);
+  if (node.parent->count == ScoreNode::kMaxCount) split(*node.parent);
   ScoreNode* fresh = create_node(node.level);
   const unsigned keep = node.count / 2U;
   std::uint64_t moved = 0;
   for (unsigned i = keep; i < node.count; ++i) moved += node.sizes[i];
   move_children(node, keep, *fresh);
   ScoreNode& parent = *node.parent;
-  const unsigned at = place_in(parent, &node);
+  const unsigned at = child_index(parent, &node);
   parent.sizes[at] -= moved;
   insert_child(parent, at + 1, fresh, moved);
-  set_edge(parent, at);
+  set_separator(parent, at);
 }
 
-void ScoreTree::set_edge(ScoreNode& node, unsigned child) {
+void ScoreTree::set_separator(ScoreNode& node, unsigned child) {
   const ScoreLeaf* leaf = last_leaf(node, child);
   const Key key = key_of(leaf->score(leaf->count - 1U), leaf->member(leaf->count - 1U));
-  node.edges[child] = {key.score, key.prefix};
+  node.separators[child] = {key.score, key.prefix};
 }
 
 // The new child inherits the separator of its left sibling. The caller must then update that sibling's
 // separator.
 void ScoreTree::insert_child(ScoreNode& node, unsigned at, void* child, std::uint64_t size) {
-  const unsigned behind = node.count - at;
-  std::memmove(node.children + at + 1, node.children + at, behind * sizeof(void*));
-  std::memmove(node.sizes + at + 1, node.sizes + at, behind * sizeof(std::uint64_t));
-  std::memmove(node.edges + at + 1, node.edges + at, behind * sizeof(ScoreNode::Edge));
-  if (at > 0) node.edges[at] = node.edges[at - 1];
+  const unsigned after = node.count - at;
+  std::memmove(node.children + at + 1, node.children + at, after * sizeof(void*));
+  std::memmove(node.sizes + at + 1, node.sizes + at, after * sizeof(std::uint64_t));
+  std::memmove(node.separators + at + 1, node.separators + at, after * sizeof(ScoreNode::Separator));
+  if (at > 0) node.separators[at] = node.separators[at - 1];
   node.children[at] = child;
   node.sizes[at] = size;
   ++node.count;
@@ -252,36 +254,36 @@ void ScoreTree::move_children(ScoreNode& from, unsigned first, ScoreNode& to) {
   const unsigned count = from.count - first;
   std::memcpy(to.children + to.count, from.children + first, count * sizeof(void*));
   std::memcpy(to.sizes + to.count, from.sizes + first, count * sizeof(std::uint64_t));
-  std::memcpy(to.edges + to.count, from.edges + first, count * sizeof(ScoreNode::Edge));
+  std::memcpy(to.separators + to.count, from.separators + first, count * sizeof(ScoreNode::Separator));
   from.count = static_cast<std::uint16_t>(first);
   for (unsigned i = 0; i < count; ++i) adopt(to, to.count++);
 }
 
 void ScoreTree::remove_child(ScoreNode& node, unsigned at) {
-  const unsigned behind = node.count - at - 1U;
-  std::memmove(node.children + at, node.children + at + 1, behind * sizeof(void*));
-  std::memmove(node.sizes + at, node.sizes + at + 1, behind * sizeof(std::uint64_t));
-  std::memmove(node.edges + at, node.edges + at + 1, behind * sizeof(ScoreNode::Edge));
+  const unsigned after = node.count - at - 1U;
+  std::memmove(node.children + at, node.children + at + 1, after * sizeof(void*));
+  std::memmove(node.sizes + at, node.sizes + at + 1, after * sizeof(std::uint64_t));
+  std::memmove(node.separators + at, node.separators + at + 1, after * sizeof(ScoreNode::Separator));
   --node.count;
   if (node.parent == nullptr) return lower_root();
   ScoreNode& parent = *node.parent;
-  const unsigned place = place_in(parent, &node);
+  const unsigned position = child_index(parent, &node);
   if (node.count == 0) {
     destroy_node(&node);
-    return remove_child(parent, place);
+    return remove_child(parent, position);
   }
   // Merge a node that is at most a quarter full with a sibling.
-  if (node.count > ScoreNode::kMost / 4) return;
-  const unsigned left = place > 0 ? place - 1 : place;
+  if (node.count > ScoreNode::kMaxCount / 4) return;
+  const unsigned left = position > 0 ? position - 1 : position;
   if (left + 1U >= parent.count) return;
   auto& first = *static_cast<ScoreNode*>(parent.children[left]);
   auto& second = *static_cast<ScoreNode*>(parent.children[left + 1]);
-  if (first.count + second.count > ScoreNode::kMost * 3 / 4) return;
+  if (first.count + second.count > ScoreNode::kMaxCount * 3 / 4) return;
   // The last child's separator was unused, but is needed once more children follow it.
-  first.edges[first.count - 1] = parent.edges[left];
+  first.separators[first.count - 1] = parent.separators[left];
   move_children(second, 0, first);
   parent.sizes[left] += parent.sizes[left + 1];
-  parent.edges[left] = parent.edges[left + 1];
+  parent.separators[left] = parent.separators[left + 1];
   destroy_node(&second);
   remove_child(parent, left + 1);
 }
@@ -301,18 +303,18 @@ void ScoreTree::lower_root() {
   }
 }
 
-void ScoreTree::tidy(ScoreLeaf* leaf) {
+void ScoreTree::rebalance(ScoreLeaf* leaf) {
   if (leaf->count == 0) return remove(leaf);
-  if (leaf->parent == nullptr || leaf->used() > kRoom / 2) return;
+  if (leaf->parent == nullptr || leaf->used() > kLeafPayloadBytes / 2) return;
   // Merge only if the result is at most 90% full, because a full leaf would soon split again.
   const auto fit = [](const ScoreLeaf& a, const ScoreLeaf& b) {
-    return a.used() + b.used() <= kRoom * 9 / 10 && a.count + b.count <= ScoreLeaf::kMost;
+    return a.used() + b.used() <= kLeafPayloadBytes * 9 / 10 && a.count + b.count <= ScoreLeaf::kMaxCount;
   };
-  const unsigned at = place_in(*leaf->parent, leaf);
+  const unsigned at = child_index(*leaf->parent, leaf);
   ScoreLeaf* left = at > 0 && fit(*leaf->previous, *leaf) ? leaf->previous : leaf;
   if (left == leaf && (at + 1U == leaf->parent->count || !fit(*leaf, *leaf->next))) return;
   ScoreLeaf* right = left->next;
-  spread(*left, *right, left->count + right->count);
+  redistribute(*left, *right, left->count + right->count);
   remove(right);
 }
 
@@ -323,7 +325,7 @@ void ScoreTree::remove(ScoreLeaf* leaf) {
   if (leaf->parent == nullptr) {
     root_ = nullptr;
   } else {
-    remove_child(*leaf->parent, place_in(*leaf->parent, leaf));
+    remove_child(*leaf->parent, child_index(*leaf->parent, leaf));
   }
   free_ids_.push_back(leaf->id);
   leaves_[leaf->id] = nullptr;
@@ -358,9 +360,9 @@ void ScoreTree::destroy_node(ScoreNode* node) {
   --node_count_;
 }
 
-ScoreTree::Place ScoreTree::first() const { return size_ > 0 ? Place{first_, 0} : Place{}; }
+ScoreTree::Position ScoreTree::first() const { return size_ > 0 ? Position{first_, 0} : Position{}; }
 
-ScoreTree::Place ScoreTree::at_rank(std::size_t rank) const {
+ScoreTree::Position ScoreTree::at_rank(std::size_t rank) const {
   if (rank >= size_) return {};
   void* at = root_;
   for (unsigned level = level_; level > 0; --level) {
@@ -372,17 +374,17 @@ ScoreTree::Place ScoreTree::at_rank(std::size_t rank) const {
   return {static_cast<ScoreLeaf*>(at), static_cast<unsigned>(rank)};
 }
 
-std::size_t ScoreTree::rank_of(Place place) const {
-  std::size_t rank = place.at;
-  const void* child = place.leaf;
-  for (const ScoreNode* node = place.leaf->parent; node != nullptr; node = node->parent) {
+std::size_t ScoreTree::rank_of(Position position) const {
+  std::size_t rank = position.at;
+  const void* child = position.leaf;
+  for (const ScoreNode* node = position.leaf->parent; node != nullptr; node = node->parent) {
     for (unsigned i = 0; node->children[i] != child; ++i) rank += node->sizes[i];
     child = node;
   }
   return rank;
 }
 
-ScoreTree::Place ScoreTree::find(double score, std::string_view member) const {
+ScoreTree::Position ScoreTree::find(double score, std::string_view member) const {
   return descend(key_of(score, member));
 }
 
@@ -402,16 +404,16 @@ std::size_t ScoreTree::count_before(EndsBefore&& ends_before, IsBefore&& is_befo
   return rank + leaf->partition([&](unsigned i) { return is_before(*leaf, i); });
 }
 
-std::size_t ScoreTree::rank_of_score(double score, bool behind) const {
-  const auto is_before = [=](double there) { return there < score || (behind && there == score); };
-  return count_before([&](const ScoreNode& node, unsigned i) { return is_before(node.edges[i].score); },
+std::size_t ScoreTree::rank_of_score(double score, bool inclusive) const {
+  const auto is_before = [=](double there) { return there < score || (inclusive && there == score); };
+  return count_before([&](const ScoreNode& node, unsigned i) { return is_before(node.separators[i].score); },
                       [&](const ScoreLeaf& leaf, unsigned i) { return is_before(leaf.score(i)); });
 }
 
-std::size_t ScoreTree::rank_of_member(std::string_view member, bool behind) const {
+std::size_t ScoreTree::rank_of_member(std::string_view member, bool inclusive) const {
   const auto is_before = [=](const ScoreLeaf& leaf, unsigned i) {
     const std::string_view there = leaf.member(i);
-    return behind ? there <= member : there < member;
+    return inclusive ? there <= member : there < member;
   };
   return count_before(
       [&](const ScoreNode& node, unsigned i) {
@@ -422,7 +424,7 @@ std::size_t ScoreTree::rank_of_member(std::string_view member, bool behind) cons
 }
 
 void ScoreTree::replace_child(ScoreNode* parent, const void* before, void* after) {
-  (parent != nullptr ? parent->children[place_in(*parent, before)] : root_) = after;
+  (parent != nullptr ? parent->children[child_index(*parent, before)] : root_) = after;
 }
 
 bool ScoreTree::defragment_step(std::uint64_t id, Relocator& relocator) {

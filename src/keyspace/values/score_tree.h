@@ -16,37 +16,37 @@ namespace skein {
 
 // An inner node of the tree. Its children are either all leaves or all inner nodes.
 struct ScoreNode {
-  static constexpr unsigned kMost = 30;
+  static constexpr unsigned kMaxCount = 30;
 
   // The separator key after a child, which is an upper bound for that child's members. It is unused for the
   // last child. If score and prefix tie, a search compares with the child's last member.
-  struct Edge {
+  struct Separator {
     double score;
     std::uint64_t prefix;  // The member's first eight bytes, as a big-endian integer.
   };
 
   ScoreNode* parent;
   std::uint16_t count;
-  std::uint16_t level;         // The height above the leaves. At level 1, the children are leaves.
-  std::uint64_t sizes[kMost];  // The number of members in each child's subtree.
-  Edge edges[kMost];
-  void* children[kMost];
+  std::uint16_t level;             // The height above the leaves. At level 1, the children are leaves.
+  std::uint64_t sizes[kMaxCount];  // The number of members in each child's subtree.
+  Separator separators[kMaxCount];
+  void* children[kMaxCount];
 };
 
 class ScoreTree {
  public:
-  struct Place {
+  struct Position {
     ScoreLeaf* leaf = nullptr;
     unsigned at = 0;
     explicit operator bool() const { return leaf != nullptr; }
   };
   // An observer that is notified whenever a member moves to another leaf.
-  struct Moves {
-    virtual ~Moves() = default;
+  struct MoveObserver {
+    virtual ~MoveObserver() = default;
     virtual void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) = 0;
   };
 
-  explicit ScoreTree(Moves& moves) : moves_(moves) {}
+  explicit ScoreTree(MoveObserver& observer) : observer_(observer) {}
   ScoreTree(const ScoreTree&) = delete;
   ScoreTree& operator=(const ScoreTree&) = delete;
   ~ScoreTree();
@@ -56,34 +56,34 @@ class ScoreTree {
 
   // Inserts a (score, member) pair that is not in the tree yet. `record` comes from ScoreLeaf::write_record,
   // and the tree takes ownership of a long member's allocation.
-  Place insert(double score, std::uint8_t tag, std::string_view record, std::string_view member);
+  Position insert(double score, std::uint8_t tag, std::string_view record, std::string_view member);
   // Removes a member without freeing a long member's allocation. Call rebalance() on the leaf afterwards.
-  void erase(Place place);
+  void erase(Position position);
   // Removes the leaf if it is empty, or merges it with a sibling if it is small. Invalidates all positions.
-  void tidy(ScoreLeaf* leaf);
+  void rebalance(ScoreLeaf* leaf);
 
   // The functions below return an empty Position if the result would be out of range.
-  [[nodiscard]] Place first() const;
-  [[nodiscard]] Place at_rank(std::size_t rank) const;
-  [[nodiscard]] std::size_t rank_of(Place place) const;
+  [[nodiscard]] Position first() const;
+  [[nodiscard]] Position at_rank(std::size_t rank) const;
+  [[nodiscard]] std::size_t rank_of(Position position) const;
   // The member must be in the tree with this score.
-  [[nodiscard]] Place find(double score, std::string_view member) const;
-  static Place next(Place place) {
-    if (place.at + 1 < place.leaf->count) return {place.leaf, place.at + 1};
-    return place.leaf->next != nullptr ? Place{place.leaf->next, 0} : Place{};
+  [[nodiscard]] Position find(double score, std::string_view member) const;
+  static Position next(Position position) {
+    if (position.at + 1 < position.leaf->count) return {position.leaf, position.at + 1};
+    return position.leaf->next != nullptr ? Position{position.leaf->next, 0} : Position{};
   }
-  static Place previous(Place place) {
-    if (place.at > 0) return {place.leaf, place.at - 1};
-    ScoreLeaf* before = place.leaf->previous;
-    return before != nullptr ? Place{before, before->count - 1U} : Place{};
+  static Position previous(Position position) {
+    if (position.at > 0) return {position.leaf, position.at - 1};
+    ScoreLeaf* before = position.leaf->previous;
+    return before != nullptr ? Position{before, before->count - 1U} : Position{};
   }
 
   // Returns the number of members whose score is less than `score`, or less than or equal if `inclusive` is
   // set.
-  [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
+  [[nodiscard]] std::size_t rank_of_score(double score, bool inclusive) const;
   // Like rank_of_score, but compares members lexicographically. Assumes that all scores are equal. `member`
   // need not exist.
-  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
+  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
   // Defragments the leaf with this ID, and the nodes whose first leaf it is. Returns false if `id` is past
   // the end.
@@ -99,22 +99,22 @@ class ScoreTree {
     std::string_view member;
   };
   [[nodiscard]] static Key key_of(double score, std::string_view member);
-  [[nodiscard]] static bool is_behind(const Key& key, const ScoreNode& node, unsigned child);
+  [[nodiscard]] static bool is_after(const Key& key, const ScoreNode& node, unsigned child);
   [[nodiscard]] static const ScoreLeaf* last_leaf(const ScoreNode& node, unsigned child);
-  [[nodiscard]] Place descend(const Key& key) const;
+  [[nodiscard]] Position descend(const Key& key) const;
   template <typename EndsBefore, typename IsBefore>
   [[nodiscard]] std::size_t count_before(EndsBefore&& ends_before, IsBefore&& is_before) const;
 
-  [[nodiscard]] static unsigned place_in(const ScoreNode& node, const void* child);
+  [[nodiscard]] static unsigned child_index(const ScoreNode& node, const void* child);
   void add_size(const ScoreLeaf& leaf, std::int64_t change);
 
   ScoreLeaf* create_leaf(std::size_t bytes = ScoreLeaf::kBytes);
   ScoreLeaf* enlarge_only_leaf();
   void remove(ScoreLeaf* leaf);
-  void make_room(Place place);
+  void make_room(Position position);
   // Redistributes the members of two adjacent sibling leaves, so that `left` has the first `keep`. Requires
   // keep > 0.
-  void spread(ScoreLeaf& left, ScoreLeaf& right, unsigned keep);
+  void redistribute(ScoreLeaf& left, ScoreLeaf& right, unsigned keep);
   void split(ScoreLeaf& leaf, unsigned keep);
 
   void split(ScoreNode& node);
@@ -123,14 +123,14 @@ class ScoreTree {
   static void insert_child(ScoreNode& node, unsigned at, void* child, std::uint64_t size);
   static void move_children(ScoreNode& from, unsigned first, ScoreNode& to);
   static void adopt(ScoreNode& node, unsigned at);
-  static void set_edge(ScoreNode& node, unsigned child);
+  static void set_separator(ScoreNode& node, unsigned child);
   // Replaces the pointer to a child that has moved. `parent` is null for the root.
   void replace_child(ScoreNode* parent, const void* before, void* after);
   ScoreNode* create_node(std::uint16_t level);
   void destroy_node(ScoreNode* node);
   void destroy_below(ScoreNode* node);
 
-  Moves& moves_;
+  MoveObserver& observer_;
   void* root_ = nullptr;  // A ScoreLeaf if level_ is 0, and otherwise a ScoreNode.
   std::uint16_t level_ = 0;
   ScoreLeaf* first_ = nullptr;

@@ -11,15 +11,15 @@
 
 namespace skein {
 
-struct SortedSet::State final : ScoreTree::Moves {
+struct SortedSet::State final : ScoreTree::MoveObserver {
   explicit State(std::uint64_t hash_seed) : seed(hash_seed) {}
 
   void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) override {
     index.move(hash_key(member, seed), from, to);
   }
 
-  [[nodiscard]] ScoreTree::Place find(std::uint64_t hash, std::string_view member) const {
-    ScoreTree::Place found;
+  [[nodiscard]] ScoreTree::Position find(std::uint64_t hash, std::string_view member) const {
+    ScoreTree::Position found;
     index.find(hash, [&](std::uint32_t id) {
       ScoreLeaf* leaf = tree.leaf(id);
       const unsigned at = leaf->find(MemberIndex::tag_of(hash), member);
@@ -58,7 +58,7 @@ struct SortedSet::State final : ScoreTree::Moves {
         [this](std::uint32_t id) { return tree.leaf(id); });
   }
 
-  void move(std::uint64_t hash, ScoreTree::Place at, double score) {
+  void move(std::uint64_t hash, ScoreTree::Position at, double score) {
     // If the new score does not change the order, update it in place.
     const std::string_view member = at.leaf->member(at.at);
     const auto is_before = [](const ScoreLeaf& leaf, unsigned i, double s, std::string_view m) {
@@ -82,13 +82,13 @@ struct SortedSet::State final : ScoreTree::Moves {
     const auto old = find_again(id, at.at, before, ScoreLeaf::member_of(copy));
     tree.erase(old);
     if (old.leaf != to) index.move(hash, old.leaf->id, to->id);
-    tree.tidy(old.leaf);
+    tree.rebalance(old.leaf);
   }
 
   // Finds a member after an insertion may have moved it. Tries its former index `i` in leaf `id` and the next
   // index, before searching the tree.
-  [[nodiscard]] ScoreTree::Place find_again(std::uint32_t id, unsigned i, double score,
-                                            std::string_view member) const {
+  [[nodiscard]] ScoreTree::Position find_again(std::uint32_t id, unsigned i, double score,
+                                               std::string_view member) const {
     ScoreLeaf* leaf = tree.leaf(id);
     for (const unsigned end = std::min<unsigned>(i + 2, leaf->count); i < end; ++i) {
       if (leaf->score(i) == score && leaf->member(i) == member) return {leaf, i};
@@ -96,13 +96,13 @@ struct SortedSet::State final : ScoreTree::Moves {
     return tree.find(score, member);
   }
 
-  void erase(std::uint64_t hash, ScoreTree::Place at) {
+  void erase(std::uint64_t hash, ScoreTree::Position at) {
     const std::string_view record = at.leaf->record(at.at);
     long_bytes -= ScoreLeaf::long_size(record);
     ScoreLeaf::free_long(record);
     index.erase(hash, at.leaf->id);
     tree.erase(at);
-    tree.tidy(at.leaf);
+    tree.rebalance(at.leaf);
   }
 
   std::uint64_t seed;
@@ -128,8 +128,8 @@ std::optional<std::size_t> SortedSet::rank(std::string_view member) const {
   return state_->tree.rank_of(at);
 }
 
-bool SortedSet::fetch_part(std::span<const std::string_view> words, int step) const {
-  const std::uint64_t hash = hash_key(words.back(), state_->seed);
+bool SortedSet::fetch_part(std::span<const std::string_view> args, int step) const {
+  const std::uint64_t hash = hash_key(args.back(), state_->seed);
   if (step == 0) {
     state_->index.prefetch(hash);
     return true;
@@ -172,11 +172,11 @@ void SortedSet::erase_ranks(std::size_t first, std::size_t count) {
   }
 }
 
-std::size_t SortedSet::rank_of_score(double score, bool behind) const {
-  return state_->tree.rank_of_score(score, behind);
+std::size_t SortedSet::rank_of_score(double score, bool inclusive) const {
+  return state_->tree.rank_of_score(score, inclusive);
 }
-std::size_t SortedSet::rank_of_member(std::string_view member, bool behind) const {
-  return state_->tree.rank_of_member(member, behind);
+std::size_t SortedSet::rank_of_member(std::string_view member, bool inclusive) const {
+  return state_->tree.rank_of_member(member, inclusive);
 }
 
 std::uint64_t SortedSet::scan(std::uint64_t cursor,
@@ -210,18 +210,18 @@ std::size_t SortedSet::allocations() const {
   return state_->index.allocations() + state_->tree.allocations();
 }
 
-SortedSet::Place SortedSet::place(std::size_t rank) const {
+SortedSet::Position SortedSet::at_rank(std::size_t rank) const {
   const auto at = state_->tree.at_rank(rank);
   return {at.leaf, at.at};
 }
-SortedSet::Place SortedSet::next(Place at) {
+SortedSet::Position SortedSet::next(Position at) {
   const auto there = ScoreTree::next({at.leaf, at.at});
   return {there.leaf, there.at};
 }
-SortedSet::Place SortedSet::previous(Place at) {
+SortedSet::Position SortedSet::previous(Position at) {
   const auto there = ScoreTree::previous({at.leaf, at.at});
   return {there.leaf, there.at};
 }
-ScoredMember SortedSet::member_at(Place at) { return {at.leaf->score(at.at), at.leaf->member(at.at)}; }
+ScoredMember SortedSet::member_at(Position at) { return {at.leaf->score(at.at), at.leaf->member(at.at)}; }
 
 }  // namespace skein

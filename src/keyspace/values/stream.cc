@@ -19,16 +19,17 @@ std::size_t deleted_of(const Listpack& list) {
   return static_cast<std::size_t>(list.at(list.next(list.begin())).number);
 }
 
-void replace_number(std::string& bytes, std::size_t place, std::int64_t number) {
+void replace_number(std::string& bytes, std::size_t offset, std::int64_t number) {
   // Integers up to 127 are encoded in one byte, so they can be overwritten in place.
   constexpr std::int64_t kOneByte = 127;
-  if (number <= kOneByte && static_cast<std::uint8_t>(bytes[place]) <= kOneByte) {
-    bytes[place] = static_cast<char>(number);
+  if (number <= kOneByte && static_cast<std::uint8_t>(bytes[offset]) <= kOneByte) {
+    bytes[offset] = static_cast<char>(number);
     return;
   }
   std::string element;
   packed::append_element(element, number);
-  packed::splice(bytes, {.at = place, .removed = packed::size_at(bytes.data() + place), .inserted = element});
+  packed::splice(bytes,
+                 {.at = offset, .removed = packed::size_at(bytes.data() + offset), .inserted = element});
 }
 
 void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
@@ -44,10 +45,10 @@ void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
 
 Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.first) {
   const std::size_t fields = list_.next(list_.next(list_.begin()));
-  usual_pairs_ = static_cast<std::size_t>(list_.at(fields).number);
-  usual_ = begin_ = list_.next(fields);
+  master_pairs_ = static_cast<std::size_t>(list_.at(fields).number);
+  master_fields_ = begin_ = list_.next(fields);
   // Skip the master entry's field names and its 0 terminator.
-  for (std::size_t i = 0; i <= usual_pairs_; ++i) begin_ = list_.next(begin_);
+  for (std::size_t i = 0; i <= master_pairs_; ++i) begin_ = list_.next(begin_);
   next_ = begin_;
 }
 
@@ -81,8 +82,8 @@ void Stream::Cursor::read(std::size_t at) {
   entry_.id_.seq = first_.seq + static_cast<std::uint64_t>(list_.at(at).number);
   at = list_.next(at);
   if ((flags & kSameFields) != 0) {
-    entry_.pairs_ = usual_pairs_;
-    entry_.field_ = usual_;
+    entry_.pairs_ = master_pairs_;
+    entry_.field_ = master_fields_;
   } else {
     entry_.pairs_ = static_cast<std::size_t>(list_.at(at).number);
     entry_.field_ = at = list_.next(at);
@@ -112,12 +113,12 @@ StreamId Stream::newest_id() const {
 }
 
 bool Stream::has(StreamId id) const {
-  bool is_there = false;
+  bool exists = false;
   walk(id, id, [&](const Entry&) {
-    is_there = true;
+    exists = true;
     return false;
   });
-  return is_there;
+  return exists;
 }
 
 std::optional<std::uint64_t> Stream::count_up_to(StreamId id) const {
@@ -165,9 +166,9 @@ std::size_t Stream::lag_of(const StreamGroup& group) const {
 }
 
 std::size_t Stream::node_of(StreamId id) const {
-  const auto behind = std::upper_bound(nodes_.begin(), nodes_.end(), id,
-                                       [](StreamId wanted, const Node& node) { return wanted < node.first; });
-  return behind == nodes_.begin() ? 0 : static_cast<std::size_t>(behind - nodes_.begin()) - 1;
+  const auto after = std::upper_bound(nodes_.begin(), nodes_.end(), id,
+                                      [](StreamId wanted, const Node& node) { return wanted < node.first; });
+  return after == nodes_.begin() ? 0 : static_cast<std::size_t>(after - nodes_.begin()) - 1;
 }
 
 void Stream::append(StreamId id, std::span<const std::string_view> pairs, const Limits& limits) {
@@ -181,9 +182,9 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   const auto fields = static_cast<std::int64_t>(pairs.size() / 2);
   std::string added;
   if (nodes_.empty() || is_full(nodes_.back())) {
-    if (!nodes_.empty() && !nodes_.back().is_shelved()) {
+    if (!nodes_.empty() && !nodes_.back().is_in_shared_block()) {
       nodes_.back().edit().shrink_to_fit();
-      Node::shelve_last(nodes_);
+      Node::pack_last_nodes(nodes_);
     }
     packed::append_element(added, std::int64_t{0});
     packed::append_element(added, std::int64_t{0});
@@ -199,11 +200,11 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   Node& node = nodes_.back();
   std::string& bytes = node.edit();
   const Listpack list(bytes);
-  const std::size_t usual = list.next(list.next(list.begin()));
-  bool same = list.at(usual).number == fields;
-  std::size_t field = list.next(usual);
+  const std::size_t master = list.next(list.next(list.begin()));
+  bool same = list.at(master).number == fields;
+  std::size_t field = list.next(master);
   for (std::size_t i = 0; same && i < pairs.size(); i += 2, field = list.next(field)) {
-    same = packed::Wanted(pairs[i]).is(list.at(field));
+    same = packed::SearchValue(pairs[i]).is(list.at(field));
   }
 
   packed::append_element(added, same ? kSameFields : 0);
@@ -228,14 +229,14 @@ void Stream::drop(std::size_t node) {
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
 }
 
-bool Stream::mark_deleted(std::size_t node, std::size_t place) {
+bool Stream::mark_deleted(std::size_t node, std::size_t offset) {
   if (live_of(Listpack(nodes_[node].bytes())) == 1) {
     drop(node);
     return true;
   }
   if (node == 0) first_id_ = {};
   std::string& bytes = nodes_[node].edit();
-  replace_number(bytes, place, Listpack(bytes).at(place).number | kDeleted);
+  replace_number(bytes, offset, Listpack(bytes).at(offset).number | kDeleted);
   count(bytes, -1, 1);
   --size_;
   return false;
@@ -248,7 +249,7 @@ bool Stream::erase(StreamId id) {
   while (cursor.next()) {
     if (cursor.entry().id() < id || cursor.is_deleted()) continue;
     if (cursor.entry().id() != id) return false;
-    mark_deleted(node, cursor.place());
+    mark_deleted(node, cursor.offset());
     max_deleted_id_ = std::max(max_deleted_id_, id);
     return true;
   }
@@ -263,46 +264,46 @@ Stream::NodeSummary Stream::summarize_node(std::size_t node) const {
 }
 
 std::size_t Stream::trim(const Trim& trim) {
-  std::size_t gone = 0;
+  std::size_t removed = 0;
   while (!nodes_.empty()) {
     const auto [last, live] = summarize_node(0);
-    if (trim.most != 0 && gone + live > trim.most) break;
+    if (trim.limit != 0 && removed + live > trim.limit) break;
     if (size_ - std::min(size_, trim.length) >= live || last < trim.before) {
       drop(0);
-      gone += live;
+      removed += live;
       continue;
     }
     if (trim.whole_nodes) break;
-    return gone + trim_first_node(trim, live);
+    return removed + trim_first_node(trim, live);
   }
-  return gone;
+  return removed;
 }
 
 std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
   std::string& bytes = nodes_.front().edit();
-  std::size_t gone = 0;
+  std::size_t removed = 0;
   for (Cursor cursor(nodes_.front()); cursor.next();) {
     if (cursor.is_deleted()) continue;
-    if (size_ - gone <= trim.length && cursor.entry().id() >= trim.before) break;
+    if (size_ - removed <= trim.length && cursor.entry().id() >= trim.before) break;
     // The flags always take one byte, so they can be changed in place.
-    bytes[cursor.place()] = static_cast<char>(bytes[cursor.place()] | kDeleted);
-    ++gone;
+    bytes[cursor.offset()] = static_cast<char>(bytes[cursor.offset()] | kDeleted);
+    ++removed;
   }
-  if (gone == live) {
+  if (removed == live) {
     drop(0);  // drop() subtracts the node's live count, which has not been updated yet.
-  } else if (gone > 0) {
-    count(bytes, -static_cast<std::int64_t>(gone), static_cast<std::int64_t>(gone));
-    size_ -= gone;
+  } else if (removed > 0) {
+    count(bytes, -static_cast<std::int64_t>(removed), static_cast<std::int64_t>(removed));
+    size_ -= removed;
     first_id_ = {};
   }
-  return gone;
+  return removed;
 }
 
 const char* Stream::add_node(StreamId first, std::string_view bytes) {
   if (const char* problem = packed::check_listpack(bytes)) return problem;
   if (!nodes_.empty() && first <= nodes_.back().first) return "a stream whose listpacks are not in order";
   // Validate the node's structure and its integer elements, because Cursor reads them without checks.
-  constexpr const char* kUnsound = "a stream has a malformed listpack";
+  constexpr const char* kMalformed = "a stream has a malformed listpack";
   const Listpack list(bytes);
   std::size_t at = list.begin();
   const auto number = [&]() -> std::optional<std::int64_t> {
@@ -318,8 +319,9 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   };
   const auto live = number();
   const auto deleted = live ? number() : std::nullopt;
-  const auto usual = deleted ? number() : std::nullopt;
-  if (!usual || *live <= 0 || *deleted < 0 || *usual <= 0 || !pass(*usual) || number() != 0) return kUnsound;
+  const auto master = deleted ? number() : std::nullopt;
+  if (!master || *live <= 0 || *deleted < 0 || *master <= 0 || !pass(*master) || number() != 0)
+    return kMalformed;
   std::int64_t alive = 0;
   std::int64_t marked = 0;
   StreamId before{};
@@ -327,25 +329,25 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
     const auto flags = number();
     const auto ms = flags ? number() : std::nullopt;
     const auto seq = ms ? number() : std::nullopt;
-    if (!seq || *flags < 0 || *flags > (kDeleted | kSameFields)) return kUnsound;
+    if (!seq || *flags < 0 || *flags > (kDeleted | kSameFields)) return kMalformed;
     const bool same = (*flags & kSameFields) != 0;
-    const auto fields = same ? usual : number();
+    const auto fields = same ? master : number();
     if (!fields || *fields <= 0 || *fields > INT32_MAX || !pass(same ? *fields : 2 * *fields))
-      return kUnsound;
-    if (number() != 3 + *fields + (same ? 0 : 1 + *fields)) return kUnsound;
+      return kMalformed;
+    if (number() != 3 + *fields + (same ? 0 : 1 + *fields)) return kMalformed;
     const StreamId id{first.ms + static_cast<std::uint64_t>(*ms),
                       first.seq + static_cast<std::uint64_t>(*seq)};
     if (id < first || (!is_first && id <= before)) return "a stream whose entries are not in order";
     before = id;
     ((*flags & kDeleted) != 0 ? marked : alive) += 1;
   }
-  if (alive != *live || marked != *deleted) return kUnsound;
+  if (alive != *live || marked != *deleted) return kMalformed;
   if (!nodes_.empty()) {
     Cursor last(nodes_.back());
     last.to_end();
     if (last.previous() && last.entry().id() >= first) return "a stream whose listpacks are not in order";
   }
-  Node::shelve_last(nodes_);
+  Node::pack_last_nodes(nodes_);
   nodes_.emplace_back(first, std::string(bytes));
   size_ += static_cast<std::size_t>(alive);
   return nullptr;

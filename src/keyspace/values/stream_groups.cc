@@ -43,7 +43,7 @@ StreamConsumer* StreamGroup::add_consumer(std::string_view name, UnixMillis now)
 }
 
 void StreamGroup::remove_consumer(StreamConsumer& consumer) {
-  consumer.pending.walk({}, [&](const StreamConsumer::Own& own) {
+  consumer.pending.walk({}, [&](const StreamConsumer::PendingId& own) {
     remove_from_claim_order(*pending_.find(own.id));
     return pending_.erase(own.id);
   });
@@ -56,7 +56,7 @@ void StreamGroup::add_pending(const PendingEntry& entry) {
   entry.consumer->pending.insert({entry.id});
 }
 
-void StreamGroup::hand_over(PendingEntry& entry, StreamConsumer& to) {
+void StreamGroup::reassign(PendingEntry& entry, StreamConsumer& to) {
   if (entry.consumer == &to) return;
   entry.consumer->pending.erase(entry.id);
   entry.consumer = &to;
@@ -99,7 +99,7 @@ void StreamGroup::walk_in_restore_order(const std::function<bool(const PendingEn
   for (const auto& [rank, entry] : released) continues = continues && visit(*entry);
 }
 
-std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t most,
+std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t limit,
                                              const std::function<bool(StreamId)>& exists) {
   if (time.value < 0) return {};
   if (by_delivery_ == nullptr) {
@@ -109,7 +109,7 @@ std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t most,
   }
   std::vector<StreamId> ids;
   for (auto at = by_delivery_->begin();
-       at != by_delivery_->end() && at->first <= time.value && ids.size() < most;) {
+       at != by_delivery_->end() && at->first <= time.value && ids.size() < limit;) {
     if (exists(at->second)) {
       ids.push_back((at++)->second);
     } else {

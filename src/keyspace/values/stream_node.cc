@@ -9,10 +9,11 @@ namespace skein {
 namespace {
 
 // The size of shared_ptr's control block, which is part of the same allocation.
-constexpr std::size_t kCountOfOwners = 16;
-constexpr std::size_t kFewest = 8;
-constexpr std::size_t kMost = 32;
-constexpr std::size_t kLargest = 256UL * 1024;  // This limit bounds the time spent copying nodes in one call.
+constexpr std::size_t kControlBlockBytes = 16;
+constexpr std::size_t kMinBlockNodes = 8;
+constexpr std::size_t kMaxBlockNodes = 32;
+constexpr std::size_t kMaxBlockBytes =
+    256UL * 1024;  // This limit bounds the time spent copying nodes in one call.
 // Streams with fewer nodes do not use shared blocks. They are often capped, and a trimmed node's memory would
 // not be freed until its whole block is.
 constexpr std::size_t kLongStream = 1024;
@@ -21,30 +22,31 @@ constexpr std::size_t kLongStream = 1024;
 
 std::size_t StreamNode::memory() const {
   const auto* own = std::get_if<std::string>(&bytes_);
-  return own != nullptr ? allocation_size(own->capacity() + 1) : std::get<Place>(bytes_).size;
+  return own != nullptr ? allocation_size(own->capacity() + 1) : std::get<SharedRange>(bytes_).size;
 }
 
-void StreamNode::shelve_last(std::deque<StreamNode>& nodes) {
+void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes) {
   if (nodes.size() < kLongStream) return;
   std::size_t size = 0;
   std::size_t count = 0;
-  const auto fills_a_shelf = [&] {
-    const std::size_t wanted = size + kCountOfOwners;
-    return count >= kFewest && allocation_size(wanted) - wanted <= wanted / 128;
+  const auto fills_block = [&] {
+    const std::size_t wanted = size + kControlBlockBytes;
+    return count >= kMinBlockNodes && allocation_size(wanted) - wanted <= wanted / 128;
   };
-  while (!fills_a_shelf()) {
+  while (!fills_block()) {
     const StreamNode& next = nodes[nodes.size() - 1 - count];
-    if (count == kMost || next.is_shelved() || size + next.bytes().size() > kLargest) return;
+    if (count == kMaxBlockNodes || next.is_in_shared_block() || size + next.bytes().size() > kMaxBlockBytes)
+      return;
     size += next.bytes().size();
     ++count;
   }
-  const auto shelf = std::make_shared_for_overwrite<char[]>(size);
+  const auto block = std::make_shared_for_overwrite<char[]>(size);
   std::uint32_t at = 0;
   for (auto node = nodes.end() - static_cast<std::ptrdiff_t>(count); node != nodes.end(); ++node) {
     const std::string_view bytes = node->bytes();
-    bytes.copy(shelf.get() + at, bytes.size());
-    node->bytes_ = Place{shelf, at, static_cast<std::uint32_t>(bytes.size())};
-    at += std::get<Place>(node->bytes_).size;
+    bytes.copy(block.get() + at, bytes.size());
+    node->bytes_ = SharedRange{block, at, static_cast<std::uint32_t>(bytes.size())};
+    at += std::get<SharedRange>(node->bytes_).size;
   }
 }
 

@@ -29,7 +29,7 @@ ValueReader& LongOperands::begin(LongRecord record) {
   return reader_;
 }
 
-const char* LongOperands::NamesReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+const char* LongOperands::TemplateReader::take(const ValueTarget&, std::size_t index, const PartValue& part) {
   std::array<char, 20> scratch{};
   if (index == 0) {
     const auto [at, is_new] = lists.try_emplace(part.number);
@@ -41,7 +41,8 @@ const char* LongOperands::NamesReading::take(const ValueTarget&, std::size_t ind
   return nullptr;
 }
 
-const char* LongOperands::ImportReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+const char* LongOperands::SlotImportReader::take(const ValueTarget&, std::size_t index,
+                                                 const PartValue& part) {
   if (index == 2) first = part.number;
   if (index != 3) return nullptr;
   if (first > part.number || part.number >= slots.size()) return "a slot range is invalid";
@@ -51,6 +52,6 @@ const char* LongOperands::ImportReading::take(const ValueTarget&, std::size_t in
   return nullptr;
 }
 
-bool LongOperands::ImportReading::has(std::string_view key) const { return slots[slot_of_key(key).value]; }
+bool LongOperands::SlotImportReader::has(std::string_view key) const { return slots[slot_of_key(key).value]; }
 
 }  // namespace skein::rdb

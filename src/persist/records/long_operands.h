@@ -31,19 +31,19 @@ class LongOperands {
   [[nodiscard]] LongRecord record() const { return record_; }
 
   // Returns the result of parsing the most recent kModuleAux record.
-  [[nodiscard]] const ModuleReading& module_aux() const { return module_aux_; }
+  [[nodiscard]] const ModuleSkipper& module_aux() const { return module_aux_; }
   [[nodiscard]] const SharedNames& shared_names() const { return names_.lists; }
   [[nodiscard]] bool is_being_imported(std::string_view key) const {
     return imports_.has_any && imports_.has(key);
   }
 
  private:
-  struct NamesReading final : PassingBuilder {
+  struct TemplateReader final : PassingBuilder {
     const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override;
     SharedNames lists;
     FieldNames* current = nullptr;
   };
-  struct ImportReading final : PassingBuilder {
+  struct SlotImportReader final : PassingBuilder {
     const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override;
     [[nodiscard]] bool has(std::string_view key) const;
     std::bitset<kSlotCount> slots;
@@ -54,10 +54,10 @@ class LongOperands {
   Scratch scratch_;
   ValueReader reader_{scratch_};
   LongRecord record_ = LongRecord::kNone;
-  ModuleReading module_aux_{kModuleData};
-  ModuleReading key_metadata_{kMetadataOfKey};
-  NamesReading names_;
-  ImportReading imports_;
+  ModuleSkipper module_aux_{kModuleData};
+  ModuleSkipper key_metadata_{kMetadataOfKey};
+  TemplateReader names_;
+  SlotImportReader imports_;
 };
 
 }  // namespace skein::rdb

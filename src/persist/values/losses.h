@@ -11,7 +11,7 @@ namespace skein::rdb {
 enum class Loss : std::uint8_t { kIdempotentIds, kKeyMetadata, kBlessing };
 
 // The log messages, indexed by Loss.
-inline constexpr std::array<std::string_view, 3> kLossWords{
+inline constexpr std::array<std::string_view, 3> kLossMessages{
     "the idempotent ids of a stream (XADD IDMP) are dropped",
     "key metadata from modules is dropped",
     "the protection from eviction (BLESS) is dropped",

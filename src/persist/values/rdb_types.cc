@@ -37,7 +37,7 @@ constexpr auto kTimeAndMarkedStrings = joined(kTime, kMarkedStrings);
 constexpr auto kPathsWithPairs = joined(std::array{Part{Kind::kRepeated, 4}, Part{Kind::kString}}, kPairs);
 
 constexpr TypeRow not_held(std::uint8_t type, std::string_view name, Shape shape = {},
-                           std::unique_ptr<ValueBuilder> (*make_reading)() = make_plain_reading) {
+                           std::unique_ptr<ValueBuilder> (*make_reading)() = make_plain_skipper) {
   return {type, name, nullptr, shape, shape.empty() ? nullptr : make_reading, false};
 }
 
@@ -54,7 +54,7 @@ constexpr std::array kSharedRows{
     TypeRow{kHashByte, "hash", nullptr, kPairs, make_hash_builder},
     TypeRow{kZsetByte, "sorted set", nullptr, kBinaryScores, make_zset_builder},
     not_held(6, "module value, before Redis 4.0"),
-    not_held(7, "module value", kModuleData, make_module_reading),
+    not_held(7, "module value", kModuleData, make_module_skipper),
     TypeRow{9, "hash as a zipmap", make_hash_of_zipmap},
     TypeRow{10, "list as a ziplist", make_list_of_ziplist},
     TypeRow{kIntsetByte, "set as an intset", make_set},
@@ -71,16 +71,16 @@ constexpr std::array kSharedRows{
 };
 
 constexpr std::array kRedisRows{
-    TypeRow{22, "hash with expiries, before Redis 7.4", nullptr, kFieldsBehindTimes,
-            make_fields_behind_times_builder},
+    TypeRow{22, "hash with expiries, before Redis 7.4", nullptr, kAbsoluteTtlFields,
+            make_absolute_ttl_builder},
     TypeRow{23, "hash with expiries as a listpack, before Redis 7.4", nullptr, kTriples,
             make_triples_builder},
-    TypeRow{24, "hash with expiries", nullptr, kFieldsBehindDistances, make_fields_behind_distances_builder},
-    TypeRow{25, "hash with expiries as a listpack", nullptr, kTriplesBehindTime,
-            make_triples_behind_time_builder},
+    TypeRow{24, "hash with expiries", nullptr, kRelativeTtlFields, make_relative_ttl_builder},
+    TypeRow{25, "hash with expiries as a listpack", nullptr, kTriplesWithMinExpiry,
+            make_triples_with_min_expiry_builder},
     stream_row<kStreamByteSince86>("stream, since Redis 8.6"),
     stream_row<kStreamByteSince88>("stream, since Redis 8.8"),
-    not_held(28, "array", kArrayParts, make_array_reading),
+    not_held(28, "array", kArrayParts, make_array_skipper),
     TypeRow{29, "hash as names and a listpack", nullptr, kOwnNamesPacked, make_own_names_packed_builder},
     TypeRow{30, "hash with shared names as a listpack", nullptr, kPackedValues,
             make_shared_names_packed_builder},
@@ -93,7 +93,7 @@ constexpr std::array kRedisRows{
 };
 
 constexpr std::array kValkeyRows{
-    TypeRow{22, "hash with expiries", nullptr, kFieldsBeforeTimes, make_fields_before_times_builder},
+    TypeRow{22, "hash with expiries", nullptr, kValkeyTtlFields, make_valkey_ttl_builder},
     not_held(23, "path hash", kPathsWithPairs),
 };
 

@@ -10,7 +10,7 @@ namespace {
 // kModuleItems.
 constexpr std::array<std::size_t, 6> kOperandOfKind{0, 3, 3, 5, 7, 9};
 
-class ArrayReading final : public PassingBuilder {
+class ArraySkipper final : public PassingBuilder {
  public:
   const char* take(const ValueTarget&, std::size_t index, const PartValue& part) override {
     if (index == kCount) left_ = part.number;
@@ -41,12 +41,12 @@ class ArrayReading final : public PassingBuilder {
 
 }  // namespace
 
-void ModuleReading::begin() {
+void ModuleSkipper::begin() {
   awaited_ = 0;
   has_ended_ = has_strings_ = false;
 }
 
-const char* ModuleReading::take(const ValueTarget&, std::size_t index, const PartValue& part) {
+const char* ModuleSkipper::take(const ValueTarget&, std::size_t index, const PartValue& part) {
   if (index < items_at_) {
     id_ = part.number;
     has_ended_ = false;
@@ -61,11 +61,11 @@ const char* ModuleReading::take(const ValueTarget&, std::size_t index, const Par
   return nullptr;
 }
 
-bool ModuleReading::goes_on(std::size_t index) {
+bool ModuleSkipper::goes_on(std::size_t index) {
   return index == items_at_ ? !has_ended_ : index + 1 == items_at_ + awaited_;
 }
 
-std::string ModuleReading::module() const {
+std::string ModuleSkipper::module() const {
   // A module ID holds a name of nine 6-bit characters, followed by a 10-bit version.
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::string name;
@@ -73,8 +73,8 @@ std::string ModuleReading::module() const {
   return name;
 }
 
-std::unique_ptr<ValueBuilder> make_module_reading() { return std::make_unique<ModuleReading>(kModuleData); }
-std::unique_ptr<ValueBuilder> make_array_reading() { return std::make_unique<ArrayReading>(); }
-std::unique_ptr<ValueBuilder> make_plain_reading() { return std::make_unique<PassingBuilder>(); }
+std::unique_ptr<ValueBuilder> make_module_skipper() { return std::make_unique<ModuleSkipper>(kModuleData); }
+std::unique_ptr<ValueBuilder> make_array_skipper() { return std::make_unique<ArraySkipper>(); }
+std::unique_ptr<ValueBuilder> make_plain_skipper() { return std::make_unique<PassingBuilder>(); }
 
 }  // namespace skein::rdb

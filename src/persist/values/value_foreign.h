@@ -25,9 +25,9 @@ inline constexpr auto kMetadataOfKey =
            kModuleItems);
 
 // Validates and skips data in the kModuleData or kMetadataOfKey layout.
-class ModuleReading final : public PassingBuilder {
+class ModuleSkipper final : public PassingBuilder {
  public:
-  explicit ModuleReading(Shape shape) : items_at_(shape.size() - kModuleItems.size()) {}
+  explicit ModuleSkipper(Shape shape) : items_at_(shape.size() - kModuleItems.size()) {}
 
   void begin() override;
   [[nodiscard]] const char* take(const ValueTarget& target, std::size_t index,
@@ -46,7 +46,7 @@ class ModuleReading final : public PassingBuilder {
   bool has_ended_ = false;
   bool has_strings_ = false;
 };
-[[nodiscard]] std::unique_ptr<ValueBuilder> make_module_reading();
+[[nodiscard]] std::unique_ptr<ValueBuilder> make_module_skipper();
 
 // The layout of a Redis 8.8 array: the element count, an optional insert position, and then each element's
 // index, type tag, and number or string.
@@ -55,9 +55,9 @@ inline constexpr std::array kArrayParts{Part{Part::Kind::kLength},   Part{Part::
                                         Part{Part::Kind::kLength},   Part{Part::Kind::kLength},
                                         Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kBytes, 8},
                                         Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kString}};
-[[nodiscard]] std::unique_ptr<ValueBuilder> make_array_reading();
+[[nodiscard]] std::unique_ptr<ValueBuilder> make_array_skipper();
 
 // Returns a builder that skips a value whose layout has no conditional parts.
-[[nodiscard]] std::unique_ptr<ValueBuilder> make_plain_reading();
+[[nodiscard]] std::unique_ptr<ValueBuilder> make_plain_skipper();
 
 }  // namespace skein::rdb

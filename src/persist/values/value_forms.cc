@@ -47,19 +47,19 @@ void write_plain_list(Encoder& encoder, const Entry& entry) {
   list.each([&](std::string_view element) { encoder.string(element); });
 }
 
-struct OtherWay {
+struct VersionedWriter {
   std::uint8_t type;
   void (*write)(Encoder& encoder, const Entry& entry);
 };
-constexpr OtherWay kExpiringOfRedis{24, write_hash_of_redis};
-constexpr OtherWay kExpiringOfValkey{22, write_hash_of_valkey};
+constexpr VersionedWriter kExpiringOfRedis{24, write_hash_of_redis};
+constexpr VersionedWriter kExpiringOfValkey{22, write_hash_of_valkey};
 // RDB 9 supports listpacks only in streams, so the other types are written element by element.
-constexpr OtherWay kListElementwise{1, write_plain_list};
-constexpr OtherWay kHashElementwise{4, write_hash};
-constexpr OtherWay kZsetElementwise{5, write_zset};
-constexpr OtherWay kStreamOf62{kStreamByteBefore7, write_stream_before_7};
+constexpr VersionedWriter kListElementwise{1, write_plain_list};
+constexpr VersionedWriter kHashElementwise{4, write_hash};
+constexpr VersionedWriter kZsetElementwise{5, write_zset};
+constexpr VersionedWriter kStreamOf62{kStreamByteBefore7, write_stream_before_7};
 // This type adds the time of each consumer's last successful read.
-constexpr OtherWay kStreamOf72{kStreamByteSince72, write_stream_since_72};
+constexpr VersionedWriter kStreamOf72{kStreamByteSince72, write_stream_since_72};
 
 bool is_ambiguous_listpack(const Entry& entry) {
   return (entry.encoding() == Encoding::kPackedHash || entry.encoding() == Encoding::kPackedZset) &&
@@ -68,7 +68,7 @@ bool is_ambiguous_listpack(const Entry& entry) {
 
 // Returns the writer that this value needs in the given version, or null if the default RDB 10 format
 // applies.
-const OtherWay* other_way(Form form, const Entry& entry) {
+const VersionedWriter* versioned_writer(Form form, const Entry& entry) {
   if (entry.has_expiring_fields()) {
     SKEIN_ASSERT(form > Form::kRedis70);
     return form == Form::kValkey9 ? &kExpiringOfValkey : &kExpiringOfRedis;
@@ -88,20 +88,19 @@ const OtherWay* other_way(Form form, const Entry& entry) {
 
 }  // namespace
 
-Form choose_form(RdbAudience audience, Novelties novelties) {
-  if (novelties.field_expiries)
-    return audience.family == RdbFamily::kValkey ? Form::kValkey9 : Form::kRedis74;
-  return audience.age == PeerAge::kRedis62 && !novelties.functions ? Form::kRedis62 : Form::kRedis70;
+Form choose_form(RdbAudience audience, UsedFeatures features) {
+  if (features.field_expiries) return audience.family == RdbFamily::kValkey ? Form::kValkey9 : Form::kRedis74;
+  return audience.age == PeerAge::kRedis62 && !features.functions ? Form::kRedis62 : Form::kRedis70;
 }
 
 std::uint8_t type_in(Form form, const Entry& entry) {
-  const OtherWay* way = other_way(form, entry);
-  return way != nullptr ? way->type : type_of(entry);
+  const VersionedWriter* writer = versioned_writer(form, entry);
+  return writer != nullptr ? writer->type : type_of(entry);
 }
 
 void encode_in(Form form, Encoder& encoder, const Entry& entry) {
-  const OtherWay* way = other_way(form, entry);
-  way != nullptr ? way->write(encoder, entry) : encode_value(encoder, entry);
+  const VersionedWriter* writer = versioned_writer(form, entry);
+  writer != nullptr ? writer->write(encoder, entry) : encode_value(encoder, entry);
 }
 
 }  // namespace skein::rdb

@@ -17,13 +17,13 @@ namespace skein::rdb {
 enum class Form : std::uint8_t { kRedis62 = 9, kRedis70 = 10, kRedis74 = 12, kValkey9 = 80 };
 
 // Features of the data that not every version can read.
-struct Novelties {
+struct UsedFeatures {
   bool field_expiries = false;
   bool functions = false;
 };
 // Chooses the RDB version for the receiving server. If the receiver cannot represent the data, this picks a
 // version that it will reject, so that nothing is silently dropped.
-[[nodiscard]] Form choose_form(RdbAudience audience, Novelties novelties);
+[[nodiscard]] Form choose_form(RdbAudience audience, UsedFeatures features);
 
 // Like type_of and encode_value, but for the given RDB version, which must be able to represent the value.
 [[nodiscard]] std::uint8_t type_in(Form form, const Entry& entry);

@@ -51,7 +51,7 @@ const char* make_hash(const ValueTarget& target, const PartValue& listpack, Made
   if (const char* problem = packed::check_listpack(bytes)) return problem;
   const packed::Listpack list(bytes);
   if (list.count() % 2 != 0) return "a field has no value";
-  if (target.refuses_twice && packed::has_twins(list, 2, target.rules->hash_seed)) return kFieldTwice;
+  if (target.refuses_twice && packed::has_duplicates(list, 2, target.rules->hash_seed)) return kFieldTwice;
   into.is_empty = list.empty();
   if (target.keep && !list.empty())
     into.entry.reset(create_hash(target.key, bytes, target.expiry, *target.rules));

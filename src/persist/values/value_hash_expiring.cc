@@ -39,9 +39,9 @@ class ExpiringHashBuilder : public ValueBuilder {
 
 // Loads both kAbsoluteTtlFields and kRelativeTtlFields. Absolute times are handled as relative to an earliest
 // expiry of 1.
-class FieldsBehindTimesBuilder final : public ExpiringHashBuilder {
+class RedisTtlBuilder final : public ExpiringHashBuilder {
  public:
-  explicit FieldsBehindTimesBuilder(Shape shape) : value_at_(shape.size() - 1) {}
+  explicit RedisTtlBuilder(Shape shape) : value_at_(shape.size() - 1) {}
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     packed::Element::Scratch scratch;
@@ -99,7 +99,7 @@ class TriplesBuilder final : public ExpiringHashBuilder {
   std::size_t listpack_at_;  // The index of the listpack among the layout's parts.
 };
 
-class FieldsBeforeTimesBuilder final : public ExpiringHashBuilder {
+class ValkeyTtlBuilder final : public ExpiringHashBuilder {
  public:
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     packed::Element::Scratch scratch;
@@ -117,18 +117,16 @@ class FieldsBeforeTimesBuilder final : public ExpiringHashBuilder {
 
 }  // namespace
 
-std::unique_ptr<ValueBuilder> make_fields_behind_times_builder() {
-  return std::make_unique<FieldsBehindTimesBuilder>(kFieldsBehindTimes);
+std::unique_ptr<ValueBuilder> make_absolute_ttl_builder() {
+  return std::make_unique<RedisTtlBuilder>(kAbsoluteTtlFields);
 }
-std::unique_ptr<ValueBuilder> make_fields_behind_distances_builder() {
-  return std::make_unique<FieldsBehindTimesBuilder>(kFieldsBehindDistances);
+std::unique_ptr<ValueBuilder> make_relative_ttl_builder() {
+  return std::make_unique<RedisTtlBuilder>(kRelativeTtlFields);
 }
 std::unique_ptr<ValueBuilder> make_triples_builder() { return std::make_unique<TriplesBuilder>(kTriples); }
-std::unique_ptr<ValueBuilder> make_triples_behind_time_builder() {
-  return std::make_unique<TriplesBuilder>(kTriplesBehindTime);
+std::unique_ptr<ValueBuilder> make_triples_with_min_expiry_builder() {
+  return std::make_unique<TriplesBuilder>(kTriplesWithMinExpiry);
 }
-std::unique_ptr<ValueBuilder> make_fields_before_times_builder() {
-  return std::make_unique<FieldsBeforeTimesBuilder>();
-}
+std::unique_ptr<ValueBuilder> make_valkey_ttl_builder() { return std::make_unique<ValkeyTtlBuilder>(); }
 
 }  // namespace skein::rdb

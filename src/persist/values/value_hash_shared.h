@@ -14,14 +14,14 @@ inline constexpr std::array kOwnNames{Part{Part::Kind::kLength},      Part{Part:
                                       Part{Part::Kind::kString},      Part{Part::Kind::kWhile, 2},
                                       Part{Part::Kind::kRepeated, 1}, Part{Part::Kind::kString}};
 // Field names given as the ID of a template in SharedNames.
-inline constexpr std::array kNumberOfNames{Part{Part::Kind::kLength}};
+inline constexpr std::array kTemplateId{Part{Part::Kind::kLength}};
 // The values are either one listpack that starts with the template ID, or one string per field.
 inline constexpr std::array kPackedValues{Part{Part::Kind::kString}};
 inline constexpr std::array kSingleValues{Part{Part::Kind::kWhile, 1}, Part{Part::Kind::kString}};
 
 inline constexpr auto kOwnNamesPacked = joined(kOwnNames, kPackedValues);
 inline constexpr auto kOwnNamesSingle = joined(kOwnNames, kSingleValues);
-inline constexpr auto kSharedNamesSingle = joined(kNumberOfNames, kSingleValues);
+inline constexpr auto kSharedNamesSingle = joined(kTemplateId, kSingleValues);
 
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_own_names_packed_builder();
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_own_names_single_builder();

@@ -27,23 +27,23 @@ struct KeyRecord {
   ValueTarget target;
   std::string_view bytes;  // The serialized value.
   KnownUse use;
-  std::uint64_t at = 0;  // The record's offset in the file.
-  bool is_gone = false;  // Whether the key is skipped because it has expired.
+  std::uint64_t at = 0;     // The record's offset in the file.
+  bool is_expired = false;  // Whether the key is skipped because it has expired.
   Losses losses;
 
-  bool is_made = false;
+  bool is_decoded = false;
   const char* problem = nullptr;
   bool is_empty = false;
   OwnedEntry entry{};
 };
 
 // Decodes one value at a time. Each thread has its own instance.
-class ValueMaker {
+class ValueDecoder {
  public:
   // Starts decoding a value incrementally. The caller then feeds its bytes to value().
   void begin(const TypeRow& type, const ValueTarget& target);
   [[nodiscard]] ValueReader& value() { return value_; }
-  void make(KeyRecord& record);
+  void decode(KeyRecord& record);
 
  private:
   Scratch scratch_;
@@ -51,12 +51,12 @@ class ValueMaker {
   std::array<std::unique_ptr<ValueBuilder>, kTypeBytes> builders_;
 };
 
-class ValueMakers {
+class ParallelDecoder {
  public:
-  ValueMakers() = default;
-  ~ValueMakers();
-  ValueMakers(const ValueMakers&) = delete;
-  ValueMakers& operator=(const ValueMakers&) = delete;
+  ParallelDecoder() = default;
+  ~ParallelDecoder();
+  ParallelDecoder(const ParallelDecoder&) = delete;
+  ParallelDecoder& operator=(const ParallelDecoder&) = delete;
 
   // begin() lets the helper thread start decoding `records`. finish() joins in on the calling thread, and
   // returns when all are decoded. The caller must not access `records` in between.
@@ -66,17 +66,17 @@ class ValueMakers {
  private:
   // The helper thread's state. finish() cancels work that is still kOffered, and waits for it if it is
   // kWorking.
-  enum State : std::uint32_t { kIdle, kOffered, kWorking, kEnding };
+  enum State : std::uint32_t { kIdle, kOffered, kWorking, kStopping };
 
-  void make_some(ValueMaker& maker);
-  void help();
+  void decode_chunks(ValueDecoder& decoder);
+  void run_helper();
 
-  ValueMaker own_;
+  ValueDecoder own_;
   std::vector<KeyRecord>* records_ = nullptr;
-  bool has_help_ = false;             // Whether the current batch was offered to the helper thread.
+  bool uses_helper_ = false;          // Whether the current batch was offered to the helper thread.
   std::atomic<std::size_t> next_{0};  // The index of the first record that no thread has claimed.
   std::atomic<std::uint32_t> state_{kIdle};
-  bool may_have_help_ = std::thread::hardware_concurrency() > 1;
+  bool can_use_helper_ = std::thread::hardware_concurrency() > 1;
   std::thread helper_;
 };
 

@@ -90,7 +90,7 @@ class StreamBuilder final : public ValueBuilder {
         return nullptr;
       case StreamField::kConsumerActive: consumer_->active = read_time(part.bytes); return nullptr;
       case StreamField::kOwnId: return take_own(read_id(part.bytes));
-      case StreamField::kGivenBackId: return take_given_back(read_id(part.bytes));
+      case StreamField::kReleasedId: return take_released(read_id(part.bytes));
       case StreamField::kIdempotence:
       case StreamField::kProducer: return nullptr;
       case StreamField::kProducersId: losses_.add(Loss::kIdempotentIds); return nullptr;
@@ -135,7 +135,7 @@ class StreamBuilder final : public ValueBuilder {
     unowned_.erase(id);
     return nullptr;
   }
-  const char* take_given_back(StreamId id) {
+  const char* take_released(StreamId id) {
     consumer_ = &group_->placeholder();
     return take_own(id);
   }

@@ -32,7 +32,7 @@ enum class StreamField : std::uint8_t {
   kConsumerSeen,
   kConsumerActive,
   kOwnId,
-  kGivenBackId,
+  kReleasedId,
   kIdempotence,  // A setting or counter of XADD IDMP, which Skein ignores.
   kProducer,
   kProducersId,
@@ -81,7 +81,7 @@ inline constexpr std::array kStreamFields{
     StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 2},
     StreamFieldRow{StreamField::kOwnId, Part::Kind::kBytes, 3, 16},
     StreamFieldRow{StreamField::kCount, Part::Kind::kRepeated, 1, 0, kStreamByteSince88},
-    StreamFieldRow{StreamField::kGivenBackId, Part::Kind::kBytes, 2, 16, kStreamByteSince88},
+    StreamFieldRow{StreamField::kReleasedId, Part::Kind::kBytes, 2, 16, kStreamByteSince88},
     // The XADD IDMP state: its duration and size limits, each producer's idempotent IDs with their entry IDs,
     // and the counts of added IDs and duplicates.
     StreamFieldRow{StreamField::kIdempotence, Part::Kind::kLength, 0, 0, kStreamByteSince86},

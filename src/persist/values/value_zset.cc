@@ -88,7 +88,7 @@ const char* make_zset(const ValueTarget& target, const PartValue& listpack, Made
   const packed::Listpack list(bytes);
   if (list.count() % 2 != 0) return "a member has no score";
   if (const char* problem = check_order(list)) return problem;
-  if (target.refuses_twice && packed::has_twins(list, 2, target.rules->hash_seed)) return kMemberTwice;
+  if (target.refuses_twice && packed::has_duplicates(list, 2, target.rules->hash_seed)) return kMemberTwice;
   into.is_empty = list.empty();
   if (target.keep && !list.empty())
     into.entry.reset(create_zset(target.key, bytes, target.expiry, *target.rules));

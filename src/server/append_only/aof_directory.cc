@@ -162,7 +162,7 @@ Result<void> AofDirectory::write(const Manifest& manifest) const {
   Manifest written_now = manifest;
   written_now.set_boot(boot_id());
   // Fsync the directory first, so that the listed files are on disk before the manifest is.
-  if (auto synced = sync_folder(path_); !synced) return synced;
+  if (auto synced = sync_directory(path_); !synced) return synced;
   auto file = NewFile::create(fmt::format("{}temp-{}.manifest", path_, name_), false);
   if (!file) return file.error();
   if (auto written = file->write(written_now.text()); !written)

@@ -34,7 +34,7 @@ void StartupLoader::prepare() {
   const Settings& settings = parts_.config.settings();
   remove_unfinished_dumps(settings.dir, settings.dbfilename);
   if (const DumpTarget place(parts_.snapshots.path()); place.kind() == DumpTarget::Kind::kOwnLink)
-    remove_unfinished_dumps(place.folder(), place.file().substr(place.folder().size()));
+    remove_unfinished_dumps(place.directory(), place.file().substr(place.directory().size()));
   if (parts_.role.is_sentinel()) return;
   parts_.snapshots.look_at_place();
   parts_.replication.replicas().load_oldest_peer();

@@ -50,7 +50,7 @@ Result<void> set_affinity(std::string_view list, pid_t pid) {
   if (list.empty()) return {};
   const auto set = parse_cpu_list(list);
   if (!set) return Error(fmt::format("'{}' is not a valid CPU list (example: 0-3,8-14:2)", list));
-  if (!may_call(RiskyCall::kChooseProcessors)) {
+  if (!may_call(RiskyCall::kSetAffinity)) {
     return Error(fmt::format(
         "Cannot set the CPU affinity to {}: the system call filter forbids it. Set CPUAffinity or SystemCallFilter=sched_setaffinity in the systemd unit",
         list));

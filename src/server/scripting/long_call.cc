@@ -57,7 +57,7 @@ void LongCall::run(Call& call, Handler handler) {
   began_ = parts_.dispatcher.ticks();
   errors_before_ = call.reply.errors();
   reply_mark_ = call.reply.output().mark();
-  changes_before_ = parts_.keyspace.context().unsaved.ever();
+  changes_before_ = parts_.keyspace.context().unsaved.total();
   const bool has_ended = fiber_->run();
   // The script propagates its own writes, so the dispatcher must not. A read-only script then has nothing to
   // wait for before it replies.
@@ -109,7 +109,7 @@ bool LongCall::rest(LongWork& work) {
   return !is_abandoned_;
 }
 
-bool LongCall::has_written() const { return parts_.keyspace.context().unsaved.ever() != changes_before_; }
+bool LongCall::has_written() const { return parts_.keyspace.context().unsaved.total() != changes_before_; }
 
 void LongCall::pause(LongWork& work) {
   work_ = &work;

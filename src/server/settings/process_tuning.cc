@@ -19,7 +19,7 @@ void ProcessTuning::start() {
   // Probe now which system calls are allowed. A probe may fork, which is cheap before the dataset is loaded.
   for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
   if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
-    (void)may_call(RiskyCall::kChooseProcessors);
+    (void)may_call(RiskyCall::kSetAffinity);
   if (settings.disable_thp) warn_on_error(refuse_huge_pages());
   warn_on_error(set_affinity(settings.server_cpulist));
   parts_.jobs.submit([list = settings.bio_cpulist] { (void)set_affinity(list); });

@@ -54,7 +54,7 @@ void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
       size < 0 ? std::min(static_cast<std::size_t>(-static_cast<std::int64_t>(size)), kLargest) : 2;
   rules.list_bytes = std::size_t{2048} << step;
   rules.list_elements = size < 0 ? SIZE_MAX : static_cast<std::size_t>(std::max(size, 1));
-  rules.list_plain_ends = static_cast<std::size_t>(settings.list_compress_depth);
+  rules.list_compress_depth = static_cast<std::size_t>(settings.list_compress_depth);
 }
 
 // Changes the working directory to `dir`. A log file or cluster config file with a relative path follows

@@ -21,7 +21,7 @@ namespace skein {
 
 DumpFile::DumpFile(const Config& config, Log& log) : config_(config), log_(log) {
   const DumpTarget place(path());
-  for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.folder() + copy.name);
+  for (const KeptCopy& copy : find_copies(place.file())) kept_.push_back(place.directory() + copy.name);
 }
 
 std::string DumpFile::path() const { return folder() + config_->dbfilename; }

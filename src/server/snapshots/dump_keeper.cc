@@ -45,7 +45,7 @@ OldDump DumpKeeper::check(const std::string& path, std::uint64_t keys, const New
   const Known* known = find(path);
   if (known == nullptr || by.has_ours) return OldDump::kReplaceable;
   const std::uint64_t most = std::max(keys, known->keys.value_or(0));
-  return is_fuller({.keys = most}, {.keys = by.keys}) ? OldDump::kHasMoreKeys : OldDump::kReplaceable;
+  return has_more_data({.keys = most}, {.keys = by.keys}) ? OldDump::kHasMoreKeys : OldDump::kReplaceable;
 }
 
 Result<void> DumpKeeper::make_room(const std::string& path) const {

@@ -10,8 +10,8 @@ namespace skein {
 std::vector<std::string> rdb_path_warnings(const Settings& settings, const std::string& dump,
                                            bool is_shared) {
   std::vector<std::string> warnings;
-  if (const std::string folder = DumpTarget(dump).folder();
-      !settings.save.empty() && !can_write_folder(folder)) {
+  if (const std::string folder = DumpTarget(dump).directory();
+      !settings.save.empty() && !can_write_directory(folder)) {
     warnings.push_back(fmt::format(
         "WARNING: {} is not writable, but save points are configured. Writes will be refused once a save fails, and SIGTERM will not stop the server while it has unsaved changes. Make the directory writable (under systemd, also add it to ReadWritePaths=), choose another 'dir', or set 'save \"\"'.",
         folder));

@@ -117,11 +117,11 @@ class Snapshots::State {
         return *copy;
       }
     }
-    const std::string copy = place.folder() + new_copy_name(place.file(), read_wall_clock());
+    const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock());
     // A retry must not fill the disk, which the AOF and nodes.conf also need.
     std::uint64_t bytes = 0;
     for (const std::string& chunk : encoded) bytes += chunk.size();
-    if (lacks_disk_space(place.folder(), bytes)) return Error("the disk is full");
+    if (lacks_disk_space(place.directory(), bytes)) return Error("the disk is full");
     SnapshotPlan partial = plan_slots(slots);
     partial.encoded = encoded;
     if (auto written = write_snapshot_file(partial, copy); !written) return written.error();
@@ -195,7 +195,7 @@ class Snapshots::State {
       planned.keeper = &dump_.keeper();
       planned.place = &*place;
     }
-    const std::string in = place ? place->folder() : dump_.folder();
+    const std::string in = place ? place->directory() : dump_.folder();
     auto child = SnapshotChild::write_file(loop_, planned, in, place ? place->file().substr(in.size()) : "",
                                            child_hooks());
     if (!child) {

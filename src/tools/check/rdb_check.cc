@@ -37,11 +37,11 @@ Reading read_all(const FileReader& file, RdbLoader& loader) {
     reading.size += *got;
     if (reading.outcome) reading.outcome = loader.feed({piece.data(), *got});
     if (loader.is_complete() && loader.offset() < reading.size) return reading;
-    if (!reading.outcome && !loader.cannot_hold() && loader.is_tried()) return reading;
+    if (!reading.outcome && !loader.cannot_hold() && loader.is_tested()) return reading;
   }
   if (reading.outcome) reading.outcome = loader.finish();
   // The CRC-64 of data followed by its own checksum is 0.
-  reading.checksum_matches = sum == 0 && (loader.cannot_hold() || !loader.is_tried());
+  reading.checksum_matches = sum == 0 && (loader.cannot_hold() || !loader.is_tested());
   return reading;
 }
 

@@ -29,7 +29,7 @@ TEST_F(AllocatorSettings, NumbersOfAnyWidthAreReadAndChanged) {
 TEST_F(AllocatorSettings, OnlyTextsAreReadAsTexts) {
   EXPECT_TRUE(allocator_text("version", std::nullopt).value().starts_with("5."));
   EXPECT_EQ(allocator_text("epoch", std::nullopt).error().message(), "Invalid argument");
-  EXPECT_TRUE(allocator_act("thread.tcache.flush"));
+  EXPECT_TRUE(run_allocator_action("thread.tcache.flush"));
 }
 
 TEST_F(AllocatorSettings, WhatCannotBeSaysWhy) {

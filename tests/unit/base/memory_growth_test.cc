@@ -58,7 +58,7 @@ TEST(MemoryGrowth, PagesAreThereBeforeTheyAreWrittenTo) {
   if (!can_prefault_pages()) GTEST_SKIP() << "the kernel does not support MADV_POPULATE_WRITE";
   std::vector<void*> pieces;
   EXPECT_LT(pages_ahead(pieces), 20U);
-  make_new_pages_ahead();
+  enable_heap_prefaulting();
   EXPECT_GT(pages_ahead(pieces), 60U);
   for (void* piece : pieces) release(piece, kPiece);
 }

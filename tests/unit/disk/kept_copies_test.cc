@@ -19,19 +19,19 @@ constexpr UnixMillis kNow{1'798'020'900'000};  // 23 December 2026, 10:15:00
 
 std::vector<std::string> superfluous(std::vector<KeptCopy> copies) {
   std::vector<std::string> names;
-  for (const KeptCopy& copy : choose_superfluous(std::move(copies))) names.push_back(copy.name);
+  for (const KeptCopy& copy : choose_copies_to_delete(std::move(copies))) names.push_back(copy.name);
   return names;
 }
 
 TEST(KeptCopies, FullerIsWhatHasMoreKeys) {
-  EXPECT_TRUE(is_fuller({.keys = 2, .bytes = 10}, {.keys = 1, .bytes = 99}));
-  EXPECT_FALSE(is_fuller({.keys = 1, .bytes = 99}, {.keys = 1, .bytes = 10}));
-  EXPECT_FALSE(is_fuller({.keys = 0, .bytes = 99}, {.keys = 1, .bytes = 10}));
+  EXPECT_TRUE(has_more_data({.keys = 2, .bytes = 10}, {.keys = 1, .bytes = 99}));
+  EXPECT_FALSE(has_more_data({.keys = 1, .bytes = 99}, {.keys = 1, .bytes = 10}));
+  EXPECT_FALSE(has_more_data({.keys = 0, .bytes = 99}, {.keys = 1, .bytes = 10}));
 }
 
 TEST(KeptCopies, WhereKeysAreNotKnownBytesCount) {
-  EXPECT_TRUE(is_fuller({.keys = std::nullopt, .bytes = 99}, {.keys = 1000, .bytes = 10}));
-  EXPECT_FALSE(is_fuller({.keys = 1000, .bytes = 10}, {.keys = std::nullopt, .bytes = 10}));
+  EXPECT_TRUE(has_more_data({.keys = std::nullopt, .bytes = 99}, {.keys = 1000, .bytes = 10}));
+  EXPECT_FALSE(has_more_data({.keys = 1000, .bytes = 10}, {.keys = std::nullopt, .bytes = 10}));
 }
 
 TEST(KeptCopies, NamesTellTheTime) {

@@ -60,10 +60,10 @@ TEST_P(Defragmenting, StringsKeepTheirValuesAndExpiriesAndCountAsUnchanged) {
                         i % 8 == 0 ? std::optional(UnixMillis{1000}) : std::nullopt));
   }
   erase_most_keys();
-  const auto changes = keyspace_.context().unsaved.ever();
+  const auto changes = keyspace_.context().unsaved.total();
   EXPECT_GT(run_pass(), kItems / 16U);
   EXPECT_EQ(defragmenter_.statistics().key_hits + defragmenter_.statistics().key_misses, db().size());
-  EXPECT_EQ(keyspace_.context().unsaved.ever(), changes);
+  EXPECT_EQ(keyspace_.context().unsaved.total(), changes);
   Entry::Scratch scratch;
   for (int i = 0; i < kItems; i += 4) ASSERT_EQ(db().peek(db().ref(name_of(i)))->bytes(scratch), value_of(i));
   keyspace_.context().now = UnixMillis{2000};

@@ -214,7 +214,7 @@ TEST_P(EvictionTest, AnEvictionIsNoChangeButAnEventAndAnEffect) {
   EXPECT_EQ(context.counters.evicted_keys, 2U);
   EXPECT_EQ(context.unsaved.count(), dirty);
   EXPECT_THAT(context.owed.removals,
-              testing::ElementsAre(OwedRemoval(0, "DEL", name(1)), OwedRemoval(0, "DEL", name(2))));
+              testing::ElementsAre(PendingRemoval(0, "DEL", name(1)), PendingRemoval(0, "DEL", name(2))));
   using Heard = std::pair<std::string, KeyEvent>;
   EXPECT_THAT(listener.heard,
               testing::ElementsAre(Heard{name(1), KeyEvent::kEvicted}, Heard{name(2), KeyEvent::kEvicted}));

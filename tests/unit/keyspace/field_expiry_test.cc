@@ -44,13 +44,13 @@ TEST(ExpiryQueue, KeepsTheOrderOfASet) {
                               : (model.erase(item), queue.erase({{item.first}, item.second}));
     ASSERT_EQ(queue.size(), model.size());
     if (step % 100 != 0 || model.empty()) continue;
-    ASSERT_EQ(queue.back().thing, model.rbegin()->second);
+    ASSERT_EQ(queue.back().object, model.rbegin()->second);
     ASSERT_EQ(queue.count_before({item.first}),
               std::distance(model.begin(), model.lower_bound({item.first, things})));
   }
-  for (const auto& [time, thing] : model) {
-    ASSERT_EQ(queue.front().thing, thing);
-    queue.erase({{time}, thing});
+  for (const auto& [time, object] : model) {
+    ASSERT_EQ(queue.front().object, object);
+    queue.erase({{time}, object});
   }
   EXPECT_TRUE(queue.empty());
 }
@@ -112,7 +112,7 @@ TEST(FieldsThatExpire, ALookupRemovesOnlySomeAndAWriteThoseThatItNames) {
              [](std::string_view field, std::string_view) { EXPECT_EQ(field, "stays"); });
   const std::string_view named[] = {"4999", "stays"};
   db.expire_fields(db.ref("h"), named, 1);
-  EXPECT_TRUE(keyspace.context().owed.removals.back() == OwedRemoval(0, "HDEL", "h", {"4999"}));
+  EXPECT_TRUE(keyspace.context().owed.removals.back() == PendingRemoval(0, "HDEL", "h", {"4999"}));
   EXPECT_EQ(keyspace.context().unsaved.count(), 1U);
 }
 

@@ -17,13 +17,13 @@
 namespace skein::packed {
 
 struct FieldTime {
-  std::size_t place = 0;  // The offset of the field's name in the listpack.
+  std::size_t offset = 0;  // The offset of the field's name in the listpack.
   UnixMillis expiry;
 };
 
 class FieldTimes {
  public:
-  static constexpr std::size_t kEach = 12;  // The encoded size of one offset and expiry time.
+  static constexpr std::size_t kRecordBytes = 12;  // The encoded size of one offset and expiry time.
 
   FieldTimes() = default;
   // `bytes` is a listpack, optionally followed by expiry times.
@@ -33,20 +33,20 @@ class FieldTimes {
     bytes_ = bytes.substr(listpack);
   }
 
-  [[nodiscard]] std::size_t size() const { return bytes_.size() / kEach; }
+  [[nodiscard]] std::size_t size() const { return bytes_.size() / kRecordBytes; }
   [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
   [[nodiscard]] FieldTime at(std::size_t index) const {
-    std::uint32_t place = 0;
-    std::memcpy(&place, bytes_.data() + index * kEach, sizeof place);
-    return {place, time_at(index * kEach + sizeof place)};
+    std::uint32_t offset = 0;
+    std::memcpy(&offset, bytes_.data() + index * kRecordBytes, sizeof offset);
+    return {offset, time_at(index * kRecordBytes + sizeof offset)};
   }
   // Requires size() > 0.
   [[nodiscard]] UnixMillis earliest() const { return time_at(bytes_.size() - sizeof(UnixMillis)); }
-  [[nodiscard]] std::optional<UnixMillis> find(std::size_t place) const;
+  [[nodiscard]] std::optional<UnixMillis> find(std::size_t offset) const;
   [[nodiscard]] std::vector<FieldTime> all() const;
 
   [[nodiscard]] static std::size_t bytes_for(std::size_t count) {
-    return count == 0 ? 0 : count * kEach + sizeof(UnixMillis);
+    return count == 0 ? 0 : count * kRecordBytes + sizeof(UnixMillis);
   }
   // Writes `times` after the first `listpack` bytes, and sets the size in the listpack's header to
   // `listpack`. The buffer must be large enough.

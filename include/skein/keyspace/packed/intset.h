@@ -19,23 +19,23 @@ class Intset {
 
   [[nodiscard]] std::size_t count() const { return count_; }
   [[nodiscard]] std::int64_t at(std::size_t index) const {
-    const char* const place = numbers_ + index * width_;
-    return width_ == 2   ? number_at<std::int16_t>(place)
-           : width_ == 4 ? number_at<std::int32_t>(place)
-                         : number_at<std::int64_t>(place);
+    const char* const address = numbers_ + index * width_;
+    return width_ == 2   ? number_at<std::int16_t>(address)
+           : width_ == 4 ? number_at<std::int32_t>(address)
+                         : number_at<std::int64_t>(address);
   }
   struct Found {
     std::size_t index;  // The number's index, or its insertion point if it is missing.
-    bool is_there;
+    bool exists;
   };
   [[nodiscard]] Found find(std::int64_t number) const;
-  [[nodiscard]] bool has(std::int64_t number) const { return find(number).is_there; }
+  [[nodiscard]] bool has(std::int64_t number) const { return find(number).exists; }
 
  private:
   template <typename Number>
-  static std::int64_t number_at(const char* place) {
+  static std::int64_t number_at(const char* address) {
     Number number;
-    std::memcpy(&number, place, sizeof number);
+    std::memcpy(&number, address, sizeof number);
     return number;
   }
 

@@ -33,9 +33,9 @@ struct Element {
 };
 
 // A value to search for. It is parsed once, so that integer elements can be compared without formatting them.
-class Wanted {
+class SearchValue {
  public:
-  explicit Wanted(std::string_view text);
+  explicit SearchValue(std::string_view text);
   [[nodiscard]] bool is(const Element& element) const {
     if (element.is_number) return number_ && *number_ == element.number;
     return !number_ && element.text.size() == text_.size() &&
@@ -92,7 +92,7 @@ inline constexpr std::size_t kListpackHeader = 6;
 // The size in bytes of an empty listpack.
 inline constexpr std::size_t kEmptyListpack = kListpackHeader + 1;
 // As in Redis, listpacks are limited to 1 GiB, so that the 32-bit size in the header cannot overflow.
-inline constexpr std::size_t kLongestListpack = std::size_t{1} << 30;
+inline constexpr std::size_t kMaxListpackBytes = std::size_t{1} << 30;
 
 // A read-only view of a valid listpack. Untrusted bytes must pass check_listpack first.
 class Listpack {
@@ -112,11 +112,11 @@ class Listpack {
   // Returns the offset of element `index`, or end() if it is out of range. A negative index counts from the
   // tail.
   [[nodiscard]] std::size_t seek(std::int64_t index) const;
-  [[nodiscard]] Element at(std::size_t place) const { return read_element(bytes_.data() + place); }
+  [[nodiscard]] Element at(std::size_t offset) const { return read_element(bytes_.data() + offset); }
 
   // Compares every `step`th element, starting at offset `from`. Returns the offset of the first match, or
   // end().
-  [[nodiscard]] std::size_t find(std::size_t from, const Wanted& wanted, std::size_t step = 1) const;
+  [[nodiscard]] std::size_t find(std::size_t from, const SearchValue& wanted, std::size_t step = 1) const;
 
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
 
@@ -160,6 +160,6 @@ inline constexpr std::size_t kShortestAmbiguousText = 16378;
 
 // Returns whether there are duplicates among every `step`th element. A step of 2 checks hash fields and skips
 // their values.
-[[nodiscard]] bool has_twins(const Listpack& list, std::size_t step, std::uint64_t hash_seed);
+[[nodiscard]] bool has_duplicates(const Listpack& list, std::size_t step, std::uint64_t hash_seed);
 
 }  // namespace skein::packed

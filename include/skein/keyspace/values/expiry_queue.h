@@ -18,7 +18,7 @@ class ExpiryQueue {
  public:
   struct Item {
     UnixMillis time;
-    const void* thing = nullptr;
+    const void* object = nullptr;
   };
 
   [[nodiscard]] std::size_t size() const { return size_; }
@@ -59,7 +59,7 @@ class ExpiryQueue {
   struct Earlier {
     bool operator()(const Item& a, const Item& b) const {
       if (a.time != b.time) return a.time < b.time;
-      return reinterpret_cast<std::uintptr_t>(a.thing) < reinterpret_cast<std::uintptr_t>(b.thing);
+      return reinterpret_cast<std::uintptr_t>(a.object) < reinterpret_cast<std::uintptr_t>(b.object);
     }
   };
   // The items are stored in non-empty sorted vectors (runs), each keyed by its inclusive upper bound. One map

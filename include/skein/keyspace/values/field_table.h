@@ -65,14 +65,14 @@ class FieldTable final : public ValueObject {
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
   [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
   // Prefetches the field or member named by the first of `args`.
-  bool fetch_part(std::span<const std::string_view> words, int step) const override;
+  bool fetch_part(std::span<const std::string_view> args, int step) const override;
 
  private:
   // One field in a single allocation: the lengths, the name, the value and an optional expiry time.
   class Record;
 
-  void enlist(const Record& record);
-  void unlist(const Record& record);
+  void track_expiry(const Record& record);
+  void untrack_expiry(const Record& record);
 
   std::uint64_t seed_;
   std::size_t bytes_ = 0;      // The bytes allocated for records, rounded up to allocator size classes.

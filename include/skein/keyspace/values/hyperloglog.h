@@ -18,27 +18,27 @@ inline constexpr std::size_t kRegisters = 16384;
 using Registers = std::array<std::uint8_t, kRegisters>;
 
 // The register that an element hashes to, and the value to which the element raises it.
-struct Mark {
+struct RegisterUpdate {
   std::size_t index;
   std::uint8_t value;
 };
-[[nodiscard]] Mark mark_of(std::string_view element);
+[[nodiscard]] RegisterUpdate register_for(std::string_view element);
 
 // Checks the header, and the size of a dense value. Sparse data is validated only when it is read.
-[[nodiscard]] bool is_one(std::string_view bytes);
+[[nodiscard]] bool is_valid(std::string_view bytes);
 [[nodiscard]] bool is_sparse(std::string_view bytes);
 // Returns an empty HyperLogLog in the sparse encoding.
 [[nodiscard]] std::string make();
 
-enum class Raised : std::uint8_t { kNo, kYes, kDamaged };
+enum class RaiseResult : std::uint8_t { kNo, kYes, kCorrupt };
 // Raises a register to at least the given value. Converts a sparse HyperLogLog to dense if the value exceeds
 // 32, or if the string would grow beyond `sparse_bytes`.
-[[nodiscard]] Raised raise(std::string& bytes, Mark mark, std::size_t sparse_bytes);
+[[nodiscard]] RaiseResult raise(std::string& bytes, RegisterUpdate update, std::size_t sparse_bytes);
 // Raises a register of a dense HyperLogLog in place. Returns whether it changed.
-bool raise_dense(char* bytes, Mark mark);
+bool raise_dense(char* bytes, RegisterUpdate update);
 // Returns whether raise() would change a sparse HyperLogLog, or kCorrupt if its data ends before the
 // register.
-[[nodiscard]] Raised would_raise(std::string_view sparse, Mark mark);
+[[nodiscard]] RaiseResult would_raise(std::string_view sparse, RegisterUpdate update);
 // Converts to the dense encoding. Returns false if the data is corrupt.
 [[nodiscard]] bool make_dense(std::string& bytes);
 
@@ -47,9 +47,9 @@ bool raise_dense(char* bytes, Mark mark);
 [[nodiscard]] std::uint64_t estimate(const Registers& registers);
 
 // Returns the estimate cached in the header, or nullopt if it is stale.
-[[nodiscard]] std::optional<std::uint64_t> known_estimate(std::string_view bytes);
-void keep_estimate(char* bytes, std::uint64_t estimate);
-void forget_estimate(char* bytes);
+[[nodiscard]] std::optional<std::uint64_t> cached_estimate(std::string_view bytes);
+void cache_estimate(char* bytes, std::uint64_t estimate);
+void invalidate_estimate(char* bytes);
 
 // Formats the sparse encoding for PFDEBUG DECODE. Returns an empty string if it is truncated.
 [[nodiscard]] std::string describe_runs(std::string_view sparse);

@@ -23,7 +23,7 @@ class List final : public ValueObject {
     std::size_t bytes = 8192;
     std::size_t elements = SIZE_MAX;
     // The number of buffers at each end that stay uncompressed. 0 disables compression.
-    std::size_t plain_ends = 0;
+    std::size_t compress_depth = 0;
   };
 
   // A run of encoded listpack elements, without a header.
@@ -37,7 +37,7 @@ class List final : public ValueObject {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   // Returns whether compression is enabled, even if no buffer is compressed yet.
-  [[nodiscard]] bool compresses() const { return limits_.plain_ends > 0; }
+  [[nodiscard]] bool compresses() const { return limits_.compress_depth > 0; }
 
   enum class End : std::uint8_t { kHead, kTail };
   void push(End end, std::string_view text);
@@ -59,8 +59,9 @@ class List final : public ValueObject {
   template <typename Take>
   void walk(std::size_t index, std::size_t count, bool backwards, Take&& take) const {
     if (index >= size_) return;
-    for (Place place = find(index); count > 0; --count) {
-      if (!take(packed::read_element(place.at)) || !(backwards ? step_back(place) : step(place))) return;
+    for (Position position = find(index); count > 0; --count) {
+      if (!take(packed::read_element(position.at)) || !(backwards ? step_back(position) : step(position)))
+        return;
     }
   }
 
@@ -94,7 +95,7 @@ class List final : public ValueObject {
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
     [[nodiscard]] std::size_t size() const { return end - begin; }
   };
-  struct Place {
+  struct Position {
     std::size_t buffer;
     // The buffer's elements. If it is compressed, they are valid only until another buffer is decompressed.
     std::string_view elements;
@@ -106,13 +107,13 @@ class List final : public ValueObject {
   }
   // The buffer that holds element `index`, and the element's index in that buffer.
   [[nodiscard]] std::pair<std::size_t, std::size_t> locate(std::size_t index) const;
-  [[nodiscard]] Place find(std::size_t index) const;
+  [[nodiscard]] Position find(std::size_t index) const;
   // Like find(), but first decompresses the buffer so that the caller can modify it.
-  [[nodiscard]] Place find_to_edit(std::size_t index);
+  [[nodiscard]] Position find_to_edit(std::size_t index);
   [[nodiscard]] static std::string_view elements_of(const Buffer& buffer);
   // Move to the next or the previous element. Return false if there is none.
-  [[nodiscard]] bool step(Place& place) const;
-  [[nodiscard]] bool step_back(Place& place) const;
+  [[nodiscard]] bool step(Position& position) const;
+  [[nodiscard]] bool step_back(Position& position) const;
 
   static Buffer create(std::size_t capacity, std::size_t begin);
   static void release_memory(const Buffer& buffer);
@@ -121,7 +122,7 @@ class List final : public ValueObject {
   char* open(Buffer& buffer, std::size_t offset, std::size_t size) const;
   static void close(Buffer& buffer, std::size_t offset, std::size_t size);
   // Frees the spare capacity of a buffer that will receive no more pushes.
-  static void seal(Buffer& buffer);
+  static void shrink_to_fit(Buffer& buffer);
   void drop(std::size_t buffer);
 
   void compress(Buffer& buffer);

@@ -20,19 +20,21 @@ class Ring {
   Ring(const Ring&) = delete;
   Ring& operator=(const Ring&) = delete;
   ~Ring() {
-    if (room_ > 0) release(items_, room_ * sizeof(T));
+    if (capacity_ > 0) release(items_, capacity_ * sizeof(T));
   }
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  [[nodiscard]] std::size_t memory() const { return room_ > 0 ? allocation_size(room_ * sizeof(T)) : 0; }
+  [[nodiscard]] std::size_t memory() const {
+    return capacity_ > 0 ? allocation_size(capacity_ * sizeof(T)) : 0;
+  }
   void defragment(Relocator& relocator) {
-    if (room_ > 0) relocator.relocate(items_, room_ * sizeof(T));
+    if (capacity_ > 0) relocator.relocate(items_, capacity_ * sizeof(T));
   }
 
   // References are valid until the next insertion or erasure.
-  [[nodiscard]] T& operator[](std::size_t i) { return items_[(first_ + i) & (room_ - 1)]; }
-  [[nodiscard]] const T& operator[](std::size_t i) const { return items_[(first_ + i) & (room_ - 1)]; }
+  [[nodiscard]] T& operator[](std::size_t i) { return items_[(first_ + i) & (capacity_ - 1)]; }
+  [[nodiscard]] const T& operator[](std::size_t i) const { return items_[(first_ + i) & (capacity_ - 1)]; }
   [[nodiscard]] T& front() { return (*this)[0]; }
   [[nodiscard]] const T& front() const { return (*this)[0]; }
   [[nodiscard]] T& back() { return (*this)[size_ - 1]; }
@@ -42,10 +44,10 @@ class Ring {
   void push_back(const T& item) { insert(size_, item); }
   // Shifts the items on the shorter side of `at`.
   void insert(std::size_t at, T item) {
-    if (size_ == room_) move_to(std::max<std::size_t>(2 * room_, 1));
+    if (size_ == capacity_) move_to(std::max<std::size_t>(2 * capacity_, 1));
     ++size_;
     if (at < size_ / 2) {
-      first_ = (first_ - 1) & (room_ - 1);
+      first_ = (first_ - 1) & (capacity_ - 1);
       for (std::size_t i = 0; i < at; ++i) (*this)[i] = (*this)[i + 1];
     } else {
       for (std::size_t i = size_ - 1; i > at; --i) (*this)[i] = (*this)[i - 1];
@@ -55,26 +57,26 @@ class Ring {
   void erase(std::size_t at) {
     if (at < size_ / 2) {
       for (std::size_t i = at; i > 0; --i) (*this)[i] = (*this)[i - 1];
-      first_ = (first_ + 1) & (room_ - 1);
+      first_ = (first_ + 1) & (capacity_ - 1);
     } else {
       for (std::size_t i = at; i + 1 < size_; ++i) (*this)[i] = (*this)[i + 1];
     }
     --size_;
-    if (size_ <= room_ / 4) move_to(room_ / 2 * (size_ > 0 ? 1 : 0));
+    if (size_ <= capacity_ / 4) move_to(capacity_ / 2 * (size_ > 0 ? 1 : 0));
   }
 
  private:
-  void move_to(std::size_t room) {
-    auto* items = room > 0 ? static_cast<T*>(allocate(room * sizeof(T))) : nullptr;
+  void move_to(std::size_t capacity) {
+    auto* items = capacity > 0 ? static_cast<T*>(allocate(capacity * sizeof(T))) : nullptr;
     for (std::size_t i = 0; i < size_; ++i) std::memcpy(items + i, &(*this)[i], sizeof(T));
-    if (room_ > 0) release(items_, room_ * sizeof(T));
+    if (capacity_ > 0) release(items_, capacity_ * sizeof(T));
     items_ = items;
-    room_ = room;
+    capacity_ = capacity;
     first_ = 0;
   }
 
   T* items_ = nullptr;
-  std::size_t room_ = 0;  // Zero or a power of two.
+  std::size_t capacity_ = 0;  // Zero or a power of two.
   std::size_t first_ = 0;
   std::size_t size_ = 0;
 };

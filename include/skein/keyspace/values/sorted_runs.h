@@ -29,7 +29,7 @@ class SortedRuns {
   // or erasure.
   [[nodiscard]] const Item* at_or_after(StreamId id) const {
     const auto run = run_of(id);
-    return run == runs_.end() ? nullptr : &*place_in(*run, id);
+    return run == runs_.end() ? nullptr : &*lower_bound_in(*run, id);
   }
   [[nodiscard]] const Item* find(StreamId id) const {
     const Item* item = at_or_after(id);
@@ -63,7 +63,7 @@ class SortedRuns {
     const auto found = run_of(id);
     if (found == runs_.end()) return false;
     const auto run = runs_.begin() + (found - runs_.cbegin());
-    const auto at = place_in(*run, id);
+    const auto at = lower_bound_in(*run, id);
     if (at->id != id) return false;
     run->erase(at);
     if (run->empty()) runs_.erase(run);
@@ -76,7 +76,7 @@ class SortedRuns {
   void walk(StreamId from, Take&& take) const {
     auto run = run_of(from);
     if (run == runs_.end()) return;
-    for (auto item = place_in(*run, from);;) {
+    for (auto item = lower_bound_in(*run, from);;) {
       if (!take(*item)) return;
       if (++item != run->end()) continue;
       if (++run == runs_.end()) return;
@@ -107,7 +107,7 @@ class SortedRuns {
                                 [&](const Run& run) { return run.back().id < id; });
   }
   template <typename SomeRun>
-  [[nodiscard]] static auto place_in(SomeRun& run, StreamId id) {
+  [[nodiscard]] static auto lower_bound_in(SomeRun& run, StreamId id) {
     return std::partition_point(run.begin(), run.end(), [&](const Item& item) { return item.id < id; });
   }
 

@@ -40,16 +40,16 @@ class SortedSet final : public ValueObject {
 
   // Returns the number of members whose score is less than `score`, or less than or equal if `inclusive` is
   // set.
-  [[nodiscard]] std::size_t rank_of_score(double score, bool behind) const;
+  [[nodiscard]] std::size_t rank_of_score(double score, bool inclusive) const;
   // Like rank_of_score, but compares members lexicographically. Assumes that all scores are equal. `member`
   // need not exist.
-  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool behind) const;
+  [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
   // Calls `take` for up to `count` members, starting at `rank` and moving forwards or backwards. `take` must
   // not modify the set.
   template <typename Take>
   void walk(std::size_t rank, std::size_t count, bool backwards, Take&& take) const {
-    for (Place at = place(rank); count > 0 && at.leaf != nullptr; --count) {
+    for (Position at = at_rank(rank); count > 0 && at.leaf != nullptr; --count) {
       take(member_at(at));
       at = backwards ? previous(at) : next(at);
     }
@@ -64,18 +64,18 @@ class SortedSet final : public ValueObject {
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
   [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
   // Prefetches the member named by the last of `args`, since a score may precede it.
-  bool fetch_part(std::span<const std::string_view> words, int step) const override;
+  bool fetch_part(std::span<const std::string_view> args, int step) const override;
 
  private:
   struct State;
-  struct Place {
+  struct Position {
     ScoreLeaf* leaf;
     unsigned at;
   };
-  [[nodiscard]] Place place(std::size_t rank) const;
-  [[nodiscard]] static Place next(Place at);
-  [[nodiscard]] static Place previous(Place at);
-  [[nodiscard]] static ScoredMember member_at(Place at);
+  [[nodiscard]] Position at_rank(std::size_t rank) const;
+  [[nodiscard]] static Position next(Position at);
+  [[nodiscard]] static Position previous(Position at);
+  [[nodiscard]] static ScoredMember member_at(Position at);
 
   std::unique_ptr<State> state_;
 };

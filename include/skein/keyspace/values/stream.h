@@ -102,7 +102,7 @@ class Stream final : public ValueObject {
     std::size_t length = SIZE_MAX;  // MAXLEN: the maximum number of entries to keep.
     StreamId before{};              // MINID: entries with lower IDs are removed.
     bool whole_nodes = false;       // The `~` option: only whole nodes are removed.
-    std::size_t most = 0;           // LIMIT: the maximum number of entries to remove, or 0 for no limit.
+    std::size_t limit = 0;          // LIMIT: the maximum number of entries to remove, or 0 for no limit.
   };
   // Returns the number of entries removed.
   std::size_t trim(const Trim& trim);
@@ -162,15 +162,15 @@ class Stream final : public ValueObject {
     [[nodiscard]] const Entry& entry() const { return entry_; }
     [[nodiscard]] bool is_deleted() const;
     // Returns the listpack offset of the current entry's flags.
-    [[nodiscard]] std::size_t place() const { return at_; }
+    [[nodiscard]] std::size_t offset() const { return at_; }
 
    private:
     void read(std::size_t at);
     packed::Listpack list_;
     StreamId first_;
-    std::size_t usual_pairs_;
-    std::size_t usual_;  // The offset of the master entry's first field name.
-    std::size_t begin_;  // The offset of the first entry after the master entry.
+    std::size_t master_pairs_;
+    std::size_t master_fields_;  // The offset of the master entry's first field name.
+    std::size_t begin_;          // The offset of the first entry after the master entry.
     std::size_t at_ = 0;
     std::size_t next_;
     Entry entry_;
@@ -181,7 +181,7 @@ class Stream final : public ValueObject {
   [[nodiscard]] std::size_t node_of(StreamId id) const;
   // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node and
   // returns true.
-  bool mark_deleted(std::size_t node, std::size_t place);
+  bool mark_deleted(std::size_t node, std::size_t offset);
   void drop(std::size_t node);
   // Trims within the first node, which has `live` undeleted entries. Returns the number of entries removed.
   std::size_t trim_first_node(const Trim& trim, std::size_t live);

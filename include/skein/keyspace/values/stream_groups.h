@@ -21,13 +21,13 @@
 namespace skein {
 
 struct StreamConsumer {
-  struct Own {
+  struct PendingId {
     StreamId id;
   };
   std::string name;
   UnixMillis seen{};      // The last time that the consumer tried to read or claim entries.
   UnixMillis active{-1};  // The last time that the consumer received an entry, or -1.
-  SortedRuns<Own> pending;
+  SortedRuns<PendingId> pending;
 
   // Redis 8.8 keeps the entries that XNACK released without an owner, which Redis 7.0 cannot store. Here they
   // belong to a placeholder with an empty name, whose `seen` time is 0 and which replies do not list.
@@ -78,7 +78,7 @@ class StreamGroup {
   // Adds an entry to the PELs of the group and of its consumer. The ID must not be pending yet.
   void add_pending(const PendingEntry& entry);
   // Transfers a pending entry to the consumer `to`.
-  void hand_over(PendingEntry& entry, StreamConsumer& to);
+  void reassign(PendingEntry& entry, StreamConsumer& to);
   // Sets the delivery time. If the entry then counts as released by XNACK, it is queued after all other
   // released entries.
   void set_delivered(PendingEntry& entry, UnixMillis time);
@@ -94,7 +94,7 @@ class StreamGroup {
   // entries in the order of their release, and then the longest idle. IDs for which `exists` returns false
   // are left out, now and in later calls. The first call builds an index, so that only groups that use
   // XREADGROUP CLAIM pay for it.
-  [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t most,
+  [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t limit,
                                                 const std::function<bool(StreamId)>& exists);
 
   [[nodiscard]] std::size_t memory() const;

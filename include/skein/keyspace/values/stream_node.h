@@ -27,29 +27,29 @@ class StreamNode {
 
   [[nodiscard]] std::string_view bytes() const {
     if (const auto* own = std::get_if<std::string>(&bytes_)) return *own;
-    const auto& place = std::get<Place>(bytes_);
-    return {place.shelf.get() + place.at, place.size};
+    const auto& range = std::get<SharedRange>(bytes_);
+    return {range.block.get() + range.at, range.size};
   }
   // Returns the listpack for modification, first copying it out of a shared block if needed.
   [[nodiscard]] std::string& edit() {
-    if (is_shelved()) bytes_ = std::string(bytes());
+    if (is_in_shared_block()) bytes_ = std::string(bytes());
     return std::get<std::string>(bytes_);
   }
-  [[nodiscard]] bool is_shelved() const { return !std::holds_alternative<std::string>(bytes_); }
+  [[nodiscard]] bool is_in_shared_block() const { return !std::holds_alternative<std::string>(bytes_); }
   // Returns the bytes allocated for this node, or its part of a shared block.
   [[nodiscard]] std::size_t memory() const;
 
   // Packs the last nodes of a long stream into one shared block, if they closely fill an allocator size
   // class. The nodes should be full, so that they are unlikely to change.
-  static void shelve_last(std::deque<StreamNode>& nodes);
+  static void pack_last_nodes(std::deque<StreamNode>& nodes);
 
  private:
-  struct Place {
-    std::shared_ptr<const char[]> shelf;  // The block is freed when no node uses it any more.
+  struct SharedRange {
+    std::shared_ptr<const char[]> block;  // The block is freed when no node uses it any more.
     std::uint32_t at = 0;
     std::uint32_t size = 0;
   };
-  std::variant<std::string, Place> bytes_;
+  std::variant<std::string, SharedRange> bytes_;
 };
 
 }  // namespace skein

@@ -111,7 +111,7 @@ Result<void> AofStartup::resume(Manifest next) {
   // belongs to a running process.
   const bool is_new_boot = next.boot() != boot_id();
   const bool is_left_locked = is_new_boot && !next.increments().empty() &&
-                              AppendFile::is_held(folder.path_of(next.increments().back()));
+                              AppendFile::is_locked(folder.path_of(next.increments().back()));
   if (is_left_locked) {
     parts_.logger.warning(
         fmt::format("{} is locked by another machine, assumed to be off. Starting a new incremental AOF",

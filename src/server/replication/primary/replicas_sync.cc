@@ -122,7 +122,7 @@ void Replicas::State::start_due() {
   if (plan_.waiting() == 0) return;
   refuse_waiting_if_too_old();
   const Settings& settings = parts_.config.settings();
-  const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync || !can_write_folder(settings.dir),
+  const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync || !can_write_directory(settings.dir),
                               .delay = is_hurried_ ? seconds{0} : settings.repl_diskless_sync_delay,
                               .max_replicas =
                                   static_cast<std::size_t>(settings.repl_diskless_sync_max_replicas)};

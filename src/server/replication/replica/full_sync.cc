@@ -48,8 +48,8 @@ FullSync::Way choose_way(DisklessLoad load, const Keyspace& keyspace) {
 std::string refuse_file(const DumpTarget& place) {
   if (place.kind() == DumpTarget::Kind::kMounted)
     return fmt::format("{} is mounted as a single file", place.file());
-  if (can_write_folder(place.folder())) return {};
-  return fmt::format("{} cannot be written", place.folder());
+  if (can_write_directory(place.directory())) return {};
+  return fmt::format("{} cannot be written", place.directory());
 }
 
 }  // namespace
@@ -175,7 +175,7 @@ void FullSync::end_snapshot() {
 
 Result<void> FullSync::open_file() {
   // Whole paths: `dir` may change meanwhile.
-  directory_ = place_.folder();
+  directory_ = place_.directory();
   dump_ = place_.file();
   const std::int64_t unix_seconds = now_.value / 1000;
   for (int attempt = 0; attempt < 5; ++attempt) {
@@ -262,7 +262,7 @@ bool FullSync::has_old_data() const {
 Result<void> FullSync::keep_old_files(const std::string& dump) {
   const NewDataSet fresh{.keys = loader_->loaded(), .has_ours = has_old_data()};
   const std::uint64_t keys = way_ == Way::kEmpty ? 0 : parts_.keyspace.total_keys();
-  is_emptier_ = !fresh.has_ours && is_fuller({.keys = keys}, {.keys = fresh.keys});
+  is_emptier_ = !fresh.has_ours && has_more_data({.keys = keys}, {.keys = fresh.keys});
   if (is_emptier_) {
     parts_.logger.warning(fmt::format(
         "A full sync is replacing this replica's {} keys with {} keys from a different replication history. "
@@ -277,7 +277,7 @@ Result<void> FullSync::rename_file() {
   if (dump_ == temporary_) return {};
   // While it is open its blocks are not freed: that can take long, and waits for the thread.
   const int old = ::open(dump_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  place_.note_as_own(temporary_);
+  place_.mark_as_own(temporary_);
   const bool renamed = ::rename(temporary_.c_str(), dump_.c_str()) == 0;
   const Error error = system_error(
       fmt::format("Failed trying to rename the temp DB into {} in MASTER <-> REPLICA synchronization",
@@ -294,7 +294,7 @@ Result<void> FullSync::rename_file() {
 
 void FullSync::sync_name() {
   auto synced = std::make_shared<Result<void>>();
-  const auto sync = [synced, directory = directory_] { *synced = sync_folder(directory); };
+  const auto sync = [synced, directory = directory_] { *synced = sync_directory(directory); };
   const auto tell = [synced, &logger = parts_.logger] {
     if (*synced) return;
     logger.warning(fmt::format(

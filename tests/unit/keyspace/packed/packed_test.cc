@@ -121,12 +121,12 @@ TEST(Listpacks, FindWhatIsThere) {
   const Listpack list(kHash);
   // As fields, which every other element is.
   for (std::size_t i = 0; i < kPairs.size(); i += 2) {
-    EXPECT_EQ(list.find(list.begin(), Wanted(kPairs[i]), 2), list.seek(static_cast<std::int64_t>(i)));
+    EXPECT_EQ(list.find(list.begin(), SearchValue(kPairs[i]), 2), list.seek(static_cast<std::int64_t>(i)));
   }
-  EXPECT_EQ(list.find(list.begin(), Wanted("127"), 2), list.end()) << "a value";
-  EXPECT_NE(list.find(list.begin(), Wanted("127")), list.end());
-  EXPECT_EQ(list.find(list.begin(), Wanted("7")), list.end()) << "007 is text";
-  EXPECT_NE(list.find(list.begin(), Wanted("007")), list.end());
+  EXPECT_EQ(list.find(list.begin(), SearchValue("127"), 2), list.end()) << "a value";
+  EXPECT_NE(list.find(list.begin(), SearchValue("127")), list.end());
+  EXPECT_EQ(list.find(list.begin(), SearchValue("7")), list.end()) << "007 is text";
+  EXPECT_NE(list.find(list.begin(), SearchValue("007")), list.end());
 }
 
 TEST(Listpacks, KnowWhetherOneElementIsThereTwice) {
@@ -139,9 +139,9 @@ TEST(Listpacks, KnowWhetherOneElementIsThereTwice) {
   append_element(elements, "name500");
   append_element(elements, "same");
   const std::string twice = make_listpack(elements, 2002);
-  EXPECT_FALSE(has_twins(Listpack(once), 2, 7));
-  EXPECT_TRUE(has_twins(Listpack(twice), 2, 7));
-  EXPECT_TRUE(has_twins(Listpack(once), 1, 7));
+  EXPECT_FALSE(has_duplicates(Listpack(once), 2, 7));
+  EXPECT_TRUE(has_duplicates(Listpack(twice), 2, 7));
+  EXPECT_TRUE(has_duplicates(Listpack(once), 1, 7));
 }
 
 TEST(Listpacks, KeepNumbersAsNumbers) {

@@ -15,9 +15,9 @@ TEST(HyperLogLog, BothFormsSayTheSame) {
   std::string dense = hll::make();
   ASSERT_TRUE(hll::make_dense(dense));
   for (int i = 0; i < 30'000; ++i) {
-    const auto mark = hll::mark_of(std::to_string(i));
-    ASSERT_EQ(hll::raise(sparse, mark, 3000), hll::raise(dense, mark, 3000));
-    ASSERT_TRUE(hll::is_one(sparse));
+    const auto update = hll::register_for(std::to_string(i));
+    ASSERT_EQ(hll::raise(sparse, update, 3000), hll::raise(dense, update, 3000));
+    ASSERT_TRUE(hll::is_valid(sparse));
     ASSERT_TRUE(!hll::is_sparse(sparse) || sparse.size() <= 3000);
   }
   EXPECT_FALSE(hll::is_sparse(sparse));
@@ -30,25 +30,25 @@ TEST(HyperLogLog, BothFormsSayTheSame) {
 
 TEST(HyperLogLog, AnEstimateHoldsUntilSomethingChanges) {
   std::string bytes = hll::make();
-  EXPECT_EQ(hll::known_estimate(bytes), 0U);
-  const auto mark = hll::mark_of("a");
-  EXPECT_EQ(hll::raise(bytes, mark, 3000), hll::Raised::kYes);
-  EXPECT_EQ(hll::known_estimate(bytes), std::nullopt);
-  hll::keep_estimate(bytes.data(), 1);
-  EXPECT_EQ(hll::raise(bytes, mark, 3000), hll::Raised::kNo);
-  EXPECT_EQ(hll::known_estimate(bytes), 1U);
+  EXPECT_EQ(hll::cached_estimate(bytes), 0U);
+  const auto update = hll::register_for("a");
+  EXPECT_EQ(hll::raise(bytes, update, 3000), hll::RaiseResult::kYes);
+  EXPECT_EQ(hll::cached_estimate(bytes), std::nullopt);
+  hll::cache_estimate(bytes.data(), 1);
+  EXPECT_EQ(hll::raise(bytes, update, 3000), hll::RaiseResult::kNo);
+  EXPECT_EQ(hll::cached_estimate(bytes), 1U);
 }
 
 TEST(HyperLogLog, DamageIsToldAndNeverReadPast) {
   Random random{8};
   std::string sound = hll::make();
-  for (int i = 0; i < 300; ++i) (void)hll::raise(sound, hll::mark_of(std::to_string(i)), 3000);
+  for (int i = 0; i < 300; ++i) (void)hll::raise(sound, hll::register_for(std::to_string(i)), 3000);
   for (int round = 0; round < 20'000; ++round) {
     std::string bytes = sound;
     for (std::uint64_t i = 0; i <= random.below(3); ++i)
       bytes[16 + random.below(bytes.size() - 16)] = static_cast<char>(random.below(256));
     if (random.below(2) == 0) bytes.resize(16 + random.below(bytes.size() - 15));
-    ASSERT_TRUE(hll::is_one(bytes));
+    ASSERT_TRUE(hll::is_valid(bytes));
     hll::Registers registers{};
     std::string copy = bytes;
     EXPECT_EQ(hll::merge(registers, bytes), hll::make_dense(copy));
@@ -56,8 +56,8 @@ TEST(HyperLogLog, DamageIsToldAndNeverReadPast) {
                      3000);
     (void)hll::describe_runs(bytes);
   }
-  EXPECT_FALSE(hll::is_one("HYLL"));
-  EXPECT_FALSE(hll::is_one(std::string("HYLL\0", 5) + std::string(11, '\0'))) << "registers are missing";
+  EXPECT_FALSE(hll::is_valid("HYLL"));
+  EXPECT_FALSE(hll::is_valid(std::string("HYLL\0", 5) + std::string(11, '\0'))) << "registers are missing";
 }
 
 }  // namespace hyperloglog_test

@@ -107,13 +107,13 @@ class Model {
 TEST(List, IsWhatASlowOneIs) {
   for (const List::Limits& limits :
        {List::Limits{}, List::Limits{.bytes = 100}, List::Limits{.bytes = 65536, .elements = 5},
-        List::Limits{.bytes = 101, .plain_ends = 1}, List::Limits{.bytes = 400, .plain_ends = 3}}) {
+        List::Limits{.bytes = 101, .compress_depth = 1}, List::Limits{.bytes = 400, .compress_depth = 3}}) {
     Model model(limits.bytes, limits);
     for (int round = 0; round < 60; ++round) {
       for (int i = 0; i < 150; ++i) ASSERT_NO_FATAL_FAILURE(model.step(round % 10 < 6 ? 8 : 2));
       ASSERT_NO_FATAL_FAILURE(model.check()) << "round " << round << ", " << limits.bytes;
     }
-    EXPECT_EQ(model.list_.compressed_pieces() > 0, limits.plain_ends > 0);
+    EXPECT_EQ(model.list_.compressed_pieces() > 0, limits.compress_depth > 0);
     model.list_.erase(0, model.list_.size());
     EXPECT_EQ(model.list_.memory() - List(limits).memory(), 0U);
   }
@@ -130,7 +130,7 @@ TEST(List, KeepsLittleBesideItsElements) {
 
 TEST(List, IsCompressedBetweenItsEnds) {
   List plain({});
-  List compressed({.plain_ends = 1});
+  List compressed({.compress_depth = 1});
   for (int i = 0; i < 100000; ++i) {
     for (List* list : {&plain, &compressed})
       list->push(List::End::kTail, fmt::format("a word in a line {}", i % 100));

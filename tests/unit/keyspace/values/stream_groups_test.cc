@@ -52,7 +52,7 @@ TEST(StreamGroups, AnEntryIsInTheGroupAndWithOneConsumer) {
   EXPECT_EQ(group.add_consumer("one", UnixMillis{2}), nullptr);
   for (std::uint64_t i = 1; i <= 200; ++i)
     group.add_pending({.id = {i, 0}, .consumer = i % 2 != 0 ? &one : &two});
-  group.hand_over(*group.find_pending({7, 0}), two);
+  group.reassign(*group.find_pending({7, 0}), two);
   EXPECT_EQ(one.pending.size(), 99U);
   EXPECT_EQ(two.pending.size(), 101U);
   EXPECT_TRUE(group.acknowledge({7, 0}));
