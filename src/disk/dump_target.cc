@@ -16,9 +16,9 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/file_reader.h>
 #include <skein/disk/file_stamp.h>
-#include <skein/disk/folder_sync.h>
 #include <skein/disk/new_file.h>
 
 #include "descriptor.h"

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 
 #include "system_error.h"
 

@@ -9,7 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
 

@@ -14,8 +14,8 @@
 #include <fmt/format.h>
 
 #include <skein/base/system_filter.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
-#include <skein/disk/folder_sync.h>
 #include <skein/disk/leftovers.h>
 
 #include "descriptor.h"

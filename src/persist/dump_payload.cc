@@ -7,11 +7,11 @@
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
 
-#include "left_out.h"
 #include "rdb_format.h"
 #include "rdb_reader.h"
 #include "rdb_refusals.h"
 #include "records/long_operands.h"
+#include "unsupported_data.h"
 #include "values/rdb_types.h"
 #include "values/value_forms.h"
 #include "values/value_stream.h"

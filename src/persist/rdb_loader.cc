@@ -11,12 +11,12 @@
 #include <skein/base/text.h>
 #include <skein/persist/rdb_writer.h>
 
-#include "key_intake.h"
-#include "left_out.h"
+#include "key_inserter.h"
 #include "rdb_framer.h"
 #include "rdb_refusals.h"
 #include "records/file_metadata.h"
 #include "records/long_operands.h"
+#include "unsupported_data.h"
 
 namespace skein {
 

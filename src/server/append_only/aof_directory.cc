@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>

@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/file_reader.h>
-#include <skein/disk/folder_sync.h>
 
 namespace skein {
 

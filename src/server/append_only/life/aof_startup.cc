@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/leftovers.h>
 #include <skein/server/process/process.h>
 

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include <skein/config/config.h>
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>

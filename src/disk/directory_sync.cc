@@ -1,4 +1,4 @@
-#include <skein/disk/folder_sync.h>
+#include <skein/disk/directory_sync.h>
 
 #include <filesystem>
 #include <string_view>

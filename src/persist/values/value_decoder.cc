@@ -1,4 +1,4 @@
-#include "value_makers.h"
+#include "value_decoder.h"
 
 #include <pthread.h>
 

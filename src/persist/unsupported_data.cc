@@ -1,4 +1,4 @@
-#include "left_out.h"
+#include "unsupported_data.h"
 
 #include <algorithm>
 

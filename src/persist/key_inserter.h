@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
-#include "left_out.h"
 #include "rdb_batch.h"
 #include "seen_keys.h"
-#include "values/value_makers.h"
+#include "unsupported_data.h"
+#include "values/value_decoder.h"
 
 namespace skein::rdb {
 

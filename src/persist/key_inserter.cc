@@ -1,4 +1,4 @@
-#include "key_intake.h"
+#include "key_inserter.h"
 
 #include <algorithm>
 #include <utility>
