@@ -25,12 +25,9 @@ bool AppendFile::is_locked(const std::string& path) {
 }
 
 Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
-  int descriptor = -1;
   // Do not pass O_TRUNC, because the file may be truncated only after it is locked. O_APPEND avoids a hole if
   // another program later overwrites the file with a shorter one, such as a backup.
-  do
-    descriptor = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (flags & O_CREAT), 0666);
-  while (descriptor < 0 && errno == EINTR);
+  const int descriptor = open_retrying(path, O_WRONLY | O_APPEND | O_NOFOLLOW | (flags & O_CREAT));
   if (descriptor < 0) return system_error("open").within(path);
   AppendFile file(descriptor, 0);
   // If the file system does not support locks, continue without one.

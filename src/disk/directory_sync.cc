@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "descriptor.h"
 #include "system_error.h"
 
 namespace skein {
@@ -15,9 +16,7 @@ namespace skein {
 namespace {
 
 Result<void> sync(const char* path, int flags, std::string_view what) {
-  int descriptor = -1;
-  do descriptor = ::open(path, O_RDONLY | O_CLOEXEC | flags);
-  while (descriptor < 0 && errno == EINTR);
+  const int descriptor = open_retrying(path, O_RDONLY | flags);
   if (descriptor < 0) return system_error(fmt::format("open {}", what)).within(path);
   // EINVAL and EROFS mean that the file system does not support this fsync, so they are ignored.
   const bool failed = ::fsync(descriptor) != 0 && errno != EINVAL && errno != EROFS;

@@ -7,14 +7,13 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "descriptor.h"
 #include "system_error.h"
 
 namespace skein {
 
 Result<std::optional<LockFile>> LockFile::take(const std::string& path) {
-  int descriptor = -1;
-  do descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0666);
-  while (descriptor < 0 && errno == EINTR);
+  const int descriptor = open_retrying(path, O_RDWR | O_CREAT | O_NOFOLLOW);
   if (descriptor < 0) return system_error("open").within(path);
   LockFile lock(descriptor);
   // If the file system does not support locks, continue without one.

@@ -79,27 +79,6 @@ void List::append(const Piece& piece) {
   compress_middle(buffers_.size() - 1);
 }
 
-packed::Element List::peek(End end) const {
-  if (end == End::kHead) return packed::read_element(buffers_.front().view().data());
-  const std::string_view last = buffers_.back().view();
-  const char* after = last.data() + last.size();
-  return packed::read_element(after - packed::size_before(after));
-}
-
-void List::pop(End end) {
-  Buffer& buffer = end == End::kHead ? buffers_.front() : buffers_.back();
-  if (end == End::kHead) {
-    buffer.begin += static_cast<std::uint32_t>(packed::size_at(buffer.memory + buffer.begin));
-  } else {
-    buffer.end -= static_cast<std::uint32_t>(packed::size_before(buffer.memory + buffer.end));
-  }
-  --size_;
-  if (--buffer.count != 0) return;
-  const std::size_t emptied = end == End::kHead ? 0 : buffers_.size() - 1;
-  drop(emptied);
-  compress_middle(emptied);
-}
-
 packed::Element List::at(std::size_t index) const { return packed::read_element(find(index).at); }
 
 void List::set(std::size_t index, std::string_view text) {

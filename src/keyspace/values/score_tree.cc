@@ -360,8 +360,6 @@ void ScoreTree::destroy_node(ScoreNode* node) {
   --node_count_;
 }
 
-ScoreTree::Position ScoreTree::first() const { return size_ > 0 ? Position{first_, 0} : Position{}; }
-
 ScoreTree::Position ScoreTree::at_rank(std::size_t rank) const {
   if (rank >= size_) return {};
   void* at = root_;

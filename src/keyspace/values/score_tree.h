@@ -63,7 +63,6 @@ class ScoreTree {
   void rebalance(ScoreLeaf* leaf);
 
   // The functions below return an empty Position if the result would be out of range.
-  [[nodiscard]] Position first() const;
   [[nodiscard]] Position at_rank(std::size_t rank) const;
   [[nodiscard]] std::size_t rank_of(Position position) const;
   // The member must be in the tree with this score.

@@ -229,17 +229,13 @@ void Stream::drop(std::size_t node) {
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
 }
 
-bool Stream::mark_deleted(std::size_t node, std::size_t offset) {
-  if (live_of(Listpack(nodes_[node].bytes())) == 1) {
-    drop(node);
-    return true;
-  }
+void Stream::mark_deleted(std::size_t node, std::size_t offset) {
+  if (live_of(Listpack(nodes_[node].bytes())) == 1) return drop(node);
   if (node == 0) first_id_ = {};
   std::string& bytes = nodes_[node].edit();
   replace_number(bytes, offset, Listpack(bytes).at(offset).number | kDeleted);
   count(bytes, -1, 1);
   --size_;
-  return false;
 }
 
 bool Stream::erase(StreamId id) {

@@ -43,11 +43,8 @@ class List final : public ValueObject {
   void push(End end, std::string_view text);
   // Appends already encoded elements to the tail.
   void append(const Piece& piece);
-  // The list must not be empty. The result is valid until the list changes.
-  [[nodiscard]] packed::Element peek(End end) const;
-  void pop(End end);
 
-  // Indexes count from the head, and must be less than size().
+  // Indexes count from the head, and must be less than size(). An element is valid until the list changes.
   [[nodiscard]] packed::Element at(std::size_t index) const;
   void set(std::size_t index, std::string_view text);
   // Inserts before the element at `index`, or appends if `index` equals size().

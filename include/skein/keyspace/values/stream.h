@@ -179,9 +179,8 @@ class Stream final : public ValueObject {
   // Returns the index of the only node that can contain `id`: the last that starts at or before it, or else
   // 0.
   [[nodiscard]] std::size_t node_of(StreamId id) const;
-  // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node and
-  // returns true.
-  bool mark_deleted(std::size_t node, std::size_t offset);
+  // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node.
+  void mark_deleted(std::size_t node, std::size_t offset);
   void drop(std::size_t node);
   // Trims within the first node, which has `live` undeleted entries. Returns the number of entries removed.
   std::size_t trim_first_node(const Trim& trim, std::size_t live);

@@ -63,13 +63,13 @@ class Model {
     const std::size_t index = random_.below(expected_.size());
     switch (random_.below(6)) {
       case 0:
-        ASSERT_EQ(text_of(list_.peek(List::End::kHead)), expected_.front());
-        list_.pop(List::End::kHead);
+        ASSERT_EQ(text_of(list_.at(0)), expected_.front());
+        list_.erase(0, 1);
         expected_.pop_front();
         return;
       case 1:
-        ASSERT_EQ(text_of(list_.peek(List::End::kTail)), expected_.back());
-        list_.pop(List::End::kTail);
+        ASSERT_EQ(text_of(list_.at(list_.size() - 1)), expected_.back());
+        list_.erase(list_.size() - 1, 1);
         expected_.pop_back();
         return;
       case 2: {
@@ -137,7 +137,7 @@ TEST(List, IsCompressedBetweenItsEnds) {
   }
   EXPECT_EQ(compressed.compressed_pieces(), compressed.pieces() - 2);
   EXPECT_LT(compressed.memory() * 4, plain.memory());
-  for (int i = 0; i < 99999; ++i) compressed.pop(i % 2 == 0 ? List::End::kHead : List::End::kTail);
+  for (int i = 0; i < 99999; ++i) compressed.erase(i % 2 == 0 ? 0 : compressed.size() - 1, 1);
   EXPECT_EQ(compressed.compressed_pieces(), 0U);
   EXPECT_EQ(text_of(compressed.at(0)), "a word in a line 0");
 }
@@ -147,7 +147,7 @@ TEST(List, AQueueStaysAsSmallAsWhatIsInIt) {
   for (int i = 0; i < 100; ++i) list.push(List::End::kTail, "waits");
   for (int i = 0; i < 100000; ++i) {
     list.push(List::End::kTail, "waits");
-    list.pop(List::End::kHead);
+    list.erase(0, 1);
     ASSERT_LT(list.memory(), 12000U);
   }
 }
