@@ -15,8 +15,8 @@ namespace skein {
 namespace {
 
 void apply_known_rule(User& user, std::string_view rule, const RuleContext& context) {
-  const RuleFault fault = apply_rule(user, rule, context);
-  SKEIN_ASSERT(fault == RuleFault::kNone);
+  const RuleError error = apply_rule(user, rule, context);
+  SKEIN_ASSERT(error == RuleError::kNone);
 }
 
 DeclaredUsers with_default_user(std::vector<User> users, const Settings& settings,
@@ -75,15 +75,15 @@ class UserFileReader {
       errors += fmt::format("{}:{}: Unmatched parenthesis in selector definition.", file_, number_);
       return;
     }
-    bool has_told_a_fault = false;
+    bool has_reported_error = false;
     for (const std::string& rule : joined.rules) {
-      const RuleFault fault = apply_rule(user, rule, context_);
+      const RuleError error = apply_rule(user, rule, context_);
       // Quote the rule only if it names an unknown command. Other invalid rules may contain a password.
-      if (fault == RuleFault::kUnknownName) {
+      if (error == RuleError::kUnknownName) {
         errors += fmt::format("{}:{}: Error in applying operation '{}': {}. ", file_, number_, rule,
-                              text_of(fault));
-      } else if (fault != RuleFault::kNone && !std::exchange(has_told_a_fault, true)) {
-        errors += fmt::format("{}:{}: {}. ", file_, number_, text_of(fault));
+                              text_of(error));
+      } else if (error != RuleError::kNone && !std::exchange(has_reported_error, true)) {
+        errors += fmt::format("{}:{}: {}. ", file_, number_, text_of(error));
       }
     }
   }
@@ -103,11 +103,11 @@ Result<User> read_user_line(const std::vector<std::string>& line, const RuleCont
   User user = new_user(line[0], context);
   if (user.name == kDefaultUserName) apply_known_rule(user, "reset", context);
   for (std::size_t i = 0; i < joined.rules.size(); ++i) {
-    const RuleFault fault = apply_rule(user, joined.rules[i], context);
-    if (fault == RuleFault::kNone) continue;
+    const RuleError error = apply_rule(user, joined.rules[i], context);
+    if (error == RuleError::kNone) continue;
     const std::string shown =
-        fault == RuleFault::kUnknownName ? "'" + joined.rules[i] + "'" : std::to_string(i + 1);
-    return Error(fmt::format("Error in rule {}: {}", shown, text_of(fault)));
+        error == RuleError::kUnknownName ? "'" + joined.rules[i] + "'" : std::to_string(i + 1);
+    return Error(fmt::format("Error in rule {}: {}", shown, text_of(error)));
   }
   return user;
 }

@@ -4,16 +4,21 @@
 
 namespace skein {
 
-void RefusalLog::add(const Refusal& refusal, Now now, std::size_t most) {
+void AclLog::add(const Refusal& refusal, Now now, std::size_t max_entries) {
   // As in Redis, a denial is merged only with one of the 10 newest entries, and only within 60 seconds.
   constexpr std::size_t kEntriesCompared = 10;
   constexpr seconds kRecent{60};
 
   ++totals_[static_cast<std::size_t>(refusal.reason)];
-  const auto cut = [](std::string_view text) { return std::string(text.substr(0, kLongestText)); };
-  Entry entry{
-      refusal.reason, refusal.context, cut(refusal.object), cut(refusal.user), cut(refusal.client), now.mono,
-      now.wall,       now.wall};
+  const auto truncated = [](std::string_view text) { return std::string(text.substr(0, kMaxTextLength)); };
+  Entry entry{refusal.reason,
+              refusal.context,
+              truncated(refusal.object),
+              truncated(refusal.user),
+              truncated(refusal.client),
+              now.mono,
+              now.wall,
+              now.wall};
   const auto end =
       entries_.begin() + static_cast<std::ptrdiff_t>(std::min(kEntriesCompared, entries_.size()));
   const auto same = std::find_if(entries_.begin(), end, [&](const Entry& old) {
@@ -29,15 +34,15 @@ void RefusalLog::add(const Refusal& refusal, Now now, std::size_t most) {
     entry.id = next_id_++;
   }
   entries_.push_front(std::move(entry));
-  while (entries_.size() > most) entries_.pop_back();
+  while (entries_.size() > max_entries) entries_.pop_back();
 }
 
-std::string_view name_of(RefusalLog::Reason reason) {
+std::string_view name_of(AclLog::Reason reason) {
   constexpr std::string_view kNames[] = {"auth", "command", "key", "channel", "tls-cert"};
   return kNames[static_cast<std::size_t>(reason)];
 }
 
-std::string_view name_of(RefusalLog::Context context) {
+std::string_view name_of(AclLog::Context context) {
   constexpr std::string_view kNames[] = {"toplevel", "multi", "lua"};
   return kNames[static_cast<std::size_t>(context)];
 }

@@ -16,28 +16,28 @@ bool is_digest(std::string_view text) {
 }
 
 // Adds a password for the rules >password and #hash, or removes one for <password and !hash.
-RuleFault change_passwords(User& user, char sign, std::string_view text) {
+RuleError change_passwords(User& user, char sign, std::string_view text) {
   const bool is_plain = sign == '>' || sign == '<';
-  if (!is_plain && !is_digest(text)) return RuleFault::kBadDigest;
+  if (!is_plain && !is_digest(text)) return RuleError::kBadDigest;
   std::string digest = is_plain ? sha256_hex(text) : std::string(text);
   if (sign == '<' || sign == '!')
-    return std::erase(user.digests, digest) == 0 ? RuleFault::kNoSuchPassword : RuleFault::kNone;
+    return std::erase(user.digests, digest) == 0 ? RuleError::kNoSuchPassword : RuleError::kNone;
   if (std::ranges::find(user.digests, digest) == user.digests.end())
     user.digests.push_back(std::move(digest));
   user.takes_any_password = false;
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
-RuleFault add_selector(User& user, std::string_view inside, const RuleContext& context) {
+RuleError add_selector(User& user, std::string_view inside, const RuleContext& context) {
   const auto rules = split_words(inside);
-  if (!rules || inside.find('\0') != std::string_view::npos) return RuleFault::kSyntax;
+  if (!rules || inside.find('\0') != std::string_view::npos) return RuleError::kSyntax;
   Selector selector = new_selector(context);
   for (const std::string& rule : *rules) {
-    if (const RuleFault fault = apply_selector_rule(selector, rule, context); fault != RuleFault::kNone)
-      return fault;
+    if (const RuleError error = apply_selector_rule(selector, rule, context); error != RuleError::kNone)
+      return error;
   }
   user.selectors.push_back(std::move(selector));
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
 }  // namespace
@@ -47,22 +47,22 @@ RuleContext rule_context(const Settings& settings, const CommandTable& commands)
           settings.compat().keeps_redundant_acl_rules};
 }
 
-std::string_view text_of(RuleFault fault) {
-  switch (fault) {
-    case RuleFault::kNone: break;
-    case RuleFault::kSyntax: return "Syntax error";
-    case RuleFault::kUnknownName: return "Unknown command or category name in ACL";
-    case RuleFault::kKeyBehindAllKeys:
+std::string_view text_of(RuleError error) {
+  switch (error) {
+    case RuleError::kNone: break;
+    case RuleError::kSyntax: return "Syntax error";
+    case RuleError::kUnknownName: return "Unknown command or category name in ACL";
+    case RuleError::kKeyAfterAllKeys:
       return "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. "
              "Try 'resetkeys' to start with an empty list of patterns";
-    case RuleFault::kChannelBehindAllChannels:
+    case RuleError::kChannelAfterAllChannels:
       return "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any "
              "effect. Try 'resetchannels' to start with an empty list of channels";
-    case RuleFault::kNoSuchPassword:
+    case RuleError::kNoSuchPassword:
       return "The password you are trying to remove from the user does not exist";
-    case RuleFault::kBadDigest:
+    case RuleError::kBadDigest:
       return "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
-    case RuleFault::kArgumentOfSubcommand: return "Allowing first-arg of a subcommand is not supported";
+    case RuleError::kArgumentOfSubcommand: return "Allowing first-arg of a subcommand is not supported";
   }
   return {};
 }
@@ -79,10 +79,10 @@ User new_user(std::string_view name, const RuleContext& context) {
   return user;
 }
 
-RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& context) {
+RuleError apply_rule(User& user, std::string_view rule, const RuleContext& context) {
   const auto is = [&](std::string_view word) { return equals_ignore_case(rule, word); };
   // Consecutive spaces in the ACL file produce an empty rule, which is ignored.
-  if (rule.empty()) return RuleFault::kNone;
+  if (rule.empty()) return RuleError::kNone;
   if (is("on") || is("off")) {
     user.is_on = is("on");
   } else if (is("nopass") || is("resetpass")) {
@@ -104,7 +104,7 @@ RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& conte
   } else {
     return apply_selector_rule(user.selectors.front(), rule, context);
   }
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
 JoinedRules join_selectors(std::span<const std::string_view> words) {

@@ -35,28 +35,28 @@ std::uint8_t parse_key_rights(std::string_view letters) {
 }
 
 // Applies a rule of the form ~pattern, %R~pattern, %W~pattern or %RW~pattern.
-RuleFault add_key_pattern(Selector& selector, std::string_view rule) {
-  if (selector.has_all_keys) return RuleFault::kKeyBehindAllKeys;
+RuleError add_key_pattern(Selector& selector, std::string_view rule) {
+  if (selector.has_all_keys) return RuleError::kKeyAfterAllKeys;
   const std::size_t tilde = std::min(rule.find('~'), rule.size());
   const std::uint8_t rights =
       tilde == 0 ? std::uint8_t{key_right::kBoth} : parse_key_rights(rule.substr(1, tilde - 1));
   const std::string_view text = rule.substr(std::min(tilde + 1, rule.size()));
-  if (rights == 0 || !is_one_word(text)) return RuleFault::kSyntax;
+  if (rights == 0 || !is_one_word(text)) return RuleError::kSyntax;
   const auto known = std::ranges::find(selector.keys, text, &KeyPattern::text);
   if (known == selector.keys.end()) {
     selector.keys.push_back(key_pattern(text, rights));
   } else {
     known->rights |= rights;
   }
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
-RuleFault add_channel_pattern(Selector& selector, std::string_view text) {
-  if (selector.has_all_channels) return RuleFault::kChannelBehindAllChannels;
-  if (!is_one_word(text)) return RuleFault::kSyntax;
+RuleError add_channel_pattern(Selector& selector, std::string_view text) {
+  if (selector.has_all_channels) return RuleError::kChannelAfterAllChannels;
+  if (!is_one_word(text)) return RuleError::kSyntax;
   if (std::ranges::find(selector.channels, text) == selector.channels.end())
     selector.channels.emplace_back(text);
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
 void set_all_commands(Selector& selector, bool allowed) {
@@ -87,23 +87,23 @@ void note_rule(Selector& selector, bool allowed, const std::string& name) {
   selector.command_rules.push_back((allowed ? "+" : "-") + name);
 }
 
-RuleFault set_category(Selector& selector, std::string_view name, bool allowed,
+RuleError set_category(Selector& selector, std::string_view name, bool allowed,
                        const CommandTable& commands) {
   const std::uint32_t category = find_category(name);
-  if (category == 0 && !is_later_category(name)) return RuleFault::kUnknownName;
+  if (category == 0 && !is_later_category(name)) return RuleError::kUnknownName;
   for (const auto& command : commands.all()) {
     if ((command->categories & category) != 0) set_command(selector, *command, allowed);
   }
   note_rule(selector, allowed, "@" + to_lower(name));
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
-RuleFault allow_first_argument(Selector& selector, const Command& command, std::string_view word,
+RuleError allow_first_argument(Selector& selector, const Command& command, std::string_view word,
                                const RuleContext& context) {
-  if (command.container != nullptr) return RuleFault::kArgumentOfSubcommand;
-  if (word.empty()) return RuleFault::kSyntax;
-  if (!command.subcommands.empty()) return RuleFault::kUnknownName;
-  if (!is_one_word(word)) return RuleFault::kSyntax;
+  if (command.container != nullptr) return RuleError::kArgumentOfSubcommand;
+  if (word.empty()) return RuleError::kSyntax;
+  if (!command.subcommands.empty()) return RuleError::kUnknownName;
+  if (!is_one_word(word)) return RuleError::kSyntax;
   const bool is_known = std::ranges::any_of(selector.first_arguments, [&](const FirstArgument& first) {
     return first.command == command.index && equals_ignore_case(first.word, word);
   });
@@ -114,7 +114,7 @@ RuleFault allow_first_argument(Selector& selector, const Command& command, std::
   } else if (!is_redundant) {
     note_rule(selector, true, command.name + "|" + std::string(word));
   }
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
 // Returns whether `name` is a known Redis, Valkey or module command that Skein lacks. Module commands match
@@ -133,25 +133,25 @@ bool has_rule_for_later_subcommand(const Selector& selector, const Command& cont
 
 // Applies a +name or -name rule. `name` is a category, a command, a subcommand, or a command with its first
 // argument.
-RuleFault set_commands(Selector& selector, std::string_view name, bool allowed, const RuleContext& context) {
+RuleError set_commands(Selector& selector, std::string_view name, bool allowed, const RuleContext& context) {
   const CommandTable& commands = context.commands;
   if (name.starts_with('@')) return set_category(selector, name.substr(1), allowed, commands);
   if (const Command* command = find_by_original_name(commands, name)) {
     if (set_command(selector, *command, allowed) || context.keeps_redundant_rules ||
         is_overlapping_command(command->name) || has_rule_for_later_subcommand(selector, *command))
       note_rule(selector, allowed, command->name);
-    return RuleFault::kNone;
+    return RuleError::kNone;
   }
   // A rule for a command that Skein lacks has no effect. Keep it anyway, so that the saved ACL file still
   // means the same to the Redis or Valkey server that it came from.
   if (names_later_command(name)) {
     note_rule(selector, allowed, to_lower(name));
-    return RuleFault::kNone;
+    return RuleError::kNone;
   }
   const std::size_t bar = name.rfind('|');
-  if (!allowed || bar == std::string_view::npos) return RuleFault::kUnknownName;
+  if (!allowed || bar == std::string_view::npos) return RuleError::kUnknownName;
   const Command* command = find_by_original_name(commands, name.substr(0, bar));
-  return command == nullptr ? RuleFault::kUnknownName
+  return command == nullptr ? RuleError::kUnknownName
                             : allow_first_argument(selector, *command, name.substr(bar + 1), context);
 }
 
@@ -171,7 +171,7 @@ Selector new_selector(const RuleContext& context) {
   return selector;
 }
 
-RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const RuleContext& context) {
+RuleError apply_selector_rule(Selector& selector, std::string_view rule, const RuleContext& context) {
   const auto is = [&](std::string_view word) { return equals_ignore_case(rule, word); };
   if (is("allkeys") || is("~*") || is("resetkeys")) {
     selector.has_all_keys = !is("resetkeys");
@@ -189,13 +189,13 @@ RuleFault apply_selector_rule(Selector& selector, std::string_view rule, const R
     return add_channel_pattern(selector, rule.substr(1));
   } else if (rule.starts_with('+') || rule.starts_with('-')) {
     selector.commands |= std::exchange(selector.inherited_denials, {});
-    const RuleFault fault = set_commands(selector, rule.substr(1), rule[0] == '+', context);
+    const RuleError error = set_commands(selector, rule.substr(1), rule[0] == '+', context);
     inherit_denials(selector, context.commands);
-    return fault;
+    return error;
   } else if (!is("alldbs")) {  // Valkey 9.1 writes `alldbs` for users with access to all databases.
-    return RuleFault::kSyntax;
+    return RuleError::kSyntax;
   }
-  return RuleFault::kNone;
+  return RuleError::kNone;
 }
 
 }  // namespace skein

@@ -8,7 +8,7 @@ namespace skein {
 struct Command;
 
 [[nodiscard]] Selector new_selector(const RuleContext& context);
-[[nodiscard]] RuleFault apply_selector_rule(Selector& selector, std::string_view rule,
+[[nodiscard]] RuleError apply_selector_rule(Selector& selector, std::string_view rule,
                                             const RuleContext& context);
 
 // Looks up a command while ignoring rename-command, because ACL rules use the original names.

@@ -38,9 +38,9 @@ bool Users::has_sessions(std::string_view name) const {
 
 void Users::put(User user) {
   changed_.insert(user.name);
-  std::shared_ptr<User>& place = by_name_[user.name];
-  if (place == nullptr) place = std::make_shared<User>();
-  *place = std::move(user);
+  std::shared_ptr<User>& stored = by_name_[user.name];
+  if (stored == nullptr) stored = std::make_shared<User>();
+  *stored = std::move(user);
 }
 
 bool Users::remove(std::string_view name) {
@@ -73,15 +73,15 @@ void Users::replace_all(DeclaredUsers declared) {
   SKEIN_ASSERT(default_ != nullptr);
 }
 
-Users::Reread Users::take_changed(DeclaredUsers declared) {
+Users::Reread Users::reload_changed(DeclaredUsers declared) {
   Reread reread;
   const auto before = std::exchange(in_files_, {});
   for (User& user : declared.users) {
     const std::string name = user.name;
     const std::string& wanted = in_files_[name] = describe_user(user);
     declared_.insert(name);
-    const auto holds = find(name);
-    if (holds != nullptr && describe_user(*holds) == wanted) continue;
+    const auto current = find(name);
+    if (current != nullptr && describe_user(*current) == wanted) continue;
     if (const auto last = before.find(name); last != before.end() && last->second == wanted) {
       reread.kept.push_back(name);
       continue;
@@ -89,7 +89,7 @@ Users::Reread Users::take_changed(DeclaredUsers declared) {
     // If only `requirepass` was edited, change the password and keep the other rules, as CONFIG SET does.
     const bool is_by_requirepass = name == kDefaultUserName && !declared.names_default;
     if (is_by_requirepass && without_passwords(before.at(name)) == without_passwords(wanted)) {
-      User changed = *holds;
+      User changed = *current;
       changed.digests = user.digests;
       changed.takes_any_password = user.takes_any_password;
       put(std::move(changed));

@@ -14,7 +14,7 @@ namespace skein {
 namespace {
 
 using CallWords = std::span<const std::string_view>;
-using Lack = Verdict::Lack;
+using Denied = Verdict::Denied;
 
 bool matches(const KeyPattern& pattern, std::string_view key) {
   // As in Redis, wildcards in an ACL pattern do not match the empty key.
@@ -57,24 +57,24 @@ bool allows_command(const Selector& selector, const Command& command, CallWords 
          });
 }
 
-Verdict lacking(Lack lack, std::size_t position) { return {lack, static_cast<std::uint32_t>(position)}; }
+Verdict denial(Denied denied, std::size_t position) { return {denied, static_cast<std::uint32_t>(position)}; }
 
-Verdict judge_by_selector(const Selector& selector, const Command& command, CallWords arguments,
-                          std::span<const FoundKey> keys, const FoundChannels& channels) {
-  if (!allows_command(selector, command, arguments)) return lacking(Lack::kCommand, 0);
+Verdict check_selector(const Selector& selector, const Command& command, CallWords arguments,
+                       std::span<const FoundKey> keys, const FoundChannels& channels) {
+  if (!allows_command(selector, command, arguments)) return denial(Denied::kCommand, 0);
   for (const FoundKey& key : keys) {
-    if (!allows_key(selector, arguments[key.position], key.use)) return lacking(Lack::kKey, key.position);
+    if (!allows_key(selector, arguments[key.position], key.use)) return denial(Denied::kKey, key.position);
   }
   for (const std::string_view& channel : channels.names) {
     if (!allows_channel(selector, channel, channels.are_patterns))
-      return lacking(Lack::kChannel, static_cast<std::size_t>(&channel - arguments.data()));
+      return denial(Denied::kChannel, static_cast<std::size_t>(&channel - arguments.data()));
   }
   return {};
 }
 
-// Kept out of line so that the fast path of judge_call() does not set up this function's stack frame.
-[[gnu::noinline]] Verdict judge_by_selectors(std::span<const Selector> selectors, const Command& command,
-                                             CallWords arguments) {
+// Kept out of line so that the fast path of check_permissions() does not set up this function's stack frame.
+[[gnu::noinline]] Verdict check_selectors(std::span<const Selector> selectors, const Command& command,
+                                          CallWords arguments) {
   std::vector<FoundKey> keys;
   FoundChannels channels;
   if (command.takes(arguments.size())) {
@@ -86,9 +86,9 @@ Verdict judge_by_selector(const Selector& selector, const Command& command, Call
   }
   Verdict farthest;
   for (const Selector& selector : selectors) {
-    const Verdict verdict = judge_by_selector(selector, command, arguments, keys, channels);
+    const Verdict verdict = check_selector(selector, command, arguments, keys, channels);
     if (verdict.allows()) return verdict;
-    if (std::tie(verdict.lack, verdict.position) > std::tie(farthest.lack, farthest.position))
+    if (std::tie(verdict.denied, verdict.position) > std::tie(farthest.denied, farthest.position))
       farthest = verdict;
   }
   return farthest;
@@ -102,7 +102,7 @@ bool reads_all_keys(const Selector& selector) {
 
 }  // namespace
 
-Verdict judge_call(const User& user, const Command& command, CallWords arguments) {
+Verdict check_permissions(const User& user, const Command& command, CallWords arguments) {
   // Fast path for single-key commands: skip key extraction if the user has every permission that the command
   // could need (for SET, that includes read access for its GET option).
   if (command.single_key && command.first_key < arguments.size() &&
@@ -113,12 +113,12 @@ Verdict judge_call(const User& user, const Command& command, CallWords arguments
         return {};
     }
   }
-  return judge_by_selectors(user.selectors, command, arguments);
+  return check_selectors(user.selectors, command, arguments);
 }
 
 bool may_read_any_key_in(const User& user, const Command& command, CallWords arguments) {
   return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
-    return reads_all_keys(selector) && judge_by_selectors({&selector, 1}, command, arguments).allows();
+    return reads_all_keys(selector) && check_selectors({&selector, 1}, command, arguments).allows();
   });
 }
 
@@ -128,21 +128,21 @@ bool may_read_key(const User& user, std::string_view key) {
   });
 }
 
-bool may_listen(const User& user, std::string_view channel, bool is_pattern) {
+bool may_subscribe(const User& user, std::string_view channel, bool is_pattern) {
   return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
     return allows_channel(selector, channel, is_pattern);
   });
 }
 
 std::string_view object_of(Verdict refusal, const Command& command, CallWords arguments) {
-  return refusal.lack == Lack::kCommand ? std::string_view(command.name) : arguments[refusal.position];
+  return refusal.denied == Denied::kCommand ? std::string_view(command.name) : arguments[refusal.position];
 }
 
 std::string describe_denial(const DenialTexts& texts, Verdict refusal, const User& user,
                             const Command& command, CallWords arguments) {
-  const std::string_view text = refusal.lack == Lack::kCommand ? texts.command
-                                : refusal.lack == Lack::kKey   ? texts.key
-                                                               : texts.channel;
+  const std::string_view text = refusal.denied == Denied::kCommand ? texts.command
+                                : refusal.denied == Denied::kKey   ? texts.key
+                                                                   : texts.channel;
   const std::string_view object = object_of(refusal, command, arguments);
   return fmt::format(fmt::runtime(text), user.name, object.substr(0, object.find('\0')));
 }
@@ -151,9 +151,9 @@ std::string refusal_in_transaction(Verdict refusal) {
   return fmt::format(
       "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is "
       "no longer allowed for the following reason: no permission to {}",
-      refusal.lack == Lack::kCommand ? "execute the command or subcommand"
-      : refusal.lack == Lack::kKey   ? "touch the specified keys"
-                                     : "access one of the channels used as arguments");
+      refusal.denied == Denied::kCommand ? "execute the command or subcommand"
+      : refusal.denied == Denied::kKey   ? "touch the specified keys"
+                                         : "access one of the channels used as arguments");
 }
 
 }  // namespace skein

@@ -10,7 +10,7 @@ namespace skein {
 namespace {
 
 // Timeouts are capped at 100 years so that the deadline cannot overflow the monotonic clock.
-constexpr milliseconds kLongest = std::chrono::hours{24 * 365 * 100};
+constexpr milliseconds kMaxBlockTimeout = std::chrono::hours{24 * 365 * 100};
 
 // Replies with an error if the deadline would not fit in 64 bits of Unix time.
 bool refuses_as_overflow(Call& call, long double millis) {
@@ -35,7 +35,7 @@ std::optional<MonoTime> read_timeout(Call& call, std::size_t position) {
     return std::nullopt;
   }
   if (wanted == 0) return MonoTime{};
-  const long double longest = static_cast<long double>(kLongest.count());
+  const long double longest = static_cast<long double>(kMaxBlockTimeout.count());
   return call.now.mono + milliseconds{static_cast<std::int64_t>(std::min(wanted, longest))};
 }
 
@@ -47,7 +47,7 @@ std::optional<MonoTime> read_timeout_millis(Call& call, std::size_t position) {
     return std::nullopt;
   }
   if (refuses_as_overflow(call, static_cast<long double>(*given))) return std::nullopt;
-  return *given == 0 ? MonoTime{} : call.now.mono + std::min(milliseconds{*given}, kLongest);
+  return *given == 0 ? MonoTime{} : call.now.mono + std::min(milliseconds{*given}, kMaxBlockTimeout);
 }
 
 std::optional<const Entry*> find_wanted(Call& call, const KeyRef& key, ValueType type) {
@@ -64,17 +64,17 @@ SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::st
     call.reply.null_array();
     return nullptr;
   }
-  std::vector<DbKey> places;
+  std::vector<DbKey> db_keys;
   for (const std::string_view key : keys)
-    places.push_back({call.session.db, std::string(key), call.db().ref(key).hash});
+    db_keys.push_back({call.session.db, std::string(key), call.db().ref(key).hash});
   SuspendedCall& wait = call.suspend(SuspendReason::kKeys);
-  call.node.waiting.wait_for(wait, {call.keyspace, type, loss, std::move(places)});
+  call.node.waiting.wait_for(wait, {call.keyspace, type, loss, std::move(db_keys)});
   call.node.waiting.limit(wait, until, [](ReplyWriter& reply) { reply.null_array(); });
   return &wait;
 }
 
-std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at, std::string_view first_end,
-                                             std::string_view second_end) {
+std::optional<MultiPopOptions> read_multi_pop_options(Call& call, std::size_t at, std::string_view first_end,
+                                                      std::string_view second_end) {
   const auto refuse = [&](std::string_view error) {
     call.reply.error(error);
     return std::nullopt;
@@ -82,19 +82,19 @@ std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at, std::st
   const auto keys = parse_int64(call.arg(at));
   if (!keys || *keys < 1) return refuse(errors::kNoKeys);
   if (static_cast<std::size_t>(*keys) >= call.size() - at - 1) return refuse(errors::kSyntax);
-  MultiPopOptions wish{.first_key = at + 1, .keys = static_cast<std::size_t>(*keys)};
-  const std::size_t end = wish.first_key + wish.keys;
-  wish.is_second_end = call.is_word(end, second_end);
-  if (!wish.is_second_end && !call.is_word(end, first_end)) return refuse(errors::kSyntax);
+  MultiPopOptions options{.first_key = at + 1, .keys = static_cast<std::size_t>(*keys)};
+  const std::size_t end = options.first_key + options.keys;
+  options.is_second_end = call.is_word(end, second_end);
+  if (!options.is_second_end && !call.is_word(end, first_end)) return refuse(errors::kSyntax);
   bool is_counted = false;
   for (std::size_t i = end + 1; i < call.size(); i += 2) {
     if (is_counted || i + 1 == call.size() || !call.is_word(i, "count")) return refuse(errors::kSyntax);
     const auto count = parse_int64(call.arg(i + 1));
     if (!count || *count < 1) return refuse(errors::kNoCount);
-    wish.count = static_cast<std::size_t>(*count);
+    options.count = static_cast<std::size_t>(*count);
     is_counted = true;
   }
-  return wish;
+  return options;
 }
 
 }  // namespace skein

@@ -10,12 +10,12 @@
 
 namespace skein {
 
-bool is_odd_number(std::string_view number) {
+bool is_nonstandard_float(std::string_view number) {
   return number.empty() ||
          std::any_of(number.begin(), number.end(), [](char c) { return c <= ' ' || c == 'x' || c == 'X'; });
 }
 
-void OddNumbers::propagate_in_decimal(Call& call) const {
+void NonstandardFloats::propagate_in_decimal(Call& call) const {
   std::vector<std::string> texts(call.arguments.begin(), call.arguments.end());
   texts[0] = call.command.spec->name;
   for (const std::size_t position : positions_) {

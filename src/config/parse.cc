@@ -69,7 +69,7 @@ class Loader {
   Result<LoadedConfig> finish(std::string_view file_text) {
     if (sentinel_) leave_out_data();
     auto counting =
-        counting_user_lines(std::move(loaded_.user_lines), file_text, loaded_.config->requirepass);
+        effective_user_lines(std::move(loaded_.user_lines), file_text, loaded_.config->requirepass);
     loaded_.user_lines = std::move(counting.lines);
     loaded_.warnings.insert(loaded_.warnings.end(), counting.warnings.begin(), counting.warnings.end());
     if (auto result = read_user_file(); !result) return result.error();

@@ -14,14 +14,14 @@ namespace {
 // Merges an edit of client-output-buffer-limit into the running value. Only the client classes that were
 // edited in the file change.
 std::string merge_output_limits(const std::string& before, const std::string& wanted,
-                                const std::string& holds) {
+                                const std::string& current) {
   constexpr std::size_t kWordsOfClass = 4;
   const auto words_of = [](const std::string& text) {
     return split_words(text).value_or(std::vector<std::string>{});
   };
   const std::vector<std::string> old_words = words_of(before);
   const std::vector<std::string> new_words = words_of(wanted);
-  std::vector<std::string> merged = words_of(holds);
+  std::vector<std::string> merged = words_of(current);
   for (std::size_t i = 0; i < merged.size(); i += kWordsOfClass) {
     const auto line = std::span(new_words).subspan(i, kWordsOfClass);
     if (!std::ranges::equal(line, std::span(old_words).subspan(i, kWordsOfClass)))
@@ -66,10 +66,10 @@ std::string ReloadReport::text() const {
   return text;
 }
 
-ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const Config& in_force,
+ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const Config& running,
                        bool may_set_protected) {
   ReloadPlan plan{.next_as_read = now.config};
-  const Config given = configured_values(in_force);
+  const Config given = configured_values(running);
   const auto is_edited = [&](const Directive& row) {
     const std::string wanted = now.config.text(row);
     return wanted != given.text(row) && wanted != last.config.text(row);
@@ -87,10 +87,10 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     if (!row.has_value()) continue;
     const std::string wanted = now.config.text(row);
     const std::string before = last.config.text(row);
-    const std::string holds = given.text(row);
+    const std::string current = given.text(row);
     const std::string next =
-        row.name == "client-output-buffer-limit" ? merge_output_limits(before, wanted, holds) : wanted;
-    const bool is_to_change = next != holds && wanted != before;
+        row.name == "client-output-buffer-limit" ? merge_output_limits(before, wanted, current) : wanted;
+    const bool is_to_change = next != current && wanted != before;
     const bool is_deferred =
         defers_aof && (row.name == "appendonly" || (row.name == "save" && wanted.empty()));
     if (is_to_change && is_settable(row) && !is_deferred) {
@@ -101,26 +101,26 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     }
     if (is_to_change) {
       plan.report.need_restart.emplace_back(row.name);
-      plan.pending.push_back({&row, wanted, holds});
+      plan.pending.push_back({&row, wanted, current});
       restore_value(plan.next_as_read, row, before);
-    } else if (wanted != holds) {
+    } else if (wanted != current) {
       plan.report.kept.emplace_back(row.name);
     }
-    if (row.is(kNamesFile) && !holds.empty())
-      plan.to_set.insert(plan.to_set.end(), {std::string(row.name), holds});
+    if (row.is(kNamesFile) && !current.empty())
+      plan.to_set.insert(plan.to_set.end(), {std::string(row.name), current});
   }
   const auto is_same = [](const RenamedCommand& a, const RenamedCommand& b) {
     return a.from == b.from && a.to == b.to;
   };
   if (!std::ranges::equal(last.renamed_commands, now.renamed_commands, is_same))
     plan.report.need_restart.emplace_back("rename-command");
-  plan.report.data_warning = moved_data_warning(plan.pending, in_force);
+  plan.report.data_warning = moved_data_warning(plan.pending, running);
   return plan;
 }
 
-RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk, const Config& in_force) {
+RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk, const Config& running) {
   if (on_disk != nullptr && !refuse_emptied_files(last, *on_disk)) on_disk = nullptr;
-  RewritePlan plan{.to_write = configured_values(in_force)};
+  RewritePlan plan{.to_write = configured_values(running)};
   for (PendingEdit edit : last.pending) {
     // The operator may have corrected or reverted the edit since the reload.
     if (on_disk != nullptr) edit.value = on_disk->config.text(*edit.row);
@@ -145,12 +145,12 @@ void record_rewrite(ConfigAsRead& last, LoadedConfig rewritten, std::vector<Pend
   for (const PendingEdit& edit : last.pending) restore_value(last.config, *edit.row, edit.running_value);
 }
 
-std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Config& in_force) {
+std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Config& running) {
   std::vector<std::string_view> names;
   for (const PendingEdit& edit : pending) {
     const std::string_view name = edit.row->name;
-    if (name == "dir" || name == "dbfilename" || (in_force->appendonly && is_part_of_aof_path(*edit.row)) ||
-        (in_force->cluster_enabled && name == "cluster-config-file"))
+    if (name == "dir" || name == "dbfilename" || (running->appendonly && is_part_of_aof_path(*edit.row)) ||
+        (running->cluster_enabled && name == "cluster-config-file"))
       names.push_back(name);
   }
   if (names.empty()) return {};

@@ -32,7 +32,7 @@ bool is_plain(const std::string& word) {
 
 // Returns whether a global option has its default value. Such a line is never added to the file, but an
 // existing one is preserved, as redis-sentinel does.
-bool holds_by_default(const std::pair<std::string, std::string>& setting) {
+bool has_default_value(const std::pair<std::string, std::string>& setting) {
   const std::pair<std::string, std::string> defaults[] = {{"deny-scripts-reconfig", "yes"},
                                                           {"resolve-hostnames", "no"},
                                                           {"announce-hostnames", "no"}};
@@ -117,7 +117,7 @@ class Changes {
 };
 
 // Returns whether the directive holds discovered state that becomes stale if the primary's address is edited.
-bool is_of_place(const Statement& statement) {
+bool depends_on_address(const Statement& statement) {
   return equals_ignore_case(statement[0], "config-epoch") ||
          equals_ignore_case(statement[0], "known-replica") || is_own(statement);
 }
@@ -154,7 +154,7 @@ Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
     }
   }
   std::erase_if(merged, [&](const Statement& statement) {
-    return is_of_place(statement) && moved.contains(shard_of(statement));
+    return depends_on_address(statement) && moved.contains(shard_of(statement));
   });
   for (const Statement& statement : given) {
     if (changes.has(statement) && !(is_monitor(statement) && changes.new_quorum(statement)))
@@ -195,7 +195,7 @@ std::string rewrite_sentinel_lines(std::string_view old_text, const std::vector<
     if (found != wanted.end() && !found->second.empty()) {
       put(*found->second.front());
     } else if (statement->size() == 2 &&
-               holds_by_default({to_lower(statement->front()), to_lower(statement->back())})) {
+               has_default_value({to_lower(statement->front()), to_lower(statement->back())})) {
       text.append(line).push_back('\n');
     }
   }

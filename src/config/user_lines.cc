@@ -31,15 +31,15 @@ bool has_digest(std::span<const std::string> rules) {
 bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
                                  std::string_view requirepass) {
   if (name != "default") return false;
-  constexpr std::array<std::string_view, 7> kAnyway{"on",     "nopass", "sanitize-payload", "~*", "&*",
-                                                    "alldbs", "+@all"};
-  const auto holds_anyway = [&](const std::string& rule) {
-    return std::ranges::find(kAnyway, rule) != kAnyway.end() ||
+  constexpr std::array<std::string_view, 7> kDefaultRules{"on",     "nopass", "sanitize-payload", "~*", "&*",
+                                                          "alldbs", "+@all"};
+  const auto is_default_rule = [&](const std::string& rule) {
+    return std::ranges::find(kDefaultRules, rule) != kDefaultRules.end() ||
            (!requirepass.empty() && rule == "#" + sha256_hex(requirepass));
   };
   const auto has = [&](std::string_view rule) { return std::ranges::find(rules, rule) != rules.end(); };
   return has("on") && has("~*") && has("+@all") && (has("nopass") || !requirepass.empty()) &&
-         std::ranges::all_of(rules, holds_anyway);
+         std::ranges::all_of(rules, is_default_rule);
 }
 
 std::string comment_about(std::string_view name) { return fmt::format("{}{} ", kInsteadOfUser, quote(name)); }
@@ -108,8 +108,8 @@ std::string replace_user_lines(std::string_view old_text, InPlaceOf&& in_place_o
 
 }  // namespace
 
-CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_view file_text,
-                                      std::string_view requirepass) {
+EffectiveUserLines effective_user_lines(std::vector<UserLine> lines, std::string_view file_text,
+                                        std::string_view requirepass) {
   std::vector<ConfigNotice> warnings;
   std::erase_if(lines, [&](const UserLine& line) {
     const auto rules = std::span(line.words).subspan(1);
@@ -121,17 +121,18 @@ CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_v
     }
     return true;
   });
-  const auto says = [&](const std::string& comment) {
+  const auto has_comment = [&](const std::string& comment) {
     return file_text.find(comment) != std::string_view::npos;
   };
-  if (!says(std::string(kInsteadOfUser))) return {std::move(lines), std::move(warnings)};
-  std::erase_if(lines,
-                [&](const UserLine& line) { return line.is_elsewhere && says(comment_against(line)); });
+  if (!has_comment(std::string(kInsteadOfUser))) return {std::move(lines), std::move(warnings)};
+  std::erase_if(lines, [&](const UserLine& line) {
+    return line.is_elsewhere && has_comment(comment_against(line));
+  });
   // If an overridden line in an included file or on the command line has been edited since CONFIG REWRITE,
   // the edit takes precedence over the saved rules.
   std::set<std::string> edited;
   for (const UserLine& line : lines) {
-    if (!line.is_elsewhere || !says(comment_about(line.name()))) continue;
+    if (!line.is_elsewhere || !has_comment(comment_about(line.name()))) continue;
     edited.insert(line.name());
     warnings.push_back(
         {line.origin,

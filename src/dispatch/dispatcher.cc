@@ -98,7 +98,7 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   if (shut != 0 || copies_much) {
     if ((shut & gate::kReplyMode) != 0) session.begin_reply();
     if ((shut & gate::kOneShot) != 0) session.asked_again = false;
-    if ((shut & gate::kRights) != 0 && judge_call(*session.user, *command, request.arguments).allows())
+    if ((shut & gate::kRights) != 0 && check_permissions(*session.user, *command, request.arguments).allows())
       shut &= ~std::uint32_t{gate::kRights};
     // In a cluster nearly every call has one key in a slot served here.
     bool plain = !copies_much && (shut == 0 || ((shut & ~std::uint32_t{gate::kFlight}) == gate::kCluster &&
@@ -121,13 +121,13 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
       }
     }
   }
-  const bool one_shot = (shut & (gate::kOneShot | gate::kReplyMode | gate::kListens)) != 0;
-  if ((shut & gate::kListens) != 0) [[unlikely]]
+  const bool one_shot = (shut & (gate::kOneShot | gate::kReplyMode | gate::kReceivesPushes)) != 0;
+  if ((shut & gate::kReceivesPushes) != 0) [[unlikely]]
     session.hold_pushes();
   const Dispatched result =
       run(session, request, {CallOrigin::kClient, nullptr, session.writer(), effects_, parts_.facts.now});
   if (one_shot) [[unlikely]] {
-    if ((shut & gate::kListens) != 0) session.release_pushes();
+    if ((shut & gate::kReceivesPushes) != 0) session.release_pushes();
     const bool goes_on =
         session.suspended != nullptr && session.suspended->reason == SuspendReason::kRunsLong;
     if ((shut & gate::kOneShot) != 0 && !goes_on) session.end_asking();

@@ -25,14 +25,14 @@ constexpr ShutGate kRefusals[] = {
     {gate::kDisk, errors::kSnapshotsFail},
     {gate::kFewReplicas, errors::kFewReplicas},
     {gate::kReadOnly, errors::kReadOnlyReplica},
-    {gate::kListens, {}},  // worded for the command
+    {gate::kReceivesPushes, {}},  // worded for the command
     {gate::kStale, errors::kMasterDown},
     {gate::kLoading, errors::kLoading},
 };
 
 // In RESP2 nothing tells a message from a reply.
-bool may_run_while_listening(const Session& session, const Command& command) {
-  return command.traits.runs_while_listening || session.protocol() != 2 || session.subscriptions == nullptr;
+bool may_run_while_subscribed(const Session& session, const Command& command) {
+  return command.traits.runs_while_subscribed || session.protocol() != 2 || session.subscriptions == nullptr;
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   }
   // Still shut: the user may not make this call.
   if ((shut & gate::kRights) != 0) {
-    const Verdict verdict = judge_call(*session.user, command, request.arguments);
+    const Verdict verdict = check_permissions(*session.user, command, request.arguments);
     node_->access.note(session, {verdict, command, request.arguments}, parts_.facts.now);
     return refuse(describe_denial(node_->settings.compat().denial_for_client, verdict, *session.user, command,
                                   request.arguments));
@@ -106,8 +106,8 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   for (const auto& [which, error] : kRefusals) {
     if ((shut & which) == 0) continue;
     if (which == gate::kMemory && has_room(bytes_to_take(session, request))) continue;
-    if (which == gate::kListens) {
-      if (may_run_while_listening(session, command)) continue;
+    if (which == gate::kReceivesPushes) {
+      if (may_run_while_subscribed(session, command)) continue;
       return refuse(fmt::format(
           "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
           "allowed in this context",

@@ -41,11 +41,11 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   dispatcher_.parts_.stats.nested_ticks += dispatcher_.ticks_ - before;
 }
 
-bool NestedCalls::refuses_by_rights(const Command& command, std::span<const std::string_view> arguments) {
+bool NestedCalls::reject_if_denied(const Command& command, std::span<const std::string_view> arguments) {
   const Session& session = caller_.session;
   if (!session.shuts(gate::kRights)) [[likely]]
     return false;
-  const Verdict verdict = judge_call(*session.user, command, arguments);
+  const Verdict verdict = check_permissions(*session.user, command, arguments);
   if (verdict.allows()) return false;
   caller_.node.access.note(session, {verdict, command, arguments}, caller_.now);
   caller_.reply.error(refusal_in_transaction(verdict));
@@ -66,7 +66,7 @@ void run_transaction(Dispatcher& dispatcher, Call& exec) {
     std::vector<std::string_view> words;
     for (const OwnedCall& call : calls) {
       words.assign(call.arguments.begin(), call.arguments.end());
-      if (!nested.refuses_by_rights(*call.command, words)) nested.run(*call.command, words);
+      if (!nested.reject_if_denied(*call.command, words)) nested.run(*call.command, words);
     }
   }
   session.end_transaction();

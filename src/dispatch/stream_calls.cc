@@ -13,7 +13,7 @@ namespace skein {
 
 namespace {
 
-bool is_for_what_keys_hold(const FailedCall& failed) {
+bool is_caused_by_data(const FailedCall& failed) {
   const std::string_view error = failed.error;
   const auto is_among = [&](std::span<const std::string_view> known) {
     return std::ranges::any_of(known, [&](std::string_view text) { return error.starts_with(text); });
@@ -29,7 +29,7 @@ bool is_for_what_keys_hold(const FailedCall& failed) {
 
 }  // namespace
 
-bool is_passed_over(std::span<const std::string_view> words) {
+bool is_ignored_in_stream(std::span<const std::string_view> words) {
   const auto is_at = [&](std::size_t at, std::initializer_list<std::string_view> known) {
     return at < words.size() && std::ranges::any_of(known, [&](std::string_view word) {
              return equals_ignore_case(words[at], word);
@@ -50,7 +50,7 @@ bool names_producer(const Prepared& request) {
          std::any_of(words.begin() + 2, words.end() - 4, is_option);
 }
 
-std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
+std::string refuse_in_stream(const Prepared& request, std::string_view error_suffix) {
   const Command* command = request.command;
   if (command == nullptr) return fmt::format("unknown command {}", quote(request.arguments[0].substr(0, 64)));
   if (!command->takes(request.arguments.size()))
@@ -59,17 +59,18 @@ std::string refuse_in_stream(const Prepared& request, std::string_view nobody) {
   // commands (DEBUG, CONFIG, REPLICAOF) are never propagated, and would bypass their access checks here.
   const bool is_administrators =
       command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.is_for_replicas;
-  if (command->is(flag::kNoMulti) || is_administrators) return fmt::format("'{}', {}", command->name, nobody);
+  if (command->is(flag::kNoMulti) || is_administrators)
+    return fmt::format("'{}', {}", command->name, error_suffix);
   return {};
 }
 
-FailureVerdict judge_failure(const FailedCall& failed) {
+FailureVerdict classify_failure(const FailedCall& failed) {
   const Command& command = *failed.command;
   if (command.traits.runs_script)
     return failed.error.starts_with("NOSCRIPT") ? FailureVerdict::kDataDiffer : FailureVerdict::kHarmless;
   if (command.traits.is_for_replicas) return FailureVerdict::kHarmless;
   if (command.is(flag::kWrite))
-    return is_for_what_keys_hold(failed) ? FailureVerdict::kDataDiffer : FailureVerdict::kNotUnderstood;
+    return is_caused_by_data(failed) ? FailureVerdict::kDataDiffer : FailureVerdict::kNotUnderstood;
   // A failed SELECT is not harmless, because the following writes would go to the wrong database.
   return command.changes_connection ? FailureVerdict::kNotUnderstood : FailureVerdict::kHarmless;
 }

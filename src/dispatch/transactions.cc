@@ -12,11 +12,11 @@ void queue_in_transaction(Session& session, const Command& command,
   Transaction& transaction = *session.transaction;
   // Do not store the command if EXEC is already certain to fail.
   if (!transaction.refused && !session.dirty_watch) {
-    const std::size_t had_room = transaction.calls.capacity();
+    const std::size_t old_capacity = transaction.calls.capacity();
     OwnedCall& call = transaction.calls.emplace_back();
     call.command = &command;
     call.arguments.assign(arguments.begin(), arguments.end());
-    transaction.memory += (transaction.calls.capacity() - had_room) * sizeof(OwnedCall) + call.memory();
+    transaction.memory += (transaction.calls.capacity() - old_capacity) * sizeof(OwnedCall) + call.memory();
     std::size_t bytes = 0;
     for (const auto& argument : call.arguments) bytes += argument.size();
     transaction.bytes += bytes;

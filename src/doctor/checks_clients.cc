@@ -18,11 +18,11 @@ std::optional<Problem> full_of_clients(const NodeCondition& node) {
 }
 
 std::optional<Problem> other_hosts_refused(const NodeCondition& node) {
-  if (node.strangers_refused == 0) return std::nullopt;
+  if (node.protected_mode_refusals == 0) return std::nullopt;
   return Problem{
       fmt::format("{} connections from other hosts were refused (DENIED): protected-mode is on and no "
                   "password is set",
-                  node.strangers_refused),
+                  node.protected_mode_refusals),
       "CONFIG SET requirepass and masterauth; or CONFIG SET protected-mode no if only trusted hosts can "
       "reach this port"};
 }

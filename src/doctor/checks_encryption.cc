@@ -92,7 +92,7 @@ std::optional<Problem> plain_bus_accepted(const NodeCondition& node) {
 std::string name_refusals(const NodeCondition& node) {
   std::vector<std::string> each;
   each.reserve(node.refused_links.size());
-  for (const auto& [place, why] : node.refused_links) each.push_back(fmt::format("{} ({})", place, why));
+  for (const auto& [address, why] : node.refused_links) each.push_back(fmt::format("{} ({})", address, why));
   return list_some(each);
 }
 

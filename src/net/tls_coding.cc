@@ -113,7 +113,7 @@ std::size_t TlsCoding::decode(std::string_view received, std::span<char> into) {
 }
 
 bool TlsCoding::encode(std::string_view piece, std::string& coded) {
-  if (piece.size() > kRecordContent || session_->seal(piece, coded)) return false;
+  if (piece.size() > kRecordContent || session_->encrypt(piece, coded)) return false;
   unreported_ = piece.size();
   return true;
 }
@@ -129,7 +129,7 @@ std::size_t TlsCoding::decrypt_records(std::string_view& ciphertext, std::span<c
     const std::size_t size = session_->has_rest_of_record() ? 0 : whole_record(ciphertext);
     if (size == 0 && !session_->has_rest_of_record()) break;
     const std::string_view record = ciphertext.substr(0, size);
-    const TlsSession::Opened opened = session_->open(record, into.subspan(got), unsent_);
+    const TlsSession::Decrypted opened = session_->decrypt(record, into.subspan(got), unsent_);
     ciphertext.remove_prefix(size);
     got += opened.bytes;
     recent_bytes_ += opened.bytes;
@@ -186,7 +186,7 @@ std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_vie
     memory.ciphertext.clear();
     while (unreported_ < kEncryptBatch && written + unreported_ < offered) {
       const std::string_view content = contents.next(memory.gathered);
-      if (const std::error_code failed = session_->seal(content, memory.ciphertext)) {
+      if (const std::error_code failed = session_->encrypt(content, memory.ciphertext)) {
         error = failed;
         return 0;
       }
@@ -204,7 +204,7 @@ std::size_t TlsCoding::write(ByteStream& stream, std::span<const std::string_vie
 // Sends close_notify without blocking. Without it, clients treat the disconnect as a truncation attack.
 void TlsCoding::end(ByteStream& stream) {
   if (unreported_ != 0) return;
-  session_->say_end(unsent_);
+  session_->send_close_notify(unsent_);
   asio::error_code ignored;
   if (!unsent_.empty()) send_unsent(stream, ignored);
 }

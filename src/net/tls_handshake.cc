@@ -55,11 +55,11 @@ bool Handshake::receive() {
 
 void Handshake::compute() {
   if (!has_begun())
-    session_ = is_outgoing() ? TlsSession::call(*context_, options_.host)
+    session_ = is_outgoing() ? TlsSession::connect(*context_, options_.host)
                              : TlsSession::accept(*context_, options_.proof);
   if (!has_begun()) return fail("OpenSSL could not create a session");
   std::string_view rest = received_;
-  const Result<bool> done = session_->shake_hands(rest, unsent_);
+  const Result<bool> done = session_->handshake(rest, unsent_);
   if (!done) return fail(done.error().message());
   std::string(rest).swap(received_);
   is_computed_ = *done;

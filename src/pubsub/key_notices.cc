@@ -11,14 +11,14 @@ namespace skein {
 
 namespace {
 
-struct Notice {
+struct Notification {
   KeyEvent event;
-  std::uint32_t notice_class;
+  std::uint32_t notify_class;
   std::string_view name;
 };
 
 // This table is indexed by KeyEvent, so its rows must follow the order of that enum.
-constexpr Notice kNotices[] = {
+constexpr Notification kNotifications[] = {
     {KeyEvent::kSet, kNotifyString, "set"},
     {KeyEvent::kIncrby, kNotifyString, "incrby"},
     {KeyEvent::kIncrbyfloat, kNotifyString, "incrbyfloat"},
@@ -89,8 +89,8 @@ constexpr Notice kNotices[] = {
 };
 
 constexpr bool is_in_order() {
-  for (std::size_t i = 0; i < std::size(kNotices); ++i) {
-    if (static_cast<std::size_t>(kNotices[i].event) != i) return false;
+  for (std::size_t i = 0; i < std::size(kNotifications); ++i) {
+    if (static_cast<std::size_t>(kNotifications[i].event) != i) return false;
   }
   return true;
 }
@@ -98,32 +98,32 @@ static_assert(is_in_order());
 
 }  // namespace
 
-void KeyNotices::set(std::uint32_t classes) {
+void KeyspaceNotifier::set(std::uint32_t classes) {
   classes_ = classes;
   KeyEvents::Mask wanted = 0;
-  for (const Notice& notice : kNotices) {
-    if ((classes & notice.notice_class) != 0) wanted |= KeyEvents::only(notice.event);
+  for (const Notification& notification : kNotifications) {
+    if ((classes & notification.notify_class) != 0) wanted |= KeyEvents::only(notification.event);
   }
   const bool has_channels = (classes & (kNotifyKeyspace | kNotifyKeyevent)) != 0;
   wanted != 0 && has_channels ? events_.listen(*this, wanted) : events_.stop(*this);
 }
 
-void KeyNotices::on_changed(const KeyChange& change) {
+void KeyspaceNotifier::on_changed(const KeyChange& change) {
   // Skip building the notification if there are no local or remote subscribers.
-  const bool is_heard_elsewhere = elsewhere_ != nullptr && elsewhere_->has_listeners();
-  if (is_silent_ || (!channels_.has_listeners() && !is_heard_elsewhere)) return;
+  const bool has_remote_subscribers = forwarder_ != nullptr && forwarder_->has_subscribers();
+  if (is_silent_ || (!channels_.has_subscribers() && !has_remote_subscribers)) return;
   if (hidden_ != nullptr && hidden_->has(change.key.slot)) return;
-  const Notice& notice = kNotices[static_cast<std::size_t>(change.event)];
-  const auto tell = [&](std::string_view kind, std::string_view about, std::string_view message) {
+  const Notification& notification = kNotifications[static_cast<std::size_t>(change.event)];
+  const auto publish = [&](std::string_view kind, std::string_view about, std::string_view message) {
     channel_ = kind;
     channel_ += Digits(change.db);
     channel_ += "__:";
     channel_ += about;
     channels_.publish(channel_, message);
-    if (is_heard_elsewhere) elsewhere_->tell(channel_, message);
+    if (has_remote_subscribers) forwarder_->forward(channel_, message);
   };
-  if ((classes_ & kNotifyKeyspace) != 0) tell("__keyspace@", change.key.bytes, notice.name);
-  if ((classes_ & kNotifyKeyevent) != 0) tell("__keyevent@", notice.name, change.key.bytes);
+  if ((classes_ & kNotifyKeyspace) != 0) publish("__keyspace@", change.key.bytes, notification.name);
+  if ((classes_ & kNotifyKeyevent) != 0) publish("__keyevent@", notification.name, change.key.bytes);
 }
 
 }  // namespace skein

@@ -22,7 +22,7 @@ std::string shown_address(const Session& session) {
 
 void Monitors::add(Session& session) {
   session.is_monitor = true;
-  session.judge_listening();
+  session.update_push_gate();
   sessions_.push_back(&session);
   calls_.listen(*this);
 }
@@ -30,7 +30,7 @@ void Monitors::add(Session& session) {
 void Monitors::forget(Session& session) {
   if (!session.is_monitor) return;
   session.is_monitor = false;
-  session.judge_listening();
+  session.update_push_gate();
   std::erase(sessions_, &session);
   if (sessions_.empty()) calls_.stop(*this);
 }

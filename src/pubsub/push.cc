@@ -13,7 +13,7 @@ namespace {
 
 // The size of a shared message buffer, enough for a typical pipeline of messages. A slow subscriber can pin a
 // whole buffer with one pending message, but its socket buffer already holds more than that.
-constexpr std::size_t kRoom = 32 * 1024 - 1;
+constexpr std::size_t kPushBufferSize = 32 * 1024 - 1;
 
 void append_number(std::string& to, char kind, std::size_t value) {
   to += kind;
@@ -22,31 +22,31 @@ void append_number(std::string& to, char kind, std::size_t value) {
 }
 
 // Returns an upper bound on the size of the message in RESP.
-std::size_t size_of(std::initializer_list<std::string_view> words) {
+std::size_t size_of(std::initializer_list<std::string_view> elements) {
   constexpr std::size_t kHead = 24;
   std::size_t size = kHead;
-  for (const std::string_view word : words) size += kHead + word.size();
+  for (const std::string_view word : elements) size += kHead + word.size();
   return size;
 }
 
 }  // namespace
 
-Pushes::Place Pushes::write(std::size_t form, std::initializer_list<std::string_view> words) {
-  const std::size_t size = size_of(words);
+Pushes::Encoded Pushes::write(std::size_t form, std::initializer_list<std::string_view> elements) {
+  const std::size_t size = size_of(elements);
   SharedText text = recent_[form];
   // If only `recent_` and `text` reference the buffer, all its messages have been sent and it can be reused.
   if (text.users() == 2) text.writable().clear();
   if (text.spare_capacity() < size) {
     std::string bytes;
-    bytes.reserve(std::max(size, kRoom));
+    bytes.reserve(std::max(size, kPushBufferSize));
     text = SharedText(std::move(bytes));
     // Do not keep an oversized buffer for reuse, so that it is freed as soon as its message is sent.
-    if (size <= kRoom) recent_[form] = text;
+    if (size <= kPushBufferSize) recent_[form] = text;
   }
   std::string& bytes = text.writable();
   const std::size_t from = bytes.size();
-  append_number(bytes, form == 0 ? '*' : '>', words.size());
-  for (const std::string_view word : words) {
+  append_number(bytes, form == 0 ? '*' : '>', elements.size());
+  for (const std::string_view word : elements) {
     append_number(bytes, '$', word.size());
     bytes += word;
     bytes += "\r\n";
@@ -54,13 +54,13 @@ Pushes::Place Pushes::write(std::size_t form, std::initializer_list<std::string_
   return {std::move(text), from};
 }
 
-void Pushes::send(std::span<Session* const> to, std::initializer_list<std::string_view> words) {
-  std::array<Place, 2> places;
+void Pushes::send(std::span<Session* const> to, std::initializer_list<std::string_view> elements) {
+  std::array<Encoded, 2> by_protocol;
   for (Session* session : to) {
     const std::size_t form = session->protocol() == 2 ? 0 : 1;
-    Place& place = places[form];
-    if (!place.text) place = write(form, words);
-    session->begin_push().append_shared(place.text, place.from);
+    Encoded& encoded = by_protocol[form];
+    if (!encoded.text) encoded = write(form, elements);
+    session->begin_push().append_shared(encoded.text, encoded.from);
   }
 }
 

@@ -19,25 +19,25 @@ constexpr std::size_t kSparse = 8;  // The tracking table shrinks above this man
 
 }  // namespace
 
-void Tracking::start(Session& session, TrackingSession wish) {
-  const std::vector<std::string> added = std::exchange(wish.prefixes, {});
+void Tracking::start(Session& session, TrackingSession options) {
+  const std::vector<std::string> added = std::exchange(options.prefixes, {});
   if (session.tracking == nullptr) {
     ++clients_;
   } else {
-    wish.prefixes = std::move(session.tracking->prefixes);
-    wish.prefixes_memory = session.tracking->prefixes_memory;
-    wish.caching = session.tracking->caching;
-    wish.caching_container = session.tracking->caching_container;
+    options.prefixes = std::move(session.tracking->prefixes);
+    options.prefixes_memory = session.tracking->prefixes_memory;
+    options.caching = session.tracking->caching;
+    options.caching_container = session.tracking->caching_container;
   }
   for (const std::string& prefix : added) {
-    auto& listeners = prefixes_[prefix].sessions;
-    if (std::find(listeners.begin(), listeners.end(), session.id()) != listeners.end()) continue;
-    listeners.push_back(session.id());
-    wish.prefixes.push_back(prefix);
-    wish.prefixes_memory += sizeof(std::string) + prefix.size();
+    auto& subscribers = prefixes_[prefix].sessions;
+    if (std::find(subscribers.begin(), subscribers.end(), session.id()) != subscribers.end()) continue;
+    subscribers.push_back(session.id());
+    options.prefixes.push_back(prefix);
+    options.prefixes_memory += sizeof(std::string) + prefix.size();
   }
-  session.tracking = std::make_unique<TrackingSession>(std::move(wish));
-  session.judge_listening();
+  session.tracking = std::make_unique<TrackingSession>(std::move(options));
+  session.update_push_gate();
   listen_if_used();
 }
 
@@ -48,11 +48,11 @@ void Tracking::stop(Session& session) {
     if (at == prefixes_.end()) continue;
     std::erase(at->second.sessions, session.id());
     if (!at->second.sessions.empty()) continue;
-    news_.erase(at->first);
+    pending_prefixes_.erase(at->first);
     prefixes_.erase(at);
   }
   session.tracking.reset();
-  session.judge_listening();
+  session.update_push_gate();
   --clients_;
   listen_if_used();
 }
@@ -66,7 +66,7 @@ void Tracking::listen_if_used() {
   }
   events.stop(*this);
   calls_.stop(*this);
-  if (!readers_.empty()) left_.push_back(std::exchange(readers_, {}));
+  if (!readers_.empty()) discarded_.push_back(std::exchange(readers_, {}));
   items_ = 0;
 }
 
@@ -93,8 +93,8 @@ void Tracking::remember(std::uint64_t session, const KeyRef& key) {
   auto at = readers_.find(NameView{key.bytes, key.hash});
   if (at == readers_.end()) at = readers_.emplace(Name{std::string(key.bytes), key.hash}, Readers{}).first;
   Readers& readers = at->second;
-  const auto place = std::lower_bound(readers.begin(), readers.end(), session);
-  if (place != readers.end() && *place == session) return;
+  const auto position = std::lower_bound(readers.begin(), readers.end(), session);
+  if (position != readers.end() && *position == session) return;
   // Remove disconnected clients from the vector before it has to grow.
   if (readers.size() == readers.capacity() && readers.size() >= kMany) {
     items_ -= std::erase_if(readers, [this](std::uint64_t id) { return sessions_.find(id) == nullptr; });
@@ -102,19 +102,19 @@ void Tracking::remember(std::uint64_t session, const KeyRef& key) {
   readers.insert(std::lower_bound(readers.begin(), readers.end(), session), session);
   ++items_;
   // Clean up several keys for each one added, so that an oversized table eventually shrinks to its limit.
-  forget_some(8);
+  trim_table(8);
 }
 
-void Tracking::forget_some(std::size_t most) {
-  for (std::size_t i = 0; i < most && readers_.size() > limit_; ++i) forget_any();
-  for (std::size_t i = 0; i < most && !left_.empty(); ++i) {
-    left_.back().erase(left_.back().begin());
-    if (left_.back().empty()) left_.pop_back();
+void Tracking::trim_table(std::size_t most) {
+  for (std::size_t i = 0; i < most && readers_.size() > limit_; ++i) evict_random_key();
+  for (std::size_t i = 0; i < most && !discarded_.empty(); ++i) {
+    discarded_.back().erase(discarded_.back().begin());
+    if (discarded_.back().empty()) discarded_.pop_back();
   }
 }
 
 // Evicts a random key from the tracking table and sends its invalidation messages.
-void Tracking::forget_any() {
+void Tracking::evict_random_key() {
   // Shrink a sparse table first, so that the search below does not scan many empty buckets.
   if (readers_.bucket_count() > kSparse * (readers_.size() + kMany)) readers_.rehash(0);
   std::size_t bucket = random_.below(readers_.bucket_count());
@@ -124,7 +124,7 @@ void Tracking::forget_any() {
   const Readers readers = std::move(at->second);
   items_ -= readers.size();
   readers_.erase(at);
-  tell_readers(readers, name.text, 0);
+  invalidate_readers(readers, name.text, 0);
 }
 
 void Tracking::on_changed(const KeyChange& change) {
@@ -132,71 +132,71 @@ void Tracking::on_changed(const KeyChange& change) {
   // For BCAST with NOLOOP, an expiry is not attributed to the client whose command triggered it, so that
   // client is notified too. As in Redis, the default tracking mode has no such exception.
   const std::uint64_t by_to_prefixes = (KeyEvents::only(change.event) & kEventsByTime) != 0 ? 0 : by;
-  if (!prefixes_.empty()) note_prefixes(change.key.bytes, by_to_prefixes);
+  if (!prefixes_.empty()) queue_broadcasts(change.key.bytes, by_to_prefixes);
   const auto at = readers_.find(NameView{change.key.bytes, change.key.hash});
   if (at == readers_.end()) return;
   const Readers readers = std::move(at->second);
   items_ -= readers.size();
   readers_.erase(at);
-  tell_readers(readers, change.key.bytes, by);
+  invalidate_readers(readers, change.key.bytes, by);
 }
 
 // Queues a BCAST invalidation under each prefix that matches `key`. This runs on every write, so it avoids
 // scanning all prefixes: the key's predecessor in the sorted map is either the longest match, or shares a
 // common prefix with the key that limits the length of any match.
-void Tracking::note_prefixes(std::string_view key, std::uint64_t by) {
+void Tracking::queue_broadcasts(std::string_view key, std::uint64_t by) {
   std::string_view begin = key;
   for (auto next = prefixes_.upper_bound(begin); next != prefixes_.begin();
        next = prefixes_.upper_bound(begin)) {
-    auto& [prefix, listeners] = *std::prev(next);
+    auto& [prefix, subscribers] = *std::prev(next);
     if (!begin.starts_with(prefix)) {
       const auto end = std::mismatch(begin.begin(), begin.end(), prefix.begin(), prefix.end()).first;
       begin = begin.substr(0, static_cast<std::size_t>(end - begin.begin()));
       continue;
     }
-    const auto [at, is_first] = listeners.changed.try_emplace(std::string(key), by);
+    const auto [at, is_first] = subscribers.changed.try_emplace(std::string(key), by);
     if (!is_first && at->second != by) at->second = 0;
-    news_.emplace(prefix, &listeners);
+    pending_prefixes_.emplace(prefix, &subscribers);
     if (prefix.empty()) return;
     begin = begin.substr(0, prefix.size() - 1);
   }
 }
 
-void Tracking::tell_readers(const Readers& readers, std::string_view key, std::uint64_t by) {
+void Tracking::invalidate_readers(const Readers& readers, std::string_view key, std::uint64_t by) {
   const std::vector<std::string_view> keys = {key};
   for (const std::uint64_t id : readers) {
     Session* const session = sessions_.find(id);
     if (session == nullptr || session->tracking == nullptr || session->tracking->broadcasts) continue;
     if (session->tracking->skips_own && id == by) continue;
-    tell(*session, keys);
+    send_invalidation(*session, keys);
   }
 }
 
 void Tracking::on_flushed(int) {
-  if (!readers_.empty()) left_.push_back(std::exchange(readers_, {}));
+  if (!readers_.empty()) discarded_.push_back(std::exchange(readers_, {}));
   items_ = 0;
   for (Session* session : sessions_.all()) {
-    if (session->tracking != nullptr) tell(*session, {});
+    if (session->tracking != nullptr) send_invalidation(*session, {});
   }
 }
 
-void Tracking::tell_prefixes() {
+void Tracking::send_broadcasts() {
   std::vector<std::string_view> keys;
-  for (const auto& [prefix, listeners] : std::exchange(news_, {})) {
-    const auto changed = std::exchange(listeners->changed, {});
-    for (const std::uint64_t id : listeners->sessions) {
+  for (const auto& [prefix, subscribers] : std::exchange(pending_prefixes_, {})) {
+    const auto changed = std::exchange(subscribers->changed, {});
+    for (const std::uint64_t id : subscribers->sessions) {
       Session* const session = sessions_.find(id);
       if (session == nullptr || session->tracking == nullptr) continue;
       keys.clear();
       for (const auto& [key, by] : changed) {
         if (by != id || !session->tracking->skips_own) keys.push_back(key);
       }
-      if (!keys.empty()) tell(*session, keys);
+      if (!keys.empty()) send_invalidation(*session, keys);
     }
   }
 }
 
-void Tracking::tell(Session& session, const std::vector<std::string_view>& keys) {
+void Tracking::send_invalidation(Session& session, const std::vector<std::string_view>& keys) {
   TrackingSession& tracking = *session.tracking;
   Session* target = &session;
   if (tracking.redirect != 0) {

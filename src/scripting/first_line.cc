@@ -34,9 +34,9 @@ Result<ScriptFlags> parse_flag_list(std::string_view list) {
 
 }  // namespace
 
-Result<ScriptHead> parse_script_head(std::string_view source) {
-  if (!source.starts_with(kFirstLineMark)) return ScriptHead{};
-  ScriptHead head{.flags = 0, .code_at = end_of_first_line(source)};
+Result<ScriptShebang> parse_script_shebang(std::string_view source) {
+  if (!source.starts_with(kFirstLineMark)) return ScriptShebang{};
+  ScriptShebang head{.flags = 0, .code_at = end_of_first_line(source)};
   if (head.code_at == std::string_view::npos) return Error("Invalid script shebang");
   const auto words = split_words(source.substr(0, head.code_at));
   if (!words) return Error("Invalid engine in script shebang");
@@ -52,7 +52,7 @@ Result<ScriptHead> parse_script_head(std::string_view source) {
   return head;
 }
 
-Result<LibraryHead> parse_library_head(std::string_view source) {
+Result<LibraryShebang> parse_library_shebang(std::string_view source) {
   if (!source.starts_with(kFirstLineMark)) return Error("Missing library metadata");
   const std::size_t end = end_of_first_line(source);
   const auto words = end != std::string_view::npos ? split_words(source.substr(0, end)) : std::nullopt;
@@ -69,7 +69,7 @@ Result<LibraryHead> parse_library_head(std::string_view source) {
   if (!is_function_name(*name)) return Error(std::string(kBadFunctionName));
   const std::string_view engine = std::string_view(words->front()).substr(kFirstLineMark.size());
   if (!equals_ignore_case(engine, "lua")) return Error(fmt::format("Engine '{}' not found", engine));
-  return LibraryHead{std::move(*name), end};
+  return LibraryShebang{std::move(*name), end};
 }
 
 }  // namespace skein

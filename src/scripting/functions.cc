@@ -27,10 +27,10 @@ const RegisteredFunction* LibrarySet::find(std::string_view function) const {
 }
 
 Result<void> LibrarySet::check_names(const Library& library,
-                                     const std::function<bool(const std::string&)>& goes) const {
+                                     const std::function<bool(const std::string&)>& is_replaced) const {
   for (const RegisteredFunction& function : library.functions) {
     const auto found = index_.find(function.name);
-    if (found != index_.end() && !goes(*found->second.library))
+    if (found != index_.end() && !is_replaced(*found->second.library))
       return Error(fmt::format("Function {} already exists", function.name));
   }
   return {};
@@ -49,11 +49,11 @@ Library LibrarySet::take(const std::string& name) {
   return std::move(node.mapped());
 }
 
-Functions::Functions(const Settings& settings, ScriptChance& chance, Keyspace& keyspace, Warn warn)
+Functions::Functions(const Settings& settings, ScriptRandom& random, Keyspace& keyspace, Warn warn)
     : keyspace_(keyspace),
       codes_(keyspace.libraries()),
       warn_(std::move(warn)),
-      place_(EngineOptions::Kind::kFunctions, settings, chance) {}
+      engine_(EngineOptions::Kind::kFunctions, settings, random) {}
 
 void Functions::forget(const Library& library) {
   for (const RegisteredFunction& function : library.functions) engine().forget(function.code);
@@ -68,11 +68,11 @@ void Functions::count_change() {
 
 Result<std::string> Functions::compile(LibraryCodes::Code code, LibrarySet& set, bool replaces,
                                        ScriptHost& host) {
-  auto head = parse_library_head(*code);
+  auto head = parse_library_shebang(*code);
   if (!head) return head.error();
   const bool is_there = set.all().contains(head->name);
   if (is_there && !replaces) return Error(fmt::format("Library '{}' already exists", head->name));
-  const auto opened = place_.open();
+  const auto opened = engine_.open();
   if (!opened) return opened.error();
   auto functions = engine().load_library(std::string_view(*code).substr(head->code_at), host);
   if (!functions) return functions.error();
@@ -93,7 +93,7 @@ Result<std::string> Functions::compile(LibraryCodes::Code code, LibrarySet& set,
 // because a later version or another server may be able to run it.
 void Functions::compile_codes() {
   set_ = {};
-  place_.close();
+  engine_.close();
   for (const LibraryCodes::Code& code : std::vector(codes_.all())) {
     DataSetHost host;
     if (const auto name = compile(code, set_, true, host); !name) {
@@ -169,7 +169,7 @@ bool Functions::remove(std::string_view name) {
 
 void Functions::flush() {
   set_ = {};
-  place_.close();
+  engine_.close();
   codes_.clear();
   count_change();
 }

@@ -8,17 +8,17 @@ namespace skein {
 
 namespace {
 
-std::string refuse_for_disk(std::string_view file_trouble) {
-  const bool is_file = !file_trouble.empty();
+std::string refuse_for_disk(std::string_view aof_error) {
+  const bool is_file = !aof_error.empty();
   return fmt::format(
       "MISCONF Redis is configured to {}, but it's currently unable to persist to disk. Writable scripts are "
       "blocked. Use 'no-writes' flag for read only scripts.{}{}",
-      is_file ? "persist data to AOF" : "save RDB snapshots", is_file ? " AOF error: " : "", file_trouble);
+      is_file ? "persist data to AOF" : "save RDB snapshots", is_file ? " AOF error: " : "", aof_error);
 }
 
 }  // namespace
 
-std::string refuse_script(const ScriptStanding& script, std::string_view file_trouble) {
+std::string refuse_script(const ScriptState& script, std::string_view aof_error) {
   const auto has = [&](ScriptFlags flags) { return (script.flags & flags) != 0; };
   const auto is_shut = [&](std::uint32_t which) { return (script.gates & which) != 0; };
   if (has(script_flag::kUndeclared)) return std::string(is_shut(gate::kStale) ? errors::kMasterDown : "");
@@ -30,7 +30,7 @@ std::string refuse_script(const ScriptStanding& script, std::string_view file_tr
   }
   if (has(script_flag::kNoWrites)) return {};
   if (is_shut(gate::kReadOnly)) return "READONLY Can not run script with write flag on readonly replica";
-  if (is_shut(gate::kDisk)) return refuse_for_disk(file_trouble);
+  if (is_shut(gate::kDisk)) return refuse_for_disk(aof_error);
   if (script.is_read_only_call) return "ERR Can not execute a script with write flag using *_ro command.";
   if (is_shut(gate::kFewReplicas)) return std::string(errors::kFewReplicas);
   if (is_shut(gate::kMemory) && !has(script_flag::kAllowOom))
@@ -38,17 +38,18 @@ std::string refuse_script(const ScriptStanding& script, std::string_view file_tr
   return {};
 }
 
-std::string refuse_script_call(const ScriptStanding& script, const Command& command,
-                               std::string_view file_trouble) {
+std::string refuse_script_call(const ScriptState& script, const Command& command,
+                               std::string_view aof_error) {
   const std::uint32_t shut = script.gates & command.gates;
   if ((shut & gate::kStale) != 0) return "ERR Can not execute the command on a stale replica";
-  const bool may_change = command.is(flag::kWrite | flag::kMayReplicate) || command.traits.keeps_notes;
+  const bool may_change =
+      command.is(flag::kWrite | flag::kMayReplicate) || command.traits.updates_cached_value;
   if (may_change && (script.is_read_only_call || (script.flags & script_flag::kNoWrites) != 0))
     return "ERR Write commands are not allowed from read-only scripts.";
   if (script.has_written || !command.is(flag::kWrite)) return {};
   if ((shut & gate::kReadOnly) != 0) return std::string(errors::kReadOnlyReplica);
   if ((shut & gate::kDisk) != 0)
-    return file_trouble.empty() ? std::string(errors::kSnapshotsFail) : errors::file_fails(file_trouble);
+    return aof_error.empty() ? std::string(errors::kSnapshotsFail) : errors::file_fails(aof_error);
   if ((shut & gate::kFewReplicas) != 0) return std::string(errors::kFewReplicas);
   if ((shut & gate::kMemory) != 0 && (script.flags & script_flag::kAllowOom) == 0)
     return std::string(errors::kOutOfMemory);

@@ -11,16 +11,16 @@ namespace {
 
 // The estimated sizes of a hash map node and of an LRU list node, for memory accounting.
 constexpr std::size_t kEntryBytes = sizeof(ScriptCache::Entry) + 2 * sizeof(void*);
-constexpr std::size_t kPlaceBytes = 3 * sizeof(void*);
+constexpr std::size_t kLruNodeBytes = 3 * sizeof(void*);
 
 }  // namespace
 
 Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view source, ScriptHost& host) {
-  const auto head = parse_script_head(source);
+  const auto head = parse_script_shebang(source);
   if (!head) return head.error();
-  const auto opened = place_.open();
+  const auto opened = engine_.open();
   if (!opened) return opened.error();
-  make_room();
+  evict_to_limit();
   // Copy the source first, because `source` becomes invalid if the compiler yields to other clients.
   std::string kept(source);
   const std::size_t size = source.size();
@@ -38,22 +38,22 @@ Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view 
                                                   .source = std::move(kept)})
                       .first;
   auto& list = list_of(ScriptUse::kBySource);
-  entry.second.place = list.insert(list.end(), &entry.first);
-  forgettable_bytes_ += bytes;
+  entry.second.lru_position = list.insert(list.end(), &entry.first);
+  evictable_bytes_ += bytes;
   source_bytes_ += size;
   return &entry;
 }
 
 // Evicts scripts until the cache is within its limits. This runs before a script is added, so that the newest
 // script is always available to a following EVALSHA.
-void ScriptCache::make_room() {
+void ScriptCache::evict_to_limit() {
   const std::uint64_t limit = settings_.lua_eval_cache_limit;
   const std::size_t most = settings_.compat().max_eval_scripts;
-  while ((limit != 0 && forgettable_bytes_ > limit) ||
+  while ((limit != 0 && evictable_bytes_ > limit) ||
          (most != 0 && by_age_[0].size() + by_age_[1].size() >= most)) {
     auto& list = list_of(list_of(ScriptUse::kBySource).empty() ? ScriptUse::kByName : ScriptUse::kBySource);
     const auto oldest = scripts_.find(*list.front());
-    forgettable_bytes_ -= oldest->second.bytes;
+    evictable_bytes_ -= oldest->second.bytes;
     source_bytes_ -= oldest->second.source.size();
     engine().forget(oldest->second.code);
     list.pop_front();
@@ -68,26 +68,26 @@ void ScriptCache::note_use(Entry& entry, ScriptUse use) {
   auto& from = list_of(script.use);
   script.use = std::max(script.use, use);
   if (script.use == ScriptUse::kLoaded) {
-    from.erase(script.place);
-    forgettable_bytes_ -= script.bytes;
+    from.erase(script.lru_position);
+    evictable_bytes_ -= script.bytes;
     return;
   }
   auto& to = list_of(script.use);
-  to.splice(to.end(), from, script.place);
+  to.splice(to.end(), from, script.lru_position);
 }
 
 void ScriptCache::flush() {
   by_age_ = {};
   scripts_ = decltype(scripts_){};
-  forgettable_bytes_ = source_bytes_ = 0;
-  place_.close();
+  evictable_bytes_ = source_bytes_ = 0;
+  engine_.close();
 }
 
 std::size_t ScriptCache::table_memory() const {
   if (scripts_.empty()) return 0;
   return source_bytes_ + scripts_.size() * allocation_size(kEntryBytes) +
          scripts_.bucket_count() * sizeof(void*) +
-         (by_age_[0].size() + by_age_[1].size()) * allocation_size(kPlaceBytes);
+         (by_age_[0].size() + by_age_[1].size()) * allocation_size(kLruNodeBytes);
 }
 
 }  // namespace skein

@@ -114,7 +114,7 @@ struct Components final : private ClosingListener {
   Slowlog slowlog;
   SessionRegistry sessions;
   Channels channels{keyspace.context().rules.hash_seed};
-  KeyNotices key_notices{keyspace.context().events, channels, &keyspace.context().hidden};
+  KeyspaceNotifier key_notices{keyspace.context().events, channels, &keyspace.context().hidden};
   CallListeners call_listeners;
   Tracking tracking{keyspace, sessions, call_listeners};
   Monitors monitors{call_listeners, read_wall_micros};

@@ -14,27 +14,27 @@ namespace skein {
 namespace {
 
 // Checks a password without revealing through timing which password matched, or whether the user exists.
-bool takes_password(const User* user, std::string_view password) {
+bool accepts_password(const User* user, std::string_view password) {
   if (user != nullptr && user->takes_any_password) return true;
   const std::string digest = sha256_hex(password);
   if (user == nullptr) return false;
-  bool fits = false;
-  for (const std::string& known : user->digests) fits |= is_same_secret(known, digest);
-  return fits;
+  bool matches = false;
+  for (const std::string& known : user->digests) matches |= is_same_secret(known, digest);
+  return matches;
 }
 
 bool has_lost_a_channel(const Session& session) {
   if (session.subscriptions == nullptr) return false;
   for (const auto& of_one_kind : session.subscriptions->channels) {
-    for (const auto& [channel, place] : of_one_kind) {
-      if (!may_listen(*session.user, channel->name, channel->kind == ChannelKind::kPattern)) return true;
+    for (const auto& [channel, index] : of_one_kind) {
+      if (!may_subscribe(*session.user, channel->name, channel->kind == ChannelKind::kPattern)) return true;
     }
   }
   return false;
 }
 
-RefusalLog::Context refusal_context(const Session& session) {
-  return session.transaction != nullptr ? RefusalLog::Context::kTransaction : RefusalLog::Context::kTopLevel;
+AclLog::Context refusal_context(const Session& session) {
+  return session.transaction != nullptr ? AclLog::Context::kTransaction : AclLog::Context::kTopLevel;
 }
 
 std::string quoted_briefly(std::string_view text) {
@@ -47,7 +47,7 @@ std::string quoted_briefly(std::string_view text) {
 Access::Access(const Settings& settings, const CommandTable& commands, Audit audit)
     : settings_(settings), audit_(std::move(audit)), users_(default_user_alone(settings, commands)) {}
 
-void Access::take_requirepass() {
+void Access::apply_requirepass() {
   User user = *users_.default_user();
   set_only_password(user, settings_.requirepass);
   users_.put(std::move(user));
@@ -58,7 +58,7 @@ void Access::set_gates(Session& session) const {
   session.shut(gate::kRights, !session.user->may_do_everything());
 }
 
-std::vector<Session*> Access::judge_sessions(const SessionRegistry& sessions) const {
+std::vector<Session*> Access::refresh_sessions(const SessionRegistry& sessions) const {
   std::vector<Session*> to_close;
   for (Session* session : sessions.all()) {
     if (session->user == nullptr) continue;
@@ -77,13 +77,13 @@ void Access::admit(Session& session) const {
 
 bool Access::log_in(Session& session, std::string_view name, std::string_view password, Now now) {
   auto user = users_.find(name);
-  if (takes_password(user.get(), password) && user->is_on) {
+  if (accepts_password(user.get(), password) && user->is_on) {
     session.user = std::move(user);
     session.has_logged_in = true;
     set_gates(session);
     return true;
   }
-  add_refusal(session, {RefusalLog::Reason::kAuth, refusal_context(session), "AUTH", name, {}}, now);
+  add_refusal(session, {AclLog::Reason::kAuth, refusal_context(session), "AUTH", name, {}}, now);
   // Do not log an unknown user name, because it may be a password sent in the wrong argument.
   const std::string why = user == nullptr
                               ? "there is no such user"
@@ -102,8 +102,8 @@ void Access::log_in_by_certificate(Session& session, std::span<const std::string
     session.has_logged_in = true;
     return set_gates(session);
   }
-  add_refusal(session,
-              {RefusalLog::Reason::kCertificate, RefusalLog::Context::kTopLevel, "", names.front(), {}}, now);
+  add_refusal(session, {AclLog::Reason::kCertificate, AclLog::Context::kTopLevel, "", names.front(), {}},
+              now);
   audit_(
       "refused logins",
       fmt::format(
@@ -112,13 +112,13 @@ void Access::log_in_by_certificate(Session& session, std::span<const std::string
 }
 
 void Access::note(const Session& session, const RefusedCall& call, Now now) {
-  using Reason = RefusalLog::Reason;
-  const Verdict::Lack lack = call.verdict.lack;
-  const Reason reason = lack == Verdict::Lack::kCommand ? Reason::kCommand
-                        : lack == Verdict::Lack::kKey   ? Reason::kKey
-                                                        : Reason::kChannel;
+  using Reason = AclLog::Reason;
+  const Verdict::Denied denied = call.verdict.denied;
+  const Reason reason = denied == Verdict::Denied::kCommand ? Reason::kCommand
+                        : denied == Verdict::Denied::kKey   ? Reason::kKey
+                                                            : Reason::kChannel;
   const std::string_view object = object_of(call.verdict, call.command, call.arguments);
-  const auto context = call.is_of_script ? RefusalLog::Context::kScript : refusal_context(session);
+  const auto context = call.is_of_script ? AclLog::Context::kScript : refusal_context(session);
   add_refusal(session, {reason, context, object, session.user->name, {}}, now);
   const std::string right = reason == Reason::kCommand
                                 ? "+" + call.command.name
@@ -128,7 +128,7 @@ void Access::note(const Session& session, const RefusedCall& call, Now now) {
                      quoted_briefly(session.user->name), right));
 }
 
-void Access::add_refusal(const Session& session, RefusalLog::Refusal refusal, Now now) {
+void Access::add_refusal(const Session& session, AclLog::Refusal refusal, Now now) {
   std::string client = describe_session(session, now.mono, 0, settings_.compat());
   client.pop_back();
   refusal.client = client;

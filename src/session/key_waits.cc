@@ -9,7 +9,7 @@ namespace skein {
 void KeyWaits::enter(SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
   if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
-  for (const DbKey& place : wanted.keys) waits_[place].by_arrival.emplace(wait.arrival, &wait);
+  for (const DbKey& db_key : wanted.keys) waits_[db_key].by_arrival.emplace(wait.arrival, &wait);
   if (wanted.is_polled) polled_.insert(&wait);
 }
 
@@ -20,8 +20,8 @@ void KeyWaits::poll(SuspendedCall& wait) {
 
 void KeyWaits::leave(const SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
-  for (const DbKey& place : wanted.keys) {
-    const auto at = waits_.find(place);
+  for (const DbKey& db_key : wanted.keys) {
+    const auto at = waits_.find(db_key);
     // The entry may already be gone if the command listed the same key twice.
     if (at == waits_.end()) continue;
     at->second.by_arrival.erase(wait.arrival);
@@ -33,7 +33,7 @@ void KeyWaits::leave(const SuspendedCall& wait) {
 
 void KeyWaits::wake_polled() {
   for (const SuspendedCall* wait : polled_) {
-    for (const DbKey& place : wait->wanted_keys->keys) note(place, waits_.at(place));
+    for (const DbKey& db_key : wait->wanted_keys->keys) mark_ready(db_key, waits_.at(db_key));
   }
 }
 
@@ -45,37 +45,37 @@ std::size_t KeyWaits::count_keys_needed() const {
   }));
 }
 
-void KeyWaits::note(const DbKey& place, Waits& waits) {
-  if (!std::exchange(waits.is_noted, true)) ready_.push_back(place);
+void KeyWaits::mark_ready(const DbKey& db_key, Waits& waits) {
+  if (!std::exchange(waits.is_ready, true)) ready_.push_back(db_key);
 }
 
 void KeyWaits::on_changed(const KeyChange& change) {
   const auto at = waits_.find(DbKeyView{change.db, change.key.bytes, change.key.hash});
-  if (at != waits_.end()) note(at->first, at->second);
+  if (at != waits_.end()) mark_ready(at->first, at->second);
 }
 
 void KeyWaits::on_flushed(int db) {
-  for (auto& [place, waits] : waits_) {
-    if (db < 0 || place.db == db) note(place, waits);
+  for (auto& [db_key, waits] : waits_) {
+    if (db < 0 || db_key.db == db) mark_ready(db_key, waits);
   }
 }
 
 void KeyWaits::on_swapped(int a, int b) {
-  for (auto& [place, waits] : waits_) {
-    if (place.db == a || place.db == b) note(place, waits);
+  for (auto& [db_key, waits] : waits_) {
+    if (db_key.db == a || db_key.db == b) mark_ready(db_key, waits);
   }
 }
 
-SuspendedCall* KeyWaits::next(const DbKey& place, std::uint64_t& served) {
-  const auto at = waits_.find(place);
+SuspendedCall* KeyWaits::next(const DbKey& db_key, std::uint64_t& served) {
+  const auto at = waits_.find(db_key);
   if (at == waits_.end()) return nullptr;
   // Clear the flag now, so that a further change to the key puts it back in the ready queue.
-  at->second.is_noted = false;
+  at->second.is_ready = false;
   const auto& waits = at->second.by_arrival;
   auto wait = waits.upper_bound(served);
   if (wait == waits.end()) return nullptr;
-  const Database& db = wait->second->wanted_keys->keyspace.db(place.db);
-  const Entry* const entry = db.peek(db.ref(place.key));
+  const Database& db = wait->second->wanted_keys->keyspace.db(db_key.db);
+  const Entry* const entry = db.peek(db.ref(db_key.key));
   for (; wait != waits.end(); ++wait) {
     const WantedKeys& wanted = *wait->second->wanted_keys;
     const bool is_there = entry != nullptr && entry->type() == wanted.type;

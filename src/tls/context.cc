@@ -98,17 +98,17 @@ Result<void> add_ca_directories(X509_STORE* store, const std::string& list) {
 }
 
 // Adds the configured CAs to `store`. Returns the details of the certificate in `file` that expires last.
-Result<std::optional<CertificateInfo>> add_authorities(X509_STORE* store, const TlsFile& file,
-                                                       const std::string& folder) {
-  if (auto added = add_ca_directories(store, folder); !added) return added.error();
+Result<std::optional<CertificateInfo>> add_cas(X509_STORE* store, const TlsFile& file,
+                                               const std::string& directories) {
+  if (auto added = add_ca_directories(store, directories); !added) return added.error();
   std::optional<CertificateInfo> longest;
   if (file.name.empty()) return longest;
   const auto certificates = pem::parse_certificates(file);
   if (!certificates) return certificates.error();
   for (const pem::Certificate& certificate : *certificates) {
     if (X509_STORE_add_cert(store, certificate.get()) != 1) return file.error(pem::take_error());
-    CertificateInfo facts = pem::facts_of(*certificate, file);
-    if (!longest || facts.valid_until.value > longest->valid_until.value) longest = std::move(facts);
+    CertificateInfo info = pem::certificate_info(*certificate, file);
+    if (!longest || info.valid_until.value > longest->valid_until.value) longest = std::move(info);
   }
   return longest;
 }
@@ -139,7 +139,7 @@ Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificat
     ERR_clear_error();
   }
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
-  return pem::facts_of(own, certificate_file);
+  return pem::certificate_info(own, certificate_file);
 }
 
 Result<void> check_named(const TlsOptions& options) {
@@ -147,7 +147,7 @@ Result<void> check_named(const TlsOptions& options) {
   if (options.server.key_file.empty()) return Error("No tls-key-file configured!");
   if (options.client.certificate_file.empty() != options.client.key_file.empty())
     return Error("tls-client-cert-file and tls-client-key-file must be set together");
-  if (options.needs_authorities && options.authorities_file.empty() && options.authorities_folder.empty()) {
+  if (options.needs_ca && options.ca_file.empty() && options.ca_directory.empty()) {
     return Error(
         "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or "
         "tls-auth-clients are enabled!");
@@ -163,31 +163,31 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsOptions& opt
   if (auto named = check_named(options); !named) return named.error();
   std::shared_ptr<TlsContext> made(new TlsContext);
   made->accepting_.reset(SSL_CTX_new(TLS_server_method()));
-  made->calling_.reset(SSL_CTX_new(TLS_client_method()));
+  made->connecting_.reset(SSL_CTX_new(TLS_client_method()));
   SSL_CTX* const accepting = made->accepting_.get();
-  SSL_CTX* const calling = made->calling_.get();
-  if (accepting == nullptr || calling == nullptr) return Error(pem::take_error());
-  for (SSL_CTX* const context : {accepting, calling}) {
+  SSL_CTX* const connecting = made->connecting_.get();
+  if (accepting == nullptr || connecting == nullptr) return Error(pem::take_error());
+  for (SSL_CTX* const context : {accepting, connecting}) {
     if (auto set = set_rules(context, options); !set) return set.error();
   }
   set_session_cache(accepting, options);
   if (auto set = set_dh_parameters(accepting, files.dh_parameters); !set) return set.error();
 
   X509_STORE* const store = SSL_CTX_get_cert_store(accepting);
-  auto authority = add_authorities(store, files.authorities, options.authorities_folder);
-  if (!authority) return authority.error();
-  SSL_CTX_set1_cert_store(calling, store);
+  auto ca_certificate = add_cas(store, files.ca_certificates, options.ca_directory);
+  if (!ca_certificate) return ca_certificate.error();
+  SSL_CTX_set1_cert_store(connecting, store);
 
   auto server = set_identity(accepting, files.certificate, files.key, options.server.key_password);
   if (!server) return server.error();
   auto client =
       options.client.certificate_file.empty()
-          ? set_identity(calling, files.certificate, files.key, options.server.key_password)
-          : set_identity(calling, files.client_certificate, files.client_key, options.client.key_password);
+          ? set_identity(connecting, files.certificate, files.key, options.server.key_password)
+          : set_identity(connecting, files.client_certificate, files.client_key, options.client.key_password);
   if (!client) return client.error();
 
   made->verifies_host_ = options.verifies_host;
-  made->authority_ = std::move(*authority);
+  made->ca_certificate_ = std::move(*ca_certificate);
   made->server_certificate_ = std::move(*server);
   made->client_certificate_ = std::move(*client);
   return std::shared_ptr<const TlsContext>(std::move(made));

@@ -46,7 +46,7 @@ Result<TlsFiles> TlsFiles::read(const TlsOptions& options) {
         read_into(files.key, "tls-key-file", options.server.key_file),
         read_into(files.client_certificate, "tls-client-cert-file", options.client.certificate_file),
         read_into(files.client_key, "tls-client-key-file", options.client.key_file),
-        read_into(files.authorities, "tls-ca-cert-file", options.authorities_file),
+        read_into(files.ca_certificates, "tls-ca-cert-file", options.ca_file),
         read_into(files.dh_parameters, "tls-dh-params-file", options.dh_parameters_file)}) {
     if (!result) return result.error();
   }
@@ -56,7 +56,7 @@ Result<TlsFiles> TlsFiles::read(const TlsOptions& options) {
 std::string TlsFiles::digest() const {
   std::string sums;
   for (const TlsFile* file :
-       {&certificate, &key, &client_certificate, &client_key, &authorities, &dh_parameters})
+       {&certificate, &key, &client_certificate, &client_key, &ca_certificates, &dh_parameters})
     sums += sha256_hex(file->content);
   return sha256_hex(sums);
 }

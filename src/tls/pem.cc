@@ -24,10 +24,10 @@ struct Password {
 };
 
 // The password callback for encrypted PEM files. Without it, OpenSSL would prompt on the terminal.
-int give_password(char* into, int room, int /*for_writing*/, void* given) {
+int give_password(char* into, int capacity, int /*for_writing*/, void* given) {
   auto& password = *static_cast<Password*>(given);
   password.was_asked_for = true;
-  if (password.text.empty() || password.text.size() > static_cast<std::size_t>(room)) return -1;
+  if (password.text.empty() || password.text.size() > static_cast<std::size_t>(capacity)) return -1;
   std::ranges::copy(password.text, into);
   return static_cast<int>(password.text.size());
 }
@@ -79,13 +79,13 @@ Result<Key> parse_dh_parameters(const TlsFile& file) {
   return parameters;
 }
 
-CertificateInfo facts_of(X509& certificate, const TlsFile& file) {
+CertificateInfo certificate_info(X509& certificate, const TlsFile& file) {
   return {.file = file.name,
           .subject = name_text(X509_get_subject_name(&certificate)),
           .serial = serial_of(certificate),
           .valid_from = time_of(X509_get0_notBefore(&certificate)),
           .valid_until = time_of(X509_get0_notAfter(&certificate)),
-          .may_call = X509_check_purpose(&certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1};
+          .is_valid_for_clients = X509_check_purpose(&certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1};
 }
 
 std::string name_text(const X509_NAME* name) {

@@ -24,7 +24,7 @@ using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
 [[nodiscard]] Result<Key> parse_key(const TlsFile& file, const std::string& password);
 [[nodiscard]] Result<Key> parse_dh_parameters(const TlsFile& file);
 
-[[nodiscard]] CertificateInfo facts_of(X509& certificate, const TlsFile& file);
+[[nodiscard]] CertificateInfo certificate_info(X509& certificate, const TlsFile& file);
 // Formats an X.509 name for logging, with unprintable characters escaped.
 [[nodiscard]] std::string name_text(const X509_NAME* name);
 // Clears this thread's OpenSSL error queue and returns the text of its first error, which is the root cause.

@@ -86,9 +86,9 @@ std::size_t whole_record(std::string_view received) {
 struct TlsSession::Callbacks {
   static TlsSession& session_of(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
 
-  static int read(BIO* bio, char* into, std::size_t room, std::size_t* count) {
+  static int read(BIO* bio, char* into, std::size_t capacity, std::size_t* count) {
     std::string_view& input = session_of(bio).input_;
-    *count = input.copy(into, room);
+    *count = input.copy(into, capacity);
     input.remove_prefix(*count);
     *count == 0 ? BIO_set_retry_read(bio) : BIO_clear_retry_flags(bio);
     return *count != 0 ? 1 : 0;
@@ -139,23 +139,23 @@ std::unique_ptr<TlsSession> TlsSession::make(ssl_ctx_st* context) {
   return session;
 }
 
-std::unique_ptr<TlsSession> TlsSession::accept(const TlsContext& context, ClientProof proof) {
+std::unique_ptr<TlsSession> TlsSession::accept(const TlsContext& context, ClientAuth client_auth) {
   auto session = make(context.accepting_.get());
   if (session == nullptr) return nullptr;
-  const int mode = proof == ClientProof::kNone       ? SSL_VERIFY_NONE
-                   : proof == ClientProof::kOptional ? SSL_VERIFY_PEER
-                                                     : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  const int mode = client_auth == ClientAuth::kNone       ? SSL_VERIFY_NONE
+                   : client_auth == ClientAuth::kOptional ? SSL_VERIFY_PEER
+                                                          : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   SSL_set_verify(session->ssl_, mode, Callbacks::note_verdict);
   // Use a separate session ID context for each verification mode. A session created without a client
   // certificate must not be resumed on a port that requires one, such as the cluster bus.
-  const auto kind = static_cast<unsigned char>(proof);
+  const auto kind = static_cast<unsigned char>(client_auth);
   SSL_set_session_id_context(session->ssl_, &kind, 1);
   SSL_set_accept_state(session->ssl_);
   return session;
 }
 
-std::unique_ptr<TlsSession> TlsSession::call(const TlsContext& context, const std::string& host) {
-  auto session = make(context.calling_.get());
+std::unique_ptr<TlsSession> TlsSession::connect(const TlsContext& context, const std::string& host) {
+  auto session = make(context.connecting_.get());
   if (session == nullptr) return nullptr;
   SSL* const ssl = session->ssl_;
   SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::note_verdict);
@@ -167,7 +167,7 @@ std::unique_ptr<TlsSession> TlsSession::call(const TlsContext& context, const st
 
 TlsSession::~TlsSession() { SSL_free(ssl_); }
 
-Result<bool> TlsSession::shake_hands(std::string_view& received, std::string& to_send) {
+Result<bool> TlsSession::handshake(std::string_view& received, std::string& to_send) {
   std::string refusal;
   input_ = received;
   output_ = &to_send;
@@ -188,7 +188,8 @@ Result<bool> TlsSession::shake_hands(std::string_view& received, std::string& to
 
 // This function avoids SSL_get_error, which requires clearing the thread's error queue before every read.
 // That would add about 10% to the cost of a short record.
-TlsSession::Opened TlsSession::open(std::string_view record, std::span<char> into, std::string& to_send) {
+TlsSession::Decrypted TlsSession::decrypt(std::string_view record, std::span<char> into,
+                                          std::string& to_send) {
   if (!record.empty() && record_size(record) > kLongestRecord) {
     has_failed_ = true;
     return {.error = error_of(SSL_R_ENCRYPTED_LENGTH_TOO_LONG)};
@@ -211,7 +212,7 @@ bool TlsSession::is_empty_fragment(std::string_view record) const {
   return SSL_version(ssl_) == TLS1_VERSION && record.starts_with(char{SSL3_RT_APPLICATION_DATA});
 }
 
-std::error_code TlsSession::seal(std::string_view plain, std::string& to_send) {
+std::error_code TlsSession::encrypt(std::string_view plain, std::string& to_send) {
   output_ = &to_send;
   std::size_t taken = 0;
   if (!has_failed_ && SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) == 1) [[likely]]
@@ -220,7 +221,7 @@ std::error_code TlsSession::seal(std::string_view plain, std::string& to_send) {
   return take_error_code();
 }
 
-void TlsSession::say_end(std::string& to_send) {
+void TlsSession::send_close_notify(std::string& to_send) {
   if (has_failed_) return;
   output_ = &to_send;
   if (SSL_shutdown(ssl_) < 0) ERR_clear_error();

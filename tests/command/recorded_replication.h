@@ -91,7 +91,7 @@ class RecordedAppendOnly : public AppendOnlyActions {
   std::optional<std::string> refusal;
   std::vector<bool> asked_later;
 
-  AofStatus append_only_facts() override { return facts; }
+  AofStatus aof_status() override { return facts; }
   Rewrite rewrite(bool later) override {
     asked_later.push_back(later);
     return outcome;

@@ -38,7 +38,7 @@ class TranscriptTest : public CommandTest {
   std::string send(std::string request);
   std::string reply_and_all_else(const std::string& request);
 
-  KeyNotices notices_{keyspace.context().events, channels};
+  KeyspaceNotifier notices_{keyspace.context().events, channels};
   BedClient& subscriber_ = connect();
   std::map<std::string, BedClient*> named_clients_;
 };

@@ -216,7 +216,7 @@ void fuzz_primary_words(Input input) {
     bed.dispatcher.apply(link.session, request);
     const auto failures = bed.dispatcher.failures();
     expect(failures.empty() == (link.session.writer().errors() == errors), "no error goes unnoticed");
-    if (!failures.empty() && request.command->traits.said_by_primaries)
+    if (!failures.empty() && request.command->traits.replication_only)
       expect(bed.keyspace.context().unsaved.total() == changes, "a word that is refused changes nothing");
     link.session.suspended.reset();
     link.session.output().clear();

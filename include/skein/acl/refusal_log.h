@@ -11,7 +11,7 @@
 
 namespace skein {
 
-class RefusalLog {
+class AclLog {
  public:
   enum class Reason : std::uint8_t { kAuth, kCommand, kKey, kChannel, kCertificate };
   enum class Context : std::uint8_t { kTopLevel, kTransaction, kScript };
@@ -36,11 +36,11 @@ class RefusalLog {
     std::uint64_t count = 1;
   };
   // Longer strings are truncated to bound memory use, because even unauthenticated clients can supply them.
-  static constexpr std::size_t kLongestText = 4096;
+  static constexpr std::size_t kMaxTextLength = 4096;
 
-  // Records a denial, merging it into a recent entry if one matches. Keeps at most `most` entries
+  // Records a denial, merging it into a recent entry if one matches. Keeps at most `max_entries` entries
   // (acllog-max-len).
-  void add(const Refusal& refusal, Now now, std::size_t most);
+  void add(const Refusal& refusal, Now now, std::size_t max_entries);
   // Returns the entries, newest first.
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
   void clear() { entries_.clear(); }
@@ -54,7 +54,7 @@ class RefusalLog {
   std::int64_t next_id_ = 0;
 };
 
-[[nodiscard]] std::string_view name_of(RefusalLog::Reason reason);
-[[nodiscard]] std::string_view name_of(RefusalLog::Context context);
+[[nodiscard]] std::string_view name_of(AclLog::Reason reason);
+[[nodiscard]] std::string_view name_of(AclLog::Context context);
 
 }  // namespace skein

@@ -21,18 +21,18 @@ struct RuleContext {
 };
 [[nodiscard]] RuleContext rule_context(const Settings& settings, const CommandTable& commands);
 
-enum class RuleFault : std::uint8_t {
+enum class RuleError : std::uint8_t {
   kNone,
   kSyntax,
   kUnknownName,
-  kKeyBehindAllKeys,
-  kChannelBehindAllChannels,
+  kKeyAfterAllKeys,
+  kChannelAfterAllChannels,
   kNoSuchPassword,
   kBadDigest,
   kArgumentOfSubcommand,
 };
 // Returns the error message that Redis uses.
-[[nodiscard]] std::string_view text_of(RuleFault fault);
+[[nodiscard]] std::string_view text_of(RuleError error);
 
 // Returns whether `text` is free of whitespace and NUL bytes, which an ACL file cannot represent in a user
 // name or pattern.
@@ -41,7 +41,7 @@ enum class RuleFault : std::uint8_t {
 // Returns a disabled user with no passwords and no allowed commands.
 [[nodiscard]] User new_user(std::string_view name, const RuleContext& context);
 // Applies one ACL rule. On error, the user is unchanged.
-[[nodiscard]] RuleFault apply_rule(User& user, std::string_view rule, const RuleContext& context);
+[[nodiscard]] RuleError apply_rule(User& user, std::string_view rule, const RuleContext& context);
 
 // A list of ACL rules in which the arguments of each parenthesized selector are joined into one rule.
 struct JoinedRules {

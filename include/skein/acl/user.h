@@ -37,10 +37,10 @@ struct FirstArgument {
 // One set of ACL permissions. A command may run only if a single selector allows the command, all of its keys
 // and all of its channels.
 struct Selector {
-  std::bitset<kMostCommands> commands;  // The allowed commands, indexed by Command::index.
+  std::bitset<kMaxCommands> commands;  // The allowed commands, indexed by Command::index.
   // Commands that are denied only because an older, equivalent command is denied, as COMMANDLOG is by
   // -slowlog. See command/table/overlaps.h.
-  std::bitset<kMostCommands> inherited_denials;
+  std::bitset<kMaxCommands> inherited_denials;
   bool has_all_keys = false;
   bool has_all_channels = false;
   std::vector<KeyPattern> keys;
@@ -56,7 +56,7 @@ struct Selector {
 
 struct User {
   // The sanitize-payload flag is only displayed and saved. RESTORE payloads are always validated.
-  enum class Payloads : std::uint8_t { kUnsaid, kSanitized, kSkipped };
+  enum class Payloads : std::uint8_t { kUnspecified, kSanitized, kSkipped };
 
   // Never empty. The first is the root selector, which holds the rules outside parentheses.
   std::vector<Selector> selectors;
@@ -64,7 +64,7 @@ struct User {
   std::vector<std::string> digests;  // The SHA-256 hash of each password, in hex.
   bool is_on = false;
   bool takes_any_password = false;  // Set by the `nopass` rule.
-  Payloads payloads = Payloads::kUnsaid;
+  Payloads payloads = Payloads::kUnspecified;
 
   [[nodiscard]] bool may_do_everything() const {
     return std::ranges::any_of(selectors, &Selector::allows_everything);

@@ -34,13 +34,13 @@ class Users {
   // user does not exist. Must not be called for the default user.
   bool remove(std::string_view name);
   void replace_all(DeclaredUsers declared);
-  // The result of take_changed(), as lists of user names. That function reloads only the users whose
+  // The result of reload_changed(), as lists of user names. That function reloads only the users whose
   // declarations were edited since the files were last read or written.
   struct Reread {
     std::vector<std::string> taken;
     std::vector<std::string> kept;  // Users whose runtime changes were preserved.
   };
-  Reread take_changed(DeclaredUsers declared);
+  Reread reload_changed(DeclaredUsers declared);
 
   // Returns the ACL file contents for ACL SAVE.
   [[nodiscard]] std::string file_text() const;

@@ -15,18 +15,18 @@ struct User;
 
 struct Verdict {
   // The kind of permission that is missing. If all selectors deny a command, the highest value is reported.
-  enum class Lack : std::uint8_t { kNothing, kCommand, kKey, kChannel };
+  enum class Denied : std::uint8_t { kNothing, kCommand, kKey, kChannel };
 
-  Lack lack = Lack::kNothing;
+  Denied denied = Denied::kNothing;
   std::uint32_t position = 0;  // The argument index of the denied key or channel.
 
-  [[nodiscard]] bool allows() const { return lack == Lack::kNothing; }
+  [[nodiscard]] bool allows() const { return denied == Denied::kNothing; }
 };
 
 // Checks whether `user` may run the command. If the number of arguments is wrong, only the command and its
 // first key are checked.
-[[nodiscard]] Verdict judge_call(const User& user, const Command& command,
-                                 std::span<const std::string_view> arguments);
+[[nodiscard]] Verdict check_permissions(const User& user, const Command& command,
+                                        std::span<const std::string_view> arguments);
 
 // Returns whether one selector both allows the command and grants read access to all keys. SORT with BY or
 // GET needs this, because its arguments do not list the keys that it reads.
@@ -34,7 +34,7 @@ struct Verdict {
                                        std::span<const std::string_view> arguments);
 // Returns whether any selector grants read access to `key`, ignoring command permissions.
 [[nodiscard]] bool may_read_key(const User& user, std::string_view key);
-[[nodiscard]] bool may_listen(const User& user, std::string_view channel, bool is_pattern);
+[[nodiscard]] bool may_subscribe(const User& user, std::string_view channel, bool is_pattern);
 
 // Returns the name of the command, key or channel that was denied.
 [[nodiscard]] std::string_view object_of(Verdict refusal, const Command& command,

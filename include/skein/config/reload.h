@@ -53,8 +53,8 @@ struct ReloadPlan {
 // Decides which edits can be applied at runtime. Protected directives need a restart unless
 // `may_set_protected` is true. Directives that name a file are set even if unchanged, so that the file is
 // read again.
-[[nodiscard]] ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now,
-                                     const Config& in_force, bool may_set_protected);
+[[nodiscard]] ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const Config& running,
+                                     bool may_set_protected);
 
 struct RewritePlan {
   Config to_write;
@@ -66,12 +66,12 @@ struct RewritePlan {
 // unless a command, such as a Sentinel's REPLICAOF, has changed that directive since the reload. `on_disk` is
 // null if the files cannot be loaded at present.
 [[nodiscard]] RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk,
-                                       const Config& in_force);
+                                       const Config& running);
 
 // Makes `rewritten` the baseline of the next reload, which will report `pending` again.
 void record_rewrite(ConfigAsRead& last, LoadedConfig rewritten, std::vector<PendingEdit> pending);
 
 // Returns a warning if the pending edits make the next start look for its data files elsewhere, or else "".
-[[nodiscard]] std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Config& in_force);
+[[nodiscard]] std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Config& running);
 
 }  // namespace skein

@@ -16,14 +16,14 @@
 
 namespace skein {
 
-struct CountingUserLines {
+struct EffectiveUserLines {
   std::vector<UserLine> lines;
   std::vector<ConfigNotice> warnings;  // Reports ignored lines that may have been more restrictive.
 };
 // Returns the `user` lines that apply, dropping overridden and redundant ones. `file_text` is the text of the
 // main configuration file.
-[[nodiscard]] CountingUserLines counting_user_lines(std::vector<UserLine> lines, std::string_view file_text,
-                                                    std::string_view requirepass);
+[[nodiscard]] EffectiveUserLines effective_user_lines(std::vector<UserLine> lines, std::string_view file_text,
+                                                      std::string_view requirepass);
 
 struct PresentUsers {
   std::map<std::string, std::vector<std::string>> rules;  // The ACL rules of each user, by user name.

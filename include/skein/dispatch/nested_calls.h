@@ -31,7 +31,7 @@ class NestedCalls {
            EffectSink* effects);
   // Checks the ACL again for a queued command, because permissions may have changed since it was queued. If
   // it is denied, writes the error as its reply and returns true.
-  [[nodiscard]] bool refuses_by_rights(const Command& command, std::span<const std::string_view> arguments);
+  [[nodiscard]] bool reject_if_denied(const Command& command, std::span<const std::string_view> arguments);
   [[nodiscard]] EffectSink* effects() const { return effects_; }
 
  private:

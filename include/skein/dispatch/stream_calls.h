@@ -16,15 +16,15 @@ struct Prepared;
 
 // Returns whether an unsupported command can safely be skipped. This is true of the CLUSTER SYNCSLOTS control
 // messages of Redis and Valkey, because separate commands transfer the migrated keys.
-[[nodiscard]] bool is_passed_over(std::span<const std::string_view> words);
+[[nodiscard]] bool is_ignored_in_stream(std::span<const std::string_view> words);
 
 // Returns whether the command is XADD with IDMP or IDMPAUTO. A stream field with that name may also match.
 [[nodiscard]] bool names_producer(const Prepared& request);
 
 // Returns why the command cannot be part of a valid replication stream or AOF, or "" if it can. An unknown
-// command or wrong arity suggests corruption. `nobody` completes the message for a forbidden command, for
-// example "which no primary sends".
-[[nodiscard]] std::string refuse_in_stream(const Prepared& request, std::string_view nobody);
+// command or wrong arity suggests corruption. `error_suffix` completes the message for a forbidden command,
+// for example "which no primary sends".
+[[nodiscard]] std::string refuse_in_stream(const Prepared& request, std::string_view error_suffix);
 
 // Classifies an error returned by a command from the primary or the AOF.
 enum class FailureVerdict : std::uint8_t {
@@ -32,7 +32,7 @@ enum class FailureVerdict : std::uint8_t {
   kDataDiffer,     // The local data has diverged, so the write could not be applied.
   kNotUnderstood,  // Any other error, such as an unsupported option or payload.
 };
-[[nodiscard]] FailureVerdict judge_failure(const FailedCall& failed);
+[[nodiscard]] FailureVerdict classify_failure(const FailedCall& failed);
 // Returns a message such as "'set' fails here: ERR syntax error".
 [[nodiscard]] std::string describe_failure(const FailedCall& failed);
 

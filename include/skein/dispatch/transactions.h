@@ -38,17 +38,18 @@ void answer_refused(Session& session, const Command* command, std::string_view e
 // instead of EXECABORT.
 void answer_redirected(Session& session, const Command& command, std::string_view error);
 
-// Returns whether `judge(command, arguments)` is true for this command or, for EXEC, for any queued command.
-template <typename Judge>
+// Returns whether `predicate(command, arguments)` is true for this command or, for EXEC, for any queued
+// command.
+template <typename Predicate>
 [[nodiscard]] bool any_call(const Session& session, const Command& command,
-                            std::span<const std::string_view> arguments, Judge&& judge) {
-  if (!command.traits.executes) return judge(command, arguments);
+                            std::span<const std::string_view> arguments, Predicate&& predicate) {
+  if (!command.traits.executes) return predicate(command, arguments);
   if (session.transaction == nullptr) return false;
   std::vector<std::string_view> words;
   const auto& calls = session.transaction->calls;
   return std::any_of(calls.begin(), calls.end(), [&](const OwnedCall& call) {
     words.assign(call.arguments.begin(), call.arguments.end());
-    return judge(*call.command, std::span<const std::string_view>(words));
+    return predicate(*call.command, std::span<const std::string_view>(words));
   });
 }
 

@@ -72,11 +72,11 @@ struct NodeCondition {
     bool has_written = false;
     bool refuses = false;  // Other clients now get BUSY instead of waiting.
   };
-  std::optional<Script> script;         // The running script, which blocks other clients.
-  std::optional<Pause> pause;           // Set while CLIENT PAUSE is in effect.
-  bool is_failing_over = false;         // FAILOVER is waiting for a replica to catch up.
-  std::size_t max_clients = 0;          // The value of maxclients if it is reached, otherwise 0.
-  std::uint64_t strangers_refused = 0;  // Connections refused by protected mode, if still active.
+  std::optional<Script> script;               // The running script, which blocks other clients.
+  std::optional<Pause> pause;                 // Set while CLIENT PAUSE is in effect.
+  bool is_failing_over = false;               // FAILOVER is waiting for a replica to catch up.
+  std::size_t max_clients = 0;                // The value of maxclients if it is reached, otherwise 0.
+  std::uint64_t protected_mode_refusals = 0;  // Connections refused by protected mode, if still active.
   // requirepass is set, but the default user does not have that password.
   bool is_requirepass_unused = false;
   std::optional<milliseconds> shutdown_in;           // How much longer a shutdown will wait for replicas.
@@ -134,7 +134,7 @@ struct NodeCondition {
 
   // An outgoing bus connection that failed because of TLS or the cluster secret.
   struct RefusedLink {
-    std::string place;
+    std::string address;
     std::string why;
   };
   std::vector<RefusedLink> refused_links;

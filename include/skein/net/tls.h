@@ -24,7 +24,7 @@ namespace skein {
 struct HandshakeOptions {
   std::string host;  // The server name of an outgoing connection. It is empty for an incoming one.
   // Whether the peer of an incoming connection must present a client certificate.
-  ClientProof proof = ClientProof::kRequired;
+  ClientAuth proof = ClientAuth::kRequired;
   // Also accepts plaintext connections, which are detected by their first byte.
   bool may_be_plain = false;
   bool alerts_plain = false;  // Sends a TLS alert to a plaintext peer before rejecting it.

@@ -47,19 +47,19 @@ class Channels {
   std::size_t publish(std::string_view channel, std::string_view message);
   std::size_t publish_to_shard(std::string_view channel, std::string_view message);
   // Returns whether any client is subscribed to a channel or pattern. Shard channels do not count.
-  [[nodiscard]] bool has_listeners() const {
+  [[nodiscard]] bool has_subscribers() const {
     return !table(ChannelKind::kPlain).empty() || !patterns_.empty();
   }
 
   // Returns whether any subscription could match a keyspace notification.
-  [[nodiscard]] bool has_key_event_listeners() const { return key_event_channels_ != 0; }
+  [[nodiscard]] bool has_key_event_subscribers() const { return key_event_channels_ != 0; }
 
   // Unsubscribes all clients from the shard channels in slots that have moved away, and sends them
   // `sunsubscribe`.
   void on_slots_moved(std::span<const Slot> slots);
 
   [[nodiscard]] std::size_t count(ChannelKind kind) const { return table(kind).size(); }
-  [[nodiscard]] std::size_t listeners(ChannelKind kind, std::string_view name) const;
+  [[nodiscard]] std::size_t subscribers(ChannelKind kind, std::string_view name) const;
   template <typename Visit>
   void each_name(ChannelKind kind, Visit&& visit) const {
     for (const auto& [name, channel] : table(kind)) visit(name);
@@ -80,7 +80,7 @@ class Channels {
   Channel& add(ChannelKind kind, std::string_view name);
   void remove(Channel& channel);
   void leave(Session& session, Channel& channel);
-  static void end_if_silent(Session& session);
+  static void reset_if_unsubscribed(Session& session);
 
   std::array<Table, 3> channels_;
   std::vector<Channel*> patterns_;  // All pattern subscriptions, in a vector for fast iteration.

@@ -13,18 +13,18 @@ namespace skein {
 
 class Channels;
 
-class KeyNotices final : public KeyListener {
+class KeyspaceNotifier final : public KeyListener {
  public:
   // Forwards notifications to the other cluster nodes when notify-cluster-wide is on.
-  class Elsewhere {
+  class Forwarder {
    public:
-    virtual ~Elsewhere() = default;
-    [[nodiscard]] virtual bool has_listeners() const = 0;
-    virtual void tell(std::string_view channel, std::string_view event) = 0;
+    virtual ~Forwarder() = default;
+    [[nodiscard]] virtual bool has_subscribers() const = 0;
+    virtual void forward(std::string_view channel, std::string_view event) = 0;
   };
 
   // `events` and `channels` must outlive this object. Keys in `hidden` slots cause no notifications.
-  KeyNotices(KeyEvents& events, Channels& channels, const HiddenSlots* hidden = nullptr)
+  KeyspaceNotifier(KeyEvents& events, Channels& channels, const HiddenSlots* hidden = nullptr)
       : events_(events), hidden_(hidden), channels_(channels) {}
 
   // Applies notify-keyspace-events, given as NotifyClass bits. Only enabled events are observed, so the
@@ -32,7 +32,7 @@ class KeyNotices final : public KeyListener {
   void set(std::uint32_t classes);
 
   // Sets the forwarder to other nodes, which must stay alive until it is replaced. Null disables forwarding.
-  void set_elsewhere(Elsewhere* others) { elsewhere_ = others; }
+  void set_forwarder(Forwarder* forwarder) { forwarder_ = forwarder; }
   // Suppresses notifications on a replica that already receives them from its primary, to avoid duplicates.
   void set_silent(bool on) { is_silent_ = on; }
 
@@ -45,7 +45,7 @@ class KeyNotices final : public KeyListener {
   const HiddenSlots* hidden_;
   Channels& channels_;
   std::uint32_t classes_ = 0;
-  Elsewhere* elsewhere_ = nullptr;
+  Forwarder* forwarder_ = nullptr;
   bool is_silent_ = false;
   std::string channel_;  // A buffer for the channel name, reused to avoid allocations.
 };

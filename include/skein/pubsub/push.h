@@ -21,15 +21,15 @@ class Session;
 
 class Pushes {
  public:
-  // Sends `words` as bulk strings to each client, in an array for RESP2 and in a push message for RESP3.
-  void send(std::span<Session* const> to, std::initializer_list<std::string_view> words);
+  // Sends `elements` as bulk strings to each client, in an array for RESP2 and in a push message for RESP3.
+  void send(std::span<Session* const> to, std::initializer_list<std::string_view> elements);
 
  private:
-  struct Place {
+  struct Encoded {
     SharedText text;
     std::size_t from = 0;
   };
-  [[nodiscard]] Place write(std::size_t form, std::initializer_list<std::string_view> words);
+  [[nodiscard]] Encoded write(std::size_t form, std::initializer_list<std::string_view> elements);
 
   // The shared buffers that new messages are appended to, one for RESP2 and one for RESP3.
   std::array<SharedText, 2> recent_;

@@ -34,13 +34,13 @@ class Tracking final : public KeyListener, public CallListener {
 
   // Enables tracking for a client. The options replace any earlier ones, except that BCAST prefixes
   // accumulate.
-  void start(Session& session, TrackingSession wish);
+  void start(Session& session, TrackingSession options);
   void stop(Session& session);
   // Sets tracking-table-max-keys, where 0 means no limit. A key evicted from the table is invalidated as if
   // it had changed.
   void set_limit(std::size_t keys) {
     limit_ = keys == 0 ? SIZE_MAX : keys;
-    forget_some();
+    trim_table();
   }
 
   // Records the keys that the command read, if its client has tracking enabled.
@@ -48,19 +48,19 @@ class Tracking final : public KeyListener, public CallListener {
   void on_changed(const KeyChange& change) override;
   void on_flushed(int db) override;
   // Sends the pending BCAST invalidations. Called at the end of each event loop iteration.
-  void tell_prefixes();
-  [[nodiscard]] bool has_news() const { return !news_.empty(); }
+  void send_broadcasts();
+  [[nodiscard]] bool has_broadcasts() const { return !pending_prefixes_.empty(); }
   // Does a bounded amount of cleanup: evicts keys above the limit and frees discarded tables. Also called
   // periodically.
-  void forget_some() { forget_some(kAtOnce); }
+  void trim_table() { trim_table(kTrimBatch); }
 
-  struct Figures {
+  struct Stats {
     std::size_t clients = 0;
     std::size_t keys = 0;
     std::size_t items = 0;  // The number of tracked (client, key) pairs.
     std::size_t prefixes = 0;
   };
-  [[nodiscard]] Figures figures() const { return {clients_, readers_.size(), items_, prefixes_.size()}; }
+  [[nodiscard]] Stats stats() const { return {clients_, readers_.size(), items_, prefixes_.size()}; }
 
  private:
   struct Name {
@@ -96,13 +96,13 @@ class Tracking final : public KeyListener, public CallListener {
 
   void remember_keys(const Call& call);
   void remember(std::uint64_t session, const KeyRef& key);
-  static constexpr std::size_t kAtOnce = 1000;
-  void forget_some(std::size_t most);
-  void forget_any();
-  void note_prefixes(std::string_view key, std::uint64_t by);
-  void tell_readers(const Readers& readers, std::string_view key, std::uint64_t by);
+  static constexpr std::size_t kTrimBatch = 1000;
+  void trim_table(std::size_t most);
+  void evict_random_key();
+  void queue_broadcasts(std::string_view key, std::uint64_t by);
+  void invalidate_readers(const Readers& readers, std::string_view key, std::uint64_t by);
   // Sends an invalidation message. An empty `keys` invalidates the client's whole cache.
-  void tell(Session& session, const std::vector<std::string_view>& keys);
+  void send_invalidation(Session& session, const std::vector<std::string_view>& keys);
   void listen_if_used();
 
   Keyspace& keyspace_;
@@ -113,10 +113,11 @@ class Tracking final : public KeyListener, public CallListener {
   std::size_t clients_ = 0;
   std::size_t items_ = 0;
   Table readers_;
-  std::vector<Table> left_;  // Discarded tracking tables, freed incrementally to avoid latency spikes.
+  std::vector<Table> discarded_;  // Discarded tracking tables, freed incrementally to avoid latency spikes.
   std::map<std::string, Prefix, std::less<>> prefixes_;
-  std::map<std::string_view, Prefix*> news_;  // The BCAST prefixes that have pending invalidations.
-  std::vector<FoundKey> found_;               // A buffer for key extraction, reused to avoid allocations.
+  std::map<std::string_view, Prefix*>
+      pending_prefixes_;         // The BCAST prefixes that have pending invalidations.
+  std::vector<FoundKey> found_;  // A buffer for key extraction, reused to avoid allocations.
 };
 
 }  // namespace skein

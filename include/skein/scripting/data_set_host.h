@@ -14,13 +14,13 @@ namespace skein {
 class DataSetHost final : public ScriptHost {
  public:
   std::string_view interruption() override {
-    return ++looks_ > kMostLooks ? "the library exceeded the instruction limit while loading" : "";
+    return ++polls_ > kMaxPolls ? "the library exceeded the instruction limit while loading" : "";
   }
   void log(int, std::string_view) override {}
 
  private:
-  static constexpr std::uint64_t kMostLooks = 2'000'000;
-  std::uint64_t looks_ = 0;
+  static constexpr std::uint64_t kMaxPolls = 2'000'000;
+  std::uint64_t polls_ = 0;
 };
 
 }  // namespace skein

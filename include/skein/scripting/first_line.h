@@ -13,16 +13,16 @@ namespace skein {
 
 // A parsed shebang. `code_at` is the offset of the newline that ends it, so that compiling from there
 // preserves the line numbers.
-struct ScriptHead {
+struct ScriptShebang {
   ScriptFlags flags = script_flag::kUndeclared;
   std::size_t code_at = 0;
 };
-[[nodiscard]] Result<ScriptHead> parse_script_head(std::string_view source);
+[[nodiscard]] Result<ScriptShebang> parse_script_shebang(std::string_view source);
 
-struct LibraryHead {
+struct LibraryShebang {
   std::string name;
   std::size_t code_at = 0;
 };
-[[nodiscard]] Result<LibraryHead> parse_library_head(std::string_view source);
+[[nodiscard]] Result<LibraryShebang> parse_library_shebang(std::string_view source);
 
 }  // namespace skein

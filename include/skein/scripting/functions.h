@@ -34,9 +34,9 @@ class LibrarySet {
   [[nodiscard]] const RegisteredFunction* find(std::string_view function) const;
   [[nodiscard]] std::size_t functions() const { return index_.size(); }
   // Fails if a function name in `library` is already in use. Conflicts are ignored with libraries for which
-  // `goes` returns true.
+  // `is_replaced` returns true.
   [[nodiscard]] Result<void> check_names(const Library& library,
-                                         const std::function<bool(const std::string&)>& goes) const;
+                                         const std::function<bool(const std::string&)>& is_replaced) const;
   void add(std::string name, Library library);
   [[nodiscard]] Library take(const std::string& name);
 
@@ -60,10 +60,10 @@ class Functions {
   enum class Policy : std::uint8_t { kAppend, kReplace, kFlush };
   using Warn = std::function<void(std::string_view line)>;
 
-  Functions(const Settings& settings, ScriptChance& chance, Keyspace& keyspace, Warn warn);
+  Functions(const Settings& settings, ScriptRandom& random, Keyspace& keyspace, Warn warn);
 
   [[nodiscard]] const LibrarySet& libraries() {
-    if (revision_ != codes_.revision() && !place_.is_at_work()) [[unlikely]]
+    if (revision_ != codes_.revision() && !engine_.is_running()) [[unlikely]]
       compile_codes();
     return set_;
   }
@@ -73,8 +73,8 @@ class Functions {
   [[nodiscard]] bool remove(std::string_view name);
   void flush();
 
-  [[nodiscard]] ScriptEngine& engine() const { return place_.engine(); }
-  [[nodiscard]] std::size_t engine_memory() const { return place_.memory(); }
+  [[nodiscard]] ScriptEngine& engine() const { return engine_.engine(); }
+  [[nodiscard]] std::size_t engine_memory() const { return engine_.memory(); }
   [[nodiscard]] std::size_t table_memory() const;
 
  private:
@@ -91,7 +91,7 @@ class Functions {
   Keyspace& keyspace_;
   LibraryCodes& codes_;
   Warn warn_;
-  LazyEngine place_;
+  LazyEngine engine_;
   LibrarySet set_;
   std::uint64_t revision_ = 0;  // The revision of the library sources that `set_` was compiled from.
 };

@@ -10,15 +10,15 @@ namespace skein {
 
 class LazyEngine {
  public:
-  LazyEngine(EngineOptions::Kind kind, const Settings& settings, ScriptChance& chance)
-      : kind_(kind), settings_(settings), chance_(chance) {}
+  LazyEngine(EngineOptions::Kind kind, const Settings& settings, ScriptRandom& random)
+      : kind_(kind), settings_(settings), random_(random) {}
 
   [[nodiscard]] Result<ScriptEngine*> open() {
     if (engine_ == nullptr) {
       engine_ = make_lua_engine({.kind = kind_,
                                  .has_deprecated_api = settings_.lua_enable_deprecated_api,
                                  .memory_limit = settings_.lua_memory_limit,
-                                 .chance = chance_,
+                                 .random = random_,
                                  .compat = &settings_.compat()});
     }
     if (engine_ == nullptr) return Error("Not enough memory for scripts: check 'lua-memory-limit'");
@@ -26,9 +26,9 @@ class LazyEngine {
   }
   // Returns the engine. open() must have succeeded first.
   [[nodiscard]] ScriptEngine& engine() const { return *engine_; }
-  [[nodiscard]] bool is_at_work() const { return engine_ != nullptr && engine_->is_at_work(); }
+  [[nodiscard]] bool is_running() const { return engine_ != nullptr && engine_->is_running(); }
   void close() {
-    SKEIN_ASSERT(!is_at_work());
+    SKEIN_ASSERT(!is_running());
     engine_.reset();
   }
   [[nodiscard]] std::size_t memory() const { return engine_ != nullptr ? engine_->memory() : 0; }
@@ -36,7 +36,7 @@ class LazyEngine {
  private:
   EngineOptions::Kind kind_;
   const Settings& settings_;
-  ScriptChance& chance_;
+  ScriptRandom& random_;
   std::unique_ptr<ScriptEngine> engine_;
 };
 

@@ -15,7 +15,7 @@ namespace skein {
 
 struct Command;
 
-struct ScriptStanding {
+struct ScriptState {
   ScriptFlags flags = 0;
   bool is_read_only_call = false;  // True for EVAL_RO, EVALSHA_RO and FCALL_RO.
   // The restrictions (OOM, read-only replica and so on) in effect when the script started, as `gate` bits.
@@ -24,11 +24,11 @@ struct ScriptStanding {
   bool has_written = false;
 };
 
-// Both functions return an error reply, or "" if the script or command may run. `file_trouble` is the current
+// Both functions return an error reply, or "" if the script or command may run. `aof_error` is the current
 // AOF write error, if any.
-[[nodiscard]] std::string refuse_script(const ScriptStanding& script, std::string_view file_trouble);
-[[nodiscard]] std::string refuse_script_call(const ScriptStanding& script, const Command& command,
-                                             std::string_view file_trouble);
+[[nodiscard]] std::string refuse_script(const ScriptState& script, std::string_view aof_error);
+[[nodiscard]] std::string refuse_script_call(const ScriptState& script, const Command& command,
+                                             std::string_view aof_error);
 // Converts a cluster error such as MOVED or CLUSTERDOWN to the error that Redis gives inside a script.
 [[nodiscard]] std::string_view reword_routing(std::string_view refusal);
 

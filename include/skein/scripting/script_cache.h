@@ -27,15 +27,15 @@ struct CachedScript {
   std::size_t bytes = 0;
   std::string source{};
   // The script's position in its LRU list. Unused after SCRIPT LOAD.
-  std::list<const Sha1*>::iterator place{};
+  std::list<const Sha1*>::iterator lru_position{};
 };
 
 class ScriptCache {
  public:
   using Entry = std::pair<const Sha1, CachedScript>;
 
-  ScriptCache(const Settings& settings, ScriptChance& chance)
-      : settings_(settings), place_(EngineOptions::Kind::kScripts, settings, chance) {}
+  ScriptCache(const Settings& settings, ScriptRandom& random)
+      : settings_(settings), engine_(EngineOptions::Kind::kScripts, settings, random) {}
 
   // Returns null if the script is not cached. The pointer is valid until the next add() or flush().
   [[nodiscard]] Entry* find(const Sha1& name) {
@@ -47,11 +47,11 @@ class ScriptCache {
   void note_use(Entry& entry, ScriptUse use);
   void flush();
 
-  [[nodiscard]] ScriptEngine& engine() const { return place_.engine(); }
+  [[nodiscard]] ScriptEngine& engine() const { return engine_.engine(); }
   [[nodiscard]] std::size_t size() const { return scripts_.size(); }
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
   void reset_statistics() { evicted_ = 0; }
-  [[nodiscard]] std::size_t engine_memory() const { return place_.memory(); }
+  [[nodiscard]] std::size_t engine_memory() const { return engine_.memory(); }
   [[nodiscard]] std::size_t table_memory() const;
 
  private:
@@ -64,13 +64,13 @@ class ScriptCache {
   [[nodiscard]] std::list<const Sha1*>& list_of(ScriptUse use) {
     return by_age_[static_cast<std::size_t>(use)];
   }
-  void make_room();
+  void evict_to_limit();
 
   const Settings& settings_;
-  LazyEngine place_;
+  LazyEngine engine_;
   std::unordered_map<Sha1, CachedScript, Hash> scripts_;
   std::array<std::list<const Sha1*>, 2> by_age_;  // One LRU list for each evictable ScriptUse, oldest first.
-  std::size_t forgettable_bytes_ = 0;
+  std::size_t evictable_bytes_ = 0;
   std::size_t source_bytes_ = 0;
   std::uint64_t evicted_ = 0;
 };

@@ -12,7 +12,7 @@
 namespace skein {
 
 // Scripting statistics for INFO and MEMORY STATS.
-struct ScriptFigures {
+struct ScriptStats {
   std::uint64_t scripts = 0;
   std::uint64_t libraries = 0;
   std::uint64_t functions = 0;
@@ -25,22 +25,22 @@ struct ScriptFigures {
 class Scripts {
  public:
   Scripts(const Settings& settings, Keyspace& keyspace, std::uint64_t seed, Functions::Warn warn)
-      : chance(seed), cache(settings, chance), functions(settings, chance, keyspace, std::move(warn)) {}
+      : random(seed), cache(settings, random), functions(settings, random, keyspace, std::move(warn)) {}
 
   [[nodiscard]] std::size_t engines_memory() const {
     return cache.engine_memory() + functions.engine_memory();
   }
-  [[nodiscard]] ScriptFigures figures() {
+  [[nodiscard]] ScriptStats stats() {
     const LibrarySet& libraries = functions.libraries();
     return {cache.size(),         libraries.all().size(),    libraries.functions(),   cache.engine_memory(),
             cache.table_memory(), functions.engine_memory(), functions.table_memory()};
   }
 
-  ScriptChance chance;
+  ScriptRandom random;
   ScriptCache cache;
   Functions functions;
   // When a running script should next check whether to yield. The value carries over between scripts.
-  Ticks next_look = 0;
+  Ticks next_check = 0;
   // Set by DEBUG SET-DISABLE-DENY-SCRIPTS to let scripts run admin commands.
   bool allows_administration = false;
 };

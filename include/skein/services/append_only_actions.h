@@ -23,7 +23,7 @@ struct AofStatus {
   std::uint64_t waiting = 0;    // Buffered bytes that are not yet written to the AOF.
   // Bytes of acknowledged writes that are not in the AOF yet, because the disk is full or slow. Killing the
   // process would lose them.
-  std::uint64_t unwritten_told = 0;
+  std::uint64_t unwritten_acked = 0;
   bool syncing = false;
   std::uint64_t delayed = 0;     // The number of AOF writes made while an fsync was still running.
   std::uint64_t slow_syncs = 0;  // The number of fsyncs so slow that replies stopped waiting for AOF writes.
@@ -33,7 +33,7 @@ struct AofStatus {
 class AppendOnlyActions {
  public:
   virtual ~AppendOnlyActions() = default;
-  [[nodiscard]] virtual AofStatus append_only_facts() = 0;
+  [[nodiscard]] virtual AofStatus aof_status() = 0;
   // The outcome of rewrite(), which implements BGREWRITEAOF. With `later`, the rewrite is only scheduled, as
   // is needed inside a transaction.
   enum class Rewrite : std::uint8_t { kStarted, kScheduled, kUnderWay, kFailed };

@@ -12,7 +12,7 @@
 namespace skein {
 
 // The state of a running script or function, as needed for BUSY errors and SCRIPT KILL.
-struct LongWork {
+struct RunningScript {
   [[nodiscard]] std::string_view kill_command() const {
     return is_function ? "FUNCTION KILL" : "SCRIPT KILL";
   }
@@ -31,7 +31,7 @@ struct LongWork {
 
 class LongCalls {
  public:
-  enum class Breath : std::uint8_t {
+  enum class YieldResult : std::uint8_t {
     kGoOn,
     kOverdue,   // The command cannot yield, and has run for longer than busy-reply-threshold.
     kAbandoned  // The server is shutting down, and the command's writes will be discarded.
@@ -40,16 +40,16 @@ class LongCalls {
   virtual ~LongCalls() = default;
   // Runs `work`, the whole body of a command handler, so that it can yield. `work` must propagate its writes
   // within a NestedCalls. The command's arguments move when it yields, so it must not keep views of them
-  // across `breathe` or `rest`.
+  // across `yield_if_due` or `yield_and_wait`.
   virtual void run(Call& call, Handler work) = 0;
   // Yields to the event loop if the time slice is used up. Never yields for a command from the primary, or
   // while the server is loading, syncing, pausing writes or shutting down.
-  [[nodiscard]] virtual Breath breathe(LongWork& work) = 0;
+  [[nodiscard]] virtual YieldResult yield_if_due(RunningScript& work) = 0;
   // Yields for a few milliseconds while the script waits, as for debugger input. Returns false if it cannot
   // yield or the server is shutting down.
-  [[nodiscard]] virtual bool rest(LongWork& work) = 0;
+  [[nodiscard]] virtual bool yield_and_wait(RunningScript& work) = 0;
   // Returns the script that has currently yielded, or null if there is none.
-  [[nodiscard]] virtual LongWork* work() = 0;
+  [[nodiscard]] virtual RunningScript* work() = 0;
 };
 
 }  // namespace skein

@@ -32,19 +32,21 @@ class Access {
   // Initially, only the default user exists.
   Access(const Settings& settings, const CommandTable& commands, Audit audit);
 
-  // After modifying a user, call judge_sessions() to apply the change to connected clients.
+  // After modifying a user, call refresh_sessions() to apply the change to connected clients.
   [[nodiscard]] Users& users() { return users_; }
   [[nodiscard]] const Users& users() const { return users_; }
   // Replaces the default user's passwords with the current value of `requirepass`.
-  void take_requirepass();
+  void apply_requirepass();
   // Applies ACL changes to all clients. Returns those that must be disconnected, because their user was
   // deleted or has lost access to a channel that they are subscribed to.
-  [[nodiscard]] std::vector<Session*> judge_sessions(const SessionRegistry& sessions) const;
+  [[nodiscard]] std::vector<Session*> refresh_sessions(const SessionRegistry& sessions) const;
 
   // Returns whether the default user requires a password.
   [[nodiscard]] bool asks_for_password() const { return !users_.default_user()->takes_any_password; }
   // Returns whether protected mode currently rejects clients from other hosts.
-  [[nodiscard]] bool refuses_strangers() const { return settings_.protected_mode && !asks_for_password(); }
+  [[nodiscard]] bool is_protected_mode_active() const {
+    return settings_.protected_mode && !asks_for_password();
+  }
 
   // Assigns the default user to a new or RESET client. The client must still authenticate, unless that user
   // is enabled and has `nopass`.
@@ -68,18 +70,18 @@ class Access {
   };
   // Records a denied command in ACL LOG and in the server log.
   void note(const Session& session, const RefusedCall& call, Now now);
-  [[nodiscard]] RefusalLog& refusals() { return refusals_; }
+  [[nodiscard]] AclLog& refusals() { return refusals_; }
 
  private:
   [[nodiscard]] Permit permit(Guarded what) const;
   [[nodiscard]] bool is_open() const { return users_.default_user()->is_on && !asks_for_password(); }
   void set_gates(Session& session) const;
-  void add_refusal(const Session& session, RefusalLog::Refusal refusal, Now now);
+  void add_refusal(const Session& session, AclLog::Refusal refusal, Now now);
 
   const Settings& settings_;
   Audit audit_;
   Users users_;
-  RefusalLog refusals_;
+  AclLog refusals_;
 };
 
 }  // namespace skein

@@ -23,7 +23,7 @@ namespace skein {
 struct SuspendedCall;
 
 // Whether a client stays blocked when its key is deleted or changes type.
-enum class KeyLoss : std::uint8_t { kWaitsOn, kEndsWait };
+enum class KeyLoss : std::uint8_t { kKeepsWaiting, kEndsWait };
 
 // The condition that unblocks a command: any of `keys` holds a value of `type`.
 struct WantedKeys {
@@ -63,10 +63,10 @@ class KeyWaits final : public KeyListener {
   template <typename Run>
   void serve(Run&& run) {
     while (!ready_.empty()) {
-      const DbKey place = std::move(ready_.front());
+      const DbKey db_key = std::move(ready_.front());
       ready_.pop_front();
       std::uint64_t served = 0;
-      while (SuspendedCall* const wait = next(place, served)) run(*wait, std::string_view(place.key));
+      while (SuspendedCall* const wait = next(db_key, served)) run(*wait, std::string_view(db_key.key));
     }
   }
   // Handles SWAPDB by treating every key with blocked clients in either database as changed.
@@ -78,13 +78,13 @@ class KeyWaits final : public KeyListener {
  private:
   struct Waits {
     std::map<std::uint64_t, SuspendedCall*> by_arrival;
-    bool is_noted = false;  // True while the key is in the ready queue.
+    bool is_ready = false;  // True while the key is in the ready queue.
   };
 
   // Returns the next command blocked on the key that can proceed, or null. `served` is a cursor that holds
   // the arrival number of the last command examined.
-  [[nodiscard]] SuspendedCall* next(const DbKey& place, std::uint64_t& served);
-  void note(const DbKey& place, Waits& waits);
+  [[nodiscard]] SuspendedCall* next(const DbKey& db_key, std::uint64_t& served);
+  void mark_ready(const DbKey& db_key, Waits& waits);
 
   DbKeyMap<Waits> waits_;
   std::deque<DbKey> ready_;

@@ -181,13 +181,13 @@ class Session {
   // push may stand between replies and never inside one, so while a call of this very session runs the push
   // waits for the call's end.
   [[nodiscard]] Output& begin_push();
-  // Around calls of who may be sent some (gate::kListens), and around each transaction. Nested ones count as
-  // one.
+  // Around calls of who may be sent some (gate::kReceivesPushes), and around each transaction. Nested ones
+  // count as one.
   void hold_pushes() { ++pushes_held_; }
   void release_pushes();
   // To be called when one of its reasons to be sent any has come or gone.
-  void judge_listening() {
-    shut(gate::kListens, subscriptions != nullptr || tracking != nullptr || is_monitor);
+  void update_push_gate() {
+    shut(gate::kReceivesPushes, subscriptions != nullptr || tracking != nullptr || is_monitor);
   }
 
   void set_reply_mode(ReplyMode mode);

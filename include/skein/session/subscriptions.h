@@ -17,9 +17,9 @@ enum class ChannelKind : std::uint8_t { kPlain, kPattern, kShard };
 struct Channel {
   std::string name;
   ChannelKind kind;
-  std::vector<Session*> listeners;  // Never empty, because a channel is deleted with its last subscriber.
+  std::vector<Session*> subscribers;  // Never empty, because a channel is deleted with its last subscriber.
   std::size_t literal = 0;  // For a pattern, the length of the prefix before the first glob metacharacter.
-  std::size_t place = 0;    // For a pattern, its index in the list of all patterns.
+  std::size_t index = 0;    // For a pattern, its index in the list of all patterns.
 };
 
 struct Subscriptions {

@@ -23,7 +23,7 @@ struct CertificateInfo {
   std::string serial;  // The serial number in hexadecimal.
   UnixMillis valid_from;
   UnixMillis valid_until;
-  bool may_call = true;  // True if the certificate is also valid for TLS client authentication.
+  bool is_valid_for_clients = true;  // True if the certificate is also valid for TLS client authentication.
 };
 
 class TlsContext {
@@ -37,7 +37,7 @@ class TlsContext {
   [[nodiscard]] const CertificateInfo& client_certificate() const { return client_certificate_; }
   // Returns the certificate in `tls-ca-cert-file` that expires last. The others are not reported, because CA
   // bundles often contain expired, unused certificates.
-  [[nodiscard]] const std::optional<CertificateInfo>& authority() const { return authority_; }
+  [[nodiscard]] const std::optional<CertificateInfo>& ca_certificate() const { return ca_certificate_; }
 
  private:
   friend class TlsSession;
@@ -48,11 +48,11 @@ class TlsContext {
   TlsContext() = default;
 
   std::unique_ptr<ssl_ctx_st, Free> accepting_;
-  std::unique_ptr<ssl_ctx_st, Free> calling_;
+  std::unique_ptr<ssl_ctx_st, Free> connecting_;
   bool verifies_host_ = false;
   CertificateInfo server_certificate_;
   CertificateInfo client_certificate_;
-  std::optional<CertificateInfo> authority_;
+  std::optional<CertificateInfo> ca_certificate_;
 };
 
 }  // namespace skein

@@ -28,7 +28,7 @@ struct TlsFiles {
   TlsFile key;
   TlsFile client_certificate;
   TlsFile client_key;
-  TlsFile authorities;
+  TlsFile ca_certificates;
   TlsFile dh_parameters;
 };
 

@@ -16,9 +16,9 @@ struct TlsOptions {
   };
   Identity server;
   Identity client;  // Used for outgoing connections. If it has no certificate, `server` is used instead.
-  std::string authorities_file;
-  std::string authorities_folder;
-  bool needs_authorities = true;  // True if peer certificates will be verified, which requires a CA.
+  std::string ca_file;
+  std::string ca_directory;
+  bool needs_ca = true;  // True if peer certificates will be verified, which requires a CA.
   std::string dh_parameters_file;
   std::string protocols;
   std::string ciphers;       // The cipher list for TLS 1.2 and earlier.

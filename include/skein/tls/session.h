@@ -20,7 +20,7 @@ struct ssl_st;
 namespace skein {
 
 // Whether a client must present a certificate signed by a trusted CA, as in tls-auth-clients.
-enum class ClientProof : std::uint8_t { kNone, kOptional, kRequired };
+enum class ClientAuth : std::uint8_t { kNone, kOptional, kRequired };
 
 enum class CertificateField : std::uint8_t { kNone, kCommonName, kUri };
 
@@ -43,35 +43,36 @@ class TlsSession {
  public:
   // These functions create the server side and the client side of a connection. They return null if OpenSSL
   // cannot set it up.
-  [[nodiscard]] static std::unique_ptr<TlsSession> accept(const TlsContext& context, ClientProof proof);
-  [[nodiscard]] static std::unique_ptr<TlsSession> call(const TlsContext& context, const std::string& host);
+  [[nodiscard]] static std::unique_ptr<TlsSession> accept(const TlsContext& context, ClientAuth client_auth);
+  [[nodiscard]] static std::unique_ptr<TlsSession> connect(const TlsContext& context,
+                                                           const std::string& host);
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
   ~TlsSession();
 
   // Advances the handshake, consuming bytes from `received`, and returns true once it is complete. The caller
   // should send `to_send` even after an error, because it then holds the alert for the peer.
-  [[nodiscard]] Result<bool> shake_hands(std::string_view& received, std::string& to_send);
+  [[nodiscard]] Result<bool> handshake(std::string_view& received, std::string& to_send);
 
   // Returns the common name, or the URIs among the subject alternative names, of the peer's verified
   // certificate. The result is empty if the peer has shown none.
   [[nodiscard]] std::vector<std::string> peer_names(CertificateField field) const;
 
-  struct Opened {
+  struct Decrypted {
     std::size_t bytes = 0;  // The plaintext size, which is 0 for a record without application data.
     bool is_end = false;    // True if the peer has sent close_notify.
     std::error_code error;
   };
   // Decrypts one complete record into `into`. If the plaintext does not fit, call again with an empty
   // `record` to get the rest.
-  [[nodiscard]] Opened open(std::string_view record, std::span<char> into, std::string& to_send);
+  [[nodiscard]] Decrypted decrypt(std::string_view record, std::span<char> into, std::string& to_send);
   [[nodiscard]] bool has_rest_of_record() const { return has_rest_; }
   // Returns whether `record`, which held no data, is the empty fragment that a TLS 1.0 peer sends before
   // each write to randomize the CBC initialization vector.
   [[nodiscard]] bool is_empty_fragment(std::string_view record) const;
   // Encrypts `plain` as one record and appends it to `to_send`. `plain` must have 1 to kRecordContent bytes.
-  [[nodiscard]] std::error_code seal(std::string_view plain, std::string& to_send);
-  void say_end(std::string& to_send);
+  [[nodiscard]] std::error_code encrypt(std::string_view plain, std::string& to_send);
+  void send_close_notify(std::string& to_send);
 
  private:
   struct Callbacks;

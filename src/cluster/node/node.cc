@@ -44,7 +44,7 @@ void ClusterNode::publish(std::string_view channel, std::string_view message, Au
 void ClusterNode::set_hears_key_events(bool on) { member_->heartbeats.set_hears_key_events(on); }
 bool ClusterNode::primary_tells_key_events() const { return member_->messages.primary_tells_key_events(); }
 std::uint64_t ClusterNode::messages_dropped() const { return member_->messages.dropped(); }
-bool ClusterNode::has_key_event_listeners() const { return member_->messages.has_key_event_listeners(); }
+bool ClusterNode::has_key_event_subscribers() const { return member_->messages.has_key_event_subscribers(); }
 bool ClusterNode::wants_data() const { return member_->manual_failover.wants_data(); }
 Effects ClusterNode::take_effects() { return member_->take_effects(); }
 

@@ -56,13 +56,13 @@ std::uint64_t mix(const Folded& f, std::size_t size) {
 
 // Which gates a command has to pass.
 std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
-  std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kListens | gate::kImport;
+  std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kReceivesPushes | gate::kImport;
   const auto has = [&](std::uint32_t f) { return (flags & f) != 0; };
   if (!has(flag::kNoAuth)) gates |= gate::kAuth | gate::kRights;
   if (!spec.traits.runs_in_multi) gates |= gate::kMulti;
   if (!spec.keys.empty() || spec.movable_keys) gates |= gate::kCluster | gate::kFlight;
   if (!spec.traits.never_paused) gates |= gate::kPauseAll;
-  if (has(flag::kWrite | flag::kMayReplicate) || spec.traits.keeps_notes) gates |= gate::kPauseWrite;
+  if (has(flag::kWrite | flag::kMayReplicate) || spec.traits.updates_cached_value) gates |= gate::kPauseWrite;
   // In a cluster messages are no part of the stream.
   if (has(flag::kWrite | flag::kMayReplicate) && !has(flag::kPubsub)) gates |= gate::kLease;
   if (has(flag::kWrite | flag::kReadOnly)) gates |= gate::kRedirect;
@@ -123,8 +123,8 @@ const Command& Command::form_of(NodeView& node, std::span<const std::string_view
 
 CommandTable::CommandTable(std::span<const CommandSpec* const> specs, const Compat& compat) {
   for (const CommandSpec* spec : specs)
-    (spec->traits.said_by_primaries ? words_of_primaries_ : top_level_).push_back(add(*spec, nullptr));
-  SKEIN_ASSERT(all_.size() <= kMostCommands);
+    (spec->traits.replication_only ? words_of_primaries_ : top_level_).push_back(add(*spec, nullptr));
+  SKEIN_ASSERT(all_.size() <= kMaxCommands);
   for (const auto& [name, arity] : compat.command_arities) {
     const auto found =
         std::ranges::find(all_, name, [](const auto& command) { return std::string_view(command->name); });
@@ -163,8 +163,8 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
   if (spec.declared_flags != nullptr) command->forms = forms_of(*command);
   for (const CommandSpec* sub : spec.subcommands) {
     Command* const added = add(*sub, command);
-    sub->traits.said_by_primaries ? words_of_primaries_.push_back(added)
-                                  : command->subcommands.push_back(added);
+    sub->traits.replication_only ? words_of_primaries_.push_back(added)
+                                 : command->subcommands.push_back(added);
   }
   return command;
 }

@@ -53,7 +53,7 @@ const LaterCommand* find_later_command(std::string_view name) {
 bool is_later_category(std::string_view name) { return has_name(kLaterCategories, name); }
 
 std::string describe(const LaterCommand& command) {
-  return fmt::format("a command of {} that Skein does not have{}{}", command.whose,
+  return fmt::format("a command of {} that Skein does not have{}{}", command.provider,
                      command.instead.empty() ? "" : "; instead: ", command.instead);
 }
 

@@ -101,7 +101,7 @@ void follow_task(Call& call) {
   record_atomic_move(call, {AtomicMove::Step::kOver, {}, over});
 }
 
-constexpr CommandTraits kStepTraits{.said_by_primaries = true, .is_for_replicas = true};
+constexpr CommandTraits kStepTraits{.replication_only = true, .is_for_replicas = true};
 constexpr CommandSpec kEstablishStep{
     .name = "ESTABLISH",
     .group = Group::kCluster,
@@ -136,7 +136,7 @@ constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFini
 }  // namespace
 
 // The form of CLUSTER SYNCSLOTS that a replica accepts from its primary. Subcommands that are not listed do
-// not affect the replica's keys, and are ignored (see is_passed_over).
+// not affect the replica's keys, and are ignored (see is_ignored_in_stream).
 constexpr CommandSpec kClusterSyncslotsInStream{
     .name = "SYNCSLOTS",
     .group = Group::kCluster,
@@ -150,7 +150,7 @@ constexpr CommandSpec kTrimslots{
     .group = Group::kCluster,
     .arity = at_least(5),
     .flags = flag::kWrite,
-    .traits = {.said_by_primaries = true},
+    .traits = {.replication_only = true},
     .handler = trimslots,
 };
 
@@ -159,7 +159,7 @@ constexpr CommandSpec kClusterFlushslot{
     .group = Group::kCluster,
     .arity = at_least(3),
     .flags = flag::kWrite,
-    .traits = {.said_by_primaries = true},
+    .traits = {.replication_only = true},
     .handler = flushslot,
 };
 

@@ -149,7 +149,7 @@ void establish_import(Call& call, ClusterNode& member) {
   if (!call.is_word(2, "establish"))
     return call.reply.error(
         "ERR CLUSTER SYNCSLOTS is sent by the source of a slot migration, and must begin with ESTABLISH");
-  if (call.session.is_replica() || call.session.shuts(gate::kListens))
+  if (call.session.is_replica() || call.session.shuts(gate::kReceivesPushes))
     return call.reply.error("ERR This connection cannot be used for a slot migration");
   std::size_t at = 3;
   const auto source = parse_id_option(call, at, "source");

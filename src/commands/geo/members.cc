@@ -78,7 +78,7 @@ void geoadd(Call& call) {
   const auto options = read_geoadd_options(call);
   if (!options) return;
   std::vector<double> scores;
-  OddNumbers odd;
+  NonstandardFloats odd;
   for (std::size_t i = options->first; i < call.size(); i += 3) {
     const auto point = read_point(call, i);
     if (!point) return;

@@ -32,7 +32,7 @@ struct GeoSearchOptions {
   bool any = false;
   std::size_t target_at = 0;  // The argument index of the destination key, or 0 if there is none.
   bool stores_distance = false;
-  OddNumbers odd;
+  NonstandardFloats odd;
 };
 
 // Parses the command's arguments. `source` is the source sorted set, or null if the key does not exist.

@@ -136,7 +136,7 @@ constexpr CommandSpec kPfcount{
     .group = Group::kHyperLogLog,
     .arity = at_least(2),
     .flags = flag::kReadOnly,
-    .traits = {.keeps_notes = true},
+    .traits = {.updates_cached_value = true},
     .acl_also = category::kHyperLogLog,
     .keys = {KeySpec{.use = key_use::kReadWrite | key_use::kAccess,
                      .index = 1,

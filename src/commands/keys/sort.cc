@@ -238,7 +238,7 @@ bool load_sort_keys(Call& call, const SortOptions& options, SortElements& elemen
     } else {
       const std::string_view text = found ? std::string_view(*found) : element.text;
       const auto weight = weight_of(text);
-      if (options.target_at != 0 && is_odd_number(text)) elements.has_odd_weights = true;
+      if (options.target_at != 0 && is_nonstandard_float(text)) elements.has_odd_weights = true;
       are_numbers = are_numbers && weight.has_value();
       element.weight = weight.value_or(0);
     }

@@ -156,7 +156,7 @@ bool list_multi_pop(Call& call, const MultiPopOptions& options) {
 }
 
 void lmpop(Call& call) {
-  const auto options = read_pop_wish(call, 1, "left", "right");
+  const auto options = read_multi_pop_options(call, 1, "left", "right");
   if (options && !list_multi_pop(call, *options)) call.reply.null_array();
 }
 
@@ -178,7 +178,7 @@ constexpr CommandSpec kLmpop{
 };
 
 void blmpop(Call& call) {
-  const auto options = read_pop_wish(call, 2, "left", "right");
+  const auto options = read_multi_pop_options(call, 2, "left", "right");
   const auto until = options ? read_timeout(call, 1) : std::nullopt;
   if (!until || list_multi_pop(call, *options)) return;
   wait_for_keys(call, ValueType::kList, call.arguments.subspan(options->first_key, options->keys), *until);

@@ -30,7 +30,7 @@ void count_subscribers(Call& call, ChannelKind kind) {
   call.reply.array((call.size() - 2) * 2);
   for (std::size_t i = 2; i < call.size(); ++i) {
     call.reply.bulk(call.arg(i));
-    call.reply.integer(static_cast<std::int64_t>(services_of(call).channels.listeners(kind, call.arg(i))));
+    call.reply.integer(static_cast<std::int64_t>(services_of(call).channels.subscribers(kind, call.arg(i))));
   }
 }
 

@@ -105,9 +105,9 @@ void spublish(Call& call) {
 }
 
 constexpr std::uint32_t kSubscribeFlags = flag::kPubsub | flag::kNoScript | flag::kLoading | flag::kStale;
-constexpr CommandTraits kSubscribeTraits{.runs_while_listening = true, .in_sentinel = true};
+constexpr CommandTraits kSubscribeTraits{.runs_while_subscribed = true, .in_sentinel = true};
 // Sharded Pub/Sub is not available in Sentinel mode.
-constexpr CommandTraits kShardSubscribeTraits{.runs_while_listening = true};
+constexpr CommandTraits kShardSubscribeTraits{.runs_while_subscribed = true};
 
 constexpr CommandTraits with_channels(NamedChannels channels, CommandTraits traits) {
   traits.channels = channels;

@@ -42,7 +42,7 @@ void write_usage(const InfoSource& from, InfoText& to) {
 }
 
 void write_scripts(const InfoSource& from, InfoText& to) {
-  const ScriptFigures figures = from.services.scripts.figures();
+  const ScriptStats figures = from.services.scripts.stats();
   to.field("used_memory_lua", figures.eval_engine, gauge("redis_memory_used_lua_bytes"));
   to.field("used_memory_vm_eval", figures.eval_engine);
   to.human("used_memory_lua_human", figures.eval_engine);
@@ -144,7 +144,7 @@ void write_clients_section(const InfoSource& from, InfoText& to) {
   to.field("client_recent_max_input_buffer", input, gauge("redis_client_recent_max_input_buffer_bytes"));
   to.field("client_recent_max_output_buffer", output, gauge("redis_client_recent_max_output_buffer_bytes"));
   to.field("blocked_clients", from.services.waiting.size(), gauge("redis_blocked_clients"));
-  to.field("tracking_clients", from.services.tracking.figures().clients, gauge("redis_tracking_clients"));
+  to.field("tracking_clients", from.services.tracking.stats().clients, gauge("redis_tracking_clients"));
   to.field("pubsub_clients", subscribers, gauge("redis_pubsub_clients"));
   to.field("watching_clients", watchers, gauge("redis_watching_clients"));
   to.zeros({"clients_in_timeout_table"});

@@ -60,7 +60,7 @@ void write_append_only(const PersistenceFacts& children, const AofStatus& facts,
   to.field("aof_base_size", facts.base_size, gauge("redis_aof_base_size_bytes"));
   to.field("aof_pending_rewrite", facts.rewrite_scheduled, gauge("redis_aof_pending_rewrite"));
   to.field("aof_buffer_length", facts.waiting, gauge("redis_aof_buffer_length"));
-  to.field("aof_unwritten_acknowledged_bytes", facts.unwritten_told,
+  to.field("aof_unwritten_acknowledged_bytes", facts.unwritten_acked,
            gauge("skein_aof_unwritten_acknowledged_bytes"));
   to.field("aof_pending_bio_fsync", facts.syncing, gauge("redis_aof_pending_bio_fsync"));
   to.field("aof_delayed_fsync", facts.delayed, counter("redis_aof_delayed_fsync"));
@@ -108,7 +108,7 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   to.field("rdb_last_cow_size", facts.last_cow, gauge("redis_rdb_last_cow_size_bytes"));
   to.field("rdb_last_load_keys_expired", facts.last_load_expired);
   to.field("rdb_last_load_keys_loaded", facts.last_load_loaded);
-  const AofStatus append_only = from.services.append_only.append_only_facts();
+  const AofStatus append_only = from.services.append_only.aof_status();
   const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
   to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
   if (!kept.empty()) to.field("kept_copy", kept.back());
@@ -182,7 +182,7 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("active_defrag_key_misses", facts.defrag.key_misses, counter("redis_defrag_key_misses"));
   to.field("total_active_defrag_time", facts.defrag.total_time.count());
   to.field("current_active_defrag_time", facts.defrag.current_time.count());
-  const Tracking::Figures tracking = from.services.tracking.figures();
+  const Tracking::Stats tracking = from.services.tracking.stats();
   to.field("tracking_total_keys", tracking.keys, gauge("redis_tracking_total_keys"));
   to.field("tracking_total_items", tracking.items, gauge("redis_tracking_total_items"));
   to.field("tracking_total_prefixes", tracking.prefixes, gauge("redis_tracking_total_prefixes"));
@@ -204,16 +204,16 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
            counter("redis_client_output_buffer_limit_disconnections_total"));
   to.zeros({"reply_buffer_shrinks", "reply_buffer_expands"});
   write_event_loop(from, to);
-  const RefusalLog& refusals = from.services.access.refusals();
-  to.field("acl_access_denied_auth", refusals.total(RefusalLog::Reason::kAuth),
+  const AclLog& refusals = from.services.access.refusals();
+  to.field("acl_access_denied_auth", refusals.total(AclLog::Reason::kAuth),
            counter("redis_acl_access_denied_auth_total"));
-  to.field("acl_access_denied_cmd", refusals.total(RefusalLog::Reason::kCommand),
+  to.field("acl_access_denied_cmd", refusals.total(AclLog::Reason::kCommand),
            counter("redis_acl_access_denied_cmd_total"));
-  to.field("acl_access_denied_key", refusals.total(RefusalLog::Reason::kKey),
+  to.field("acl_access_denied_key", refusals.total(AclLog::Reason::kKey),
            counter("redis_acl_access_denied_key_total"));
-  to.field("acl_access_denied_channel", refusals.total(RefusalLog::Reason::kChannel),
+  to.field("acl_access_denied_channel", refusals.total(AclLog::Reason::kChannel),
            counter("redis_acl_access_denied_channel_total"));
-  to.field("acl_access_denied_tls_cert", refusals.total(RefusalLog::Reason::kCertificate),
+  to.field("acl_access_denied_tls_cert", refusals.total(AclLog::Reason::kCertificate),
            counter("redis_acl_access_denied_tls_cert_total"));
 }
 

@@ -152,7 +152,7 @@ void memory_stats(Call& call) {
   field(call, "clients.normal", clients_memory(from.services));
   field(call, "cluster.links", facts.cluster_links_memory);
   field(call, "aof.buffer", std::uint64_t{0});
-  const ScriptFigures scripts = from.services.scripts.figures();
+  const ScriptStats scripts = from.services.scripts.stats();
   field(call, "lua.caches", scripts.eval_tables);
   field(call, "functions.caches", scripts.function_tables);
   reply_databases(call);

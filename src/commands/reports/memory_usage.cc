@@ -29,7 +29,7 @@ std::uint64_t memory_overhead(const InfoSource& from) {
       from.facts.startup_memory + clients_memory(from.services) + from.facts.cluster_links_memory;
   const ReplicationFacts replication = from.services.replication.replication_facts();
   sum += replication.log_memory + replication.replicas_memory;
-  const ScriptFigures scripts = from.services.scripts.figures();
+  const ScriptStats scripts = from.services.scripts.stats();
   sum += scripts.eval_engine + scripts.eval_tables + scripts.function_engine + scripts.function_tables;
   const Keyspace& keyspace = from.keyspace;
   for (int i = 0; i < keyspace.count(); ++i) sum += table_memory(keyspace.db(i));

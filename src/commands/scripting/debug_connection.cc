@@ -19,7 +19,7 @@ std::optional<std::vector<std::string>> DebugConnection::read() {
 // because the EVAL itself is still in the input buffer until then.
 std::optional<std::vector<std::string>> DebugConnection::read_from_session() {
   constexpr std::size_t kMaxPendingOutput = 1024 * 1024;
-  while (supervisor_.rest()) {
+  while (supervisor_.yield_and_wait()) {
     if (call_.session.output().size() > kMaxPendingOutput && !call_.session.closing) continue;
     auto request = call_.session.peer()->take_request();
     if (!request || !request->empty()) return request;

@@ -10,7 +10,7 @@
 
 namespace skein {
 
-class DebugConnection final : public DebugLine {
+class DebugConnection final : public DebugTransport {
  public:
   // `call` is the EVAL being debugged, and its arguments must stay valid while the script is paused. If
   // `supervisor.pipe` is set, all client I/O uses that pipe.

@@ -20,7 +20,7 @@ std::optional<std::uint32_t> declared_command_flags(ScriptFlags flags) {
 }
 
 std::optional<std::uint32_t> declared_by_source(NodeView&, std::span<const std::string_view> arguments) {
-  const auto head = parse_script_head(arguments[1]);
+  const auto head = parse_script_shebang(arguments[1]);
   return head ? declared_command_flags(head->flags) : std::nullopt;
 }
 
@@ -30,7 +30,7 @@ std::optional<std::uint32_t> declared_by_sha(NodeView& node, std::span<const std
   return entry != nullptr ? declared_command_flags(entry->second.flags) : std::nullopt;
 }
 
-void run_source(Call& call, ScriptSupervisor& supervisor, const Sha1& name, DebugLine* debug) {
+void run_source(Call& call, ScriptSupervisor& supervisor, const Sha1& name, DebugTransport* debug) {
   const auto keys = read_script_key_count(call, errors::kNotInteger);
   if (!keys) return;
   ScriptCache& cache = services_of(call).scripts.cache;

@@ -289,7 +289,7 @@ constexpr CommandSpec kFunctionRestore = function_subcommand({
     .handler = [](Call& call) { run_long(call, function_restore); },
 });
 
-void reply_running(Call& call, const LongWork& work) {
+void reply_running(Call& call, const RunningScript& work) {
   ReplyWriter& reply = call.reply;
   reply.map(3);
   reply.bulk("name");
@@ -303,7 +303,7 @@ void reply_running(Call& call, const LongWork& work) {
 
 void function_stats(Call& call) {
   LongCalls* const long_calls = services_of(call).long_calls;
-  const LongWork* const work = long_calls != nullptr ? long_calls->work() : nullptr;
+  const RunningScript* const work = long_calls != nullptr ? long_calls->work() : nullptr;
   if (work != nullptr && !(work->is_function && work->call.command.traits.runs_script))
     return call.yield_to_long_call();
   const LibrarySet& libraries = functions_of(call).libraries();

@@ -178,7 +178,7 @@ constexpr CommandSpec kScriptCommand{
 
 void kill_script(Call& call, bool of_function) {
   LongCalls* const long_calls = services_of(call).long_calls;
-  LongWork* const work = long_calls != nullptr ? long_calls->work() : nullptr;
+  RunningScript* const work = long_calls != nullptr ? long_calls->work() : nullptr;
   if (work == nullptr) return call.reply.error("NOTBUSY No scripts in execution right now.");
   if (work->has_written) {
     return call.reply.error(

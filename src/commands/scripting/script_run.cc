@@ -19,14 +19,14 @@ namespace {
 // neither.
 class FilteredEffects final : public EffectSink {
  public:
-  FilteredEffects(EffectSink& all, EffectReaders readers) : all_(all), readers_(readers) {}
+  FilteredEffects(EffectSink& all, PropagationTargets readers) : all_(all), readers_(readers) {}
 
   void add(int db, std::span<const std::string_view> arguments) override {
-    if (readers_ == EffectReaders::kFile) all_.add_for_file(db, arguments);
+    if (readers_ == PropagationTargets::kFile) all_.add_for_file(db, arguments);
     add_for_replicas(db, arguments);
   }
   void add_for_replicas(int db, std::span<const std::string_view> arguments) override {
-    if (readers_ == EffectReaders::kReplicas) all_.add_for_replicas(db, arguments);
+    if (readers_ == PropagationTargets::kReplicas) all_.add_for_replicas(db, arguments);
   }
   void add_removal(int db, std::span<const std::string_view> arguments) override {
     all_.add_removal(db, arguments);
@@ -37,14 +37,14 @@ class FilteredEffects final : public EffectSink {
 
  private:
   EffectSink& all_;
-  EffectReaders readers_;
+  PropagationTargets readers_;
 };
 
 // Executes a script's redis.call() commands. They run in the calling client's session, but their replies go
 // to a separate buffer.
 class ScriptCallExecutor final : public ScriptCalls {
  public:
-  ScriptCallExecutor(Call& call, ScriptSupervisor& supervisor, const ScriptStanding& state, std::size_t keys)
+  ScriptCallExecutor(Call& call, ScriptSupervisor& supervisor, const ScriptState& state, std::size_t keys)
       : call_(call),
         services_(services_of(call)),
         supervisor_(supervisor),
@@ -62,7 +62,7 @@ class ScriptCallExecutor final : public ScriptCalls {
     call_.session.readonly = was_readonly_;
   }
 
-  std::string_view call(ScriptWords words) override {
+  std::string_view call(ScriptArguments words) override {
     output_.clear();
     const Command* const command = find_command(words);
     if (const std::string refusal = refuse(command, words); !refusal.empty()) [[unlikely]] {
@@ -75,14 +75,14 @@ class ScriptCallExecutor final : public ScriptCalls {
     }
     return reply();
   }
-  std::optional<bool> may_call(ScriptWords words) override {
+  std::optional<bool> may_call(ScriptArguments words) override {
     const Command* const command = find_command(words);
     return command != nullptr ? std::optional(check_acl(*command, words).allows()) : std::nullopt;
   }
   void set_protocol(int version) override { writer_.set_protocol(version); }
   [[nodiscard]] int protocol() const override { return writer_.protocol(); }
   [[nodiscard]] DoubleFormat double_format() const override { return call_.compat().doubles; }
-  void set_readers(EffectReaders readers) override { readers_ = readers; }
+  void set_propagation(PropagationTargets readers) override { readers_ = readers; }
   void on_inner_error(std::string_view text, bool is_counted) override {
     if (!std::exchange(has_failed_, true)) services_.stats.fail(call_.command.index);
     if (!is_counted) services_.stats.count_error(error_code_of(text));
@@ -90,7 +90,7 @@ class ScriptCallExecutor final : public ScriptCalls {
 
  private:
   // Scripts from the primary or the AOF use the original command names, regardless of rename-command.
-  [[nodiscard]] const Command* find_command(ScriptWords words) const {
+  [[nodiscard]] const Command* find_command(ScriptArguments words) const {
     return call_.origin == CallOrigin::kPrimary ? services_.commands.resolve_original(words)
                                                 : services_.commands.resolve(words);
   }
@@ -103,11 +103,12 @@ class ScriptCallExecutor final : public ScriptCalls {
                                             command.is(flag::kAdmin) && !command.is(flag::kNoMulti));
   }
 
-  [[nodiscard]] Verdict check_acl(const Command& command, ScriptWords words) const {
-    return call_.session.shuts(gate::kRights) ? judge_call(*call_.session.user, command, words) : Verdict{};
+  [[nodiscard]] Verdict check_acl(const Command& command, ScriptArguments words) const {
+    return call_.session.shuts(gate::kRights) ? check_permissions(*call_.session.user, command, words)
+                                              : Verdict{};
   }
 
-  [[nodiscard]] std::string refuse(const Command* command, ScriptWords words) {
+  [[nodiscard]] std::string refuse(const Command* command, ScriptArguments words) {
     if (command == nullptr) return "ERR Unknown Redis command called from script";
     if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
     if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
@@ -130,7 +131,7 @@ class ScriptCallExecutor final : public ScriptCalls {
            (state_.flags & (script_flag::kUndeclared | script_flag::kAllowCrossSlot)) == 0;
   }
 
-  [[nodiscard]] std::string_view refuse_keys(const Command& command, ScriptWords words) {
+  [[nodiscard]] std::string_view refuse_keys(const Command& command, ScriptArguments words) {
     const NodeFacts& facts = services_.facts;
     std::optional<Slot> slot;
     if (command.single_key) slot = slot_of_key(words[command.first_key]);
@@ -146,9 +147,9 @@ class ScriptCallExecutor final : public ScriptCalls {
                                   : "ERR Script attempted to access keys that do not hash to the same slot";
   }
 
-  void run(const Command& command, ScriptWords words) {
+  void run(const Command& command, ScriptArguments words) {
     services_.dispatcher.begin_batch();  // Exclude the time spent in Lua from this command's duration.
-    if (readers_ == EffectReaders::kAll || nested_.effects() == nullptr) [[likely]]
+    if (readers_ == PropagationTargets::kAll || nested_.effects() == nullptr) [[likely]]
       return nested_.run(command, words, writer_, nested_.effects());
     FilteredEffects effects(*nested_.effects(), readers_);
     nested_.run(command, words, writer_, &effects);
@@ -171,12 +172,12 @@ class ScriptCallExecutor final : public ScriptCalls {
   Call& call_;
   Services& services_;
   ScriptSupervisor& supervisor_;
-  ScriptStanding state_;
+  ScriptState state_;
   NestedCalls nested_;
   Output output_;
   ReplyWriter writer_{output_};
   std::string joined_;
-  EffectReaders readers_ = EffectReaders::kAll;
+  PropagationTargets readers_ = PropagationTargets::kAll;
   std::optional<Slot> slot_;
   int db_;
   bool was_readonly_;
@@ -202,9 +203,9 @@ std::optional<std::size_t> read_script_key_count(Call& call, std::string_view no
 }
 
 void run_script(Call& call, ScriptSupervisor& supervisor, const ScriptToRun& script) {
-  const ScriptStanding state{.flags = script.flags,
-                             .is_read_only_call = call.command.is(flag::kReadOnly),
-                             .gates = supervisor.gates};
+  const ScriptState state{.flags = script.flags,
+                          .is_read_only_call = call.command.is(flag::kReadOnly),
+                          .gates = supervisor.gates};
   if (const std::string refusal = refuse_script(state, call.node.facts.file_trouble); !refusal.empty())
     return call.reply.error(refusal);
   // Yield to the event loop if it is due, so that a series of short scripts cannot starve it. The result can

@@ -17,7 +17,7 @@ struct ScriptToRun {
   ScriptCode code;
   ScriptFlags flags;
   std::size_t keys;
-  DebugLine* debug = nullptr;
+  DebugTransport* debug = nullptr;
 };
 
 // Runs the script and replies with its result or error.

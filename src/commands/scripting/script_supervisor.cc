@@ -29,18 +29,18 @@ ScriptSupervisor::ScriptSupervisor(const Call& call, bool is_function, std::stri
 
 std::string_view ScriptSupervisor::poll() {
   LongCalls* const long_calls = services_.long_calls;
-  const auto result =
-      long_calls != nullptr && !work.is_killed ? long_calls->breathe(work) : LongCalls::Breath::kGoOn;
-  if (result == LongCalls::Breath::kAbandoned || (pipe != nullptr && !pipe->is_open()))
+  const auto result = long_calls != nullptr && !work.is_killed ? long_calls->yield_if_due(work)
+                                                               : LongCalls::YieldResult::kGoOn;
+  if (result == LongCalls::YieldResult::kAbandoned || (pipe != nullptr && !pipe->is_open()))
     return "The server is shutting down";
   if (work.is_killed) return "Script killed by user with SCRIPT KILL...";
-  if (result == LongCalls::Breath::kOverdue && !work.has_written) {
+  if (result == LongCalls::YieldResult::kOverdue && !work.has_written) {
     return "Script killed at busy-reply-threshold: while this node syncs, hands over or shuts down it cannot "
            "serve SCRIPT KILL";
   }
   const Ticks now = read_ticks();
   if (now >= deadline_) return timeout_error_;
-  services_.scripts.next_look =
+  services_.scripts.next_check =
       now + static_cast<Ticks>(kCheckIntervalMicros * services_.facts.ticks_per_micro);
   return {};
 }
@@ -51,8 +51,8 @@ void ScriptSupervisor::set_timeout(milliseconds time, std::string_view error) {
   timeout_error_ = error;
 }
 
-bool ScriptSupervisor::rest() {
-  return services_.long_calls != nullptr && services_.long_calls->rest(work) && !work.is_killed;
+bool ScriptSupervisor::yield_and_wait() {
+  return services_.long_calls != nullptr && services_.long_calls->yield_and_wait(work) && !work.is_killed;
 }
 
 void ScriptSupervisor::log(int level, std::string_view text) {

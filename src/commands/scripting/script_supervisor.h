@@ -28,7 +28,7 @@ class ScriptSupervisor final : public ScriptHost {
   ScriptSupervisor(const Call& call, bool is_function, std::string_view name);
 
   [[nodiscard]] std::string_view interruption() override {
-    if (read_ticks() < services_.scripts.next_look && !work.is_killed) [[likely]]
+    if (read_ticks() < services_.scripts.next_check && !work.is_killed) [[likely]]
       return {};
     return poll();
   }
@@ -38,9 +38,9 @@ class ScriptSupervisor final : public ScriptHost {
   void set_timeout(milliseconds time, std::string_view error);
   // Yields to the event loop while the debugger waits for input. Returns false if the script must abort or
   // cannot yield.
-  [[nodiscard]] bool rest();
+  [[nodiscard]] bool yield_and_wait();
 
-  LongWork work;
+  RunningScript work;
   const std::uint32_t
       // The restrictions (such as out of memory or read-only replica) that applied when the script started,
       // as a mask of gate:: bits. It is 0 for scripts from the primary or the AOF.

@@ -78,7 +78,7 @@ constexpr CommandSpec kAclCat{
 
 // Returns the user as ACL LIST and GETUSER show it. Files keep the flag only if a rule has set it.
 User as_shown(const Call& call, User user) {
-  if (user.payloads == User::Payloads::kUnsaid && call.compat().shows_default_sanitize_flag)
+  if (user.payloads == User::Payloads::kUnspecified && call.compat().shows_default_sanitize_flag)
     user.payloads = User::Payloads::kSanitized;
   return user;
 }
@@ -178,7 +178,7 @@ void acl_dryrun(Call& call) {
   if (command == nullptr || !command->is_listed())
     return call.reply.error(fmt::format("ERR Command '{}' not found", errors::shown(words[0])));
   if (!command->takes(words.size())) return call.reply.error(errors::wrong_arity(command->name));
-  const Verdict verdict = judge_call(*user, *command, words);
+  const Verdict verdict = check_permissions(*user, *command, words);
   if (verdict.allows()) return call.reply.ok();
   call.reply.bulk(describe_denial(call.compat().denial_in_dryrun, verdict, *user, *command, words));
 }
@@ -225,7 +225,7 @@ constexpr CommandSpec kAclGenpass{
     .handler = acl_genpass,
 };
 
-void write_refusal(Call& call, const RefusalLog::Entry& entry) {
+void write_refusal(Call& call, const AclLog::Entry& entry) {
   ReplyWriter& reply = call.reply;
   const bool shows_id = call.compat().shows_acl_log_entry_ids;
   reply.map(shows_id ? 10 : 7);
@@ -252,7 +252,7 @@ void write_refusal(Call& call, const RefusalLog::Entry& entry) {
 void acl_log(Call& call) {
   constexpr std::int64_t kUsualCount = 10;
   if (call.size() > 3) return refuse_subcommand(call);
-  RefusalLog& log = call.node.access.refusals();
+  AclLog& log = call.node.access.refusals();
   if (call.size() == 3 && call.is_word(2, "reset")) {
     log.clear();
     return call.reply.ok();

@@ -15,7 +15,7 @@ namespace skein {
 
 void disconnect_revoked_clients(Call& call) {
   Services& services = services_of(call);
-  for (Session* session : services.access.judge_sessions(services.sessions)) {
+  for (Session* session : services.access.refresh_sessions(services.sessions)) {
     // The calling client is disconnected only after its reply is sent. Unsubscribe it now, so that it gets no
     // Pub/Sub messages until then.
     const bool is_caller = session == &call.session;
@@ -42,7 +42,7 @@ void acl_setuser(Call& call) {
   const RuleContext context = rule_context(call.node.settings, services_of(call).commands);
   User user = users.find(name) != nullptr ? *users.find(name) : new_user(name, context);
   for (const std::string& rule : joined.rules) {
-    if (const RuleFault fault = apply_rule(user, rule, context); fault != RuleFault::kNone) {
+    if (const RuleError fault = apply_rule(user, rule, context); fault != RuleError::kNone) {
       return call.reply.error(
           fmt::format("ERR Error in ACL SETUSER modifier '{}': {}", errors::shown(rule), text_of(fault)));
     }

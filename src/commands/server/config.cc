@@ -86,7 +86,7 @@ void config_set(Call& call) {
   }
   call.reply.ok();
   if (config->requirepass == change.before().requirepass) return;
-  access.take_requirepass();
+  access.apply_requirepass();
   disconnect_revoked_clients(call);
 }
 

@@ -168,7 +168,7 @@ void reply_set_result(Call& call, SetOperation operation) {
     result->each([&](const FieldTable::Field& member) { reply(member.name); });
     return;
   }
-  Gathered found;
+  ReplyElements found;
   const auto gather = [&](std::string_view member) {
     found.add(member);
     return true;

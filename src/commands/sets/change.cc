@@ -95,7 +95,7 @@ constexpr CommandSpec kSmove{
 };
 
 // Propagates SPOP as SREM commands, because a replica would choose different random members.
-void propagate_srem(Call& call, const Gathered& members) {
+void propagate_srem(Call& call, const ReplyElements& members) {
   constexpr std::size_t kMaxArguments = 1024;
   std::vector<std::string_view> effect{"SREM", call.arg(1)};
   members.each([&](std::string_view member) {
@@ -109,7 +109,7 @@ void propagate_srem(Call& call, const Gathered& members) {
 
 // Removes up to `count` random members and replies with them.
 void pop_random(Call& call, std::size_t count) {
-  Gathered taken;
+  ReplyElements taken;
   bool is_all = false;
   Random& random = call.keyspace.context().random;
   const bool done = edit_set(call, call.key(1), KeyEvent::kSpop, [&](SetEditor& set) -> std::size_t {

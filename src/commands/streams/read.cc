@@ -330,7 +330,7 @@ bool is_group_ready(Stream& stream, std::string_view name, UnixMillis now,
 // Blocks the client. "$" and "+" are replaced with the stream's current last ID, so that the command finds
 // the new entries when it runs again.
 void block_on_streams(Call& call, const XreadOptions& options, std::span<const StreamQuery> all) {
-  const auto loss = options.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kWaitsOn;
+  const auto loss = options.group_at != 0 ? KeyLoss::kEndsWait : KeyLoss::kKeepsWaiting;
   SuspendedCall* const waiting =
       wait_for_keys(call, ValueType::kStream, call.arguments.subspan(options.first_key, options.streams),
                     *options.until, loss);

@@ -39,7 +39,7 @@ constexpr CommandSpec replication_only_spec(std::string_view name, int arity, Ha
           .group = Group::kStream,
           .arity = arity,
           .flags = flag::kWrite | flag::kFast,
-          .traits = {.said_by_primaries = true},
+          .traits = {.replication_only = true},
           .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
           .handler = handler};
 }

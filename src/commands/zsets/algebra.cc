@@ -102,7 +102,7 @@ struct ZsetRequest {
   bool with_scores = false;
   bool has_aggregate_count = false;  // True with AGGREGATE COUNT, which older replicas would reject.
   std::size_t limit = 0;             // ZINTERCARD's LIMIT, or 0 for no limit.
-  OddNumbers odd;
+  NonstandardFloats odd;
 };
 
 // Identifies the command variant, which determines the options that it accepts.

@@ -29,7 +29,7 @@ class ZsetBounds {
   // Returns the ascending ranks of the members in the range. With `backwards`, rank bounds count from the
   // highest score, as in ZREVRANGE.
   [[nodiscard]] RankRange find(const ZsetView& set, bool backwards = false) const;
-  [[nodiscard]] const OddNumbers& odd_numbers() const { return odd_; }
+  [[nodiscard]] const NonstandardFloats& odd_numbers() const { return odd_; }
 
  private:
   struct End {
@@ -51,7 +51,7 @@ class ZsetBounds {
   RangeBy by_ = RangeBy::kRank;
   End low_;
   End high_;
-  OddNumbers odd_;
+  NonstandardFloats odd_;
 };
 
 }  // namespace skein

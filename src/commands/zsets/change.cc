@@ -90,7 +90,7 @@ void zadd_members(Call& call, bool incr) {
   const auto options = read_zadd_options(call, incr);
   if (!options) return;
   std::vector<double> scores;
-  OddNumbers odd;
+  NonstandardFloats odd;
   for (std::size_t i = options->first; i < call.size(); i += 2) {
     const auto score = parse_double(call.arg(i));
     if (!score) return call.reply.error(errors::kNotFloat);

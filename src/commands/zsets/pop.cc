@@ -158,7 +158,7 @@ bool zset_multi_pop(Call& call, const MultiPopOptions& options) {
 }
 
 void zmpop(Call& call) {
-  const auto options = read_pop_wish(call, 1, "min", "max");
+  const auto options = read_multi_pop_options(call, 1, "min", "max");
   if (options && !zset_multi_pop(call, *options)) call.reply.null_array();
 }
 
@@ -182,7 +182,7 @@ constexpr CommandSpec kZmpop{
 };
 
 void bzmpop(Call& call) {
-  const auto options = read_pop_wish(call, 2, "min", "max");
+  const auto options = read_multi_pop_options(call, 2, "min", "max");
   const auto until = options ? read_timeout(call, 1) : std::nullopt;
   if (!until || zset_multi_pop(call, *options)) return;
   wait_for_keys(call, ValueType::kZset, call.arguments.subspan(options->first_key, options->keys), *until);

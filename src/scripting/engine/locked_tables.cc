@@ -72,7 +72,7 @@ void set_contents(lua_State* state, int index) {
   lua_pop(state, 1);
 }
 
-bool see_through(lua_State* state, int index) {
+bool unwrap_proxy(lua_State* state, int index) {
   if (!push_of_lock(state, index, kContents)) return false;
   lua_replace(state, index);
   return true;

@@ -18,7 +18,7 @@ void set_contents(lua_State* state, int index);
 
 // If the value at `index` is a read-only proxy, replaces it with its backing table and returns true. The
 // caller must not modify that table.
-bool see_through(lua_State* state, int index);
+bool unwrap_proxy(lua_State* state, int index);
 // Raises "Attempt to modify a readonly table" if the value at `index` is a read-only proxy.
 void check_unlocked(lua_State* state, int index);
 // Like lua_getmetatable, but never exposes the internal metatable of a read-only proxy.

@@ -55,7 +55,7 @@ void push_words(lua_State* state, const ScriptStart& start, Words which) {
 // running out of memory. Never raises a Lua error.
 std::string bare_error(lua_State* state) {
   const Sandbox& box = Sandbox::of(state);
-  if (box.is_ending()) return box.ending();
+  if (box.is_aborting()) return box.abort_reason();
   if (lua_type(state, -1) != LUA_TSTRING) return "execution failure";
   const std::string_view text = to_text(state, -1);
   if (text != kNoMemory) return std::string(text.substr(0, Sandbox::kSourcePiece));
@@ -69,8 +69,8 @@ ScriptError bare_failure(lua_State* state, std::string_view name) {
 ScriptError failure(lua_State* state, std::string_view name) {
   if (!lua_istable(state, -1)) return bare_failure(state, name);
   ScriptError error = read_error(state);
-  if (const std::string place = read_error_place(state); !place.empty())
-    error.text += fmt::format(" script: {}, on {}.", name, place);
+  if (const std::string location = read_error_location(state); !location.empty())
+    error.text += fmt::format(" script: {}, on {}.", name, location);
   return error;
 }
 
@@ -100,7 +100,7 @@ int run_script(lua_State* state) {
   if (lua_pcall(state, is_function ? 2 : 0, 1, 2) != 0) {
     run.error = failure(state, run.start.name);
   } else {
-    box.raise_if_ending(state);
+    box.raise_if_aborting(state);
     run.error = write_reply(state, run.start.reply);
   }
   // Clear KEYS and ARGV, so that large arguments do not stay in memory until the next script.
@@ -166,7 +166,7 @@ class LuaEngine final : public ScriptEngine {
   void forget(ScriptCode code) override { box_.forget_code(code); }
 
   [[nodiscard]] std::size_t memory() const override { return box_.memory(); }
-  [[nodiscard]] bool is_at_work() const override { return box_.host != nullptr; }
+  [[nodiscard]] bool is_running() const override { return box_.host != nullptr; }
 
  private:
   // Copies a long source into `kept`, because compiling it may yield to the event loop, which invalidates
@@ -190,7 +190,7 @@ class LuaEngine final : public ScriptEngine {
 
   // Compiles a library and runs its top-level code. Returns the runtime error message, or "" on success.
   std::string run_library(lua_State* state, std::string_view source) {
-    enum Place : int { kTable = 1, kUsualContents, kMessageHandler };
+    enum StackIndex : int { kTable = 1, kUsualContents, kMessageHandler };
     lua_pushvalue(state, LUA_GLOBALSINDEX);
     lua_getfield(state, LUA_REGISTRYINDEX, kRunGlobals);
     lua_pushcfunction(state, locate_error);

@@ -68,11 +68,11 @@ class ReplyPusher {
     at_ += count + 2;
     return text;
   }
-  void make_room() { luaL_checkstack(state_, 5, "the reply is nested too deeply"); }
+  void reserve_stack() { luaL_checkstack(state_, 5, "the reply is nested too deeply"); }
 
   template <typename Push>
   void wrap(const char* name, Push&& push_inner) {
-    make_room();
+    reserve_stack();
     lua_createtable(state_, 0, 1);
     push_inner();
     lua_setfield(state_, -2, name);
@@ -84,7 +84,7 @@ class ReplyPusher {
   void push_array() {
     const auto count = static_cast<int>(std::min<std::int64_t>(number(), INT32_MAX - 1));
     if (count < 0) return lua_pushboolean(state_, 0);
-    make_room();
+    reserve_stack();
     Sandbox& box = Sandbox::of(state_);
     lua_createtable(state_, count, 0);
     for (int i = 1; i <= count; ++i) {
@@ -96,7 +96,7 @@ class ReplyPusher {
   // Pushes a RESP3 map or set as a table. The table is not presized, because that would change the order in
   // which pairs() visits it.
   void push_pairs(bool has_values) {
-    make_room();
+    reserve_stack();
     lua_newtable(state_);
     for (std::int64_t left = number(); left > 0; --left) {
       push_value();
@@ -112,7 +112,7 @@ class ReplyPusher {
     set_text(state_, "format", text.substr(0, 3));
   }
   void push_failure() {
-    make_room();
+    reserve_stack();
     push_error_reply(state_, line());
     lua_pushboolean(state_, 1);
     lua_setfield(state_, -2, kCountedField);
@@ -271,7 +271,7 @@ void push_reply(lua_State* state, std::string_view reply) { ReplyPusher(state, r
 void push_error_reply(lua_State* state, std::string_view text) {
   text = errors::shown(text);
   const std::size_t blank = text.find(' ');
-  if (blank == std::string_view::npos) return push_object(state, without_line_ends(text));
+  if (blank == std::string_view::npos) return push_error_table(state, without_line_ends(text));
   lua_createtable(state, 0, 1);
   push(state, text.substr(0, blank + 1));
   push(state, without_line_ends(text.substr(blank + 1)));
@@ -323,14 +323,14 @@ ScriptError read_error(lua_State* state) {
   return error;
 }
 
-std::string read_error_place(lua_State* state) {
+std::string read_error_location(lua_State* state) {
   const bool has_source = push_field(state, -1, "source") == LUA_TSTRING;
   push_field(state, -2, "line");
-  std::string place;
+  std::string location;
   if (has_source)
-    place = fmt::format("{}:{}", to_text(state, -2).substr(0, kLongestLine), lua_tointeger(state, -1));
+    location = fmt::format("{}:{}", to_text(state, -2).substr(0, kLongestLine), lua_tointeger(state, -1));
   lua_pop(state, 2);
-  return place;
+  return location;
 }
 
 }  // namespace skein::lua

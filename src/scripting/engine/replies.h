@@ -23,6 +23,6 @@ int locate_error(lua_State* state);
 // Converts the error table on top of the Lua stack to a ScriptError.
 [[nodiscard]] ScriptError read_error(lua_State* state);
 // Returns "<source>:<line>" for the error table on top of the stack, or "" if it has no location.
-[[nodiscard]] std::string read_error_place(lua_State* state);
+[[nodiscard]] std::string read_error_location(lua_State* state);
 
 }  // namespace skein::lua

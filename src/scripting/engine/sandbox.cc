@@ -17,11 +17,11 @@ namespace skein::lua {
 namespace {
 
 // The default number of Lua instructions between interrupt checks, which take about 5 microseconds to run.
-constexpr int kUsualPace = 1000;
+constexpr int kDefaultCheckInterval = 1000;
 // One Lua instruction can copy, hash or compare a whole string. While large strings exist, interrupt checks
 // become more frequent, so that at most about this many bytes are processed between two checks.
-constexpr std::size_t kBytesBetweenLooks = 64UL * 1024 * 1024;
-constexpr std::size_t kLargeBlock = kBytesBetweenLooks / kUsualPace;
+constexpr std::size_t kBytesBetweenChecks = 64UL * 1024 * 1024;
+constexpr std::size_t kLargeBlock = kBytesBetweenChecks / kDefaultCheckInterval;
 constexpr int kStepsAnInstruction = 4;
 // The availability of system memory is checked each time the Lua heap grows by this much.
 constexpr std::size_t kGrant = 4UL * 1024 * 1024;
@@ -54,7 +54,8 @@ const char* read_piece(lua_State*, void* data, std::size_t* size) {
     *size = 1;
     return " ";
   }
-  if (source.rest.empty() || (source.may_pause && source.pieces > 2 && source.box.must_end())) return nullptr;
+  if (source.rest.empty() || (source.may_pause && source.pieces > 2 && source.box.should_abort()))
+    return nullptr;
   const std::string_view piece = source.rest.substr(0, Sandbox::kSourcePiece);
   source.rest.remove_prefix(piece.size());
   *size = piece.size();
@@ -69,18 +70,19 @@ int parse_chunk(lua_State* state, Source source, const char* chunk_name) {
   const int status = lua_load(state, read_piece, &source, chunk_name);
   lua_gc(state, LUA_GCRESTART, 0);
   lua_remove(state, -2);
-  source.box.raise_if_ending(state);
+  source.box.raise_if_aborting(state);
   return status;
 }
 
 }  // namespace
 
-Sandbox::Sandbox(const EngineOptions& engine_options) : options(engine_options), pace_(kUsualPace) {
+Sandbox::Sandbox(const EngineOptions& engine_options)
+    : options(engine_options), check_interval_(kDefaultCheckInterval) {
   set_marks();
   state_ = lua_newstate(allocate, this);
   SKEIN_ASSERT(state_ == nullptr || has_expected_layout(state_));
   // Install the hook before any coroutine exists, because a coroutine inherits the hook of its creator.
-  if (state_ != nullptr) set_hook(state_, pace_);
+  if (state_ != nullptr) set_hook(state_, check_interval_);
 }
 
 Sandbox::~Sandbox() {
@@ -110,20 +112,20 @@ void* Sandbox::resize(void* memory, std::size_t from, std::size_t to) {
 
 void Sandbox::count_large(std::size_t from, std::size_t to) {
   large_ += weight_of(to) - weight_of(from);
-  if (!is_ending()) pace_ = usual_pace();
+  if (!is_aborting()) check_interval_ = normal_check_interval();
   if (to <= from) return;
   has_made_large_ = true;
-  look_soon();
+  request_check();
 }
 
-int Sandbox::usual_pace() const {
-  return static_cast<int>(kBytesBetweenLooks / std::max(large_, kLargeBlock)) +
+int Sandbox::normal_check_interval() const {
+  return static_cast<int>(kBytesBetweenChecks / std::max(large_, kLargeBlock)) +
          (large_ > kLargeBlock ? 1 : 0);
 }
 
 // Requests an interrupt check at the next Lua instruction. A running coroutine has its own instruction
 // counter, so it notices only when its hook next fires.
-void Sandbox::look_soon() {
+void Sandbox::request_check() {
   steps_left_ = 0;
   if (state_ != nullptr) set_hook(state_, 1);
 }
@@ -141,7 +143,7 @@ bool Sandbox::may_grow(std::size_t by, std::size_t to) {
   // Lua 5.1 has no emergency garbage collection, and the allocator cannot run the collector. Schedule a
   // collection for the next interrupt check instead.
   wants_collection_ = wants_collection_ || !fits || used_ + by > collect_at_;
-  if (wants_collection_) look_soon();
+  if (wants_collection_) request_check();
   return fits;
 }
 
@@ -171,7 +173,7 @@ void Sandbox::set_hook(lua_State* state, int count) {
 
 void Sandbox::set_debugger(Debugger* attached) {
   debugger = attached;
-  set_hook(state_, pace_);
+  set_hook(state_, check_interval_);
 }
 
 void Sandbox::on_hook(lua_State* state, lua_Debug* where) {
@@ -179,36 +181,36 @@ void Sandbox::on_hook(lua_State* state, lua_Debug* where) {
   if (box.host == nullptr) return;
   const bool is_count = where->event == LUA_HOOKCOUNT;
   if (is_count) {
-    if (lua_gethookcount(state) != box.pace_) box.set_hook(state, box.pace_);
-    box.look(state);
+    if (lua_gethookcount(state) != box.check_interval_) box.set_hook(state, box.check_interval_);
+    box.check_interrupt(state);
   }
   if (box.debugger != nullptr) box.debugger->on_hook(state, is_count);
 }
 
-void Sandbox::look(lua_State* state) {
-  steps_left_ = pace_ * kStepsAnInstruction;
-  if (must_end()) raise_ending(state);
+void Sandbox::check_interrupt(lua_State* state) {
+  steps_left_ = check_interval_ * kStepsAnInstruction;
+  if (should_abort()) raise_abort(state);
   if (wants_collection_) collect(state);
 }
 
-bool Sandbox::must_end() {
-  if (ending_.empty() && host != nullptr) ending_ = host->interruption();
-  return is_ending();
+bool Sandbox::should_abort() {
+  if (abort_reason_.empty() && host != nullptr) abort_reason_ = host->interruption();
+  return is_aborting();
 }
 
-void Sandbox::end(lua_State* state, std::string_view why) {
-  ending_ = why;
-  raise_ending(state);
+void Sandbox::abort_script(lua_State* state, std::string_view why) {
+  abort_reason_ = why;
+  raise_abort(state);
 }
 
 // Raises the error that aborts the script. The hook then fires on every instruction, so that the error is
 // raised again if a pcall catches it.
-void Sandbox::raise_ending(lua_State* state) {
-  pace_ = 1;
+void Sandbox::raise_abort(lua_State* state) {
+  check_interval_ = 1;
   steps_left_ = 0;
-  set_hook(state, pace_);
-  set_hook(state_, pace_);
-  raise_object(state, ending_);
+  set_hook(state, check_interval_);
+  set_hook(state_, check_interval_);
+  raise_error_table(state, abort_reason_);
 }
 
 int Sandbox::load(lua_State* state, std::string_view text, const char* chunk_name) {
@@ -259,7 +261,7 @@ void Sandbox::prepare(lua_State* state) {
 }
 
 void Sandbox::keep_until_end(lua_State* state) {
-  is_untidy_ = true;
+  needs_cleanup_ = true;
   lua_getfield(state, LUA_REGISTRYINDEX, kKeptKey);
   lua_pushvalue(state, -2);
   lua_pushboolean(state, 1);
@@ -267,7 +269,7 @@ void Sandbox::keep_until_end(lua_State* state) {
   lua_pop(state, 1);
 }
 
-void Sandbox::tidy(lua_State* state) {
+void Sandbox::clean_up(lua_State* state) {
   lua_gc(state, LUA_GCSETPAUSE, kCollectorPause);
   lua_gc(state, LUA_GCSETSTEPMUL, kCollectorSpeed);
   lua_gc(state, LUA_GCRESTART, 0);
@@ -281,12 +283,12 @@ void Sandbox::tidy(lua_State* state) {
   }
   lua_newtable(state);
   lua_setfield(state, LUA_REGISTRYINDEX, kKeptKey);
-  is_untidy_ = false;
+  needs_cleanup_ = false;
 }
 
-void Sandbox::enter(ScriptHost& visitor) {
-  host = &visitor;
-  steps_left_ = pace_ * kStepsAnInstruction;
+void Sandbox::enter(ScriptHost& script_host) {
+  host = &script_host;
+  steps_left_ = check_interval_ * kStepsAnInstruction;
   set_marks();  // lua-memory-limit may have changed since the last script.
 }
 
@@ -294,20 +296,20 @@ void Sandbox::leave() {
   host = nullptr;
   calls = nullptr;
   registrations = nullptr;
-  ending_.clear();
+  abort_reason_.clear();
   lua_settop(state_, kRunnerSlot);
   // Lua collects garbage only while scripts allocate, so free this script's large values now.
   const bool has_held_much = std::exchange(has_made_large_, false) && large_ > std::max(used_ / 2, kGrant);
-  if (is_untidy_ || wants_collection_ || has_held_much) [[unlikely]] {
+  if (needs_cleanup_ || wants_collection_ || has_held_much) [[unlikely]] {
     is_unbounded_ = true;
     (void)protect([&](lua_State* state) {
-      if (is_untidy_) tidy(state);
+      if (needs_cleanup_) clean_up(state);
       if (wants_collection_ || has_held_much) collect(state);
     });
     is_unbounded_ = false;
     lua_settop(state_, kRunnerSlot);
   }
-  pace_ = usual_pace();
+  check_interval_ = normal_check_interval();
 }
 
 }  // namespace skein::lua

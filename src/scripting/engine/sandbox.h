@@ -54,7 +54,7 @@ class Sandbox {
 
   // Call enter() before compiling or running a script, and leave() afterwards. leave() reverts the script's
   // changes to the Lua state, such as garbage collector settings.
-  void enter(ScriptHost& visitor);
+  void enter(ScriptHost& script_host);
   void leave();
 
   // Makes a native loop interruptible, since Lua's instruction hook does not fire in C++ code. `steps` is the
@@ -62,22 +62,22 @@ class Sandbox {
   void spend(lua_State* state, std::size_t steps) {
     steps_left_ -= static_cast<std::int64_t>(steps);
     if (steps_left_ < 0) [[unlikely]]
-      look(state);
+      check_interrupt(state);
   }
   // The cost of creating a string: hashing it, looking it up and allocating it.
   static constexpr std::size_t kStepsOfString = 16;
-  void look(lua_State* state);
+  void check_interrupt(lua_State* state);
   [[nodiscard]] bool has_large_blocks() const { return large_ != 0; }
   // Polls the host and returns whether the script must be aborted. Never raises a Lua error.
-  [[nodiscard]] bool must_end();
-  void raise_if_ending(lua_State* state) {
-    if (is_ending()) [[unlikely]]
-      raise_ending(state);
+  [[nodiscard]] bool should_abort();
+  void raise_if_aborting(lua_State* state) {
+    if (is_aborting()) [[unlikely]]
+      raise_abort(state);
   }
-  [[nodiscard]] bool is_ending() const { return !ending_.empty(); }
+  [[nodiscard]] bool is_aborting() const { return !abort_reason_.empty(); }
   // Aborts the script with an error that pcall cannot suppress.
-  [[noreturn]] void end(lua_State* state, std::string_view why);
-  [[nodiscard]] const std::string& ending() const { return ending_; }
+  [[noreturn]] void abort_script(lua_State* state, std::string_view why);
+  [[nodiscard]] const std::string& abort_reason() const { return abort_reason_; }
 
   // Compiles `text`. Pushes the function and returns 0, or pushes the error and returns a Lua status. A text
   // longer than kSourcePiece must stay valid while the compiler yields to the event loop.
@@ -86,7 +86,7 @@ class Sandbox {
 
   // Records that the script may have changed the garbage collector settings or the environment, so that
   // leave() restores them.
-  void note_untidy() { is_untidy_ = true; }
+  void request_cleanup() { needs_cleanup_ = true; }
   // Keeps the userdata on top of the stack alive until the script ends, and then removes its metatable.
   // Otherwise its __gc finalizer could run during another client's script.
   void keep_until_end(lua_State* state);
@@ -120,13 +120,13 @@ class Sandbox {
   static void on_hook(lua_State* state, lua_Debug* where);
   [[nodiscard]] bool may_grow(std::size_t by, std::size_t to);
   void count_large(std::size_t from, std::size_t to);
-  [[nodiscard]] int usual_pace() const;
-  void look_soon();
+  [[nodiscard]] int normal_check_interval() const;
+  void request_check();
   void set_hook(lua_State* state, int count);
   void set_marks();
   void collect(lua_State* state);
-  void tidy(lua_State* state);
-  [[noreturn]] void raise_ending(lua_State* state);
+  void clean_up(lua_State* state);
+  [[noreturn]] void raise_abort(lua_State* state);
 
   std::size_t used_ = 0;
   // The weighted size of all large allocations, which determines how often to check for interrupts.
@@ -136,11 +136,11 @@ class Sandbox {
   std::size_t collect_at_ = 0;  // Memory usage above this schedules a full garbage collection.
   bool wants_collection_ = false;
   bool is_unbounded_ = false;  // Suspends the memory limit during garbage collection and cleanup.
-  bool is_untidy_ = false;
+  bool needs_cleanup_ = false;
   bool has_made_large_ = false;
-  int pace_;  // The number of Lua instructions between interrupt checks.
+  int check_interval_;  // The number of Lua instructions between interrupt checks.
   std::int64_t steps_left_ = 0;
-  std::string ending_;
+  std::string abort_reason_;
   std::vector<ScriptCode> free_codes_;
   int codes_ = 0;  // The length of the array of compiled functions, including free entries.
   lua_State* state_ = nullptr;

@@ -34,18 +34,20 @@ void wrap_stock(lua_State* state, const char* name, lua_CFunction wrapper) {
   lua_setfield(state, -2, name);
 }
 
-std::string_view write_number(char* room, double number, int precision) {
+std::string_view write_number(char* buffer, double number, int precision) {
   constexpr int kDigitsOfPlain = 14;
   constexpr double kPlainBelow = 1e14;
   if (precision >= kDigitsOfPlain && std::fabs(number) < kPlainBelow) {
     const auto whole = static_cast<std::int64_t>(number);
     if (static_cast<double>(whole) == number && (whole != 0 || !std::signbit(number)))
-      return {room, write_int64(room, whole)};
+      return {buffer, write_int64(buffer, whole)};
   }
-  return {room, std::to_chars(room, room + kNumberRoom, number, std::chars_format::general, precision).ptr};
+  return {
+      buffer,
+      std::to_chars(buffer, buffer + kNumberBufferSize, number, std::chars_format::general, precision).ptr};
 }
 
-void push_object(lua_State* state, std::string_view text) {
+void push_error_table(lua_State* state, std::string_view text) {
   lua_createtable(state, 0, 1);
   lua_pushliteral(state, "ERR ");
   push(state, text);
@@ -53,11 +55,11 @@ void push_object(lua_State* state, std::string_view text) {
   lua_setfield(state, -2, "err");
 }
 
-void raise_object(lua_State* state, std::string_view text) {
+void raise_error_table(lua_State* state, std::string_view text) {
   // If the Lua stack is full, drop some values to make space. Raising the error discards them anyway.
   constexpr int kSlots = 3;
   if (lua_checkstack(state, kSlots) == 0) lua_pop(state, kSlots);
-  push_object(state, text);
+  push_error_table(state, text);
   lua_error(state);
   __builtin_unreachable();
 }

@@ -57,9 +57,9 @@ inline int call_stock(lua_State* state) { return lua_tocfunction(state, lua_upva
   return number >= 0x1p63 ? static_cast<std::uint64_t>(number) : static_cast<std::uint64_t>(to_int64(number));
 }
 
-inline constexpr std::size_t kNumberRoom = 32;
-// Formats `number` like printf's "%.<precision>g". The buffer must have kNumberRoom bytes.
-[[nodiscard]] std::string_view write_number(char* room, double number, int precision);
+inline constexpr std::size_t kNumberBufferSize = 32;
+// Formats `number` like printf's "%.<precision>g". The buffer must have kNumberBufferSize bytes.
+[[nodiscard]] std::string_view write_number(char* buffer, double number, int precision);
 
 // Raises a Lua error whose message is prefixed with the script's current line. `format` uses the syntax of
 // lua_pushfstring.
@@ -69,8 +69,8 @@ template <typename... Arguments>
   __builtin_unreachable();
 }
 // These functions push or raise a Redis error table, {err = "ERR <text>"}.
-void push_object(lua_State* state, std::string_view text);
-[[noreturn]] void raise_object(lua_State* state, std::string_view text);
+void push_error_table(lua_State* state, std::string_view text);
+[[noreturn]] void raise_error_table(lua_State* state, std::string_view text);
 
 // A string builder whose memory counts towards the Lua memory limit. It raises a Lua error if memory runs
 // out.

@@ -136,7 +136,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      : node_->channels.publish(message.channel, message.text);
   }
 
-  [[nodiscard]] bool hears_key_events() const override { return node_->channels.has_key_event_listeners(); }
+  [[nodiscard]] bool hears_key_events() const override { return node_->channels.has_key_event_subscribers(); }
 
  private:
   // The pending request that asks a replica to take over because this node has lost its data.

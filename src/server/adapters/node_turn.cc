@@ -29,8 +29,8 @@ class NodeTurn final : public Adapter<Turn> {
     node_->replication.on_end_of_turn();
     node_->append_only.on_end_of_turn();
     if (node_->sync_commit.is_on()) node_->sync_commit.on_end_of_turn();
-    if (node_->tracking.has_news()) [[unlikely]]
-      node_->tracking.tell_prefixes();
+    if (node_->tracking.has_broadcasts()) [[unlikely]]
+      node_->tracking.send_broadcasts();
     // A manual failover waits for a replication offset, so report progress now instead of on the next cluster
     // tick.
     if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())

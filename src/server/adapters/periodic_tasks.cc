@@ -34,7 +34,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime now) { network_report.sample(stats.total_calls(), now); });
   cron.add(kEveryTick, [this](MonoTime) { keyspace_report.sample(); });
   cron.add(kEveryTick, [this](MonoTime now) { turns.check_limits(now); });
-  cron.add(kEveryTick, [this](MonoTime) { tracking.forget_some(); });
+  cron.add(kEveryTick, [this](MonoTime) { tracking.trim_table(); });
   cron.add(kEveryTick, [this](MonoTime) { waiting.keys().wake_polled(); });
   cron.add(kEveryTick, [this](MonoTime now) {
     if (HotKeys* const hot = stats.traffic.hot_keys(); hot != nullptr && hot->is_due(now))

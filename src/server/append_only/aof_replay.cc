@@ -49,7 +49,7 @@ void AofReplay::take(const Arguments& command) {
                               : refuse_in_stream(request, "which is not valid in an AOF");
   if (!why.empty()) {
     batch_.drop_last();
-    if (!is_passed_over(command)) refusal_ = at_offset(why).message();
+    if (!is_ignored_in_stream(command)) refusal_ = at_offset(why).message();
     return;
   }
   if (batch_.is_full()) run_batch();
@@ -58,7 +58,7 @@ void AofReplay::take(const Arguments& command) {
 void AofReplay::note_failure(const FailedCall& failed, std::uint64_t offset) {
   const auto text = [&] { return fmt::format("at offset {}: {}", offset, describe_failure(failed)); };
   if (errors_++ == 0) first_error_ = text();
-  if (refusal_.empty() && judge_failure(failed) == FailureVerdict::kNotUnderstood)
+  if (refusal_.empty() && classify_failure(failed) == FailureVerdict::kNotUnderstood)
     refusal_ = fmt::format("{}. {}", text(), kUnsupportedAdvice);
 }
 

@@ -146,7 +146,7 @@ bool AppendOnly::refuses_dirty_reads() const { return state_->files.stream().ref
 
 bool AppendOnly::is_being_replaced() const { return state_->machine().status().is_being_replaced; }
 
-AofStatus AppendOnly::append_only_facts() {
+AofStatus AppendOnly::aof_status() {
   const RewriteMachine::Status status = state_->machine().status();
   AofFiles& files = state_->files;
   const AofWriter& stream = files.stream();
@@ -158,7 +158,7 @@ AofStatus AppendOnly::append_only_facts() {
           .size = files.size(),
           .base_size = files.base_size(),
           .waiting = stream.waiting(),
-          .unwritten_told = stream.unwritten_acked(),
+          .unwritten_acked = stream.unwritten_acked(),
           .syncing = stream.is_syncing(),
           .delayed = stream.delayed(),
           .slow_syncs = stream.slow_syncs(),

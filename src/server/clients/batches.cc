@@ -128,7 +128,7 @@ void Batches::refuse_input(Client& client) {
   Output& output = client.session.output();
   const Command* command = item.request.command;
   client.turn.only_read = client.turn.only_read && command != nullptr && command->is(flag::kReadOnly) &&
-                          !command->traits.keeps_notes;
+                          !command->traits.updates_cached_value;
   parts_.gate.before_request(client, item.request);
   output.set_lending(client.turn.only_read);
   parts_.dispatcher.dispatch(client.session, item.request);

@@ -68,7 +68,7 @@ Result<void> FinalSave::flush_aof(const ShutdownRequest& request) {
   parts_.log.notice("Calling fsync() on the AOF file.");
   const auto finished = parts_.append_only.finish(may_end_unsaved(request, false));
   if (finished) return {};
-  const std::uint64_t unwritten = parts_.append_only.append_only_facts().unwritten_told;
+  const std::uint64_t unwritten = parts_.append_only.aof_status().unwritten_acked;
   const std::string lacks = unwritten > 0 ? fmt::format("{} bytes of acknowledged writes", unwritten)
                                           : std::string("data that is only in memory");
   const bool ends = may_end_unsaved(request, is_data_elsewhere());
@@ -91,9 +91,9 @@ bool FinalSave::has_recovered() {
   if (failure_ == Failure::kKeptCopy) return !parts_.loaded_keys.has_only_copy();
   if (failure_ == Failure::kRdb)
     return parts_.config->save.empty() || parts_.snapshots.dumps().last() != dump_at_failure_;
-  const AofStatus aof = parts_.append_only.append_only_facts();
+  const AofStatus aof = parts_.append_only.aof_status();
   return !parts_.config->appendonly ||
-         (aof.trouble.empty() && aof.unwritten_told == 0 && aof.rewrites_failed_in_a_row == 0);
+         (aof.trouble.empty() && aof.unwritten_acked == 0 && aof.rewrites_failed_in_a_row == 0);
 }
 
 // Returns true if another node has all the data: a replica that has taken over, or this replica's primary.

@@ -9,7 +9,7 @@ namespace skein {
 class ClientTurns;
 class Config;
 class Gatekeeper;
-class KeyNotices;
+class KeyspaceNotifier;
 class Keyspace;
 class Loading;
 class Log;
@@ -27,7 +27,7 @@ class RoleChanges {
     Log& log;
     Keyspace& keyspace;
     const Role& role;
-    KeyNotices& key_notices;
+    KeyspaceNotifier& key_notices;
     const NodeFacts& facts;
     ClientTurns& turns;
     Loading& loading;

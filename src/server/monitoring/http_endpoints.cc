@@ -77,7 +77,7 @@ bool HttpEndpoints::is_own_host(std::string_view host) const {
 std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request, const HttpPeer& peer,
                                                      std::span<const std::string_view> command) {
   Access& access = parts_.access;
-  if (access.refuses_strangers() && !peer.is_local)
+  if (access.is_protected_mode_active() && !peer.is_local)
     return HttpResponse{"403 Forbidden",
                         "protected-mode refuses other hosts until the default user has a password\n"};
   const MonoTime now = read_boot_clock();
@@ -93,7 +93,7 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
   if (session.user->takes_any_password && !is_own_host(request.host)) return refuse_host();
   if (command.empty()) return std::nullopt;
   const Command* const needed = parts_.services.commands.resolve_original(command);
-  if (needed != nullptr && judge_call(*session.user, *needed, command).allows()) return std::nullopt;
+  if (needed != nullptr && check_permissions(*session.user, *needed, command).allows()) return std::nullopt;
   if (!request.credentials) return ask_for_password();
   return HttpResponse{"403 Forbidden",
                       fmt::format("This user needs the ACL rule +{}\n", fmt::join(command, "|"))};

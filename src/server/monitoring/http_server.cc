@@ -152,7 +152,7 @@ void HttpServer::accept(Accepted accepted) {
   HttpPeer peer{std::move(accepted.address), accepted.local};
   if (!parts_.settings.metrics_tls) return serve(std::move(accepted.stream), std::move(peer));
   parts_.tls.shake_hands(Tls::Lane::kClients, std::move(accepted.stream),
-                         {.host = {}, .proof = ClientProof::kNone, .most_waiting = kMaxWaitingHandshakes},
+                         {.host = {}, .proof = ClientAuth::kNone, .most_waiting = kMaxWaitingHandshakes},
                          [this, peer](HandshakeResult result) {
                            if (result.stream.is_open()) return serve(std::move(result.stream), peer);
                            if (result.why.empty()) return;

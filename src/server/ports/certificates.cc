@@ -14,10 +14,9 @@ namespace skein {
 TlsOptions tls_options(const TlsSettings& s) {
   return {.server = {s.tls_cert_file, s.tls_key_file, s.tls_key_file_pass},
           .client = {s.tls_client_cert_file, s.tls_client_key_file, s.tls_client_key_file_pass},
-          .authorities_file = s.tls_ca_cert_file,
-          .authorities_folder = s.tls_ca_cert_dir,
-          .needs_authorities =
-              s.tls_cluster || s.tls_replication || s.tls_auth_clients != TlsAuthClients::kNo,
+          .ca_file = s.tls_ca_cert_file,
+          .ca_directory = s.tls_ca_cert_dir,
+          .needs_ca = s.tls_cluster || s.tls_replication || s.tls_auth_clients != TlsAuthClients::kNo,
           .dh_parameters_file = s.tls_dh_params_file,
           .protocols = s.tls_protocols,
           .ciphers = s.tls_ciphers,
@@ -98,7 +97,7 @@ void Certificates::log_loaded(const TlsContext& context) {
   if (const std::string fault = check_dates(server); !fault.empty()) parts_.log.warning(fault);
   if (const std::string fault = check_dates(client); !fault.empty() && !is_same(server, client))
     parts_.log.warning(fault);
-  if (!client.may_call && (parts_.config->tls_cluster || parts_.config->tls_replication)) {
+  if (!client.is_valid_for_clients && (parts_.config->tls_cluster || parts_.config->tls_replication)) {
     parts_.log.warning(fmt::format(
         "{}: the certificate does not allow client authentication, so other nodes will refuse it. Set "
         "tls-client-cert-file to one that does",

@@ -38,10 +38,10 @@ constexpr std::string_view kProtectedMode =
 constexpr std::size_t kMinHandshakes = 8;
 constexpr std::size_t kMaxHandshakes = 4096;
 
-ClientProof proof_of(TlsAuthClients setting) {
-  return setting == TlsAuthClients::kYes        ? ClientProof::kRequired
-         : setting == TlsAuthClients::kOptional ? ClientProof::kOptional
-                                                : ClientProof::kNone;
+ClientAuth proof_of(TlsAuthClients setting) {
+  return setting == TlsAuthClients::kYes        ? ClientAuth::kRequired
+         : setting == TlsAuthClients::kOptional ? ClientAuth::kOptional
+                                                : ClientAuth::kNone;
 }
 
 CertificateField field_of(TlsUserField setting) {
@@ -138,7 +138,7 @@ void ClientAcceptor::admit(Accepted accepted, std::span<const std::string> certi
     refuse(accepted, parts_.role.is_in_cluster() ? kTooManyWithCluster : kTooManyClients);
     return;
   }
-  if (parts_.access.refuses_strangers() && !accepted.local) {
+  if (parts_.access.is_protected_mode_active() && !accepted.local) {
     ++connections_rejected_;
     ++protected_refusals_;
     refuse(accepted, kProtectedMode);

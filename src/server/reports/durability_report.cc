@@ -17,9 +17,9 @@ void DurabilityReport::fill(NodeCondition& node) const {
   node.in_cluster = parts_.role.is_in_cluster();
   node.folder = parts_.config->dir;
   const PersistenceFacts files = parts_.snapshots.persistence_facts();
-  const AofStatus append_only = parts_.append_only.append_only_facts();
+  const AofStatus append_only = parts_.append_only.aof_status();
   node.aof_error = append_only.trouble;
-  node.aof_unwritten_bytes = append_only.unwritten_told;
+  node.aof_unwritten_bytes = append_only.unwritten_acked;
   node.kept_copies = files.kept;
   node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
   node.last_snapshot_failed = !files.last_background_ok;

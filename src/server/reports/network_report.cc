@@ -49,7 +49,7 @@ void NetworkReport::fill(InfoFacts& facts) const {
   };
   note("server", context->server_certificate());
   note("client", context->client_certificate());
-  if (const auto& authority = context->authority()) note("ca", *authority);
+  if (const auto& authority = context->ca_certificate()) note("ca", *authority);
 }
 
 void NetworkReport::fill_traffic(InfoFacts& facts) const {
@@ -82,7 +82,8 @@ void NetworkReport::fill_traffic(InfoFacts& facts) const {
 void NetworkReport::fill(NodeCondition& node) const {
   node.port = parts_.config->main_port();
   if (!parts_.acceptor.has_capacity()) node.max_clients = parts_.config->maxclients;
-  if (parts_.access.refuses_strangers()) node.strangers_refused = parts_.acceptor.protected_refusals();
+  if (parts_.access.is_protected_mode_active())
+    node.protected_mode_refusals = parts_.acceptor.protected_refusals();
   node.is_requirepass_unused =
       overrules_requirepass(*parts_.access.users().default_user(), parts_.config.settings());
   const Settings& settings = parts_.config.settings();
@@ -99,8 +100,9 @@ void NetworkReport::fill(NodeCondition& node) const {
   };
   note(context->server_certificate());
   note(context->client_certificate());
-  if (const auto& authority = context->authority()) note(*authority);
-  if (!context->client_certificate().may_call && (settings.tls_cluster || settings.tls_replication))
+  if (const auto& authority = context->ca_certificate()) note(*authority);
+  if (!context->client_certificate().is_valid_for_clients &&
+      (settings.tls_cluster || settings.tls_replication))
     node.server_only_certificate = context->client_certificate().file;
   node.tls_reload_error = parts_.certificates.error();
 }

@@ -84,7 +84,7 @@ void ProcessReport::fill(NodeCondition& node) const {
       of_all || parts_.gates.holds(GateCause::kWritesPaused)) {
     node.pause = {.of_all = of_all, .left = non_negative_ms(parts_.facts.pause_until - now)};
   }
-  if (const LongWork* work = parts_.long_calls.work()) {
+  if (const RunningScript* work = parts_.long_calls.work()) {
     node.script = {.name = std::string(work->name),
                    .client = work->call.session.address,
                    .runs_for = non_negative_ms(now - work->call.now.mono),

@@ -124,7 +124,7 @@ void ImportLink::import_library(std::string_view code) {
 bool ImportLink::is_write_to_slots(const Prepared& request) {
   const Command* const command = request.command;
   if (command == nullptr || !command->takes(request.arguments.size())) return false;
-  if (!command->is(flag::kWrite) && !command->traits.keeps_notes) return false;
+  if (!command->is(flag::kWrite) && !command->traits.updates_cached_value) return false;
   if (command->is(flag::kBlocking) || command->traits.moves_slot || command->traits.runs_script) return false;
   if (command->single_key && request.hinted) return slots_.has(request.slot);
   found_.clear();

@@ -88,21 +88,21 @@ bool LongCall::is_overdue(MonoTime now) const {
          parts_.config->busy_reply_threshold;
 }
 
-LongCalls::Breath LongCall::breathe(LongWork& work) {
-  if (!call_) return Breath::kGoOn;
+LongCalls::YieldResult LongCall::yield_if_due(RunningScript& work) {
+  if (!call_) return YieldResult::kGoOn;
   const MonoTime now = read_boot_clock();
   if (now - parts_.facts.now.mono >= kCallSlice) {
     if (may_yield()) {
       pause(work);
     } else if (is_overdue(now) && (parts_.config->busy_reply_threshold.count() != 0 ||
                                    now - call_->now.mono > kMaxWithoutYield)) {
-      return is_abandoned_ ? Breath::kAbandoned : Breath::kOverdue;
+      return is_abandoned_ ? YieldResult::kAbandoned : YieldResult::kOverdue;
     }
   }
-  return is_abandoned_ ? Breath::kAbandoned : Breath::kGoOn;
+  return is_abandoned_ ? YieldResult::kAbandoned : YieldResult::kGoOn;
 }
 
-bool LongCall::rest(LongWork& work) {
+bool LongCall::yield_and_wait(RunningScript& work) {
   if (!may_yield()) return false;
   sleeps_ = true;
   pause(work);
@@ -111,7 +111,7 @@ bool LongCall::rest(LongWork& work) {
 
 bool LongCall::has_written() const { return parts_.keyspace.context().unsaved.total() != changes_before_; }
 
-void LongCall::pause(LongWork& work) {
+void LongCall::pause(RunningScript& work) {
   work_ = &work;
   parts_.keyspace.context().rules.is_half_changed = has_written();
   fiber_->pause();

@@ -53,9 +53,9 @@ class LongCall final : public LongCalls {
   ~LongCall() override;
 
   void run(Call& call, Handler handler) override;
-  [[nodiscard]] Breath breathe(LongWork& work) override;
-  [[nodiscard]] bool rest(LongWork& work) override;
-  [[nodiscard]] LongWork* work() override { return work_; }
+  [[nodiscard]] YieldResult yield_if_due(RunningScript& work) override;
+  [[nodiscard]] bool yield_and_wait(RunningScript& work) override;
+  [[nodiscard]] RunningScript* work() override { return work_; }
   // Queues `again` to run when the current script has ended.
   void postpone(std::function<void()> again) { postponed_.push_back(std::move(again)); }
 
@@ -64,7 +64,7 @@ class LongCall final : public LongCalls {
   [[nodiscard]] bool waits_for_failover() const;
   [[nodiscard]] bool is_overdue(MonoTime now) const;
   [[nodiscard]] bool has_written() const;
-  void pause(LongWork& work);
+  void pause(RunningScript& work);
   void set_busy(bool is_held);
   void schedule_slice();
   void run_slice();
@@ -82,7 +82,7 @@ class LongCall final : public LongCalls {
   Handler handler_ = nullptr;
   // These views point to the copies of the arguments that are stored for the blocked client.
   std::vector<std::string_view> arguments_;
-  LongWork* work_ = nullptr;  // This is set only while the script has yielded.
+  RunningScript* work_ = nullptr;  // This is set only while the script has yielded.
   Ticks began_ = 0;
   std::uint64_t errors_before_ = 0;
   const char* reply_mark_ = nullptr;

@@ -20,7 +20,7 @@ Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Sessi
   }
   const std::string line = "CONFIG RELOAD: " + report->text();
   report->need_restart.empty() ? parts_.log.notice(line) : parts_.log.warning(line);
-  for (Session* session : parts_.access.judge_sessions(parts_.sessions)) {
+  for (Session* session : parts_.access.refresh_sessions(parts_.sessions)) {
     if (session != caller) session->peer()->close(false);
   }
   return report;
@@ -71,7 +71,7 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   if (loaded->config->aclfile != parts_.config->aclfile) return std::move(plan.report);
   if (const std::string notice = requirepass_notice(*users, parts_.config.settings()); !notice.empty())
     parts_.log.warning(notice);
-  const Users::Reread reread = parts_.access.users().take_changed(std::move(*users));
+  const Users::Reread reread = parts_.access.users().reload_changed(std::move(*users));
   for (const std::string& name : reread.taken) plan.report.applied.push_back("user " + name);
   for (const std::string& name : reread.kept) plan.report.kept.push_back("user " + name);
   return std::move(plan.report);

@@ -15,7 +15,7 @@ namespace skein {
 void LibraryVersions::add(const std::string& origin, const std::vector<std::string>& codes) {
   for (const std::string& code : codes) {
     // A library for an engine other than Lua is identified by its first line.
-    const auto head = parse_library_head(code);
+    const auto head = parse_library_shebang(code);
     const std::string name = head ? head->name : code.substr(0, code.find('\n'));
     std::vector<Version>& versions = by_name_[name];
     auto version = std::ranges::find(versions, code, &Version::code);

@@ -112,7 +112,7 @@ class PartCheck {
   // Counts unknown commands. They may come from a module or a newer server, so they are not reported as
   // corruption.
   void count_if_unknown(const Arguments& words) {
-    if (commands_.resolve_original(words) != nullptr || is_passed_over(words)) return;
+    if (commands_.resolve_original(words) != nullptr || is_ignored_in_stream(words)) return;
     if (unknown_++ == 0) first_unknown_ = quote(words[0].substr(0, 64));
   }
 

@@ -81,11 +81,11 @@ std::set<std::string> built_in_members_in(std::string_view source) {
 // The probe below calls no commands.
 class NoCommands final : public ScriptCalls {
  public:
-  std::string_view call(ScriptWords) override { return "-ERR no commands\r\n"; }
-  std::optional<bool> may_call(ScriptWords) override { return std::nullopt; }
+  std::string_view call(ScriptArguments) override { return "-ERR no commands\r\n"; }
+  std::optional<bool> may_call(ScriptArguments) override { return std::nullopt; }
   void set_protocol(int) override {}
   [[nodiscard]] int protocol() const override { return 2; }
-  void set_readers(EffectReaders) override {}
+  void set_propagation(PropagationTargets) override {}
   void on_inner_error(std::string_view, bool) override {}
 };
 
@@ -100,7 +100,7 @@ bool engine_has(ScriptEngine& engine, const std::string& member) {
   Output output;
   ReplyWriter reply(output);
   constexpr std::string_view kCall[] = {"FCALL", "probe", "0"};
-  const ScriptWords words = kCall;
+  const ScriptArguments words = kCall;
   return !engine.run({.code = probe->front().code,
                       .name = "probe",
                       .words = words,
@@ -113,7 +113,7 @@ bool engine_has(ScriptEngine& engine, const std::string& member) {
 
 Result<std::vector<std::string>> check_library(const std::string& source, const Settings& settings) {
   Keyspace keyspace(1, false, 0);
-  ScriptChance chance(0);
+  ScriptRandom chance(0);
   Functions functions(settings, chance, keyspace, [](std::string_view) {});
   DataSetHost host;
   if (const auto loaded = functions.load(source, false, host); !loaded) return loaded.error();

@@ -170,7 +170,8 @@ class TakeoverCheck {
     const std::string_view name = config_->masteruser.empty() ? kDefaultUserName : config_->masteruser;
     constexpr std::array<std::string_view, 2> kRequest{"CLUSTER", "FAILOVER"};
     const auto user = std::ranges::find(users, name, &User::name);
-    if (user != users.end() && judge_call(*user, *commands_.resolve(kRequest), kRequest).allows()) return;
+    if (user != users.end() && check_permissions(*user, *commands_.resolve(kRequest), kRequest).allows())
+      return;
     found_.notes.push_back(fmt::format(
         "masteruser {} lacks +cluster|failover: a Skein primary that shuts down cannot hand over to this server, so its "
         "shard would be down until an automatic failover. Add the rule on every node",

@@ -12,7 +12,7 @@ class Connection : public CommandTest {
  protected:
   void require_password(std::string_view password) {
     ASSERT_TRUE(config.set("requirepass", password));
-    access.take_requirepass();
+    access.apply_requirepass();
     access.admit(client().session);
   }
 };

@@ -32,7 +32,7 @@ class ClientTracking : public CommandTest {
   }
   // What has been noted in the turn, for those who are told of prefixes.
   std::string told_at_end_of_turn() {
-    tracking.tell_prefixes();
+    tracking.send_broadcasts();
     return reader.take_output();
   }
   std::string stats_line(std::string_view section, std::string_view field) {

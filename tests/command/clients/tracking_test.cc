@@ -160,9 +160,9 @@ TEST_F(ClientTracking, BcastTellsOfPrefixesWhetherReadOrNot) {
   run("MSET", "v:1", "1", "u:2", "2", "u:1", "3", "w:1", "4");
   run("DEL", "u:1");
   EXPECT_EQ(reader.take_output(), "") << "before the turn has ended";
-  ASSERT_TRUE(tracking.has_news());
+  ASSERT_TRUE(tracking.has_broadcasts());
   EXPECT_EQ(told_at_end_of_turn(), invalidated({"u:1", "u:2"}) + invalidated({"v:1"}));
-  EXPECT_FALSE(tracking.has_news());
+  EXPECT_FALSE(tracking.has_broadcasts());
   EXPECT_EQ(told_at_end_of_turn(), "");
   reader.run("SET", "u:1", "v");
   EXPECT_EQ(told_at_end_of_turn(), invalidated({"u:1"})) << "its own change";
@@ -233,7 +233,7 @@ TEST_F(ClientTracking, EveryPrefixThatAKeyBeginsWithIsToldOf) {
   }
   for (const std::string key : {"abcd", "abce", "ab", "a", "c", "abb", "abcdef", "aa"}) {
     run("SET", key, "v");
-    tracking.tell_prefixes();
+    tracking.send_broadcasts();
     for (const auto& [prefix, client] : listeners)
       EXPECT_EQ(client->take_output(), key.starts_with(prefix) ? invalidated({key}) : "")
           << prefix << ", " << key;

@@ -25,7 +25,7 @@ class PrimaryWords : public TranscriptTest {
   FailureVerdict verdict_on(const std::string& text) {
     EXPECT_NE(failure_of(text), "") << text;
     return dispatcher.failures().empty() ? FailureVerdict::kHarmless
-                                         : judge_failure(dispatcher.failures().front());
+                                         : classify_failure(dispatcher.failures().front());
   }
 
   // Entries 1 to 6. Group g has got four of them and h three; 2 and 4 are pending in g, 3 in h.

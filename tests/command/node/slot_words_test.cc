@@ -19,10 +19,11 @@ class SlotWords : public CommandTest {
     const std::vector<std::string_view> views(words.begin(), words.end());
     Prepared request{.arguments = views};
     dispatcher.prepare_original(request, 0);
-    if (!refuse_in_stream(request, "").empty()) return is_passed_over(views) ? "passed over" : "link breaks";
+    if (!refuse_in_stream(request, "").empty())
+      return is_ignored_in_stream(views) ? "passed over" : "link breaks";
     dispatcher.apply(link_.session, request);
     if (dispatcher.failures().empty()) return "done";
-    const bool is_harmless = judge_failure(dispatcher.failures().front()) == FailureVerdict::kHarmless;
+    const bool is_harmless = classify_failure(dispatcher.failures().front()) == FailureVerdict::kHarmless;
     return is_harmless ? "passed over" : "link breaks";
   }
   // In the slots 449, 449, 4576 and 12706.

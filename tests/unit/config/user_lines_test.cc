@@ -63,16 +63,16 @@ TEST_F(UserLines, OneOfAnotherFileIsOverruledUntilItIsEdited) {
   const std::string text = rewrite_user_lines("", {{{"a", {"off"}}}, {"a"}}, {included}, "");
   EXPECT_EQ(text.find("Secret"), std::string::npos);
   const auto counting = [&](const UserLine& elsewhere) {
-    const auto lines = counting_user_lines({elsewhere, own}, text, "").lines;
+    const auto lines = effective_user_lines({elsewhere, own}, text, "").lines;
     return lines.size() == 1 ? lines[0].words : Words{};
   };
   EXPECT_EQ(counting(included), own.words);
   EXPECT_EQ(counting({{"a", "on", ">New"}, {}, true}), (Words{"a", "on", ">New"}));
-  EXPECT_EQ(counting_user_lines({{{"a", "on", ">New"}, {}, true}, own}, text, "").warnings.size(), 1U);
+  EXPECT_EQ(effective_user_lines({{{"a", "on", ">New"}, {}, true}, own}, text, "").warnings.size(), 1U);
   // After the next start nothing has changed, and the comment is still needed.
   EXPECT_EQ(rewrite_user_lines(text, {{{"a", {"off"}}}, {}}, {included}, ""), text);
-  EXPECT_TRUE(
-      counting_user_lines({included}, rewrite_user_lines("", {{}, {"a"}}, {included}, ""), "").lines.empty());
+  EXPECT_TRUE(effective_user_lines({included}, rewrite_user_lines("", {{}, {"a"}}, {included}, ""), "")
+                  .lines.empty());
 }
 
 }  // namespace

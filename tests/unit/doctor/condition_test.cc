@@ -48,7 +48,7 @@ const std::vector<Sick>& all_that_is_known() {
        }},
       {"kClusterStateUnsaved", [](NodeCondition& node) { node.cluster_state_unsaved = true; }},
       {"kFullOfClients", [](NodeCondition& node) { node.max_clients = 100; }},
-      {"kOtherHostsRefused", [](NodeCondition& node) { node.strangers_refused = 3; }},
+      {"kOtherHostsRefused", [](NodeCondition& node) { node.protected_mode_refusals = 3; }},
       {"kRequirepassIdle", [](NodeCondition& node) { node.is_requirepass_unused = true; }},
       {"kLoading", [](NodeCondition& node) { node.loading_percent = 40; }},
       {"kPaused", [](NodeCondition& node) { node.pause.emplace(NodeCondition::Pause{}); }},

@@ -107,7 +107,7 @@ TEST_F(ChannelsTest, ListenersLeaveInAnyOrder) {
     channels_.subscribe(*listeners.back(), ChannelKind::kPlain, "c");
     channels_.subscribe(*listeners.back(), ChannelKind::kPlain, "d");
   }
-  EXPECT_EQ(channels_.listeners(ChannelKind::kPlain, "c"), 5U) << "twice is once";
+  EXPECT_EQ(channels_.subscribers(ChannelKind::kPlain, "c"), 5U) << "twice is once";
   std::set<Session*> left(listeners.begin(), listeners.end());
   for (const std::size_t i : {1, 4, 0, 3, 2}) {
     channels_.unsubscribe(*listeners[i], ChannelKind::kPlain, "c");
@@ -127,20 +127,20 @@ TEST_F(ChannelsTest, ASessionIsForgottenEverywhere) {
     channels_.subscribe(staying, kind, "both");
     channels_.subscribe(going, kind, "alone");
   }
-  EXPECT_TRUE(going.shuts(gate::kListens));
+  EXPECT_TRUE(going.shuts(gate::kReceivesPushes));
   channels_.forget(going);
   channels_.forget(going);
   EXPECT_EQ(going.subscriptions, nullptr);
-  EXPECT_FALSE(going.shuts(gate::kListens));
+  EXPECT_FALSE(going.shuts(gate::kReceivesPushes));
   for (const ChannelKind kind : {ChannelKind::kPlain, ChannelKind::kPattern, ChannelKind::kShard}) {
     EXPECT_EQ(channels_.count(kind), 1U);
-    EXPECT_EQ(channels_.listeners(kind, "both"), 1U);
+    EXPECT_EQ(channels_.subscribers(kind, "both"), 1U);
   }
   close(going);
   EXPECT_EQ(channels_.publish("both", "m"), 2U);
-  EXPECT_TRUE(channels_.has_listeners());
+  EXPECT_TRUE(channels_.has_subscribers());
   close(staying);
-  EXPECT_FALSE(channels_.has_listeners());
+  EXPECT_FALSE(channels_.has_subscribers());
 }
 
 // Bytes in front that stand for themselves are compared first: none of them may be a sign, nor too many.
@@ -182,14 +182,14 @@ TEST_F(ChannelsTest, WhoListensInSlotsThatMoveIsToldAndOut) {
 
   const std::vector<Slot> others = {slot_of_key("c"), slot_of_key("{a}x").value == 0 ? Slot{1} : Slot{0}};
   channels_.on_slots_moved(others);
-  EXPECT_EQ(channels_.listeners(ChannelKind::kShard, "{a}x"), 2U);
+  EXPECT_EQ(channels_.subscribers(ChannelKind::kShard, "{a}x"), 2U);
 
   const std::vector<Slot> moved = {slot_of_key("c"), slot_of_key("a")};
   channels_.on_slots_moved(moved);
   EXPECT_EQ(taken_from(only_there), ">3\r\n" + name + ":0\r\n");
   EXPECT_EQ(taken_from(elsewhere_too), "*3\r\n" + name + ":1\r\n");
-  EXPECT_FALSE(only_there.shuts(gate::kListens));
-  EXPECT_TRUE(elsewhere_too.shuts(gate::kListens));
+  EXPECT_FALSE(only_there.shuts(gate::kReceivesPushes));
+  EXPECT_TRUE(elsewhere_too.shuts(gate::kReceivesPushes));
   EXPECT_EQ(channels_.publish_to_shard("{a}x", "m"), 0U);
   EXPECT_EQ(channels_.publish_to_shard("b", "m"), 1U);
   EXPECT_EQ(channels_.publish("a", "m"), 1U) << "only shard channels are in slots";

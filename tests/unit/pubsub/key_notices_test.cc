@@ -13,10 +13,10 @@ namespace {
 constexpr std::uint32_t kEveryClass = ~std::uint32_t{0};
 constexpr std::uint32_t kBothChannels = kNotifyKeyspace | kNotifyKeyevent;
 
-class KeyNoticesTest : public testing::Test {
+class KeyspaceNotifierTest : public testing::Test {
  protected:
-  KeyNoticesTest() { channels_.subscribe(listener_, ChannelKind::kPattern, "__key*@*__:*"); }
-  ~KeyNoticesTest() override { channels_.forget(listener_); }
+  KeyspaceNotifierTest() { channels_.subscribe(listener_, ChannelKind::kPattern, "__key*@*__:*"); }
+  ~KeyspaceNotifierTest() override { channels_.forget(listener_); }
 
   // "channel message" for each that comes of it.
   std::vector<std::string> told(KeyEvent event, std::string_view key = "k", int db = 0) {
@@ -39,13 +39,13 @@ class KeyNoticesTest : public testing::Test {
   KeyEvents events_;
   Channels channels_{7};
   Session listener_{1, nullptr};
-  KeyNotices notices_{events_, channels_};
+  KeyspaceNotifier notices_{events_, channels_};
 };
 
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-TEST_F(KeyNoticesTest, TellByKeyAndByEvent) {
+TEST_F(KeyspaceNotifierTest, TellByKeyAndByEvent) {
   notices_.set(kBothChannels | kNotifyString);
   EXPECT_THAT(told(KeyEvent::kSet, "some key", 12),
               ElementsAre("__keyspace@12__:some key set", "__keyevent@12__:set some key"));
@@ -55,7 +55,7 @@ TEST_F(KeyNoticesTest, TellByKeyAndByEvent) {
   EXPECT_THAT(told(KeyEvent::kSet), ElementsAre("__keyevent@0__:set k"));
 }
 
-TEST_F(KeyNoticesTest, TellOnlyTheClassesAskedFor) {
+TEST_F(KeyspaceNotifierTest, TellOnlyTheClassesAskedFor) {
   notices_.set(kNotifyKeyevent | kNotifyGeneric | kNotifyExpired);
   EXPECT_THAT(told(KeyEvent::kDel), ElementsAre("__keyevent@0__:del k"));
   EXPECT_THAT(told(KeyEvent::kExpired), ElementsAre("__keyevent@0__:expired k"));
@@ -66,7 +66,7 @@ TEST_F(KeyNoticesTest, TellOnlyTheClassesAskedFor) {
   }
 }
 
-TEST_F(KeyNoticesTest, EveryEventButARecountHasAName) {
+TEST_F(KeyspaceNotifierTest, EveryEventButARecountHasAName) {
   notices_.set(kEveryClass);
   for (int i = 0; i <= static_cast<int>(KeyEvent::kKeymiss); ++i) {
     const auto event = static_cast<KeyEvent>(i);
@@ -76,7 +76,7 @@ TEST_F(KeyNoticesTest, EveryEventButARecountHasAName) {
 }
 
 // Every change to a key would cost something otherwise.
-TEST_F(KeyNoticesTest, ListenToNothingThatNobodyCanBeTold) {
+TEST_F(KeyspaceNotifierTest, ListenToNothingThatNobodyCanBeTold) {
   for (const std::uint32_t useless : {std::uint32_t{0}, kEveryClass & ~kBothChannels, kBothChannels}) {
     notices_.set(kEveryClass);
     EXPECT_TRUE(events_.has_listeners());
@@ -85,7 +85,7 @@ TEST_F(KeyNoticesTest, ListenToNothingThatNobodyCanBeTold) {
   }
 }
 
-TEST_F(KeyNoticesTest, ReachWhoeverListensToTheVeryChannel) {
+TEST_F(KeyspaceNotifierTest, ReachWhoeverListensToTheVeryChannel) {
   notices_.set(kBothChannels | kNotifyGeneric);
   channels_.forget(listener_);
   EXPECT_THAT(told(KeyEvent::kDel), IsEmpty());

@@ -25,7 +25,7 @@ TEST_F(AccessTest, WithoutAPasswordEverybodyIsInAndAnyPasswordIsTaken) {
 
 TEST_F(AccessTest, OnlyTheWholePasswordLetsAClientIn) {
   settings_.requirepass = "abab";
-  access_.take_requirepass();
+  access_.apply_requirepass();
   access_.admit(session_);
   for (const std::string_view wrong : {"", "ab", "ababab", "ABAB"})
     EXPECT_FALSE(access_.log_in(session_, "default", wrong, {}));
@@ -41,12 +41,12 @@ TEST_F(AccessTest, OnlyTheWholePasswordLetsAClientIn) {
 }
 
 TEST_F(AccessTest, ProtectedModeEndsWithAPassword) {
-  EXPECT_FALSE(access_.refuses_strangers());
+  EXPECT_FALSE(access_.is_protected_mode_active());
   settings_.protected_mode = true;
-  EXPECT_TRUE(access_.refuses_strangers());
+  EXPECT_TRUE(access_.is_protected_mode_active());
   settings_.requirepass = "x";
-  access_.take_requirepass();
-  EXPECT_FALSE(access_.refuses_strangers());
+  access_.apply_requirepass();
+  EXPECT_FALSE(access_.is_protected_mode_active());
 }
 
 TEST_F(AccessTest, EachGuardedThingHasItsOwnDirective) {

@@ -75,7 +75,7 @@ class ClusterNode {
   // Whether clients here listen to what happens to keys. Others are told with the next tick.
   void set_hears_key_events(bool on);
   // Whether clients of others do.
-  [[nodiscard]] bool has_key_event_listeners() const;
+  [[nodiscard]] bool has_key_event_subscribers() const;
   // Whether a replica's primary is one that can tell it what happens to keys.
   [[nodiscard]] bool primary_tells_key_events() const;
   [[nodiscard]] std::uint64_t messages_dropped() const;

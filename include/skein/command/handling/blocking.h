@@ -48,7 +48,7 @@ template <typename Take>
 // Blocks the client on `keys`, and replies with a null array on timeout. If the command cannot block, sends
 // that reply immediately and returns null.
 SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::string_view> keys,
-                             MonoTime until, KeyLoss loss = KeyLoss::kWaitsOn);
+                             MonoTime until, KeyLoss loss = KeyLoss::kKeepsWaiting);
 
 // The arguments of LMPOP, ZMPOP and their blocking forms.
 struct MultiPopOptions {
@@ -59,8 +59,8 @@ struct MultiPopOptions {
 };
 // Parses `numkeys key... <first_end|second_end> [COUNT count]`, starting at argument `at`. On invalid input,
 // replies with an error and returns nullopt.
-[[nodiscard]] std::optional<MultiPopOptions> read_pop_wish(Call& call, std::size_t at,
-                                                           std::string_view first_end,
-                                                           std::string_view second_end);
+[[nodiscard]] std::optional<MultiPopOptions> read_multi_pop_options(Call& call, std::size_t at,
+                                                                    std::string_view first_end,
+                                                                    std::string_view second_end);
 
 }  // namespace skein

@@ -8,7 +8,7 @@
 
 namespace skein {
 
-class Gathered {
+class ReplyElements {
  public:
   void add(std::string_view element) {
     bytes_ += element;

@@ -12,13 +12,13 @@
 namespace skein {
 
 // Returns whether `number`, which strtod has accepted, uses a form that newer Redis versions reject.
-[[nodiscard]] bool is_odd_number(std::string_view number);
+[[nodiscard]] bool is_nonstandard_float(std::string_view number);
 
-class OddNumbers {
+class NonstandardFloats {
  public:
   // Marks the argument for rewriting if its format is nonstandard. It must be a float or a score range bound.
   void note(const Call& call, std::size_t position) {
-    if (call.effects != nullptr && is_odd_number(call.arg(position))) [[unlikely]]
+    if (call.effects != nullptr && is_nonstandard_float(call.arg(position))) [[unlikely]]
       positions_.push_back(position);
   }
   // Call this after the write succeeds. If any argument was marked, it propagates the command with those

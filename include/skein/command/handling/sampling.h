@@ -89,15 +89,15 @@ void reply_random(Call& call, ValueType type, std::string_view option, const Rep
   const View view = view_of<View>(call, *entry);
   const bool may_repeat = *count < 0;
   const auto asked = static_cast<std::size_t>(may_repeat ? -*count : *count);
-  const std::size_t told = may_repeat ? asked : std::min(asked, view.size());
+  const std::size_t returned = may_repeat ? asked : std::min(asked, view.size());
   const bool is_flat = call.reply.protocol() == 2;
-  call.reply.array(with_values && is_flat ? 2 * told : told);
+  call.reply.array(with_values && is_flat ? 2 * returned : returned);
   const auto reply = [&](std::string_view name, const auto&... values) {
     if (with_values && !is_flat) call.reply.array(2);
     call.reply.bulk(name);
     if (with_values) (reply_value(call.reply, values), ...);
   };
-  may_repeat ? sample_any(call, view, told, reply) : sample_distinct(view, told, random, reply);
+  may_repeat ? sample_any(call, view, returned, reply) : sample_distinct(view, returned, random, reply);
 }
 
 }  // namespace skein

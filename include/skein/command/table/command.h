@@ -43,7 +43,7 @@ struct Command {
   [[nodiscard]] const Command& form_of(NodeView& node, std::span<const std::string_view> arguments) const;
   [[nodiscard]] bool is(std::uint32_t any_of) const { return (flags & any_of) != 0; }
   // Whether clients are told that it is there.
-  [[nodiscard]] bool is_listed() const { return !traits.hidden && !traits.said_by_primaries; }
+  [[nodiscard]] bool is_listed() const { return !traits.hidden && !traits.replication_only; }
   // Whether a call may have so many arguments, the name included.
   [[nodiscard]] bool takes(std::size_t count) const {
     return arity >= 0 ? count == static_cast<std::size_t>(arity) : count >= static_cast<std::size_t>(-arity);

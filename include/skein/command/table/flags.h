@@ -12,7 +12,7 @@
 namespace skein {
 
 // The maximum number of commands, including subcommands. This is the size of the ACL command bitmap.
-inline constexpr std::size_t kMostCommands = 512;
+inline constexpr std::size_t kMaxCommands = 512;
 
 class NodeView;
 struct Call;
@@ -55,7 +55,7 @@ struct CommandTraits {
   // Replicas may send the command by its original name, even if rename-command has changed it (REPLCONF).
   bool said_by_replicas = false;
   // The command is accepted only from a primary or an AOF. Ordinary clients get an unknown command error.
-  bool said_by_primaries = false;
+  bool replication_only = false;
   // The command may appear in the replication stream but changes no data, so the AOF omits it (PING,
   // PUBLISH).
   bool is_for_replicas = false;
@@ -79,12 +79,12 @@ struct CommandTraits {
   bool tells_disk_trouble = false;
   // The command is read-only but updates a cache inside the value (PFCOUNT), so pending zero-copy replies
   // must not reference the value while it runs.
-  bool keeps_notes = false;
+  bool updates_cached_value = false;
   // The command may read keys that its arguments do not list (SORT with BY or GET).
   bool reads_by_pattern = false;
   // The command is allowed while a RESP2 client is subscribed. Other commands are not, because the client
   // could confuse their replies with Pub/Sub messages.
-  bool runs_while_listening = false;
+  bool runs_while_subscribed = false;
   // The command is also available in Sentinel mode.
   bool in_sentinel = false;
   // When a primary sends this command name, it resolves to a separate, replication-only implementation.

@@ -11,14 +11,14 @@ namespace skein::gate {
 
 enum : std::uint32_t {
   // Shut by the session.
-  kAuth = 1U << 0,       // not authenticated
-  kMulti = 1U << 1,      // collecting a transaction
-  kReplyMode = 1U << 2,  // CLIENT REPLY OFF or SKIP
-  kOneShot = 1U << 3,    // ASKING: forgotten after the next command
-  kListens = 1U << 4,    // may be sent what it has not asked for just now
-  kRights = 1U << 5,     // its user may not do everything
-  kImport = 1U << 6,     // it is the link of an atomic slot migration
-  kRedirect = 1U << 7,   // CLIENT CAPA redirect: a standalone replica sends the client to its primary
+  kAuth = 1U << 0,            // not authenticated
+  kMulti = 1U << 1,           // collecting a transaction
+  kReplyMode = 1U << 2,       // CLIENT REPLY OFF or SKIP
+  kOneShot = 1U << 3,         // ASKING: forgotten after the next command
+  kReceivesPushes = 1U << 4,  // may be sent what it has not asked for just now
+  kRights = 1U << 5,          // its user may not do everything
+  kImport = 1U << 6,          // it is the link of an atomic slot migration
+  kRedirect = 1U << 7,        // CLIENT CAPA redirect: a standalone replica sends the client to its primary
   // Shut by the node.
   kCluster = 1U << 8,  // keys must be routed
   kPauseWrite = 1U << 9,

@@ -11,7 +11,7 @@ struct LaterCommand {
   // Space-separated command names. "container|sub" is a subcommand, and a name that ends with a dot, such as
   // "json.", matches every command with that prefix.
   std::string_view names;
-  std::string_view whose;  // The version or module that provides the commands, such as "Redis 8.2".
+  std::string_view provider;  // The version or module that provides the commands, such as "Redis 8.2".
   std::string_view instead = {};
   // True if applications work without the command, because they only probe for it or only servers send it.
   bool is_optional = false;

@@ -8,9 +8,9 @@
 
 namespace skein {
 
-class DebugLine {
+class DebugTransport {
  public:
-  virtual ~DebugLine() = default;
+  virtual ~DebugTransport() = default;
   // Returns the source code of the script being debugged.
   [[nodiscard]] virtual std::string_view source() const = 0;
   // Waits for the next debugger command, which is never empty. Returns nullopt if the client has disconnected

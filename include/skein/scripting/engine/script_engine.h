@@ -19,13 +19,13 @@
 
 namespace skein {
 
-class DebugLine;
+class DebugTransport;
 class ReplyWriter;
 
-using ScriptWords = std::span<const std::string_view>;
+using ScriptArguments = std::span<const std::string_view>;
 
 // Where a script's writes are propagated. The values match the REPL_* constants of redis.set_repl.
-enum class EffectReaders : std::uint8_t { kNobody, kFile, kReplicas, kAll };
+enum class PropagationTargets : std::uint8_t { kNobody, kFile, kReplicas, kAll };
 
 // The interface through which a running script executes Redis commands.
 class ScriptCalls {
@@ -33,16 +33,16 @@ class ScriptCalls {
   virtual ~ScriptCalls() = default;
   // Runs a command and returns its RESP-encoded reply, which is valid until the next call. A rejected command
   // returns an error reply.
-  [[nodiscard]] virtual std::string_view call(ScriptWords words) = 0;
+  [[nodiscard]] virtual std::string_view call(ScriptArguments words) = 0;
   // Returns whether the ACL allows the script's user to run the command, or nullopt if the command is
   // unknown.
-  [[nodiscard]] virtual std::optional<bool> may_call(ScriptWords words) = 0;
+  [[nodiscard]] virtual std::optional<bool> may_call(ScriptArguments words) = 0;
   // Sets the RESP version (2 or 3) of the replies that redis.call receives.
   virtual void set_protocol(int version) = 0;
   [[nodiscard]] virtual int protocol() const = 0;
   // Returns the format of doubles in arguments and in the script's reply.
   [[nodiscard]] virtual DoubleFormat double_format() const { return DoubleFormat::kSeventeenDigits; }
-  virtual void set_readers(EffectReaders readers) = 0;
+  virtual void set_propagation(PropagationTargets targets) = 0;
   // Reports an error nested inside the script's reply, for the error statistics. `is_counted` is true if it
   // came from a command, which has already counted it.
   virtual void on_inner_error(std::string_view text, bool is_counted) = 0;
@@ -60,9 +60,9 @@ class ScriptHost {
 
 // The generator for math.random. It implements POSIX lrand48, so that a given math.randomseed produces the
 // same sequence as in Redis.
-class ScriptChance {
+class ScriptRandom {
  public:
-  explicit ScriptChance(std::uint64_t start) : state_(start & kMask) {}
+  explicit ScriptRandom(std::uint64_t start) : state_(start & kMask) {}
   void seed(std::uint32_t value) { state_ = std::uint64_t{value} << 16 | 0x330e; }
   // Returns a random 31-bit number.
   std::int32_t next() {
@@ -103,12 +103,12 @@ struct ScriptStart {
   std::string_view name;  // The script's name in error messages. Must stay valid until the script ends.
   // The arguments of EVAL or FCALL. This is a reference because the host may repoint the span at a copy of
   // the arguments when the script yields.
-  const ScriptWords& words;
+  const ScriptArguments& words;
   std::size_t keys = 0;
   ScriptHost& host;
   ScriptCalls& calls;
-  ReplyWriter& reply;          // If the script fails, the caller must discard anything written here.
-  DebugLine* debug = nullptr;  // Set if the script runs under the debugger.
+  ReplyWriter& reply;               // If the script fails, the caller must discard anything written here.
+  DebugTransport* debug = nullptr;  // Set if the script runs under the debugger.
 };
 
 class ScriptEngine {
@@ -126,7 +126,7 @@ class ScriptEngine {
   [[nodiscard]] virtual std::size_t memory() const = 0;
   // Returns whether compile(), load_library() or run() is in progress. If so, the engine must not be
   // destroyed.
-  [[nodiscard]] virtual bool is_at_work() const = 0;
+  [[nodiscard]] virtual bool is_running() const = 0;
 };
 
 struct EngineOptions {
@@ -134,7 +134,7 @@ struct EngineOptions {
   Kind kind = Kind::kScripts;
   bool has_deprecated_api = false;
   const std::uint64_t& memory_limit;  // Refers to the live lua-memory-limit setting. 0 means no limit.
-  ScriptChance& chance;
+  ScriptRandom& random;
   // Fault injection for tests: each allocation decrements this counter, and the one that reaches 0 fails.
   std::uint64_t* fails_in = nullptr;
   const Compat* compat = &kDefaultCompat;

@@ -90,7 +90,7 @@ class AppendOnly final : public AppendOnlyActions {
   // Returns true if a rewrite is replacing an unusable AOF and has not failed so far.
   [[nodiscard]] bool is_being_replaced() const;
 
-  [[nodiscard]] AofStatus append_only_facts() override;
+  [[nodiscard]] AofStatus aof_status() override;
   Rewrite rewrite(bool later) override;
   Result<void> reload_append_only() override;
 

@@ -40,7 +40,7 @@ struct ReplicationSource {
 };
 
 class ClusterRunner final : public ClusterActions,
-                            public KeyNotices::Elsewhere,
+                            public KeyspaceNotifier::Forwarder,
                             private BusOwner,
                             private SlotKeys {
  public:
@@ -80,9 +80,9 @@ class ClusterRunner final : public ClusterActions,
   // A change that must be saved is noted where the next start finds it, and saved in the background.
   void carry_out_slot_move() override;
   void publish(std::string_view channel, std::string_view message, bool to_shard) override;
-  // Key events, for clients that listen on other nodes: KeyNotices::Elsewhere.
-  [[nodiscard]] bool has_listeners() const override { return node_->has_key_event_listeners(); }
-  void tell(std::string_view channel, std::string_view event) override {
+  // Key events, for clients that listen on other nodes: KeyspaceNotifier::Forwarder.
+  [[nodiscard]] bool has_subscribers() const override { return node_->has_key_event_subscribers(); }
+  void forward(std::string_view channel, std::string_view event) override {
     node_->publish(channel, event, Audience::kKeyEventSubscribers);
   }
   // Whether this node's primary tells here what happens to the keys of both.

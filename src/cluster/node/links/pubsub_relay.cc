@@ -135,7 +135,7 @@ bool PubSubRelay::primary_tells_key_events() const {
 
 void PubSubRelay::on_heartbeat(const Arrival& arrival) {
   health(arrival.sender).hears_key_events = arrival.packet.hears_key_events;
-  has_key_event_listeners_ = has_key_event_listeners_ || arrival.packet.hears_key_events;
+  has_key_event_subscribers_ = has_key_event_subscribers_ || arrival.packet.hears_key_events;
 }
 
 void PubSubRelay::on_tick(Now now) {
@@ -145,10 +145,10 @@ void PubSubRelay::on_tick(Now now) {
     announced_ = uses_.heartbeats.hears_key_events();
     uses_.heartbeats.broadcast_pong(now);
   }
-  if (!has_key_event_listeners_) return;
-  has_key_event_listeners_ = false;
+  if (!has_key_event_subscribers_) return;
+  has_key_event_subscribers_ = false;
   each_other([&](NodeIndex index) {
-    has_key_event_listeners_ = has_key_event_listeners_ || health(index).hears_key_events;
+    has_key_event_subscribers_ = has_key_event_subscribers_ || health(index).hears_key_events;
   });
 }
 

@@ -25,7 +25,7 @@ class PubSubRelay final : public Part {
   void on_message(const Arrival& arrival);
 
   // Returns whether another node has subscribers to keyspace notifications.
-  [[nodiscard]] bool has_key_event_listeners() const { return has_key_event_listeners_; }
+  [[nodiscard]] bool has_key_event_subscribers() const { return has_key_event_subscribers_; }
   [[nodiscard]] bool primary_tells_key_events() const;
   void on_heartbeat(const Arrival& arrival);
   // Sends queued messages, announces whether this node has subscribers to keyspace notifications if that has
@@ -60,7 +60,7 @@ class PubSubRelay final : public Part {
   const Uses uses_;
   bool announced_ =
       false;  // Whether this node last announced that it has subscribers to keyspace notifications.
-  bool has_key_event_listeners_ = false;
+  bool has_key_event_subscribers_ = false;
   std::size_t unsent_ = 0;  // The bytes published since the server last collected the pending packets.
   std::uint64_t dropped_ = 0;
   std::vector<Queue> queues_;

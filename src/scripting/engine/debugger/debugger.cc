@@ -18,9 +18,9 @@ namespace skein::lua {
 
 namespace {
 
-constexpr std::size_t kMostBreakpoints = 64;
+constexpr std::size_t kMaxBreakpoints = 64;
 // Limits the buffered debugger output, which is sent only when the script stops and so could grow forever.
-constexpr std::size_t kMostSaid = 16 * kLongestShown;
+constexpr std::size_t kMaxDebugOutput = 16 * kLongestShown;
 
 constexpr std::string_view kHelp[] = {
     "Redis Lua debugger help:",
@@ -46,7 +46,7 @@ constexpr std::string_view kHelp[] = {
 bool is_of_script(const lua_Debug& frame) { return std::strcmp(frame.source, "@user_script") == 0; }
 
 // Returns whether `request` is the debugger command `name`, in full or abbreviated to its first letter.
-bool asks(std::span<const std::string> request, std::string_view name) {
+bool is_debug_command(std::span<const std::string> request, std::string_view name) {
   return equals_ignore_case(request[0], name) || equals_ignore_case(request[0], name.substr(0, 1));
 }
 
@@ -58,7 +58,7 @@ int number_at(std::span<const std::string> request, std::size_t index, int other
 
 }  // namespace
 
-Debugger::Debugger(DebugLine& line) : line_(line) {
+Debugger::Debugger(DebugTransport& line) : connection_(line) {
   std::string_view rest = line.source();
   rest = rest.substr(0, rest.find_last_not_of("\r\n") + 1);
   while (!rest.empty()) {
@@ -67,45 +67,46 @@ Debugger::Debugger(DebugLine& line) : line_(line) {
   }
 }
 
-void Debugger::say(std::string line) {
-  said_bytes_ += sizeof(std::string) + line.size();
-  if (said_bytes_ <= kMostSaid) said_.push_back(std::move(line));
+void Debugger::output(std::string line) {
+  output_bytes_ += sizeof(std::string) + line.size();
+  if (output_bytes_ <= kMaxDebugOutput) output_.push_back(std::move(line));
 }
 
-void Debugger::say_shortened(std::string line) {
-  if (longest_ == 0 || line.size() <= longest_) return say(std::move(line));
-  say(line.substr(0, longest_) + " ...");
-  if (!std::exchange(has_told_of_longest_, true))
-    say("<hint> The above reply was trimmed. Use 'maxlen 0' to disable trimming.");
+void Debugger::output_truncated(std::string line) {
+  if (maxlen_ == 0 || line.size() <= maxlen_) return output(std::move(line));
+  output(line.substr(0, maxlen_) + " ...");
+  if (!std::exchange(has_shown_maxlen_hint_, true))
+    output("<hint> The above reply was trimmed. Use 'maxlen 0' to disable trimming.");
 }
 
 void Debugger::send(bool is_last) {
-  if (std::exchange(said_bytes_, 0) > kMostSaid) said_.emplace_back("<hint> Further lines were left out.");
-  line_.answer(std::exchange(said_, {}), is_last);
+  if (std::exchange(output_bytes_, 0) > kMaxDebugOutput)
+    output_.emplace_back("<hint> Further lines were left out.");
+  connection_.answer(std::exchange(output_, {}), is_last);
 }
 
 bool Debugger::has_breakpoint(std::int64_t number) const {
   return std::find(breakpoints_.begin(), breakpoints_.end(), number) != breakpoints_.end();
 }
 
-void Debugger::say_source(int number) {
+void Debugger::output_source(int number) {
   const bool is_there = number >= 1 && number <= std::ssize(source_);
-  say(fmt::format("{}{}{:<3} {}", number == current_ ? "->" : "  ", has_breakpoint(number) ? '#' : ' ',
-                  number,
-                  is_there ? source_[static_cast<std::size_t>(number - 1)]
-                           : "<out of range source code line>"));
+  output(fmt::format("{}{}{:<3} {}", number == current_ ? "->" : "  ", has_breakpoint(number) ? '#' : ' ',
+                     number,
+                     is_there ? source_[static_cast<std::size_t>(number - 1)]
+                              : "<out of range source code line>"));
 }
 
 void Debugger::list(int around, int context) {
   for (int number = 1; number <= std::ssize(source_); ++number) {
-    if (std::abs(around - number) <= context) say_source(number);
+    if (std::abs(around - number) <= context) output_source(number);
   }
 }
 
 void Debugger::on_hook(lua_State* state, bool is_count) {
   lua_Debug frame{};
   if (is_serving_ || lua_getstack(state, 0, &frame) == 0 || lua_getinfo(state, "Sl", &frame) == 0) return;
-  const bool is_stuck = is_count && line_.has_run_long();
+  const bool is_stuck = is_count && connection_.has_run_long();
   if (!is_stuck && (is_count || !is_of_script(frame))) return;
   current_ = frame.currentline;
   const std::string_view reason = is_asked_to_stop_          ? "redis.breakpoint() called"
@@ -115,14 +116,15 @@ void Debugger::on_hook(lua_State* state, bool is_count) {
                                                              : "";
   if (reason.empty()) return;
   is_stepping_ = is_asked_to_stop_ = false;
-  say(fmt::format("* Stopped at {}, stop reason = {}", current_, reason));
-  say_source(current_);
+  output(fmt::format("* Stopped at {}, stop reason = {}", current_, reason));
+  output_source(current_);
   send(false);
   if (serve(state)) return;
   // The client has disconnected. Let the script finish, unless it appears to be in an infinite loop.
   breakpoints_.clear();
-  Sandbox::of(state).look(state);
-  if (is_stuck) Sandbox::of(state).end(state, "timeout during Lua debugging with client closing connection");
+  Sandbox::of(state).check_interrupt(state);
+  if (is_stuck)
+    Sandbox::of(state).abort_script(state, "timeout during Lua debugging with client closing connection");
 }
 
 bool Debugger::serve(lua_State* state) {
@@ -130,10 +132,11 @@ bool Debugger::serve(lua_State* state) {
     bool& is_so;
     ~Serving() { is_so = false; }
   } const serving{is_serving_ = true};
-  while (const auto request = line_.read()) {
-    is_stepping_ = asks(*request, "step") || asks(*request, "next");
-    if (is_stepping_ || asks(*request, "continue")) return true;
-    if (asks(*request, "abort")) Sandbox::of(state).end(state, "script aborted for user request");
+  while (const auto request = connection_.read()) {
+    is_stepping_ = is_debug_command(*request, "step") || is_debug_command(*request, "next");
+    if (is_stepping_ || is_debug_command(*request, "continue")) return true;
+    if (is_debug_command(*request, "abort"))
+      Sandbox::of(state).abort_script(state, "script aborted for user request");
     answer(state, *request);
     send(false);
   }
@@ -141,73 +144,73 @@ bool Debugger::serve(lua_State* state) {
 }
 
 void Debugger::answer(lua_State* state, Request request) {
-  if (asks(request, "help")) {
-    for (const std::string_view line : kHelp) say(std::string(line));
-  } else if (asks(request, "trace")) {
+  if (is_debug_command(request, "help")) {
+    for (const std::string_view line : kHelp) output(std::string(line));
+  } else if (is_debug_command(request, "trace")) {
     trace(state);
-  } else if (asks(request, "maxlen")) {
-    set_longest(request);
-  } else if (asks(request, "break")) {
+  } else if (is_debug_command(request, "maxlen")) {
+    set_maxlen(request);
+  } else if (is_debug_command(request, "break")) {
     set_breakpoints(request);
-  } else if (asks(request, "eval")) {
+  } else if (is_debug_command(request, "eval")) {
     evaluate(state, request);
-  } else if (asks(request, "redis") && request.size() > 1) {
+  } else if (is_debug_command(request, "redis") && request.size() > 1) {
     call(state, request);
-  } else if (asks(request, "print")) {
+  } else if (is_debug_command(request, "print")) {
     request.size() == 2 ? print(state, request[1]) : print_locals(state);
-  } else if (asks(request, "list")) {
+  } else if (is_debug_command(request, "list")) {
     const int around = number_at(request, 1, 0);
     list(around > 0 ? around : current_, number_at(request, 2, 5));
-  } else if (asks(request, "whole")) {
+  } else if (is_debug_command(request, "whole")) {
     list(1, INT32_MAX);
   } else {
-    say("<error> Unknown Redis Lua debugger command or wrong number of arguments.");
+    output("<error> Unknown Redis Lua debugger command or wrong number of arguments.");
   }
 }
 
 void Debugger::set_breakpoints(Request request) {
   if (request.size() == 1) {
-    if (breakpoints_.empty()) return say("No breakpoints set. Use 'b <line>' to add one.");
-    say(fmt::format("{} breakpoints set:", breakpoints_.size()));
-    for (const int number : breakpoints_) say_source(number);
+    if (breakpoints_.empty()) return output("No breakpoints set. Use 'b <line>' to add one.");
+    output(fmt::format("{} breakpoints set:", breakpoints_.size()));
+    for (const int number : breakpoints_) output_source(number);
   }
   for (const std::string& word : request.subspan(1)) {
     const auto number = parse_int64(word);
-    number ? set_breakpoint(*number) : say(fmt::format("Invalid argument:'{}'", word));
+    number ? set_breakpoint(*number) : output(fmt::format("Invalid argument:'{}'", word));
   }
 }
 
 void Debugger::set_breakpoint(std::int64_t number) {
   if (number == 0) {
     breakpoints_.clear();
-    say("All breakpoints removed.");
+    output("All breakpoints removed.");
   } else if (number < 0) {
     const bool was_there = std::erase_if(breakpoints_, [&](int set) { return -set == number; }) != 0;
-    say(was_there ? "Breakpoint removed." : "No breakpoint in the specified line.");
-  } else if (breakpoints_.size() == kMostBreakpoints) {
-    say("Too many breakpoints set.");
+    output(was_there ? "Breakpoint removed." : "No breakpoint in the specified line.");
+  } else if (breakpoints_.size() == kMaxBreakpoints) {
+    output("Too many breakpoints set.");
   } else if (number > std::ssize(source_) || has_breakpoint(number)) {
-    say("Wrong line number.");
+    output("Wrong line number.");
   } else {
     breakpoints_.push_back(static_cast<int>(number));
     list(breakpoints_.back(), 1);
   }
 }
 
-void Debugger::set_longest(Request request) {
+void Debugger::set_maxlen(Request request) {
   constexpr int kShortest = 60;
   if (request.size() == 2) {
     const int given = number_at(request, 1, 0);
-    longest_ = given == 0 ? 0 : static_cast<std::size_t>(std::max(given, kShortest));
-    has_told_of_longest_ = true;
+    maxlen_ = given == 0 ? 0 : static_cast<std::size_t>(std::max(given, kShortest));
+    has_shown_maxlen_hint_ = true;
   }
-  say(longest_ == 0 ? "<value> replies are unlimited."
-                    : fmt::format("<value> replies are truncated at {} bytes.", longest_));
+  output(maxlen_ == 0 ? "<value> replies are unlimited."
+                      : fmt::format("<value> replies are truncated at {} bytes.", maxlen_));
 }
 
 void Debugger::print(lua_State* state, std::string_view name) {
-  const auto say_top = [&] {
-    say_shortened("<value> " + show_value(state, -1));
+  const auto output_top = [&] {
+    output_truncated("<value> " + show_value(state, -1));
     lua_pop(state, 1);
   };
   lua_Debug frame{};
@@ -215,31 +218,32 @@ void Debugger::print(lua_State* state, std::string_view name) {
     // Skip the frames of native functions, whose stack slots hold values that scripts must not see.
     if (lua_getinfo(state, "S", &frame) == 0 || std::strcmp(frame.what, "C") == 0) continue;
     for (int i = 1; const char* local = lua_getlocal(state, &frame, i); ++i, lua_pop(state, 1)) {
-      if (local == name) return say_top();
+      if (local == name) return output_top();
     }
   }
-  if (name != "KEYS" && name != "ARGV") return say("No such variable.");
+  if (name != "KEYS" && name != "ARGV") return output("No such variable.");
   lua_getglobal(state, std::string(name).c_str());
-  say_top();
+  output_top();
 }
 
 void Debugger::print_locals(lua_State* state) {
   lua_Debug frame{};
   lua_getstack(state, 0, &frame);
-  const std::size_t before = said_bytes_;
+  const std::size_t before = output_bytes_;
   for (int i = 1; const char* local = lua_getlocal(state, &frame, i); ++i, lua_pop(state, 1)) {
     if (std::strcmp(local, "(*temporary)") != 0)
-      say_shortened(fmt::format("<value> {} = {}", local, show_value(state, -1)));
+      output_truncated(fmt::format("<value> {} = {}", local, show_value(state, -1)));
   }
-  if (said_bytes_ == before) say("No local variables in the current context.");
+  if (output_bytes_ == before) output("No local variables in the current context.");
 }
 
 void Debugger::trace(lua_State* state) {
   lua_Debug frame{};
   for (int level = 0; lua_getstack(state, level, &frame) != 0; ++level) {
     if (lua_getinfo(state, "Snl", &frame) == 0 || !is_of_script(frame)) continue;
-    say(fmt::format("{} {}:", level == 0 ? "In" : "From", frame.name != nullptr ? frame.name : "top level"));
-    say_source(frame.currentline);
+    output(
+        fmt::format("{} {}:", level == 0 ? "In" : "From", frame.name != nullptr ? frame.name : "top level"));
+    output_source(frame.currentline);
   }
 }
 
@@ -259,12 +263,12 @@ void Debugger::evaluate(lua_State* state, Request request) {
     if (status == 0) lua_settop(thread, 1);
     lua_gettop(thread) > 0 ? lua_xmove(thread, state, 1) : lua_pushnil(state);
   }
-  box.raise_if_ending(state);
+  box.raise_if_aborting(state);
   if (status == 0) {
-    say_shortened("<retval> " + show_value(state, -1));
+    output_truncated("<retval> " + show_value(state, -1));
   } else {
     if (lua_istable(state, -1)) push_field(state, -1, "err");
-    say(fmt::format("<error> {}", to_text(state, -1).substr(0, kLongestShown)));
+    output(fmt::format("<error> {}", to_text(state, -1).substr(0, kLongestShown)));
   }
   lua_settop(state, top);
 }
@@ -276,23 +280,23 @@ void Debugger::call(lua_State* state, Request request) {
   is_stepping_ = false;
 }
 
-void Debugger::on_call(ScriptWords words, std::string_view reply) {
+void Debugger::on_call(ScriptArguments words, std::string_view reply) {
   constexpr std::size_t kWordsShown = 10;
   if (!is_stepping_) return;
   std::string line = "<redis>";
   for (const std::string_view word : words.first(std::min(words.size(), kWordsShown)))
     line += fmt::format(" {}", word.substr(0, kLongestShown));
   if (words.size() > kWordsShown) line += fmt::format(" ... ({} more)", words.size() - kWordsShown - 1);
-  say(std::move(line));
-  if (reply.starts_with('-')) say(fmt::format("<error> {}", reply.substr(0, reply.size() - 2)));
-  say_shortened("<reply> " + show_reply(reply));
+  output(std::move(line));
+  if (reply.starts_with('-')) output(fmt::format("<error> {}", reply.substr(0, reply.size() - 2)));
+  output_truncated("<reply> " + show_reply(reply));
 }
 
 void Debugger::show_arguments(lua_State* state) {
   std::string line = fmt::format("<debug> line {}: ", current_);
   for (int i = 1; i <= lua_gettop(state) && line.size() < kLongestShown; ++i)
     line += (i > 1 ? ", " : "") + show_value(state, i);
-  say(std::move(line));
+  output(std::move(line));
 }
 
 }  // namespace skein::lua

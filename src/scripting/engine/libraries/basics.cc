@@ -12,7 +12,7 @@ namespace skein::lua {
 namespace {
 
 int read_through(lua_State* state) {
-  see_through(state, 1);
+  unwrap_proxy(state, 1);
   return call_stock(state);
 }
 
@@ -27,7 +27,7 @@ int pairs(lua_State* state) {
   luaL_checktype(state, 1, LUA_TTABLE);
   lua_settop(state, 1);
   lua_pushvalue(state, 1);
-  lua_pushvalue(state, lua_upvalueindex(see_through(state, 1) ? 2 : 1));
+  lua_pushvalue(state, lua_upvalueindex(unwrap_proxy(state, 1) ? 2 : 1));
   lua_insert(state, -2);
   lua_pushnil(state);
   return 3;
@@ -73,10 +73,10 @@ int protected_call(lua_State* state) {
 
 // Wraps an xpcall handler, and skips it if the script is being aborted. Lua disables hooks while handling an
 // error raised by a hook, so nothing could interrupt a handler that loops forever.
-int handle_unless_ending(lua_State* state) {
+int handle_unless_aborting(lua_State* state) {
   lua_settop(state, 1);
   Sandbox& box = Sandbox::of(state);
-  if (box.is_ending()) return 1;
+  if (box.is_aborting()) return 1;
   lua_pushvalue(state, lua_upvalueindex(1));
   lua_insert(state, 1);
   lua_call(state, 1, 1);
@@ -86,7 +86,7 @@ int handle_unless_ending(lua_State* state) {
 int call_with_handler(lua_State* state) {
   luaL_checkany(state, 2);
   lua_settop(state, 2);
-  if (lua_isfunction(state, 2)) lua_pushcclosure(state, handle_unless_ending, 1);
+  if (lua_isfunction(state, 2)) lua_pushcclosure(state, handle_unless_aborting, 1);
   return call_stock(state);
 }
 
@@ -127,13 +127,13 @@ int load_pieces(lua_State* state) {
 
 int collect_garbage(lua_State* state) {
   Sandbox& box = Sandbox::of(state);
-  box.note_untidy();
-  box.look(state);
+  box.request_cleanup();
+  box.check_interrupt(state);
   return call_stock(state);
 }
 
 int set_environment(lua_State* state) {
-  Sandbox::of(state).note_untidy();
+  Sandbox::of(state).request_cleanup();
   return call_stock(state);
 }
 

@@ -132,10 +132,10 @@ class JsonDecoder {
       at_ = end;
       return;
     }
-    char* behind = nullptr;
-    number_ = std::strtod(at_, &behind);
-    if (behind == at_) return note_fault("invalid number");
-    at_ = behind;
+    char* after = nullptr;
+    number_ = std::strtod(at_, &after);
+    if (after == at_) return note_fault("invalid number");
+    at_ = after;
   }
 
   void read_string() {

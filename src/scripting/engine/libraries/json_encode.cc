@@ -73,8 +73,8 @@ class JsonEncoder {
       if (settings_.encodes_invalid == JsonSettings::kNull) return text_.add("null");
       if (std::isnan(number)) return text_.add("nan");
     }
-    char room[kNumberRoom];
-    text_.add(write_number(room, number, settings_.precision));
+    char buffer[kNumberBufferSize];
+    text_.add(write_number(buffer, number, settings_.precision));
   }
 
   // Returns the array length of the table on top of the stack, or 0 if it must be encoded as a JSON object.

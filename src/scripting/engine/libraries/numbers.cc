@@ -41,8 +41,8 @@ int shift_bits(lua_State* state) {
 std::uint32_t left(std::uint32_t bits, int by) { return bits << by; }
 std::uint32_t right(std::uint32_t bits, int by) { return bits >> by; }
 std::uint32_t right_with_sign(std::uint32_t bits, int by) { return static_cast<std::int32_t>(bits) >> by; }
-std::uint32_t round_left(std::uint32_t bits, int by) { return std::rotl(bits, by); }
-std::uint32_t round_right(std::uint32_t bits, int by) { return std::rotr(bits, by); }
+std::uint32_t rotate_left(std::uint32_t bits, int by) { return std::rotl(bits, by); }
+std::uint32_t rotate_right(std::uint32_t bits, int by) { return std::rotr(bits, by); }
 
 // Implements bit.tohex. A negative digit count selects uppercase.
 int to_hex(lua_State* state) {
@@ -65,19 +65,19 @@ constexpr luaL_Reg kBitFunctions[] = {
     {"lshift", shift_bits<left>},
     {"rshift", shift_bits<right>},
     {"arshift", shift_bits<right_with_sign>},
-    {"rol", shift_bits<round_left>},
-    {"ror", shift_bits<round_right>},
+    {"rol", shift_bits<rotate_left>},
+    {"ror", shift_bits<rotate_right>},
     {"tohex", to_hex},
 };
 
-ScriptChance& chance_of(lua_State* state, const char* function) {
+ScriptRandom& random_of(lua_State* state, const char* function) {
   const Sandbox& box = Sandbox::of(state);
   if (box.calls == nullptr) raise(state, "math.%s can only be called inside a script invocation", function);
-  return box.options.chance;
+  return box.options.random;
 }
 
 int random_number(lua_State* state) {
-  const double share = static_cast<double>(chance_of(state, "random").next() % INT32_MAX) / INT32_MAX;
+  const double share = static_cast<double>(random_of(state, "random").next() % INT32_MAX) / INT32_MAX;
   const int given = lua_gettop(state);
   if (given > 2) raise(state, "wrong number of arguments");
   if (given == 0) {
@@ -91,13 +91,13 @@ int random_number(lua_State* state) {
   return 1;
 }
 
-int seed_chance(lua_State* state) {
-  ScriptChance& chance = chance_of(state, "randomseed");
-  chance.seed(static_cast<std::uint32_t>(luaL_checkint(state, 1)));
+int seed_random(lua_State* state) {
+  ScriptRandom& random = random_of(state, "randomseed");
+  random.seed(static_cast<std::uint32_t>(luaL_checkint(state, 1)));
   return 0;
 }
 
-constexpr luaL_Reg kChanceFunctions[] = {{"random", random_number}, {"randomseed", seed_chance}};
+constexpr luaL_Reg kRandomFunctions[] = {{"random", random_number}, {"randomseed", seed_random}};
 
 }  // namespace
 
@@ -108,7 +108,7 @@ void open_bit(lua_State* state) {
 
 void open_math(lua_State* state) {
   open_stock(state, luaopen_math);
-  set_functions(state, kChanceFunctions);
+  set_functions(state, kRandomFunctions);
 }
 
 }  // namespace skein::lua

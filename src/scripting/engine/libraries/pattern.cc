@@ -122,10 +122,10 @@ const char* Pattern::match_items(const char* at, const char* item) {
       item += 2;
     } else {
       const char* const end = end_of_class(item);
-      if (*end == '*') return repeat_most(at, item, end);
-      if (*end == '-') return repeat_least(at, item, end);
+      if (*end == '*') return repeat_greedy(at, item, end);
+      if (*end == '-') return repeat_lazy(at, item, end);
       const bool is_taken = takes(at, item, end);
-      if (*end == '+') return is_taken ? repeat_most(at + 1, item, end) : nullptr;
+      if (*end == '+') return is_taken ? repeat_greedy(at + 1, item, end) : nullptr;
       if (*end == '?') {
         if (const char* const found = is_taken ? match(at + 1, end + 1) : nullptr) return found;
         item = end + 1;
@@ -138,7 +138,7 @@ const char* Pattern::match_items(const char* at, const char* item) {
   return at;
 }
 
-const char* Pattern::repeat_most(const char* at, const char* item, const char* item_end) {
+const char* Pattern::repeat_greedy(const char* at, const char* item, const char* item_end) {
   const char* last = at;
   while (takes(last, item, item_end)) ++last;
   for (;; --last) {
@@ -147,7 +147,7 @@ const char* Pattern::repeat_most(const char* at, const char* item, const char* i
   }
 }
 
-const char* Pattern::repeat_least(const char* at, const char* item, const char* item_end) {
+const char* Pattern::repeat_lazy(const char* at, const char* item, const char* item_end) {
   for (;; ++at) {
     if (const char* const found = match(at, item_end + 1)) return found;
     if (!takes(at, item, item_end)) return nullptr;

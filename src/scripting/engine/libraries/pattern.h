@@ -42,8 +42,8 @@ class Pattern {
   const char* match_items(const char* at, const char* item);
   const char* begin_capture(const char* at, const char* item);
   const char* end_capture(const char* at, const char* item);
-  const char* repeat_most(const char* at, const char* item, const char* item_end);
-  const char* repeat_least(const char* at, const char* item, const char* item_end);
+  const char* repeat_greedy(const char* at, const char* item, const char* item_end);
+  const char* repeat_lazy(const char* at, const char* item, const char* item_end);
   const char* pass_balanced(const char* at, const char* pair);
   const char* pass_capture(const char* at, char digit);
 

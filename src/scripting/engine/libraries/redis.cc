@@ -15,8 +15,8 @@ namespace {
 
 ScriptCalls& calls_of(lua_State* state, Sandbox& box, const char* function) {
   if (box.calls == nullptr) [[unlikely]]
-    raise_object(state,
-                 lua_pushfstring(state, "redis.%s can only be called inside a script invocation", function));
+    raise_error_table(state, lua_pushfstring(state, "redis.%s can only be called inside a script invocation",
+                                             function));
   return *box.calls;
 }
 
@@ -24,30 +24,30 @@ ScriptCalls& calls_of(lua_State* state, const char* function) {
   return calls_of(state, Sandbox::of(state), function);
 }
 
-std::string_view write_argument(char* room, double number, const ScriptCalls& calls) {
+std::string_view write_argument(char* buffer, double number, const ScriptCalls& calls) {
   constexpr int kExactDigits = 17;
-  static_assert(kNumberRoom >= kMaxDoubleText);
+  static_assert(kNumberBufferSize >= kMaxDoubleText);
   if (std::isnan(number) || calls.double_format() == DoubleFormat::kSeventeenDigits)
-    return write_number(room, number, kExactDigits);
-  return format_double(std::span<char, kMaxDoubleText>(room, kMaxDoubleText), number, DoubleFormat::kShort);
+    return write_number(buffer, number, kExactDigits);
+  return format_double(std::span<char, kMaxDoubleText>(buffer, kMaxDoubleText), number, DoubleFormat::kShort);
 }
 
 // Converts the Lua arguments into a command in `box.words`. If they are invalid, pushes an error table and
 // returns false.
-bool read_words(lua_State* state, Sandbox& box) {
+bool read_command_arguments(lua_State* state, Sandbox& box) {
   const int count = lua_gettop(state);
   if (count == 0) {
-    push_object(state, "Please specify at least one argument for this redis lib call");
+    push_error_table(state, "Please specify at least one argument for this redis lib call");
     return false;
   }
   box.words.clear();
-  const std::size_t room = static_cast<std::size_t>(count) * kNumberRoom;
-  if (box.digits.size() < room) box.digits.resize(room);
+  const std::size_t buffer = static_cast<std::size_t>(count) * kNumberBufferSize;
+  if (box.digits.size() < buffer) box.digits.resize(buffer);
   char* digits = box.digits.data();
-  for (int i = 1; i <= count; ++i, digits += kNumberRoom) {
+  for (int i = 1; i <= count; ++i, digits += kNumberBufferSize) {
     const int type = lua_type(state, i);
     if (type != LUA_TSTRING && type != LUA_TNUMBER) {
-      push_object(state, "Lua redis lib command arguments must be strings or integers");
+      push_error_table(state, "Lua redis lib command arguments must be strings or integers");
       return false;
     }
     box.words.push_back(type == LUA_TSTRING ? to_text(state, i)
@@ -62,8 +62,8 @@ bool make_call(lua_State* state) {
   ScriptCalls& calls = calls_of(state, box, "call/pcall");
   // Check for SCRIPT KILL before every command, because commands can be slow and a killed script must not
   // start writing.
-  box.look(state);
-  if (!read_words(state, box)) return true;
+  box.check_interrupt(state);
+  if (!read_command_arguments(state, box)) return true;
   const std::string_view reply = calls.call(box.words);
   if (box.debugger != nullptr) [[unlikely]]
     box.debugger->on_call(box.words, reply);
@@ -81,34 +81,34 @@ int call_or_return(lua_State* state) {
 int may_call(lua_State* state) {
   Sandbox& box = Sandbox::of(state);
   ScriptCalls& calls = calls_of(state, box, "acl_check_cmd");
-  if (!read_words(state, box)) return lua_error(state);
+  if (!read_command_arguments(state, box)) return lua_error(state);
   const auto is_allowed = calls.may_call(box.words);
-  if (!is_allowed) raise_object(state, "Invalid command passed to redis.acl_check_cmd()");
+  if (!is_allowed) raise_error_table(state, "Invalid command passed to redis.acl_check_cmd()");
   lua_pushboolean(state, *is_allowed ? 1 : 0);
   return 1;
 }
 
 int set_protocol(lua_State* state) {
   ScriptCalls& calls = calls_of(state, "setresp");
-  if (lua_gettop(state) != 1) raise_object(state, "redis.setresp() requires one argument.");
+  if (lua_gettop(state) != 1) raise_error_table(state, "redis.setresp() requires one argument.");
   const std::int64_t version = to_int64(lua_tonumber(state, 1));
-  if (version != 2 && version != 3) raise_object(state, "RESP version must be 2 or 3.");
+  if (version != 2 && version != 3) raise_error_table(state, "RESP version must be 2 or 3.");
   calls.set_protocol(static_cast<int>(version));
   return 0;
 }
 
-int set_readers(lua_State* state) {
+int set_propagation(lua_State* state) {
   ScriptCalls& calls = calls_of(state, "set_repl");
-  if (lua_gettop(state) != 1) raise_object(state, "redis.set_repl() requires two arguments.");
-  const std::int64_t readers = to_int64(lua_tonumber(state, 1));
-  if (readers < 0 || readers > static_cast<int>(EffectReaders::kAll))
-    raise_object(state, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
-  calls.set_readers(static_cast<EffectReaders>(readers));
+  if (lua_gettop(state) != 1) raise_error_table(state, "redis.set_repl() requires two arguments.");
+  const std::int64_t targets = to_int64(lua_tonumber(state, 1));
+  if (targets < 0 || targets > static_cast<int>(PropagationTargets::kAll))
+    raise_error_table(state, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+  calls.set_propagation(static_cast<PropagationTargets>(targets));
   return 0;
 }
 
 int sha1_of(lua_State* state) {
-  if (lua_gettop(state) != 1) raise_object(state, "wrong number of arguments");
+  if (lua_gettop(state) != 1) raise_error_table(state, "wrong number of arguments");
   push(state, Sha1::of(to_text(state, 1)).hex());
   return 1;
 }
@@ -116,7 +116,7 @@ int sha1_of(lua_State* state) {
 // Returns whether the only argument is a string. If not, pushes an error table for the caller to return.
 bool has_one_string(lua_State* state) {
   if (lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING) return true;
-  push_object(state, "wrong number or type of arguments");
+  push_error_table(state, "wrong number or type of arguments");
   return false;
 }
 
@@ -138,10 +138,10 @@ constexpr const char* kLevelNames[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE",
 
 int write_log(lua_State* state) {
   const int count = lua_gettop(state);
-  if (count < 2) raise_object(state, "redis.log() requires two arguments or more.");
-  if (lua_isnumber(state, 1) == 0) raise_object(state, "First argument must be a number (log level).");
+  if (count < 2) raise_error_table(state, "redis.log() requires two arguments or more.");
+  if (lua_isnumber(state, 1) == 0) raise_error_table(state, "First argument must be a number (log level).");
   const std::int64_t level = to_int64(lua_tonumber(state, 1));
-  if (level < 0 || level >= std::ssize(kLevelNames)) raise_object(state, "Invalid debug level.");
+  if (level < 0 || level >= std::ssize(kLevelNames)) raise_error_table(state, "Invalid debug level.");
   Text line(state);
   for (int i = 2; i <= count; ++i) {
     if (lua_isstring(state, i) == 0) continue;
@@ -173,9 +173,9 @@ int replicate_commands(lua_State* state) {
 }
 
 constexpr luaL_Reg kRunningFunctions[] = {
-    {"call", call_or_raise},   {"pcall", call_or_return},    {"setresp", set_protocol},
-    {"sha1hex", sha1_of},      {"error_reply", error_reply}, {"status_reply", status_reply},
-    {"set_repl", set_readers}, {"acl_check_cmd", may_call},
+    {"call", call_or_raise},       {"pcall", call_or_return},    {"setresp", set_protocol},
+    {"sha1hex", sha1_of},          {"error_reply", error_reply}, {"status_reply", status_reply},
+    {"set_repl", set_propagation}, {"acl_check_cmd", may_call},
 };
 constexpr luaL_Reg kScriptFunctions[] = {{"breakpoint", set_breakpoint},
                                          {"debug", show_values},
@@ -198,13 +198,13 @@ void open_redis(lua_State* state) {
   set_functions(state, kRunningFunctions);
   if (Sandbox::of(state).options.kind == EngineOptions::Kind::kScripts)
     set_functions(state, kScriptFunctions);
-  using enum EffectReaders;
-  for (const auto& [name, readers] : {std::pair{"REPL_NONE", kNobody},
+  using enum PropagationTargets;
+  for (const auto& [name, targets] : {std::pair{"REPL_NONE", kNobody},
                                       {"REPL_AOF", kFile},
                                       {"REPL_SLAVE", kReplicas},
                                       {"REPL_REPLICA", kReplicas},
                                       {"REPL_ALL", kAll}}) {
-    set_number(state, name, static_cast<int>(readers));
+    set_number(state, name, static_cast<int>(targets));
   }
 }
 

@@ -12,8 +12,8 @@ namespace {
 // The Lua stack index of each argument after parsing.
 enum Part : int { kName = 1, kCallback, kDescription, kNamedArguments };
 
-[[noreturn]] void refuse_part(lua_State* state, const char* before, const char* behind) {
-  raise_object(state, lua_pushfstring(state, "%s redis.register_function%s", before, behind));
+[[noreturn]] void refuse_part(lua_State* state, const char* before, const char* after) {
+  raise_error_table(state, lua_pushfstring(state, "%s redis.register_function%s", before, after));
 }
 
 // Parses the array of flag names on top of the Lua stack.
@@ -22,11 +22,11 @@ ScriptFlags read_flags(lua_State* state) {
   ScriptFlags flags = 0;
   for (int i = 1;; ++i) {
     lua_rawgeti(state, -1, i);
-    const bool is_behind_last = lua_isnil(state, -1);
+    const bool is_past_end = lua_isnil(state, -1);
     const ScriptFlags flag = find_script_flag(to_lower(to_text(state, -1).substr(0, kLongerThanAny)));
     lua_pop(state, 1);
-    if (is_behind_last) return flags;
-    if (flag == 0) raise_object(state, "unknown flag given");
+    if (is_past_end) return flags;
+    if (flag == 0) raise_error_table(state, "unknown flag given");
     flags |= flag;
   }
 }
@@ -68,9 +68,9 @@ ScriptFlags read_named_arguments(lua_State* state) {
   ScriptFlags flags = 0;
   for (lua_pushnil(state); lua_next(state, kNamedArguments) != 0;) read_named_argument(state, flags);
   if (lua_isnil(state, kName))
-    raise_object(state, "redis.register_function must get a function name argument");
+    raise_error_table(state, "redis.register_function must get a function name argument");
   if (lua_isnil(state, kCallback))
-    raise_object(state, "redis.register_function must get a callback argument");
+    raise_error_table(state, "redis.register_function must get a callback argument");
   return flags;
 }
 
@@ -88,14 +88,16 @@ ScriptFlags read_arguments(lua_State* state) {
 int register_function(lua_State* state) {
   Registrations* const registered = Sandbox::of(state).registrations;
   if (registered == nullptr)
-    raise_object(state, "redis.register_function can only be called on FUNCTION LOAD command");
+    raise_error_table(state, "redis.register_function can only be called on FUNCTION LOAD command");
   RegisteredFunction function{.flags = read_arguments(state)};
   const std::string_view name = to_text(state, kName);
   const std::string_view description = to_text(state, kDescription);
-  if (!is_function_name(name)) raise_object(state, kBadFunctionName);
+  if (!is_function_name(name)) raise_error_table(state, kBadFunctionName);
   registered->bytes += sizeof function + name.size() + description.size();
-  if (registered->bytes > ScriptEngine::kLargestSource) raise_object(state, "The library registers too much");
-  if (!registered->names.emplace(name).second) raise_object(state, "Function already exists in the library");
+  if (registered->bytes > ScriptEngine::kLargestSource)
+    raise_error_table(state, "The library registers too much");
+  if (!registered->names.emplace(name).second)
+    raise_error_table(state, "Function already exists in the library");
   function.name = name;
   if (!lua_isnil(state, kDescription)) function.description = description;
   lua_pushvalue(state, kCallback);

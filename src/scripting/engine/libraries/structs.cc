@@ -27,9 +27,9 @@ class Format {
       : state_(state), box_(Sandbox::of(state)), at_(check_text(state, 1).data()) {}
 
   [[nodiscard]] bool has_more() const { return *at_ != '\0'; }
-  // Returns the next field. With `passes_unknown`, unknown letters and digits are ignored, as struct.size
+  // Returns the next field. With `ignores_unknown`, unknown letters and digits are ignored, as struct.size
   // requires.
-  FormatField next(bool passes_unknown = false) {
+  FormatField next(bool ignores_unknown = false) {
     box_.spend(state_, 4);
     const char letter = *at_++;
     const FieldKind whole = letter >= 'a' ? FieldKind::kSigned : FieldKind::kUnsigned;
@@ -50,7 +50,7 @@ class Format {
       case 's': return {FieldKind::kString, 0};
       default: break;
     }
-    if (!passes_unknown || std::isalnum(static_cast<unsigned char>(letter)) == 0) take_control(letter);
+    if (!ignores_unknown || std::isalnum(static_cast<unsigned char>(letter)) == 0) take_control(letter);
     return {};
   }
 
@@ -62,7 +62,7 @@ class Format {
   }
   // Returns the offset of a byte within the field in the current byte order. `rank` 0 is the least
   // significant byte.
-  [[nodiscard]] std::size_t place(const FormatField& field, std::size_t rank) const {
+  [[nodiscard]] std::size_t byte_offset(const FormatField& field, std::size_t rank) const {
     return is_big_endian_ ? field.size - 1 - rank : rank;
   }
 
@@ -134,7 +134,7 @@ int pack_struct(lua_State* state) {
       std::uint64_t bits = bits_of(field.kind, luaL_checknumber(state, argument++));
       char* const bytes = text.extend(field.size);
       for (std::size_t i = 0; i < field.size; ++i, bits >>= 8)
-        bytes[format.place(field, i)] = static_cast<char>(bits);
+        bytes[format.byte_offset(field, i)] = static_cast<char>(bits);
     }
   }
   text.push();
@@ -157,16 +157,16 @@ int unpack_struct(lua_State* state) {
   auto at = static_cast<std::size_t>(luaL_optinteger(state, 3, 1));
   luaL_argcheck(state, at-- > 0, 3, "offset must be 1 or greater");
   const int first_result = lua_gettop(state) + 1;
-  const auto check_room = [&](std::size_t size) {
+  const auto check_remaining = [&](std::size_t size) {
     luaL_argcheck(state, size <= data.size() && at <= data.size() - size, 2, "data string too short");
   };
   while (format.has_more()) {
     FormatField field = format.next();
     at += format.padding(field, at);
-    check_room(field.size);
+    check_remaining(field.size);
     luaL_checkstack(state, 2, "too many results");
     if (field.kind == FieldKind::kChars) {
-      if (field.size == 0) check_room(field.size = take_size(state, first_result));
+      if (field.size == 0) check_remaining(field.size = take_size(state, first_result));
       push(state, data.substr(at, field.size));
     } else if (field.kind == FieldKind::kString) {
       const std::size_t end = data.find('\0', at);
@@ -176,7 +176,7 @@ int unpack_struct(lua_State* state) {
     } else if (field.kind != FieldKind::kControl && field.kind != FieldKind::kPadding) {
       std::uint64_t bits = 0;
       for (std::size_t i = 0; i < std::min(field.size, sizeof bits); ++i)
-        bits |= std::uint64_t{static_cast<std::uint8_t>(data[at + format.place(field, i)])} << 8 * i;
+        bits |= std::uint64_t{static_cast<std::uint8_t>(data[at + format.byte_offset(field, i)])} << 8 * i;
       lua_pushnumber(state, number_of(field, bits));
     }
     at += field.size;

@@ -25,24 +25,24 @@ void move_element(lua_State* state, Sandbox& box, std::int64_t from, std::int64_
 int insert(lua_State* state) {
   const std::int64_t end = check_length(state) + 1;
   if (lua_gettop(state) != 2 && lua_gettop(state) != 3) raise(state, "wrong number of arguments to 'insert'");
-  const std::int64_t place = lua_gettop(state) == 3 ? luaL_checkint(state, 2) : end;
+  const std::int64_t position = lua_gettop(state) == 3 ? luaL_checkint(state, 2) : end;
   check_unlocked(state, 1);
-  if (place < end) {
+  if (position < end) {
     Sandbox& box = Sandbox::of(state);
-    for (std::int64_t i = end; i > place; --i) move_element(state, box, i - 1, i);
+    for (std::int64_t i = end; i > position; --i) move_element(state, box, i - 1, i);
   }
-  lua_rawseti(state, 1, static_cast<int>(place));
+  lua_rawseti(state, 1, static_cast<int>(position));
   return 0;
 }
 
 // table.remove and table.sort need no read-only check, because a read-only table is an empty proxy.
 int remove(lua_State* state) {
   const std::int64_t last = check_length(state);
-  const std::int64_t place = luaL_optint(state, 2, last);
-  if (place < 1 || place > last) return 0;
+  const std::int64_t position = luaL_optint(state, 2, last);
+  if (position < 1 || position > last) return 0;
   Sandbox& box = Sandbox::of(state);
-  lua_rawgeti(state, 1, static_cast<int>(place));
-  for (std::int64_t i = place; i < last; ++i) move_element(state, box, i + 1, i);
+  lua_rawgeti(state, 1, static_cast<int>(position));
+  for (std::int64_t i = position; i < last; ++i) move_element(state, box, i + 1, i);
   lua_pushnil(state);
   lua_rawseti(state, 1, static_cast<int>(last));
   return 1;
@@ -62,9 +62,9 @@ int concat(lua_State* state) {
             static_cast<int>(i));
     }
     constexpr int kLuasDigits = 14;
-    char room[kNumberRoom];
+    char buffer[kNumberBufferSize];
     const std::string_view piece = lua_type(state, -1) == LUA_TNUMBER
-                                       ? write_number(room, lua_tonumber(state, -1), kLuasDigits)
+                                       ? write_number(buffer, lua_tonumber(state, -1), kLuasDigits)
                                        : to_text(state, -1);
     text.add(piece);
     if (i < last) text.add(between);
@@ -114,7 +114,7 @@ bool visit_ends(lua_State* state) {
 int for_each(lua_State* state) {
   luaL_checktype(state, 1, LUA_TTABLE);
   luaL_checktype(state, 2, LUA_TFUNCTION);
-  see_through(state, 1);
+  unwrap_proxy(state, 1);
   for (lua_pushnil(state); lua_next(state, 1) != 0; lua_pop(state, 1)) {
     lua_pushvalue(state, -2);
     lua_insert(state, -2);

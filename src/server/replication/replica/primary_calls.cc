@@ -113,7 +113,7 @@ bool PrimaryCalls::gather() {
       parts_.dispatcher.prepare_original(request, session_->db);
       damage_ = refuse_in_stream(request, "which no primary sends");
       if (!damage_.empty()) {
-        const bool is_harmless = is_passed_over(request.arguments);
+        const bool is_harmless = is_ignored_in_stream(request.arguments);
         batch_.drop_last();
         if (!is_harmless) return false;
         damage_.clear();
@@ -229,7 +229,7 @@ void PrimaryCalls::note_executed() {
 bool PrimaryCalls::goes_on_after_failures() {
   for (const FailedCall& failed : parts_.dispatcher.failures()) {
     log_error(failed);
-    const FailureVerdict verdict = judge_failure(failed);
+    const FailureVerdict verdict = classify_failure(failed);
     if (verdict == FailureVerdict::kHarmless) continue;
     if (verdict != FailureVerdict::kDataDiffer || !bears_difference()) {
       damage_ = describe_failure(failed);

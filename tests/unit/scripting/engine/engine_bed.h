@@ -25,7 +25,7 @@ class EngineBed : public ScriptHost, public ScriptCalls {
   std::string run(ScriptCode code, const std::vector<std::string_view>& arguments = {}) {
     std::vector<std::string_view> all{"EVAL", "", "0"};
     all.insert(all.end(), arguments.begin(), arguments.end());
-    const ScriptWords words = all;
+    const ScriptArguments words = all;
     Output output;
     output.set_bound(memory_limit);
     ReplyWriter reply(output);
@@ -50,14 +50,14 @@ class EngineBed : public ScriptHost, public ScriptCalls {
 
   std::string_view interruption() override { return ++looks > most_looks ? "killed" : ""; }
   void log(int, std::string_view) override {}
-  std::string_view call(ScriptWords words) override {
+  std::string_view call(ScriptArguments words) override {
     ++calls_made;
     return reply_ = fmt::format("*1\r\n${}\r\n{}\r\n", words.back().size(), words.back());
   }
-  std::optional<bool> may_call(ScriptWords) override { return true; }
+  std::optional<bool> may_call(ScriptArguments) override { return true; }
   void set_protocol(int version) override { protocol_ = version; }
   [[nodiscard]] int protocol() const override { return protocol_; }
-  void set_readers(EffectReaders) override {}
+  void set_propagation(PropagationTargets) override {}
   void on_inner_error(std::string_view, bool) override {}
 
   std::uint64_t memory_limit = 64UL * 1024 * 1024;
@@ -65,7 +65,7 @@ class EngineBed : public ScriptHost, public ScriptCalls {
   std::uint64_t looks = 0;
   std::uint64_t most_looks = 100'000;
   std::uint64_t calls_made = 0;
-  ScriptChance chance{1};
+  ScriptRandom chance{1};
   std::unique_ptr<ScriptEngine> engine;
 
  private:

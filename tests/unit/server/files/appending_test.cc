@@ -30,7 +30,7 @@ class Appending : public DrivenNode {
     const std::string bytes = read_file(kFirstIncrement);
     return bytes.substr(bytes.rfind('\n', bytes.size() - 2) + 1).starts_with("#SKEIN:");
   }
-  bool is_syncing() { return node_->append_only.append_only_facts().syncing; }
+  bool is_syncing() { return node_->append_only.aof_status().syncing; }
   void await_trouble(bool is_there) {
     run_until([&] { return node_->append_only.write_error().empty() != is_there; });
   }

@@ -29,7 +29,7 @@ class ReplacingData : public DrivenNode {
     });
     await_files();
   }
-  std::vector<std::string> kept() { return node_->append_only.append_only_facts().kept; }
+  std::vector<std::string> kept() { return node_->append_only.aof_status().kept; }
 };
 
 TEST_F(ReplacingData, TheNewDataGetFilesOfTheirOwnAndTheStreamGoesOnInThem) {

@@ -184,7 +184,7 @@ TEST_F(RewritingFiles, SwitchedOnOverFilesThatWereNotLoadedItKeepsThem) {
   ASSERT_TRUE(start());
   ASSERT_EQ(say("SET other 2"), kOk);
   switch_file("yes");
-  const auto kept = node_->append_only.append_only_facts().kept;
+  const auto kept = node_->append_only.aof_status().kept;
   ASSERT_EQ(kept.size(), 1U);
   const std::string name = fs::path(kept[0]).filename();
   EXPECT_TRUE(has_logged("Start a server with 'appendfilename " + name + "'"));
@@ -233,7 +233,7 @@ TEST_F(RewritingFiles, ABackupThatIsPutThereWhileTheNodeRunsIsKeptAtItsEnd) {
   fs::rename("backup", "appendonlydir");
   ASSERT_TRUE(shut_down());
   EXPECT_EQ(values_after_kill(), "2");
-  const auto kept = node_->append_only.append_only_facts().kept;
+  const auto kept = node_->append_only.aof_status().kept;
   ASSERT_EQ(kept.size(), 1U);
   ASSERT_TRUE(start({{"appendonly", "yes"}, {"appendfilename", fs::path(kept[0]).filename().string()}}));
   EXPECT_EQ(values("n"), "1");

@@ -78,7 +78,7 @@ class DrivenNode : public ComponentsTest {
   // The child has ended, and so has what other threads do with its file.
   void await_files() {
     run_until([&] {
-      const AofStatus facts = node_->append_only.append_only_facts();
+      const AofStatus facts = node_->append_only.aof_status();
       return !node_->snapshots.has_child() && !facts.is_rewriting_without_child && !facts.syncing &&
              node_->jobs.pending() == 0;
     });

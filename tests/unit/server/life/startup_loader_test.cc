@@ -48,7 +48,7 @@ TEST_F(Starting, AppendfsyncThatIsSetDuringTheLoadLosesNoLaterWrite) {
     change.add(&directive("appendfsync"));
     ASSERT_FALSE(node_->settings_effects.apply_config(change));
   }));
-  EXPECT_FALSE(node_->append_only.append_only_facts().rewrite_scheduled);
+  EXPECT_FALSE(node_->append_only.aof_status().rewrite_scheduled);
   // A child that is begun now does not come to its end.
   ASSERT_EQ(ask("CONFIG SET rdb-key-save-delay 100000000"), "+OK\r\n");
   node_->append_only.on_cron(read_boot_clock());

@@ -17,7 +17,7 @@ void toil_on(Call& call) {
   Services& services = services_of(call);
   const bool is_killable = call.size() > 3;
   std::int64_t slices = *call.integer(2);
-  LongWork work{.call = call, .name = "toil", .has_written = !is_killable};
+  RunningScript work{.call = call, .name = "toil", .has_written = !is_killable};
   {
     NestedCalls nested(services.dispatcher, call);
     const auto set = [&](std::string_view value) {
@@ -28,7 +28,7 @@ void toil_on(Call& call) {
     };
     set("begun");
     for (++toil_slices; !toil_may_end && !work.is_killed && --slices != 0; ++toil_slices) {
-      if (!services.long_calls->rest(work)) break;
+      if (!services.long_calls->yield_and_wait(work)) break;
     }
     set("done");
   }
@@ -37,7 +37,7 @@ void toil_on(Call& call) {
 
 void toil(Call& call) { services_of(call).long_calls->run(call, toil_on); }
 void end_toil(Call& call) {
-  LongWork* const work = services_of(call).long_calls->work();
+  RunningScript* const work = services_of(call).long_calls->work();
   call.reply.integer(work != nullptr && (work->is_killed = !work->has_written) ? 1 : 0);
 }
 
