@@ -7,7 +7,7 @@
 #include <skein/base/text.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/scripting/data_set_host.h>
-#include <skein/scripting/first_line.h>
+#include <skein/scripting/shebang.h>
 
 namespace skein {
 

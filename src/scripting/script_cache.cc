@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/memory.h>
-#include <skein/scripting/first_line.h>
+#include <skein/scripting/shebang.h>
 
 namespace skein {
 

@@ -14,7 +14,7 @@
 #include <skein/dispatch/dispatcher.h>
 #include <skein/net/tls.h>
 #include <skein/pubsub/channels.h>
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 #include <skein/pubsub/monitors.h>
 #include <skein/pubsub/tracking.h>
 #include <skein/scripting/scripts.h>

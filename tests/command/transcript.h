@@ -20,7 +20,7 @@
 #include <string>
 #include <string_view>
 
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 
 #include "fixture.h"
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/acl/refusal_log.h>
+#include <skein/acl/acl_log.h>
 #include <skein/acl/users.h>
 #include <skein/acl/verdict.h>
 #include <skein/config/settings.h>

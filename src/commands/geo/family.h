@@ -2,7 +2,7 @@
 #pragma once
 
 #include <skein/command/call.h>
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/values/geohash.h>
 

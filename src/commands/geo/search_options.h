@@ -5,7 +5,7 @@
 #include <optional>
 
 #include <skein/command/call.h>
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/keyspace/values/geohash.h>
 
 namespace skein {

@@ -12,7 +12,7 @@
 #include <skein/acl/verdict.h>
 #include <skein/base/checksums.h>
 #include <skein/command/handling/effect_unit.h>
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/node_view.h>

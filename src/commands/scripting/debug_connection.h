@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include <skein/scripting/engine/debug_line.h>
+#include <skein/scripting/engine/debug_transport.h>
 
 #include "script_supervisor.h"
 

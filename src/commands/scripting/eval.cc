@@ -1,8 +1,8 @@
 // Implements EVAL, EVALSHA, EVAL_RO and EVALSHA_RO.
 #include <skein/dispatch/dispatcher.h>
 #include <skein/pubsub/monitors.h>
-#include <skein/scripting/first_line.h>
 #include <skein/scripting/refusals.h>
+#include <skein/scripting/shebang.h>
 #include <skein/services/debug_forks.h>
 
 #include "debug_connection.h"

@@ -5,8 +5,8 @@
 
 #include "family.h"
 
-#include <skein/command/handling/gathered.h>
 #include <skein/command/handling/key_batch.h>
+#include <skein/command/handling/reply_elements.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/packed/listpack_index.h>
 

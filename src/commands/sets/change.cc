@@ -3,7 +3,7 @@
 
 #include "family.h"
 
-#include <skein/command/handling/gathered.h>
+#include <skein/command/handling/reply_elements.h>
 #include <skein/command/handling/sampling.h>
 #include <skein/command/table/grammar.h>
 

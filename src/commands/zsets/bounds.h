@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include <skein/command/call.h>
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/zset_entry.h>
 

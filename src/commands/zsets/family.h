@@ -1,7 +1,7 @@
 // Helpers shared by the sorted set commands.
 #pragma once
 
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/zset_entry.h>

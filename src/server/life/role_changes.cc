@@ -8,7 +8,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/cluster/cluster_runner.h>

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/text.h>
-#include <skein/scripting/first_line.h>
+#include <skein/scripting/shebang.h>
 
 #include "progress.h"
 

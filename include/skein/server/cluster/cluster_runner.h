@@ -22,7 +22,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/net/bus_link.h>
 #include <skein/net/name_lookup.h>
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 #include <skein/server/cluster/cluster_owner.h>
 #include <skein/server/cluster/nodes_file.h>
 #include <skein/server/process/job_thread.h>

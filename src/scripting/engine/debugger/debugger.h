@@ -10,7 +10,7 @@
 
 #include <lua5.1/lua.hpp>
 
-#include <skein/scripting/engine/debug_line.h>
+#include <skein/scripting/engine/debug_transport.h>
 #include <skein/scripting/engine/script_engine.h>
 
 namespace skein::lua {

@@ -1,4 +1,4 @@
-#include <skein/command/handling/odd_numbers.h>
+#include <skein/command/handling/nonstandard_floats.h>
 
 #include <algorithm>
 #include <cstdlib>

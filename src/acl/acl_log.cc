@@ -1,4 +1,4 @@
-#include <skein/acl/refusal_log.h>
+#include <skein/acl/acl_log.h>
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 
 #include <array>
 #include <string_view>

@@ -1,5 +1,5 @@
 // What becomes of keys, told on channels: which of it, on which, and at what cost where nobody listens.
-#include <skein/pubsub/key_notices.h>
+#include <skein/pubsub/keyspace_notifier.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

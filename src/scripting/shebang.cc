@@ -1,4 +1,4 @@
-#include <skein/scripting/first_line.h>
+#include <skein/scripting/shebang.h>
 
 #include <algorithm>
 #include <optional>
