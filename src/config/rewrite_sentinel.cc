@@ -130,9 +130,8 @@ Result<std::vector<Statement>> merge_sentinel_state(std::string_view kept,
   std::vector<Statement> given_then;
   std::vector<Statement> learnt;
   while (!kept.empty()) {
-    const std::size_t end = kept.find('\n');
-    std::string_view line = kept.substr(0, end);
-    kept.remove_prefix(end == std::string_view::npos ? kept.size() : end + 1);
+    std::string_view line = kept.substr(0, kept.find('\n'));
+    kept.remove_prefix(std::min(line.size() + 1, kept.size()));
     const bool was_given = line.starts_with(kGiven);
     if (was_given) line.remove_prefix(kGiven.size());
     if (line.empty() || (line[0] == '#' && !line.starts_with(kOwnStatement))) continue;
@@ -182,9 +181,8 @@ std::string rewrite_sentinel_lines(std::string_view old_text, const std::vector<
     wanted[subject_of(statement)].pop_front();
   };
   while (!old_text.empty()) {
-    const std::size_t end = old_text.find('\n');
-    const std::string_view line = old_text.substr(0, end);
-    old_text.remove_prefix(end == std::string_view::npos ? old_text.size() : end + 1);
+    const std::string_view line = old_text.substr(0, old_text.find('\n'));
+    old_text.remove_prefix(std::min(line.size() + 1, old_text.size()));
     const std::string_view inside = trim(line);
     const auto statement = sentinel_statement(inside);
     if (!statement) {

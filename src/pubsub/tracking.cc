@@ -119,12 +119,7 @@ void Tracking::evict_random_key() {
   if (readers_.bucket_count() > kSparse * (readers_.size() + kMany)) readers_.rehash(0);
   std::size_t bucket = random_.below(readers_.bucket_count());
   while (readers_.bucket_size(bucket) == 0) bucket = (bucket + 1) % readers_.bucket_count();
-  const Name name = readers_.begin(bucket)->first;
-  const auto at = readers_.find(name);
-  const Readers readers = std::move(at->second);
-  items_ -= readers.size();
-  readers_.erase(at);
-  invalidate_readers(readers, name.text, 0);
+  invalidate_readers(readers_.find(readers_.begin(bucket)->first), 0);
 }
 
 void Tracking::on_changed(const KeyChange& change) {
@@ -134,11 +129,7 @@ void Tracking::on_changed(const KeyChange& change) {
   const std::uint64_t by_to_prefixes = (KeyEvents::only(change.event) & kEventsByTime) != 0 ? 0 : by;
   if (!prefixes_.empty()) queue_broadcasts(change.key.bytes, by_to_prefixes);
   const auto at = readers_.find(NameView{change.key.bytes, change.key.hash});
-  if (at == readers_.end()) return;
-  const Readers readers = std::move(at->second);
-  items_ -= readers.size();
-  readers_.erase(at);
-  invalidate_readers(readers, change.key.bytes, by);
+  if (at != readers_.end()) invalidate_readers(at, by);
 }
 
 // Queues a BCAST invalidation under each prefix that matches `key`. This runs on every write, so it avoids
@@ -162,9 +153,11 @@ void Tracking::queue_broadcasts(std::string_view key, std::uint64_t by) {
   }
 }
 
-void Tracking::invalidate_readers(const Readers& readers, std::string_view key, std::uint64_t by) {
-  const std::vector<std::string_view> keys = {key};
-  for (const std::uint64_t id : readers) {
+void Tracking::invalidate_readers(Table::iterator at, std::uint64_t by) {
+  const auto entry = readers_.extract(at);
+  items_ -= entry.mapped().size();
+  const std::vector<std::string_view> keys = {entry.key().text};
+  for (const std::uint64_t id : entry.mapped()) {
     Session* const session = sessions_.find(id);
     if (session == nullptr || session->tracking == nullptr || session->tracking->broadcasts) continue;
     if (session->tracking->skips_own && id == by) continue;

@@ -100,7 +100,9 @@ class Tracking final : public KeyListener, public CallListener {
   void trim_table(std::size_t most);
   void evict_random_key();
   void queue_broadcasts(std::string_view key, std::uint64_t by);
-  void invalidate_readers(const Readers& readers, std::string_view key, std::uint64_t by);
+  // Removes a key from the tracking table and notifies the clients that read it. `by` is the writer's client
+  // ID.
+  void invalidate_readers(Table::iterator at, std::uint64_t by);
   // Sends an invalidation message. An empty `keys` invalidates the client's whole cache.
   void send_invalidation(Session& session, const std::vector<std::string_view>& keys);
   void listen_if_used();

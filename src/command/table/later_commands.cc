@@ -40,8 +40,6 @@ bool has_name(std::string_view names, std::string_view wanted) {
 
 }  // namespace
 
-std::span<const LaterCommand> later_commands() { return kLater; }
-
 const LaterCommand* find_later_command(std::string_view name) {
   const std::string_view container = name.substr(0, name.find('|'));
   const auto* const found = std::ranges::find_if(kLater, [&](const LaterCommand& later) {

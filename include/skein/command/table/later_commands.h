@@ -1,7 +1,6 @@
 // Commands of later versions of Redis, of Valkey and of their modules that Skein does not have.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,7 +16,6 @@ struct LaterCommand {
   bool is_optional = false;
 };
 
-[[nodiscard]] std::span<const LaterCommand> later_commands();
 // Looks up an unsupported command by its INFO commandstats name, ignoring case. Returns null if not listed.
 [[nodiscard]] const LaterCommand* find_later_command(std::string_view name);
 // Returns whether `name`, without its '@', is an ACL category that contains only commands that Skein lacks.
