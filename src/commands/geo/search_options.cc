@@ -1,5 +1,6 @@
 #include "search_options.h"
 
+#include <skein/base/text.h>
 #include <skein/keyspace/zset_entry.h>
 #include <skein/resp/key_errors.h>
 
