@@ -11,7 +11,7 @@
 #include <skein/base/wire_words.h>
 #include <skein/replication/valkey_version.h>
 #include <skein/resp/login.h>
-#include <skein/resp/missing_right.h>
+#include <skein/resp/missing_acl_rule.h>
 #include <skein/resp/request_text.h>
 
 namespace skein {
@@ -229,7 +229,7 @@ void PrimaryLinkMachine::on_psync_refused(const std::string& line, MonoTime now,
     retry(now, effects);
     return;
   }
-  if (const std::string right = missing_right(line); !right.empty()) {
+  if (const std::string right = missing_acl_rule(line); !right.empty()) {
     fail(
         fmt::format(
             "The primary denied replication: {} (masteruser lacks {} there, and needs +psync +replconf +ping)",

@@ -34,8 +34,8 @@ struct KeyspaceRules {
   bool expired_live_on = false;
   // Set while a slow script has yielded to the event loop. Nothing else may modify or snapshot the data
   // meanwhile.
-  bool is_held_by_call = false;
-  bool is_half_changed = false;  // Whether the suspended script has already written data.
+  bool is_call_suspended = false;
+  bool has_partial_writes = false;  // Whether the suspended script has already written data.
   AccessRule access;
   ValueRules values;
   RemovalCommands removal;

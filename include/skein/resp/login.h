@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include <skein/resp/missing_right.h>
+#include <skein/resp/missing_acl_rule.h>
 #include <skein/resp/reply_errors.h>
 
 namespace skein {
@@ -36,7 +36,7 @@ inline constexpr std::size_t kMaxPeerError = 512;
   if (error.starts_with(kAuthFailed)) error.remove_prefix(kAuthFailed.size());
   if (error.starts_with("NOAUTH") || error.starts_with("WRONGPASS"))
     return text + " Set masterauth, and masteruser if needed, on this node";
-  const std::string right = missing_right(error);
+  const std::string right = missing_acl_rule(error);
   return right.empty() ? text : text + ". Grant masteruser " + right + " there";
 }
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/resp/missing_right.h>
+#include <skein/resp/missing_acl_rule.h>
 #include <skein/sentinel/hello.h>
 
 namespace skein::sentinel {
@@ -18,7 +18,7 @@ constexpr seconds kRetryWindow{2};
 // Returns the ACL rule that fixes a NOPERM error. A channel error can only refer to the hello channel.
 std::string missing_rule(std::string_view error) {
   const bool is_channel = error.find("channel") != std::string_view::npos;
-  return is_channel ? fmt::format("&{}", kHelloChannel) : missing_right(error);
+  return is_channel ? fmt::format("&{}", kHelloChannel) : missing_acl_rule(error);
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ class NodeTurn final : public Adapter<Turn> {
 
   [[nodiscard]] bool may_acknowledge() const override { return node_->lease.may_acknowledge(); }
 
-  [[nodiscard]] bool is_held() const override { return node_->keyspace.context().rules.is_held_by_call; }
+  [[nodiscard]] bool is_held() const override { return node_->keyspace.context().rules.is_call_suspended; }
 
   void postpone(std::function<void()> again) override { node_->long_call.postpone(std::move(again)); }
 };

@@ -209,7 +209,7 @@ void ClusterRunner::tell_data() {
 
 void ClusterRunner::run_effects(bool for_operator, bool notifies_sync) {
   for_operator_ = for_operator;
-  const bool is_held = keyspace_.context().rules.is_held_by_call;
+  const bool is_held = keyspace_.context().rules.is_call_suspended;
   for (;;) {
     Effects effects = postponed_.empty() || is_held ? node_->take_effects() : std::exchange(postponed_, {});
     for (Effect& effect : effects) {

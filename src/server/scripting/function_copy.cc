@@ -73,7 +73,7 @@ Result<void> FunctionCopy::install(const Reply& dump) {
   if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.facts.oldest_replica)))
     return Error("oldest-peer does not allow functions");
   // The replication offset must not move during a manual failover, nor in the middle of a script.
-  if (parts_.keyspace.context().rules.is_held_by_call ||
+  if (parts_.keyspace.context().rules.is_call_suspended ||
       (parts_.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLoading)) != 0)
     return Error("writes are paused on this node");
 

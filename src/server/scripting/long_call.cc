@@ -113,13 +113,13 @@ bool LongCall::has_written() const { return parts_.keyspace.context().unsaved.to
 
 void LongCall::pause(RunningScript& work) {
   work_ = &work;
-  parts_.keyspace.context().rules.is_half_changed = has_written();
+  parts_.keyspace.context().rules.has_partial_writes = has_written();
   fiber_->pause();
   work_ = nullptr;
 }
 
 void LongCall::set_busy(bool is_held) {
-  parts_.keyspace.context().rules.is_held_by_call = is_held;
+  parts_.keyspace.context().rules.is_call_suspended = is_held;
   parts_.gates.set(GateCause::kLongCall, is_held);
   parts_.facts.busy_refusal.clear();
 }
@@ -175,7 +175,7 @@ void LongCall::end() {
   const bool may_be_lost =
       parts_.role.is_in_cluster() && parts_.role.cluster().has_postponed() && has_written();
   set_busy(false);
-  parts_.keyspace.context().rules.is_half_changed = false;
+  parts_.keyspace.context().rules.has_partial_writes = false;
   session.last_active = read_boot_clock();
   parts_.dispatcher.end_long_call(*call_, began_, errors_before_, reply_mark_);
   call_.reset();

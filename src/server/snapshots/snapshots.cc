@@ -107,7 +107,7 @@ class Snapshots::State {
     const DumpTarget place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
     // Making the link may need a save, which requires a complete dataset.
     if (is_in_rdb &&
-        (encoded.empty() || !(loading_.is_loading() || keyspace_.context().rules.is_held_by_call))) {
+        (encoded.empty() || !(loading_.is_loading() || keyspace_.context().rules.is_call_suspended))) {
       const auto linked = keep_copy(place.file(), read_wall_clock());
       if (!linked) return linked.error();
       if (const std::optional<std::string>& copy = *linked) {
@@ -136,7 +136,7 @@ class Snapshots::State {
 
   [[nodiscard]] bool is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
   [[nodiscard]] bool has_child() const { return job_.has_value(); }
-  [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_held_by_call; }
+  [[nodiscard]] bool may_fork() const { return !job_ && !keyspace_.context().rules.is_call_suspended; }
   void schedule() { scheduled_ = true; }
   Cancelled cancel_save() {
     if (!job_ || !job_->is_save)
@@ -231,7 +231,7 @@ class Snapshots::State {
   }
 
   Result<void> write_base(const std::string& path) {
-    if (keyspace_.context().rules.is_half_changed)
+    if (keyspace_.context().rules.has_partial_writes)
       return Error("the AOF needs a new base file, which cannot be written while a script is still writing");
     return write_snapshot_file(base_plan(), path);
   }
@@ -298,7 +298,7 @@ class Snapshots::State {
     if (config_->save.empty()) return;
     asio::post(loop_, [this, alive = std::weak_ptr(alive_)] {
       if (alive.expired() || loading_.is_loading()) return;
-      if (keyspace_.context().rules.is_held_by_call) return schedule();
+      if (keyspace_.context().rules.is_call_suspended) return schedule();
       (void)save_now();
     });
   }

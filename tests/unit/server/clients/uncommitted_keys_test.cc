@@ -50,7 +50,7 @@ TEST_F(UncommittedKeysTest, AFlushChangesAllKeys) {
 
 TEST_F(UncommittedKeysTest, ChangesOfAnUnfinishedScriptGetNoOffset) {
   change(1);
-  keyspace_.context().rules.is_half_changed = true;
+  keyspace_.context().rules.has_partial_writes = true;
   keys_.on_propagated({10});
   keys_.commit({10});
   EXPECT_TRUE(keys_.has(1));

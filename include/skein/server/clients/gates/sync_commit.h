@@ -47,7 +47,7 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   void release(ReplOffset committed) override { gate_.release(Commit::kInSyncSet, committed); }
   void drop_all() override;
   void drop_overdue(MonoTime since) override;
-  [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_held_by_call; }
+  [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_call_suspended; }
   void update(MonoTime now);
   void report_dropped(std::size_t clients, std::string_view why);
 

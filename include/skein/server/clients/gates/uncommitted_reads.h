@@ -18,7 +18,7 @@ class UncommittedReads final : public KeyListener, public CallListener, public U
   void set_tracking(bool on, KeyEvents::Mask events);
   // Calls assign_offset, unless a script that has yielded to the event loop has yet to propagate its changes.
   void on_propagated(ReplOffset end) {
-    if (!keyspace_.context().rules.is_half_changed) assign_offset(end);
+    if (!keyspace_.context().rules.has_partial_writes) assign_offset(end);
   }
 
   // Returns whether the reply to `request` may reveal an uncommitted change.

@@ -8,7 +8,7 @@ namespace skein {
 
 // Returns the rule that would allow the denied command, such as "+config|rewrite", or an empty string for any
 // other error. The name is validated because it is written to the log.
-[[nodiscard]] inline std::string missing_right(std::string_view error) {
+[[nodiscard]] inline std::string missing_acl_rule(std::string_view error) {
   constexpr std::string_view kBefore = "permissions to run the '";
   constexpr std::size_t kLongest = 64;
   const std::size_t at = error.find(kBefore);
