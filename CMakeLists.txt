@@ -11,10 +11,12 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(SkeinJobs)
 include(SkeinLibraries)
 include(SkeinOptions)
+include(SkeinUnits)
 include(SkeinLayer)
 
 enable_testing()
 
+include(cmake/units.cmake)
 # In the order of the layers: a layer may link only what stands above it here.
 # The edges themselves are declared once, in cmake/layers.cmake.
 include(cmake/layers.cmake)

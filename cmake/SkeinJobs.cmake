@@ -1,5 +1,6 @@
 # Limits parallel compiler and linker jobs to what fits in memory, including a container's memory limit.
 # Sets SKEIN_LARGE_COMPILER_HEAP if every core can run a compiler with a larger, faster heap.
+option(SKEIN_LARGE_UNITS "Compile several layers as one unit, if there is enough memory (see cmake/units.cmake)" OFF)
 set(SKEIN_JOBS "" CACHE STRING "Number of parallel build jobs (default: as many as the cores and the memory allow)")
 
 # Lowers `variable` (in MiB) to the memory limits of this process's cgroup and its ancestors, for cgroup v1 and v2.
@@ -28,7 +29,7 @@ function(skein_apply_cgroup_limit variable)
   set(${variable} ${megabytes} PARENT_SCOPE)
 endfunction()
 
-block(PROPAGATE SKEIN_LARGE_COMPILER_HEAP)
+block(PROPAGATE SKEIN_LARGE_COMPILER_HEAP SKEIN_LARGE_UNITS)
   include(ProcessorCount)
   ProcessorCount(cores)
   cmake_host_system_information(RESULT total QUERY TOTAL_PHYSICAL_MEMORY)
@@ -42,6 +43,12 @@ block(PROPAGATE SKEIN_LARGE_COMPILER_HEAP)
   if(share GREATER 2000)
     set(SKEIN_LARGE_COMPILER_HEAP ON)
     set(megabytes_per_job 2000)
+  endif()
+
+  if(total LESS 5500 OR NOT CMAKE_UNITY_BUILD)
+    set(SKEIN_LARGE_UNITS OFF)
+  elseif(SKEIN_LARGE_UNITS)
+    set(megabytes_per_job 2500)
   endif()
 
   math(EXPR jobs "${available} / ${megabytes_per_job}")

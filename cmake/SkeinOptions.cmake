@@ -17,6 +17,10 @@ if(SKEIN_CCACHE AND CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
       CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
 endif()
 
+if(SKEIN_WERROR)
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/cmake/fail_on_warning.sh)
+endif()
+
 # Libraries of the build folder only name their objects, instead of copying them at each change.
 set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcTs <TARGET> <LINK_FLAGS> <OBJECTS>")
 set(CMAKE_CXX_ARCHIVE_FINISH "")
@@ -31,9 +35,6 @@ target_compile_options(skein_flags INTERFACE
   # A fused multiply-add, which compilers use on ARM64, rounds differently and changes GEO results.
   -ffp-contract=off
   -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
-if(SKEIN_WERROR)
-  target_compile_options(skein_flags INTERFACE -Werror)
-endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(skein_flags INTERFACE -fpch-preprocess)
   # gcc spends a fifth of its time collecting garbage, from 128 MB on. Where each job can have it, from 1 GB on.
@@ -101,7 +102,7 @@ function(skein_precompiled name)
   if(NOT EXISTS ${source})
     file(WRITE ${source} "")
   endif()
-  add_library(${name} OBJECT ${source})
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
   target_link_libraries(${name} PRIVATE skein_flags)
   target_precompile_headers(${name} PRIVATE ${ARGN} ${CMAKE_SOURCE_DIR}/cmake/pch.h)
   # As a list: where there is no ccache, an empty word would be taken for a program.

@@ -1,7 +1,7 @@
 # The layers and the edges between them: the only place that says who may see whom.
 skein_layer(base LIBS crypto nlohmann_json::nlohmann_json)
 skein_layer(resp SEES base)
-skein_layer(config SELDOM SEES base)
+skein_layer(config SEES base)
 skein_layer(stats SEES base)
 skein_layer(keyspace/packed SEES base)
 skein_layer(keyspace/table SEES base)
@@ -10,12 +10,12 @@ skein_layer(keyspace SEES base keyspace/packed keyspace/table keyspace/values)
 skein_layer(persist SEES base keyspace keyspace/packed LIBS lzf FOLDERS values records)
 skein_layer(append_only SEES base resp keyspace persist)
 skein_layer(replication SEES base resp)
-skein_layer(sentinel SELDOM SEES base resp FOLDERS parts)
-skein_layer(doctor SELDOM SEES base)
+skein_layer(sentinel SEES base resp FOLDERS parts)
+skein_layer(doctor SEES base)
 skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
-skein_layer(cluster/forming SELDOM SEES base cluster/topology)
+skein_layer(cluster/forming SEES base cluster/topology)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
 skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
             FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members migration)
@@ -50,14 +50,14 @@ skein_layer(commands/transactions SEES base resp keyspace command/table session 
 skein_layer(commands/scripting SEES base resp config stats keyspace persist command/table session command pubsub dispatch scripting/engine scripting services)
 skein_layer(commands/connection SEES base resp config stats keyspace command/table session command pubsub services)
 skein_layer(commands/pubsub SEES base resp command/table command pubsub services)
-skein_layer(commands/introspection SELDOM SEES base resp command/table command services)
-skein_layer(commands/replication SELDOM SEES base resp command/table session command services cluster/topology cluster/node)
-skein_layer(commands/cluster SELDOM SEES base doctor resp stats keyspace command/table command services cluster/topology cluster/node
+skein_layer(commands/introspection SEES base resp command/table command services)
+skein_layer(commands/replication SEES base resp command/table session command services cluster/topology cluster/node)
+skein_layer(commands/cluster SEES base doctor resp stats keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
-skein_layer(commands/server SELDOM SEES base resp config stats keyspace command/table acl session command pubsub scripting services)
-skein_layer(commands/debug SELDOM SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
-skein_layer(commands/reports SELDOM SEES base doctor resp config stats keyspace command/table session command pubsub scripting services sentinel cluster/node)
-skein_layer(commands/sentinel SELDOM SEES base resp command/table command services sentinel)
+skein_layer(commands/server SEES base resp config stats keyspace command/table acl session command pubsub scripting services)
+skein_layer(commands/debug SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
+skein_layer(commands/reports SEES base doctor resp config stats keyspace command/table session command pubsub scripting services sentinel cluster/node)
+skein_layer(commands/sentinel SEES base resp command/table command services sentinel)
 skein_layer(commands SEES base config command/table command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
                           commands/scripting commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
@@ -66,14 +66,14 @@ skein_layer(commands SEES base config command/table command commands/strings com
 skein_layer(tls SEES base LIBS ssl crypto)
 skein_layer(net SEES base resp tls cluster/bus LIBS uring)
 skein_choose_event_loop()
-skein_layer(disk SELDOM SEES base)
+skein_layer(disk SEES base)
 
 # The node that acts, a subject a folder; what joins them is in `server` itself.
 skein_layer(server/log SEES base config LIBS spdlog::spdlog)
-skein_layer(server/process SELDOM SEES base config)
+skein_layer(server/process SEES base config)
 skein_layer(server/clients SEES base resp config keyspace replication replication/commit cluster/node command/table session command dispatch services net server/log
             FOLDERS gates)
-skein_layer(server/snapshots SELDOM SEES base config keyspace persist append_only services disk server/log server/process)
+skein_layer(server/snapshots SEES base config keyspace persist append_only services disk server/log server/process)
 skein_layer(server/replication SEES base resp config stats keyspace persist replication command/table session command dispatch services net disk
                                     server/log server/process server/clients server/snapshots
             FOLDERS primary replica)
@@ -82,21 +82,19 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
             FOLDERS life)
 skein_layer(server/migrations SEES base config keyspace dispatch services net server/clients)
 skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/node dispatch services net disk server/process)
-skein_layer(server/sentinel SELDOM SEES base resp config disk sentinel services net server/log)
+skein_layer(server/sentinel SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
                         append_only
             FOLDERS adapters keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
-skein_embed_files(skein_server ${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
-# Boost has its own copy of asio, so the HTTP parser is compiled apart from everything that uses the standalone one.
-set_source_files_properties(src/server/monitoring/http_request.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 
 # Offline tools. The manifest reader is a separate layer so that its fuzzer does not need the server.
-skein_layer(tools/manifest SELDOM SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
-skein_layer(tools SELDOM SEES base resp config keyspace persist append_only replication cluster/topology command/table acl command dispatch scripting
+skein_layer(tools/manifest SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
+skein_layer(tools SEES base resp config keyspace persist append_only replication cluster/topology command/table acl command dispatch scripting
                               commands net disk server/append_only server tools/manifest
             FOLDERS backup check)
-skein_layer(main SELDOM SEES base config server/process server tools)
+skein_layer(main SEES base config server/process server tools)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/main/main.cc)
   set(build_info ${CMAKE_BINARY_DIR}/build_info.cc)
@@ -107,7 +105,12 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/src/main/main.cc)
   set_source_files_properties(${build_info} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
   add_executable(skein-server ${build_info})
   add_dependencies(skein-server skein_build_info)
-  target_link_libraries(skein-server PRIVATE skein_main)
+  if(SKEIN_LARGE_UNITS)
+    # Linking the whole archive keeps the order of its objects.
+    target_link_libraries(skein-server PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,skein_units>)
+  else()
+    target_link_libraries(skein-server PRIVATE skein_main)
+  endif()
   target_link_options(skein-server PRIVATE LINKER:-z,relro,-z,now)
   if(JEMALLOC_LIBRARY)
     target_link_libraries(skein-server PRIVATE ${JEMALLOC_LIBRARY})
