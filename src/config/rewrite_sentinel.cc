@@ -24,7 +24,7 @@ std::string subject_of(const Statement& statement) {
   return subject;
 }
 
-bool is_plain(const std::string& word) {
+bool needs_no_quotes(const std::string& word) {
   return !word.empty() && std::all_of(word.begin(), word.end(), [](char letter) {
     return letter > ' ' && letter < 127 && letter != '"' && letter != '\'' && letter != '\\' && letter != '#';
   });
@@ -40,13 +40,13 @@ bool has_default_value(const std::pair<std::string, std::string>& setting) {
 }
 
 bool is_own(const Statement& statement) {
-  return statement.front().starts_with(kOwnStatement) && is_plain(statement.front().substr(1));
+  return statement.front().starts_with(kOwnStatement) && needs_no_quotes(statement.front().substr(1));
 }
 
 std::string line_of(const Statement& statement) {
   std::string line = is_own(statement) ? statement.front() : "sentinel";
   for (std::size_t i = is_own(statement) ? 1 : 0; i < statement.size(); ++i)
-    line += " " + (is_plain(statement[i]) ? statement[i] : quote(statement[i]));
+    line += " " + (needs_no_quotes(statement[i]) ? statement[i] : quote(statement[i]));
   return line;
 }
 

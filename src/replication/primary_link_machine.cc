@@ -159,7 +159,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_bytes(std::string_view bytes,
   heard_ = now;
   while (!bytes.empty()) {
     if (std::holds_alternative<Streaming>(phase_)) {
-      effects.emplace_back(Stream{bytes});
+      effects.emplace_back(link_effect::Stream{bytes});
       return effects;
     }
     if (std::holds_alternative<Installing>(phase_)) {
@@ -200,7 +200,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_installed(MonoTime now) {
   }
   if (!old_protocol_) effects.emplace_back(Acknowledge{});
   given_ = std::exchange(kept_, {});
-  if (!given_.empty()) effects.emplace_back(Stream{given_});
+  if (!given_.empty()) effects.emplace_back(link_effect::Stream{given_});
   return effects;
 }
 

@@ -16,21 +16,21 @@ namespace skein {
 
 namespace {
 
-struct Protocol {
+struct TlsVersion {
   std::string_view name;
   std::uint64_t forbidding_option;
 };
-constexpr Protocol kProtocols[] = {{"TLSv1", SSL_OP_NO_TLSv1},
-                                   {"TLSv1.1", SSL_OP_NO_TLSv1_1},
-                                   {"TLSv1.2", SSL_OP_NO_TLSv1_2},
-                                   {"TLSv1.3", SSL_OP_NO_TLSv1_3}};
+constexpr TlsVersion kProtocols[] = {{"TLSv1", SSL_OP_NO_TLSv1},
+                                     {"TLSv1.1", SSL_OP_NO_TLSv1_1},
+                                     {"TLSv1.2", SSL_OP_NO_TLSv1_2},
+                                     {"TLSv1.3", SSL_OP_NO_TLSv1_3}};
 
 // Parses tls-protocols, and returns the SSL_OP_NO_* options that disable all versions not listed.
 Result<std::uint64_t> parse_protocols(const std::string& text) {
   std::uint64_t forbidden = SSL_OP_NO_SSL_MASK;
   std::istringstream words(text.empty() ? "TLSv1.2 TLSv1.3" : text);
   for (std::string word; words >> word;) {
-    const auto* const found = std::ranges::find_if(kProtocols, [&](const Protocol& protocol) {
+    const auto* const found = std::ranges::find_if(kProtocols, [&](const TlsVersion& protocol) {
       return equals_ignore_case(protocol.name, word);
     });
     if (found == std::end(kProtocols)) {

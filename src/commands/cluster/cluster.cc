@@ -30,7 +30,7 @@ constexpr CommandSpec kClusterHelp{
     .handler = on_member<cluster_help>,
 };
 
-constexpr const CommandSpec* kSubcommands[] = {
+constexpr const CommandSpec* kClusterSubcommands[] = {
     &kClusterAddslots,
     &kClusterAddslotsrange,
     &kClusterBootstrap,
@@ -79,7 +79,7 @@ constexpr CommandSpec kCluster{
     .since = "3.0.0",
     .group = Group::kCluster,
     .arity = at_least(2),
-    .subcommands = kSubcommands,
+    .subcommands = kClusterSubcommands,
 };
 
 void set_readonly(Call& call, bool on) {

@@ -72,10 +72,10 @@ constexpr ArgSpec kFailoverOptions[] = {{.name = "force", .type = ArgType::kPure
                                         {.name = "takeover",
                                          .type = ArgType::kPureToken,
                                          .token = "TAKEOVER"}};
-constexpr ArgSpec kFailoverArgs[] = {{.name = "options",
-                                      .type = ArgType::kOneOf,
-                                      .flags = arg_flag::kOptional,
-                                      .arguments = kFailoverOptions}};
+constexpr ArgSpec kClusterFailoverArgs[] = {{.name = "options",
+                                             .type = ArgType::kOneOf,
+                                             .flags = arg_flag::kOptional,
+                                             .arguments = kFailoverOptions}};
 constexpr ArgSpec kMeetArgs[] = {
     {.name = "ip"},
     {.name = "port", .type = ArgType::kInteger},
@@ -122,7 +122,7 @@ constexpr CommandSpec kClusterFailover{
     .group = Group::kCluster,
     .arity = at_least(2),
     .flags = kEditFlags,
-    .args = kFailoverArgs,
+    .args = kClusterFailoverArgs,
     .handler = on_member<failover>,
 };
 

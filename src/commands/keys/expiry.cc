@@ -11,10 +11,10 @@ namespace skein {
 
 namespace {
 
-constexpr ArgSpec kConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX"), word_arg("gt", "GT"),
-                                   word_arg("lt", "LT")};
+constexpr ArgSpec kExpiryConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX"), word_arg("gt", "GT"),
+                                         word_arg("lt", "LT")};
 // By themselves, outside of the choice that the grammar calls them: some go together.
-constexpr OptionTable kConditionOptions(kConditions);
+constexpr OptionTable kConditionOptions(kExpiryConditions);
 
 // Nothing after a refusal was written.
 std::optional<ExpiryCondition> parse_condition(Call& call) {
@@ -70,7 +70,7 @@ void pexpire(Call& call) { set_expiry(call, {.in_seconds = false, .from_now = tr
 void expireat(Call& call) { set_expiry(call, {.in_seconds = true, .from_now = false}); }
 void pexpireat(Call& call) { set_expiry(call, {.in_seconds = false, .from_now = false}); }
 
-constexpr ArgSpec kCondition = optional(since("7.0.0", one_of("condition", kConditions)));
+constexpr ArgSpec kCondition = optional(since("7.0.0", one_of("condition", kExpiryConditions)));
 constexpr ArgSpec kExpireArgs[] = {key_arg(), int_arg("seconds"), kCondition};
 constexpr ArgSpec kPexpireArgs[] = {key_arg(), int_arg("milliseconds"), kCondition};
 constexpr ArgSpec kExpireatArgs[] = {key_arg(), time_arg("unix-time-seconds"), kCondition};

@@ -120,7 +120,7 @@ constexpr CommandSpec kRefcount{
     .handler = object_refcount,
 };
 
-constexpr const CommandSpec* kSubcommands[] = {&kEncoding, &kFreq, &kHelp, &kIdletime, &kRefcount};
+constexpr const CommandSpec* kObjectSubcommands[] = {&kEncoding, &kFreq, &kHelp, &kIdletime, &kRefcount};
 constexpr CommandSpec kObject{
     .name = "OBJECT",
     .summary = "Inspects a key's encoding and access statistics.",
@@ -128,7 +128,7 @@ constexpr CommandSpec kObject{
     .since = "2.2.3",
     .group = Group::kGeneric,
     .arity = at_least(2),
-    .subcommands = kSubcommands,
+    .subcommands = kObjectSubcommands,
 };
 
 }  // namespace

@@ -66,7 +66,7 @@ OptionFault read_options(std::span<const std::string_view> arguments, MigrateOpt
 }
 
 // Before anything can be refused: the words behind AUTH and AUTH2 are nobody's to read in SLOWLOG.
-void keep_secrets(Call& call) {
+void redact_migrate(Call& call) {
   for (std::size_t i = kFirstOption; i < call.size(); ++i) {
     if (call.is_word(i, "keys")) return;
     const std::size_t secrets = call.is_word(i, "auth") ? 1 : call.is_word(i, "auth2") ? 2 : 0;
@@ -196,7 +196,7 @@ bool must_be_over_now(const Call& call) {
 }
 
 void migrate(Call& call) {
-  keep_secrets(call);
+  redact_migrate(call);
   MigrateOptions options;
   switch (read_options(call.arguments, options)) {
     case OptionFault::kNone: break;

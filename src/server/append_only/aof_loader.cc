@@ -20,7 +20,7 @@ namespace skein {
 
 namespace {
 
-constexpr std::chrono::milliseconds kSlice{2};
+constexpr std::chrono::milliseconds kLoadSlice{2};
 
 }  // namespace
 
@@ -139,7 +139,7 @@ void AofLoader::replay_next() {
 }
 
 void AofLoader::resume() {
-  const MonoTime until = read_boot_clock() + kSlice;
+  const MonoTime until = read_boot_clock() + kLoadSlice;
   do {
     const auto at_end = replay_->step();
     if (!at_end) {

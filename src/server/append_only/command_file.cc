@@ -12,7 +12,7 @@
 namespace skein {
 
 namespace {
-constexpr std::size_t kRead = 1024UL * 1024;
+constexpr std::size_t kFileReadSize = 1024UL * 1024;
 }
 
 Result<CommandFile> CommandFile::open(const std::string& path, std::uint64_t at, std::uint64_t until,
@@ -27,7 +27,8 @@ Result<bool> CommandFile::step(const append_only::AofParser::Take& take) {
   std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(used_), filled_, bytes_.begin());
   used_ = 0;
   // Grow the buffer if an incomplete command leaves too little space for the next read.
-  if (bytes_.size() - filled_ < kRead) bytes_.resize(std::max(2 * bytes_.size(), filled_ + kRead));
+  if (bytes_.size() - filled_ < kFileReadSize)
+    bytes_.resize(std::max(2 * bytes_.size(), filled_ + kFileReadSize));
   const std::size_t room = std::min<std::uint64_t>(bytes_.size() - filled_, until_ - read_);
   const auto got = file_.read_at(read_, std::span(bytes_.data() + filled_, room));
   if (!got) return got.error();
@@ -56,9 +57,10 @@ bool begins_with_snapshot(const std::string& path) {
 
 std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t from, std::uint64_t until,
                                           std::string_view text) {
-  std::vector<char> bytes(kRead);
+  std::vector<char> bytes(kFileReadSize);
   for (std::uint64_t at = from; at + text.size() <= until;) {
-    const auto got = file.read_at(at, std::span(bytes.data(), std::min<std::uint64_t>(kRead, until - at)));
+    const auto got =
+        file.read_at(at, std::span(bytes.data(), std::min<std::uint64_t>(kFileReadSize, until - at)));
     if (!got || *got < text.size()) return std::nullopt;
     const std::size_t found = std::string_view(bytes.data(), *got).find(text);
     if (found != std::string_view::npos) return at + found;
@@ -71,7 +73,7 @@ bool find_checksum_record(const std::string& path, std::uint64_t from, std::stri
                           const RecordVisitor& visit) {
   const auto file = FileReader::open(path);
   if (!file) return false;
-  std::vector<char> bytes(kRead);
+  std::vector<char> bytes(kFileReadSize);
   std::size_t kept = 0;  // This many bytes are carried over, because a record can span two chunks.
   for (std::uint64_t at = from;;) {
     const auto got = file->read_at(at + kept, std::span(bytes.data() + kept, bytes.size() - kept));

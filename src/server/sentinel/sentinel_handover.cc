@@ -10,7 +10,7 @@ namespace {
 
 // The reply timeout is short, because writes are paused meanwhile and another Sentinel may respond.
 constexpr milliseconds kReplyTimeout{700};
-constexpr milliseconds kPollInterval{20};
+constexpr milliseconds kHandoverPollInterval{20};
 // Limits the elements in a reply. SENTINEL SLAVES returns about 25 fields per replica.
 constexpr std::size_t kMostParts = 16384;
 
@@ -56,7 +56,7 @@ void SentinelHandover::take(sentinel::FailoverRequester::Step step) {
     may_be_granted() ? write_fence_.arm() : write_fence_.disarm();
   if (step.request.empty()) return skip_sentinel(step.refusal);
   if (!step.is_repeated) return connection_->send(std::move(step.request));
-  later(kPollInterval, [this, request = std::move(step.request)] {
+  later(kHandoverPollInterval, [this, request = std::move(step.request)] {
     start_reply_timeout();
     connection_->send(request);
   });

@@ -21,8 +21,6 @@
 
 namespace skein {
 
-using sentinel::Channel;
-using sentinel::Effects;
 using sentinel::Level;
 
 SentinelRunner::SentinelRunner(asio::io_context& loop, const Settings& settings, Log& logger,
@@ -70,7 +68,7 @@ void SentinelRunner::tick() {
   tick_later();
 }
 
-bool SentinelRunner::carry_out(Effects effects) {
+bool SentinelRunner::carry_out(sentinel::Effects effects) {
   bool is_saved = true;
   for (const sentinel::Effect& effect : effects) {
     if (const auto* open = std::get_if<sentinel::Open>(&effect)) {

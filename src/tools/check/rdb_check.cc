@@ -16,7 +16,9 @@ namespace skein {
 
 namespace {
 
-void tell(std::uint64_t offset, std::string_view what) { fmt::print("[offset {}] {}\n", offset, what); }
+void print_at_offset(std::uint64_t offset, std::string_view what) {
+  fmt::print("[offset {}] {}\n", offset, what);
+}
 
 struct Reading {
   Result<void> outcome;
@@ -47,9 +49,9 @@ Reading read_all(const FileReader& file, RdbLoader& loader) {
 
 void print_success(const RdbLoader& loader) {
   if (loader.scraps() > 0)
-    tell(loader.offset() - loader.scraps(),
-         fmt::format("Ignoring {} bytes after the end of the RDB data", loader.scraps()));
-  tell(loader.offset(), "\\o/ RDB looks OK! \\o/");
+    print_at_offset(loader.offset() - loader.scraps(),
+                    fmt::format("Ignoring {} bytes after the end of the RDB data", loader.scraps()));
+  print_at_offset(loader.offset(), "\\o/ RDB looks OK! \\o/");
   for (const std::string& remark : loader.remarks()) fmt::print("[info] {}\n", remark);
   if (const std::string skipped = loader.skipped(); !skipped.empty()) {
     fmt::print("[info] Unsupported data; Skein loads the rest only with 'rdb-skip-unsupported yes': {}\n",
@@ -59,7 +61,7 @@ void print_success(const RdbLoader& loader) {
 
 void print_failure(const RdbLoader& loader, const Reading& reading) {
   if (!reading.checksum_matches && !loader.cannot_hold()) fmt::print("--- RDB ERROR DETECTED ---\n");
-  tell(loader.offset(), reading.outcome.error().message());
+  print_at_offset(loader.offset(), reading.outcome.error().message());
   if (reading.checksum_matches) {
     fmt::print(
         "The file is not corrupt: its checksum is correct. Load it with the server version that wrote it\n");
@@ -73,7 +75,7 @@ void print_failure(const RdbLoader& loader, const Reading& reading) {
 
 std::optional<std::uint64_t> check_rdb_file(const std::string& path, const std::string& shown,
                                             bool may_go_on) {
-  tell(0, "Checking RDB file " + shown);
+  print_at_offset(0, "Checking RDB file " + shown);
   const auto file = FileReader::open(path);
   if (!file) {
     fmt::print("{}\n", file.error().message());
@@ -83,7 +85,7 @@ std::optional<std::uint64_t> check_rdb_file(const std::string& path, const std::
                              .may_go_on = may_go_on,
                              .allows_scraps = true,
                              .skips_unsupported = true,
-                             .tell = tell});
+                             .tell = print_at_offset});
   const Reading reading = read_all(*file, loader);
   reading.outcome ? print_success(loader) : print_failure(loader, reading);
   fmt::print("[info] {} keys read\n[info] {} expires\n[info] {} already expired\n",
