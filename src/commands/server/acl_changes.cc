@@ -144,7 +144,7 @@ constexpr CommandSpec kAclDeluser{
 
 constexpr CommandSpec kAclLoad{
     .name = "LOAD",
-    .summary = "Relocations all users by those of the ACL file.",
+    .summary = "Replaces all users with those of the ACL file.",
     .complexity = "O(N), N being the users",
     .since = "6.0.0",
     .group = Group::kServer,

@@ -71,7 +71,7 @@ void getset(Call& call) {
 constexpr ArgSpec kGetsetArgs[] = {key_arg(), text_arg("value")};
 constexpr CommandSpec kGetset{
     .name = "GETSET",
-    .summary = "Stores a string at a key and returns the one it relocations.",
+    .summary = "Stores a string at a key and returns the one it replaces.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kString,
