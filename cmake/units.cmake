@@ -9,7 +9,7 @@ skein_unit(io LAYERS net tls "server/.*")
 skein_unit(commands LAYERS "commands/.*")
 skein_unit(data LAYERS base "keyspace(/.*)?" persist "cluster/.*")
 skein_unit(requests LAYERS resp stats "command(/table)?" acl session dispatch pubsub "scripting(/engine)?" services)
-skein_unit(replication LAYERS append_only replication)
+skein_unit(replication LAYERS append_only "replication(/commit)?")
 skein_unit(sentinel COLD LAYERS sentinel)
 skein_unit(main COLD LAYERS main)
 
