@@ -9,11 +9,12 @@ void Handover::begin(HandoverRequest request, MonoTime now) {
   target_ = {};
 }
 
-HandoverVerdict Handover::judge(std::span<const HandoverCandidate> replicas, ReplOffset ours, MonoTime now) {
+FailoverCommandVerdict Handover::judge(std::span<const HandoverCandidate> replicas, ReplOffset ours,
+                                       MonoTime now) {
   const auto go = [this](HandoverCandidate target) {
     target_ = std::move(target);
     state_ = State::kInProgress;
-    return HandoverVerdict::kGo;
+    return FailoverCommandVerdict::kGo;
   };
   bool lacks_data_set = false;
   for (const auto& replica : replicas) {
@@ -22,10 +23,10 @@ HandoverVerdict Handover::judge(std::span<const HandoverCandidate> replicas, Rep
     if (wanted && replica.has_data_set && replica.acknowledged == ours) return go(replica);
     lacks_data_set = lacks_data_set || (wanted && !replica.has_data_set);
   }
-  if (now < give_up_at_) return HandoverVerdict::kWait;
+  if (now < give_up_at_) return FailoverCommandVerdict::kWait;
   // FORCE takes a replica that lags: what it lacks is lost. That is never the whole data set.
   if (request_.force && !lacks_data_set) return go({.host = request_.host, .port = request_.port});
-  return HandoverVerdict::kTimedOut;
+  return FailoverCommandVerdict::kTimedOut;
 }
 
 std::string_view name_of(Handover::State state) {

@@ -16,8 +16,8 @@ constexpr std::string_view kFirstLineMark = "#!";
 
 // Returns the offset of the first newline, or npos if a NUL byte precedes it or it is not in the first 1 MiB.
 std::size_t end_of_first_line(std::string_view source) {
-  constexpr std::size_t kLongest = 1024 * 1024;
-  const std::size_t end = source.substr(0, kLongest).find_first_of(std::string_view("\n\0", 2));
+  constexpr std::size_t kMaxShebangBytes = 1024 * 1024;
+  const std::size_t end = source.substr(0, kMaxShebangBytes).find_first_of(std::string_view("\n\0", 2));
   return end != std::string_view::npos && source[end] == '\n' ? end : std::string_view::npos;
 }
 

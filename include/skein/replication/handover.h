@@ -32,7 +32,7 @@ struct HandoverRequest {
   milliseconds timeout{};  // zero: none
 };
 
-enum class HandoverVerdict : std::uint8_t {
+enum class FailoverCommandVerdict : std::uint8_t {
   kWait,
   kGo,  // a replica has everything, or time is up and FORCE was given
   kTimedOut,
@@ -44,8 +44,8 @@ class Handover {
 
   void begin(HandoverRequest request, MonoTime now);
   // While waiting for sync. With kGo `target` says whom to follow, and the state is kInProgress.
-  [[nodiscard]] HandoverVerdict judge(std::span<const HandoverCandidate> replicas, ReplOffset ours,
-                                      MonoTime now);
+  [[nodiscard]] FailoverCommandVerdict judge(std::span<const HandoverCandidate> replicas, ReplOffset ours,
+                                             MonoTime now);
   // The replica took over, or the attempt is given up.
   void end() { *this = {}; }
 

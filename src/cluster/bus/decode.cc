@@ -186,8 +186,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     if (!history) return false;
     const std::uint64_t offset = wire::number(place.offset);
     const std::uint64_t running = wire::number(place.running_ms);
-    constexpr std::uint64_t kMost = std::uint64_t{1} << 62;
-    if (offset > kMost || running > kMost) return false;
+    constexpr std::uint64_t kMaxPosition = std::uint64_t{1} << 62;
+    if (offset > kMaxPosition || running > kMaxPosition) return false;
     packet.data_position = {*history, ReplOffset{static_cast<std::int64_t>(offset)},
                             milliseconds{static_cast<std::int64_t>(running)}};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kHeirQuestion)) {

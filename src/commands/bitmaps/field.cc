@@ -8,7 +8,7 @@ namespace skein {
 
 namespace {
 
-enum class FieldOp : std::uint8_t { kGet, kSet, kIncrby };
+enum class FieldOp : std::uint8_t { kRead, kWrite, kIncrement };
 enum class Overflow : std::uint8_t { kWrap, kSaturate, kFail };
 
 struct FieldType {
@@ -73,11 +73,11 @@ std::optional<std::vector<FieldStep>> read_steps(Call& call) {
   Overflow overflow = Overflow::kWrap;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
-    FieldOp op = FieldOp::kGet;
+    FieldOp op = FieldOp::kRead;
     if (more >= 3 && call.is_word(i, "set")) {
-      op = FieldOp::kSet;
+      op = FieldOp::kWrite;
     } else if (more >= 3 && call.is_word(i, "incrby")) {
-      op = FieldOp::kIncrby;
+      op = FieldOp::kIncrement;
     } else if (more >= 1 && call.is_word(i, "overflow")) {
       const auto given = read_overflow(call, ++i);
       if (!given) return std::nullopt;
@@ -89,12 +89,12 @@ std::optional<std::vector<FieldStep>> read_steps(Call& call) {
     }
     const auto type = read_bitfield_type(call, i + 1);
     const auto offset = type ? read_bit_offset(call, i + 2, type->bits) : std::nullopt;
-    const auto operand = !offset               ? std::nullopt
-                         : op == FieldOp::kGet ? std::optional<std::int64_t>(0)
-                                               : call.integer(i + 3);
+    const auto operand = !offset                ? std::nullopt
+                         : op == FieldOp::kRead ? std::optional<std::int64_t>(0)
+                                                : call.integer(i + 3);
     if (!operand) return std::nullopt;
     steps.push_back({op, *type, *offset, *operand, overflow});
-    i += op == FieldOp::kGet ? 2 : 3;
+    i += op == FieldOp::kRead ? 2 : 3;
   }
   return steps;
 }
@@ -109,16 +109,16 @@ bool write_bitfield(Call& call, const FieldStep& step, std::span<char> bytes) {
   const std::string_view old{bytes.data(), bytes.size()};
   const Int128 before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
   // The operand of a SET on an unsigned field is read as unsigned.
-  const Int128 operand = step.op == FieldOp::kSet && !step.type.is_signed
+  const Int128 operand = step.op == FieldOp::kWrite && !step.type.is_signed
                              ? Int128{static_cast<std::uint64_t>(step.operand)}
                              : Int128{step.operand};
   const auto after =
-      apply_overflow(step.type, step.op == FieldOp::kSet ? operand : before + operand, step.overflow);
+      apply_overflow(step.type, step.op == FieldOp::kWrite ? operand : before + operand, step.overflow);
   if (!after) {
     call.reply.null();
     return false;
   }
-  call.reply.integer(static_cast<std::int64_t>(step.op == FieldOp::kSet ? before : *after));
+  call.reply.integer(static_cast<std::int64_t>(step.op == FieldOp::kWrite ? before : *after));
   write_bits(bytes.data(), step.offset, step.type.bits, static_cast<std::uint64_t>(*after));
   return *after != before;
 }
@@ -128,7 +128,7 @@ void bitfield(Call& call, bool is_read_only) {
   if (!steps) return;
   std::uint64_t end = 0;  // The offset just past the last bit to write, or 0 if there are only GETs.
   for (const FieldStep& step : *steps) {
-    if (step.op != FieldOp::kGet) end = std::max(end, step.offset + step.type.bits);
+    if (step.op != FieldOp::kRead) end = std::max(end, step.offset + step.type.bits);
   }
   if (end == 0) {
     const Entry* entry = call.db().find(call.key(1), Use::kRead);
@@ -144,7 +144,7 @@ void bitfield(Call& call, bool is_read_only) {
     call.reply.array(steps->size());
     std::size_t changes = 0;
     for (const FieldStep& step : *steps) {
-      if (step.op == FieldOp::kGet) {
+      if (step.op == FieldOp::kRead) {
         reply_bitfield(call, step, {bytes.data(), bytes.size()});
       } else {
         changes += write_bitfield(call, step, bytes) || has_grown ? 1 : 0;

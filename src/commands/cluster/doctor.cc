@@ -20,7 +20,7 @@ void answer(Call& call, const Report& report) {
   }
 }
 
-void doctor(Call& call) {
+void cluster_doctor(Call& call) {
   if (call.size() > 3 || (call.size() == 3 && !call.is_word(2, "json"))) {
     call.reply.error(errors::wrong_arity("cluster|doctor"));
     return;
@@ -55,7 +55,7 @@ constexpr CommandSpec kClusterDoctor{
     .flags = flag::kAdmin | flag::kLoading | flag::kStale | flag::kAllowBusy,
     .args = kDoctorArgs,
     .tips = {"nondeterministic_output"},
-    .handler = doctor,
+    .handler = cluster_doctor,
 };
 
 constexpr CommandSpec kClusterSummary{

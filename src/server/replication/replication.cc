@@ -416,9 +416,9 @@ void Replication::judge_failover(MonoTime now) {
     candidates.push_back({std::move(replica.ip), replica.port, replica.has_data_set, replica.offset});
   }
   switch (handover_.judge(candidates, log_.end(), now)) {
-    case HandoverVerdict::kWait: return;
-    case HandoverVerdict::kTimedOut: end_failover("Replica never caught up before timeout"); return;
-    case HandoverVerdict::kGo: break;
+    case FailoverCommandVerdict::kWait: return;
+    case FailoverCommandVerdict::kTimedOut: end_failover("Replica never caught up before timeout"); return;
+    case FailoverCommandVerdict::kGo: break;
   }
   const HandoverCandidate& target = handover_.target();
   // By force, a replica that lags.
