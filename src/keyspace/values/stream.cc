@@ -175,6 +175,7 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   std::size_t size = 0;
   for (const std::string_view part : pairs) size += part.size();
   const auto is_full = [&](const Node& node) {
+    if (node.bytes().size() + size >= packed::kMaxListpackBytes) return true;
     if (limits.bytes != 0 && node.bytes().size() + size >= limits.bytes) return true;
     const Listpack list(node.bytes());
     return limits.entries != 0 && live_of(list) + deleted_of(list) >= limits.entries;
