@@ -28,26 +28,35 @@ class Error {
   std::string message_;
 };
 
+// This uses a union, because a std::variant for each T is slow to compile.
 template <typename T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}
+  Result(T value) : value_(std::move(value)), ok_(true) {}
+  Result(Error error) : error_(std::move(error)), ok_(false) {}
+  Result(const Result& other) requires std::is_copy_constructible_v<T> { construct(other); }
+  Result(Result&& other) noexcept { construct(std::move(other)); }
+  Result& operator=(Result other) noexcept {
+    destroy();
+    construct(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
 
-  [[nodiscard]] bool has_value() const { return state_.index() == 0; }
+  [[nodiscard]] bool has_value() const { return ok_; }
   explicit operator bool() const { return has_value(); }
 
   T& value() & {
     SKEIN_ASSERT(has_value());
-    return std::get<0>(state_);
+    return value_;
   }
   const T& value() const& {
     SKEIN_ASSERT(has_value());
-    return std::get<0>(state_);
+    return value_;
   }
   T&& value() && {
     SKEIN_ASSERT(has_value());
-    return std::get<0>(std::move(state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -56,11 +65,26 @@ class [[nodiscard]] Result {
 
   [[nodiscard]] const Error& error() const {
     SKEIN_ASSERT(!has_value());
-    return std::get<1>(state_);
+    return error_;
   }
 
  private:
-  std::variant<T, Error> state_;
+  template <typename Other>
+  void construct(Other&& other) {
+    ok_ = other.ok_;
+    if (ok_) {
+      ::new (static_cast<void*>(&value_)) T(std::forward<Other>(other).value_);
+    } else {
+      ::new (&error_) Error(std::forward<Other>(other).error_);
+    }
+  }
+  void destroy() { ok_ ? value_.~T() : error_.~Error(); }
+
+  union {
+    T value_;
+    Error error_;
+  };
+  bool ok_;
 };
 
 template <>
