@@ -1,17 +1,21 @@
-# Groups the layers into compilation units, and sets their optimization levels. A layer belongs to the first unit with
-# a pattern that matches its name. The slowest units come first, because the build starts them in this order.
+# Groups the sources into compilation units, and sets their optimization levels. A source belongs to the unit with the
+# longest prefix of its path below src. The slowest units come first, because the build starts them in this order.
 #
-# Code that runs for each request or key has the preset's optimization level. The units marked COLD have a lower one.
-skein_unit(server COLD LAYERS "server(/(cluster|log|migrations|process|sentinel|snapshots))?" "tools(/.*)?" disk)
-skein_unit(cluster COLD LAYERS "cluster/(forming|gossip|node)")
-skein_unit(admin COLD LAYERS config doctor commands "commands/(cluster|debug|introspection|replication|reports|sentinel|server)")
-skein_unit(io LAYERS net tls "server/.*")
-skein_unit(commands LAYERS "commands/.*")
-skein_unit(data LAYERS base "keyspace(/.*)?" persist "cluster/.*")
-skein_unit(requests LAYERS resp stats "command(/table)?" acl session dispatch pubsub "scripting(/engine)?" services)
-skein_unit(replication LAYERS append_only "replication(/commit)?")
-skein_unit(sentinel COLD LAYERS sentinel)
-skein_unit(main COLD LAYERS main)
+# Code that runs for each request or key has the preset's level. Code that runs for each connection, packet or
+# administrative command has -O1, and code that runs even less often has -Og.
+skein_unit(server LEVEL -O1 SOURCES server/ disk/ tls/context net/bus_probe net/dialer net/listeners net/name_lookup net/resp_client
+                                    server/append_only/life/ server/append_only/aof_directory server/append_only/aof_lock
+                                    server/append_only/read_only_replay server/append_only/unloaded_data)
+skein_unit(cluster LEVEL -O1 SOURCES cluster/forming/ cluster/gossip/ cluster/node/)
+skein_unit(io SOURCES net/ tls/ server/clients/ server/replication/ server/append_only/)
+skein_unit(commands SOURCES commands/ command/ acl/ session/ dispatch/ pubsub/ scripting/ services/ resp/ stats/)
+skein_unit(tools LEVEL -Og SOURCES tools/ config/ doctor/ commands/cluster/doctor_json server/monitoring/dashboard
+                                   server/monitoring/peer_summaries server/monitoring/http_request)
+skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replication/)
+skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
+                                   commands/sentinel/ commands/server/)
+skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
+skein_unit(main LEVEL -Og SOURCES main/)
 
 # A test program with its own allocator must be able to leave these objects out.
 skein_compile_apart(base/memory.cc base/memory_growth.cc base/quiet_thread.cc base/relocator.cc)

@@ -20,23 +20,23 @@ std::optional<std::string_view> take_line(std::string_view& left) {
   return line;
 }
 
-enum class Outcome : std::uint8_t { kComplete, kIncomplete, kInvalid };
+enum class ParseOutcome : std::uint8_t { kComplete, kIncomplete, kInvalid };
 
-Outcome read_text(std::string_view& left, std::int64_t size, Reply& reply) {
-  if (size < 0) return Outcome::kComplete;
+ParseOutcome read_text(std::string_view& left, std::int64_t size, Reply& reply) {
+  if (size < 0) return ParseOutcome::kComplete;
   const auto length = static_cast<std::size_t>(size);
-  if (left.size() < length + 2) return Outcome::kIncomplete;
+  if (left.size() < length + 2) return ParseOutcome::kIncomplete;
   reply.kind = Reply::Kind::kText;
   reply.text = left.substr(0, length);
   left.remove_prefix(length + 2);
-  return Outcome::kComplete;
+  return ParseOutcome::kComplete;
 }
 
 // `parts_left` is the number of array elements that the reply may still have.
-Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t& parts_left) {
+ParseOutcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t& parts_left) {
   const auto line = take_line(left);
-  if (!line) return Outcome::kIncomplete;
-  if (line->empty() || depth > kMaxReplyDepth) return Outcome::kInvalid;
+  if (!line) return ParseOutcome::kIncomplete;
+  if (line->empty() || depth > kMaxReplyDepth) return ParseOutcome::kInvalid;
   const std::string_view rest = line->substr(1);
   const auto number = parse_int64(rest);
   switch (line->front()) {
@@ -44,28 +44,28 @@ Outcome read_reply(std::string_view& left, Reply& reply, int depth, std::int64_t
     case '-':
       reply.kind = line->front() == '+' ? Reply::Kind::kStatus : Reply::Kind::kError;
       reply.text = rest;
-      return Outcome::kComplete;
+      return ParseOutcome::kComplete;
     case ':':
-      if (!number) return Outcome::kInvalid;
+      if (!number) return ParseOutcome::kInvalid;
       reply.kind = Reply::Kind::kNumber;
       reply.number = *number;
-      return Outcome::kComplete;
-    case '$': return number ? read_text(left, *number, reply) : Outcome::kInvalid;
+      return ParseOutcome::kComplete;
+    case '$': return number ? read_text(left, *number, reply) : ParseOutcome::kInvalid;
     case '*':
-      if (!number) return Outcome::kInvalid;
-      if (*number < 0) return Outcome::kComplete;
-      if (*number > parts_left) return Outcome::kInvalid;
+      if (!number) return ParseOutcome::kInvalid;
+      if (*number < 0) return ParseOutcome::kComplete;
+      if (*number > parts_left) return ParseOutcome::kInvalid;
       parts_left -= *number;
       reply.kind = Reply::Kind::kList;
       for (std::int64_t i = 0; i < *number; ++i) {
         Reply part;
-        if (const Outcome outcome = read_reply(left, part, depth + 1, parts_left);
-            outcome != Outcome::kComplete)
+        if (const ParseOutcome outcome = read_reply(left, part, depth + 1, parts_left);
+            outcome != ParseOutcome::kComplete)
           return outcome;
         reply.parts.push_back(std::move(part));
       }
-      return Outcome::kComplete;
-    default: return Outcome::kInvalid;
+      return ParseOutcome::kComplete;
+    default: return ParseOutcome::kInvalid;
   }
 }
 
@@ -78,9 +78,9 @@ Result<void> ReplyReader::read(std::string_view bytes, const std::function<void(
     std::string_view after = left;
     Reply reply;
     auto parts_left = static_cast<std::int64_t>(max_parts_);
-    const Outcome outcome = read_reply(after, reply, 0, parts_left);
-    if (outcome == Outcome::kInvalid) return Error("the reply is invalid RESP or has too many parts");
-    if (outcome == Outcome::kIncomplete) break;
+    const ParseOutcome outcome = read_reply(after, reply, 0, parts_left);
+    if (outcome == ParseOutcome::kInvalid) return Error("the reply is invalid RESP or has too many parts");
+    if (outcome == ParseOutcome::kIncomplete) break;
     left = after;
     on_reply(reply);
   }

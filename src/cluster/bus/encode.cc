@@ -18,7 +18,7 @@ T& writable(std::string& bytes, std::size_t at = 0) {
 }
 
 template <typename T>
-void append(std::string& bytes, const T& part) {
+void append_struct(std::string& bytes, const T& part) {
   bytes.append(reinterpret_cast<const char*>(&part), sizeof(part));
 }
 
@@ -78,7 +78,7 @@ void append_gossip(std::string& bytes, const GossipEntry& from) {
   wire::set_number(entry.bus_port, from.bus_port);
   wire::set_number(entry.flags, from.flags.wire());
   wire::set_number(entry.other_port, from.other_port);
-  append(bytes, entry);
+  append_struct(bytes, entry);
 }
 
 // Room for the value is filled up with zeros to a multiple of eight.
@@ -87,7 +87,7 @@ void append_extension(std::string& bytes, wire::Extension type, std::string_view
   wire::ExtensionHead head{};
   wire::set_number(head.length, sizeof(head) + padded);
   wire::set_number(head.type, static_cast<std::uint16_t>(type));
-  append(bytes, head);
+  append_struct(bytes, head);
   bytes.append(value);
   bytes.append(padded - value.size(), '\0');
 }
@@ -143,7 +143,7 @@ void append_doubts(std::string& bytes, const Doubts& doubts) {
   wire::set_number(head.flags, doubts.is_unsure ? wire::kIsUnsure : 0u);
   wire::set_number(head.count, doubts.voted_out.size());
   std::string value;
-  append(value, head);
+  append_struct(value, head);
   for (const NodeId& id : doubts.voted_out) value += id.view();
   append_extension(bytes, wire::Extension::kDoubts, value);
 }
@@ -154,7 +154,7 @@ void append_placement(std::string& bytes, const Placement& placement) {
   wire::set_number(head.failback, static_cast<std::uint8_t>(placement.failback));
   wire::set_number(head.zone_length, placement.zone.size());
   std::string value;
-  append(value, head);
+  append_struct(value, head);
   append_extension(bytes, wire::Extension::kPlacement, value.append(placement.zone));
 }
 
@@ -284,7 +284,7 @@ std::string encode_update(const PacketHeader& header, const UpdateBody& update, 
   wire::set_text(body.node, update.node.view());
   SKEIN_ASSERT(update.slots.size() == SlotBitmap::kBytes);
   wire::set_text(body.slots, update.slots);
-  append(bytes, body);
+  append_struct(bytes, body);
   return finish_packet(std::move(bytes), mark);
 }
 
@@ -293,7 +293,7 @@ std::string encode_publish(const PacketHeader& header, const PublishBody& publis
   wire::set_number(head.channel_length, publish.channel.size());
   wire::set_number(head.message_length, publish.message.size());
   auto bytes = begin_packet(header, sizeof(head) + publish.channel.size() + publish.message.size());
-  append(bytes, head);
+  append_struct(bytes, head);
   bytes += publish.channel;
   bytes += publish.message;
   return finish_packet(std::move(bytes), mark);

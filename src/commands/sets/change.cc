@@ -96,11 +96,11 @@ constexpr CommandSpec kSmove{
 
 // Propagates SPOP as SREM commands, because a replica would choose different random members.
 void propagate_srem(Call& call, const ReplyElements& members) {
-  constexpr std::size_t kMaxArguments = 1024;
+  constexpr std::size_t kMaxSremArguments = 1024;
   std::vector<std::string_view> effect{"SREM", call.arg(1)};
   members.each([&](std::string_view member) {
     effect.push_back(member);
-    if (effect.size() < kMaxArguments) return;
+    if (effect.size() < kMaxSremArguments) return;
     call.propagate(effect);
     effect.resize(2);
   });
