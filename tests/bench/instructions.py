@@ -16,6 +16,8 @@ import time
 KEYS = 960
 ROUNDS = 10
 VALUE = "v" * 16
+MODES = {"standalone": [], "cluster": ["--cluster-enabled", "yes"],
+         "sync": ["--cluster-enabled", "yes", "--sync-replication", "yes", "--repl-diskless-sync-delay", "0"]}
 
 
 def encode(*words: str) -> bytes:
@@ -27,22 +29,33 @@ def free_port() -> str:
         return str(listener.getsockname()[1])
 
 
-def measure(binary: str, cluster: bool, folder: pathlib.Path) -> dict[str, float]:
-    port = free_port()
-    server = subprocess.Popen(["valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={folder}/out", binary, "--port", port,
-                               "--dir", folder, "--save", "", "--hz", "1", "--cluster-enabled", "yes" if cluster else "no",
-                               "--cluster-port", free_port()], stdout=subprocess.DEVNULL)
+def measure(binary: str, mode: str, folder: pathlib.Path) -> dict[str, float]:
+    processes: list[subprocess.Popen[bytes]] = []
 
-    def wait_for(reply: bytes, *words: str) -> None:
-        while subprocess.run(["redis-cli", "-p", port, *words], capture_output=True).stdout.strip() != reply:
-            if server.poll() is not None:
+    def start(*launcher: str) -> tuple[str, str]:
+        port, bus_port = free_port(), free_port()
+        processes.append(subprocess.Popen([*launcher, binary, "--port", port, "--cluster-port", bus_port, "--save", "", "--hz", "1",
+                                           "--dir", tempfile.mkdtemp(dir=folder), *MODES[mode]], stdout=subprocess.DEVNULL))
+        return port, bus_port
+
+    def wait_for(port: str, text: str, *words: str) -> str:
+        while text not in (reply := subprocess.run(["redis-cli", "-p", port, *words], capture_output=True, text=True).stdout):
+            if any(process.poll() is not None for process in processes):
                 sys.exit(f"{binary} has exited")
             time.sleep(0.2)
+        return reply.strip()
 
     try:
-        if cluster:
-            wait_for(b"OK", "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-        wait_for(b"OK", "SET", "ready", "1")
+        port, bus_port = start("valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={folder}/out")
+        server = processes[0]
+        if mode != "standalone":
+            wait_for(port, "OK", "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+        if mode == "sync":
+            replica, _ = start()
+            wait_for(replica, "OK", "CLUSTER", "MEET", "127.0.0.1", port, bus_port)
+            wait_for(replica, "OK", "CLUSTER", "REPLICATE", wait_for(port, "", "CLUSTER", "MYID"))
+            wait_for(port, "sync_replicas_in_sync:1", "INFO")
+        wait_for(port, "OK", "SET", "ready", "1")
         client = socket.create_connection(("127.0.0.1", int(port)))
         counts: dict[str, float] = {}
         for name, arguments, reply in (("SET", [VALUE], b"+OK\r\n"), ("GET", [], f"$16\r\n{VALUE}\r\n".encode())):
@@ -60,21 +73,22 @@ def measure(binary: str, cluster: bool, folder: pathlib.Path) -> dict[str, float
                 counts[f"{name}, pipeline {depth}"] = int(total) / (ROUNDS * depth * KEYS)
         return counts
     finally:
-        server.kill()
-        server.wait()
+        for process in processes:
+            process.kill()
+            process.wait()
 
 
 def main() -> None:
     if len(sys.argv) < 2:
         sys.exit(__doc__)
-    for cluster in (False, True):
+    for mode in MODES:
         results = []
         for binary in sys.argv[1:]:
             with tempfile.TemporaryDirectory() as folder:
-                results.append(measure(binary, cluster, pathlib.Path(folder)))
+                results.append(measure(binary, mode, pathlib.Path(folder)))
         for case, first in results[0].items():
             columns = "".join(f"{counts[case]:9.1f} ({counts[case] / first - 1:+.2%})" for counts in results)
-            print(f"{'cluster' if cluster else 'standalone':11}{case:18}{columns}", flush=True)
+            print(f"{mode:11}{case:18}{columns}", flush=True)
 
 
 if __name__ == "__main__":
