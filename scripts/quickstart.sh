@@ -159,7 +159,9 @@ for port in "${ports[@]}"; do check_password "$port"; done
 cd "$root"
 # Without the tests, which need more than a build does; scripts/test.sh adds them.
 [ -f build/release/build.ninja ] || cmake --preset release -DSKEIN_TESTS=OFF >/dev/null
-cmake --build --preset release --target skein-server
+[ -x build/release/bin/skein-server ] ||
+  echo "Building skein-server. The largest parts come first, and each of them takes a minute or two."
+NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '} cmake --build --preset release --target skein-server
 
 if [ "$existing_nodes" = 0 ]; then
   mkdir -p "$folder"

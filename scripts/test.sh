@@ -11,10 +11,13 @@ usage: scripts/test.sh          unit and command tests, short simulations and th
        scripts/test.sh AREA     an incremental build and the tests of one area
        scripts/test.sh --areas  list the areas
        scripts/test.sh --all    what CI runs: all areas, ASan, clang-tidy and Redis's own tests
+
+SKEIN_PRESET=dev uses the development build, which takes longer at first but is quick to rebuild after an edit.
 END
 }
 
-list_areas() { ctest --test-dir build/release --print-labels | sed -n 's/^ *area_//p'; }
+preset=${SKEIN_PRESET:-release}
+list_areas() { ctest --test-dir "build/$preset" --print-labels | sed -n 's/^ *area_//p'; }
 
 case $#:${1:-} in
   0:) label=quick ;;
@@ -30,7 +33,7 @@ else
   scripts/install-deps.sh test
   export SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-3}
 fi
-configure release
+configure "$preset"
 
 if [[ $label == area_* ]]; then
   [ "$1" != --areas ] || { list_areas; exit; }
@@ -38,43 +41,51 @@ if [[ $label == area_* ]]; then
     echo "There is no test area '$1'. The areas are: $(list_areas | paste -s -d ' ')" >&2
     exit 2
   fi
-  ! has_tests --test-dir build/release -L "^$label\$" -L extra_tools || scripts/install-deps.sh all
+  ! has_tests --test-dir "build/$preset" -L "^$label\$" -L extra_tools || scripts/install-deps.sh all
 fi
 
 results=$PWD/build/results
 rm -rf "$results"
 mkdir -p "$results"
 
-# step NAME COMMAND...: records a failure for the summary, so that the remaining steps still run.
-step() { "${@:2}" || echo "$1" >>"$results/failed"; }
-
-release_tests() { build release "${label}_test_programs" && run_in_process release -L "^$label\$"; }
+# step NAME COMMAND...: runs a command, and records its times and its failure for the summary.
+step() {
+  local TIMEFORMAT="%R %U %S $1" status=0
+  { time "${@:2}" 2>&4 || status=$?; } 4>&2 2>>"$results/times"
+  [ "$status" = 0 ] || echo "$1" >>"$results/failed"
+  return "$status"
+}
 
 # Simulations that only count or measure run in the release build alone.
 sanitized_tests() {
-  build asan quick_test_programs area_fuzz_test_programs &&
-    SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
-      run_in_process asan -L '^(quick|area_fuzz)$'
+  SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
+    run_in_process asan -L '^(quick|area_fuzz)$'
 }
 
 computing_steps() {
-  step "in-process tests" release_tests
+  step "build of the tests" build "$preset" "${label}_test_programs" &&
+    step "in-process tests" run_in_process "$preset" -L "^$label\$"
   [ "$label" = all ] || return 0
-  step "ASan and UBSan" sanitized_tests
+  step "build with ASan and UBSan" build asan quick_test_programs area_fuzz_test_programs &&
+    step "tests with ASan and UBSan" sanitized_tests
   step clang-tidy scripts/tidy.sh
 }
 
 waiting_steps() {
-  step "end-to-end tests" run_end_to_end release -L "^$label\$"
+  step "end-to-end tests" run_end_to_end "$preset" -L "^$label\$"
   [ "$label" = all ] || return 0
-  export SKEIN_SERVER=$PWD/build/release/bin/skein-server
+  export SKEIN_SERVER=$PWD/build/$preset/bin/skein-server
   step "Redis's test suite" scripts/conformance.sh --short
   step "Redis's test suite over TLS" scripts/conformance.sh --tls unit/tls unit/auth unit/pubsub unit/type/incr
 }
 
-! has_tests --test-dir build/release -L "^$label\$" -L integration || build release integration_programs
-side_by_side computing_steps waiting_steps
-step "test report" scripts/report-tests.py "$results"/*.xml
+! has_tests --test-dir "build/$preset" -L "^$label\$" -L integration || step "build of the server" build "$preset" integration_programs
+# A failed step does not stop the others.
+side_by_side computing_steps waiting_steps || [ -e "$results/failed" ]
+step "test report" scripts/report-tests.py "$results"/*.xml || true
+
+printf '\n%9s %9s  %s\n' Wall CPU "Step (two run at a time)"
+tr , . <"$results/times" | awk '{ wall = $1; cpu = $2 + $3; sub(/^[^ ]+ [^ ]+ [^ ]+ /, ""); printf "%7d s %7d s  %s\n", wall, cpu, $0 }'
 
 duration="$((SECONDS / 60)) min $((SECONDS % 60)) s"
 if [ -e "$results/failed" ]; then
