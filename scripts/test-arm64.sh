@@ -68,7 +68,7 @@ step_prepare() {
 # Sets `programs` to the unit and command test programs. Fails if there are none.
 find_programs() {
   local names
-  names=$(in_chroot ninja -C "$build" -t targets all | grep -oP '^bin/\K(unit_\w+|command_tests)(?=:)')
+  names=$(in_chroot ninja -C "$build" -t targets all | grep -oP '^(unit_\w+|command_tests)(?=:)')
   mapfile -t programs <<<"$names"
 }
 

@@ -8,10 +8,10 @@
 namespace skein {
 namespace {
 
-using Content = std::multimap<std::uint8_t, std::uintptr_t>;
+using BucketContent = std::multimap<std::uint8_t, std::uintptr_t>;
 
-Content content(const Bucket& head) {
-  Content found;
+BucketContent content(const Bucket& head) {
+  BucketContent found;
   for (const Bucket* bucket = &head; bucket != nullptr;
        bucket = bucket->chained() ? bucket->next() : nullptr) {
     for (unsigned places = bucket->in_use(); places != 0; places &= places - 1) {
@@ -26,17 +26,17 @@ Content content(const Bucket& head) {
 TEST(Bucket, AChainHoldsWhatWasPutInAtEveryLength) {
   alignas(kCacheLine) Bucket head;
   head.clear();
-  Content expected;
+  BucketContent expected;
   for (std::uintptr_t i = 1; i <= 60; ++i) {
     const auto tag = static_cast<std::uint8_t>(i * 37);
     head.put(tag, i * 16);
     expected.emplace(tag, i * 16);
     ASSERT_EQ(content(head), expected);
   }
-  Content drained;
+  BucketContent drained;
   head.drain([&](std::uint8_t tag, std::uintptr_t slot) { drained.emplace(tag, slot); });
   EXPECT_EQ(drained, expected);
-  EXPECT_EQ(content(head), Content{});
+  EXPECT_EQ(content(head), BucketContent{});
 }
 
 TEST(Bucket, MatchingIsExactForEveryTagWithAndWithoutSse) {
@@ -60,7 +60,7 @@ TEST(Bucket, KeepsAll48BitsOfAPointerAndRefusesMore) {
   head.clear();
   head.put(1, 0xffff'ffff'ffff);
   head.put(2, 0);
-  EXPECT_EQ(content(head), (Content{{1, 0xffff'ffff'ffff}, {2, 0}}));
+  EXPECT_EQ(content(head), (BucketContent{{1, 0xffff'ffff'ffff}, {2, 0}}));
   EXPECT_DEATH(head.put(3, std::uintptr_t{1} << 48), "48");
 }
 

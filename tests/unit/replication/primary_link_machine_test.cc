@@ -61,7 +61,7 @@ class Linked : public testing::Test {
   void note(const Continue& effect) {
     told.push_back(effect.id ? "continue as " + effect.id->str().substr(0, 2) : "continue");
   }
-  void note(const Stream& effect) { stream += effect.bytes; }
+  void note(const link_effect::Stream& effect) { stream += effect.bytes; }
   void note(const Acknowledge&) { told.emplace_back("acknowledge"); }
   void note(const TakeOverAnswered& effect) { told.emplace_back(effect.taken ? "taken" : "refused"); }
   void note(const Say& effect) { said += effect.text + "\n"; }

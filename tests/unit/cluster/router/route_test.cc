@@ -5,7 +5,7 @@
 namespace skein {
 namespace {
 
-Node node_called(char c, NodeFlags flags) {
+Node routed_node(char c, NodeFlags flags) {
   Node node;
   node.id = *NodeId::parse(std::string(40, c));
   node.flags = flags;
@@ -15,8 +15,8 @@ Node node_called(char c, NodeFlags flags) {
 
 // Slot 1 is ours, 2 another's, 3 leaving, 4 arriving, 5 nobody's.
 struct Map {
-  Topology topology{node_called('a', NodeFlag::kPrimary | NodeFlag::kMyself)};
-  NodeIndex other = *topology.add(node_called('b', NodeFlag::kPrimary));
+  Topology topology{routed_node('a', NodeFlag::kPrimary | NodeFlag::kMyself)};
+  NodeIndex other = *topology.add(routed_node('b', NodeFlag::kPrimary));
   RouteFacts facts{.cluster_ok = true};
   int counted = 0;
 
@@ -51,7 +51,7 @@ TEST(Route, StableSlotsNeedNoQuestions) {
 }
 
 TEST(Route, NobodyIsSentToAnAddressThatIsNotKnown) {
-  Node lost = node_called('b', NodeFlag::kPrimary | NodeFlag::kNoAddress);
+  Node lost = routed_node('b', NodeFlag::kPrimary | NodeFlag::kNoAddress);
   lost.address = {};
   for (const auto type : {EndpointType::kIp, EndpointType::kHostname, EndpointType::kUnknownEndpoint}) {
     EXPECT_EQ(format_target(lost, type, {}), std::nullopt);
