@@ -69,6 +69,8 @@ class Rebalancing(MigrationTest):
         added = [self.cluster.launch(host=host).wait_ready() for _ in range(count)]
         wait_until(lambda: all(len(nodes(server)) == len(self.servers) for server in self.servers), 30, "the new nodes to join")
         self.cluster.wait_agreed()
+        for server in added:
+            self.assertEqual("master", server.info()["role"], server.log())
         return added
 
     def run_to_end(self, server, *command):
@@ -144,8 +146,9 @@ class Operating(Rebalancing):
         self.start(cluster_node_timeout=600_000)
         self.add_nodes(2)
         pause(*self.replica_of.values())  # The first job waits for its source's replica.
-        self.source.ask("CLUSTER", "REBALANCE")
-        wait_until(lambda: "Moving slots" in rebalance_status(self.source)["message"], 30, "the first job")
+        self.assertIn("Started", self.source.ask_text("CLUSTER", "REBALANCE"))
+        wait_until(lambda: re.search("Moving slots|Fix the cause", rebalance_status(self.source)["message"]), 60, "the first job")
+        self.assertEqual("running", rebalance_status(self.source)["state"], rebalance_status(self.source))
         self.assertIn(b"already rebalancing", request(self.source, "CLUSTER", "DRAIN", "FORCE"))
         self.source.ask("CLUSTER", "REBALANCE", "STOP")
         resume(*self.servers)

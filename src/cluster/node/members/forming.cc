@@ -37,6 +37,8 @@ constexpr milliseconds kStartupDelay{2500};
 constexpr seconds kOldClusterTtl{10};
 // A joining node assumes that it knows the whole cluster once the node count has been stable for this long.
 constexpr seconds kDiscoveryDelay{1};
+// A spare waits one node timeout for the first answer of a replica, but at most this long for a connection.
+constexpr milliseconds kReplicaConnectTimeout{5000};
 // A new replica may switch primaries for this long, which is enough to notice that another node has picked
 // the same primary or was assigned to it.
 constexpr seconds kMayChooseAgain{15};
@@ -397,6 +399,18 @@ bool Forming::knows_cluster() const {
   return shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
 }
 
+// Gossip does not name a replica's primary, so a shard seems to lack its replica until that replica answers.
+bool Forming::awaits_replica_answer(MonoTime now) const {
+  bool awaits = false;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_replica() || !node.primary.is_none() || node.has_failed()) return;
+    const auto waited = now - health_.at(index).added;
+    if (waited < settings_.node_timeout && (links(index).out_is_up || waited < kReplicaConnectTimeout))
+      awaits = true;
+  });
+  return awaits;
+}
+
 bool Forming::on_replica_needed(const Arrival& arrival) {
   // An empty primary that has replicas is being prepared as a new shard.
   const bool is_available = (state_.stage == Stage::kJoining || state_.stage == Stage::kSpare) &&
@@ -440,7 +454,7 @@ void Forming::run_as_spare(Now now) {
   if (is_used) return save_state({});
   if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
     retry_at_ = now.mono + kDiscoveryDelay;
-  if (now.mono < retry_at_ || !knows_cluster()) return;
+  if (now.mono < retry_at_ || !knows_cluster() || awaits_replica_answer(now.mono)) return;
   // The random delay keeps two replicas from both leaving a primary that has only one too many.
   retry_at_ = now.mono + milliseconds(300 + random_.below(1500));
   const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);

@@ -87,6 +87,7 @@ class Forming final : public Part {
   void run_as_spare(Now now);
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
+  [[nodiscard]] bool awaits_replica_answer(MonoTime now) const;
   // Returns whether this node agrees to replicate the sender. Replication starts once this node has finished
   // joining.
   bool on_replica_needed(const Arrival& arrival);
