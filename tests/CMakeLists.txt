@@ -105,6 +105,8 @@ file(GLOB member_sources CONFIGURE_DEPENDS unit/cluster/node/*/*_test.cc)
 target_sources(unit_cluster_node PRIVATE ${member_sources})
 set_tests_properties(unit_cluster_node PROPERTIES COST 200)
 target_include_directories(unit_cluster_node PRIVATE unit/cluster/node)
+# allocation_test.cc replaces the product's operator new.
+target_link_options(unit_cluster_node PRIVATE LINKER:--allow-multiple-definition)
 
 # The same tests with the event loop that uses only asio's public interface. It does not run timers before clients.
 add_test(NAME unit_net_nested_loop COMMAND unit_net --gtest_filter=-ClientNet.ALoopMayEndBeforeATurnThatIsDue)
