@@ -72,11 +72,13 @@ class Upgrades(SyncTest):
         with self.counting() as counter:
             self.upgrade(self.replica)
             self.fail_over()
-            # The setting is accepted too early, but it reports that it has no effect yet.
+            # The setting is accepted too early. It takes effect only if the old nodes know the protocol.
+            knows_protocol = "sync_replication_state" in self.replica.info()
+            state, text = ("partial", "but not the whole cluster") if knows_protocol else ("pending", "does not protect this shard yet")
             configure([self.primary], "sync-replication", "yes")
-            wait_info(self.primary, sync_replication_state="pending", sync_unready_nodes=3)
-            self.assertRegex(wait_finding(self.primary, "kSyncNotActive")["text"], f"does not protect.*{self.replica.address}")
-            wait_log(self.primary, "does not protect this shard yet")
+            wait_info(self.primary, sync_replication_state=state, sync_unready_nodes=3)
+            self.assertRegex(wait_finding(self.primary, "kSyncNotActive")["text"], f"{text}.*{self.replica.address}")
+            wait_log(self.primary, text)
             counter.wait_progress()
             for server in (self.replica, *self.voters):
                 self.upgrade(server)
