@@ -25,7 +25,7 @@ struct Sick {
 };
 
 const std::vector<Sick>& all_that_is_known() {
-  static const std::vector<Sick> kAll = {
+  static const std::vector<Sick> kSickCases = {
       {"kAppendOnlyFails", [](NodeCondition& node) { node.aof_error = "No space left on device"; }},
       {"kSnapshotsFail",
        [](NodeCondition& node) { node.last_snapshot_failed = node.refuses_for_snapshots = true; }},
@@ -104,7 +104,7 @@ const std::vector<Sick>& all_that_is_known() {
          node.lost_primary.emplace(NodeCondition::LostPrimary{}).refuses_reads = true;
        }},
   };
-  return kAll;
+  return kSickCases;
 }
 
 std::vector<std::string> names(const NodeCondition& node) {
