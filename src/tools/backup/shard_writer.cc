@@ -82,7 +82,7 @@ Result<void> ShardWriter::write_large(const Entry& entry) {
   }
   write_whole(entry);
   auto sent = link_.flush();
-  if (sent || !(mentions(sent.error(), "connection was lost") || mentions(sent.error(), "Protocol error")))
+  if (sent || !(mentions(sent.error(), "See that server's log") || mentions(sent.error(), "Protocol error")))
     return sent;
   return Error(
       sent.error().message() +

@@ -322,7 +322,7 @@ class Writes(Restores):
 
     def test_a_partial_value_that_has_expired_is_removed_by_the_next_run(self):
         path, output = self.restore_expiring_hash("PEXPIREAT h %d", disconnects=True)
-        self.assertIn("connection was lost", output)
+        self.assertIn("See that server's log", output)
         self.assertNotIn("TLS", output)
         self.assertEqual(-1, self.target.ask("TTL", "h"))
         run_tool("--restore", self.target.address, path)
