@@ -44,8 +44,7 @@ class Download {
  private:
   Result<void> read_more() {
     const auto bytes = client_->read();
-    if (!bytes)
-      return Error("the connection was lost or timed out during the transfer. See that server's log");
+    if (!bytes) return bytes.error().within("during the transfer");
     input_ += *bytes;
     return {};
   }
