@@ -104,17 +104,11 @@ constexpr CommandSpec kReadonly{
     .acl_also = category::kConnection,
     .handler = readonly,
 };
-constexpr CommandSpec kReadwrite{
+constexpr CommandSpec kReadwrite = kReadonly.variant({
     .name = "READWRITE",
     .summary = "Ends READONLY: reads go to the owner of a slot again.",
-    .complexity = "O(1)",
-    .since = "3.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(1),
-    .flags = flag::kFast | flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
     .handler = readwrite,
-};
+});
 
 void asking(Call& call) {
   if (services_of(call).cluster == nullptr) {

@@ -327,17 +327,11 @@ constexpr CommandSpec kClusterRebalance{
     .handler = on_member<rebalance>,
 };
 
-constexpr CommandSpec kClusterDrain{
+constexpr CommandSpec kClusterDrain = kClusterRebalance.variant({
     .name = "DRAIN",
     .summary = "Moves this primary's slots to the other primaries, and removes its shard from the cluster.",
-    .complexity = "O(N) where N is the number of slots and nodes",
-    .since = "7.0.0",
-    .group = Group::kCluster,
-    .arity = at_least(2),
-    .flags = kReshardingFlags,
     .args = kDrainArgs,
-    .tips = {"nondeterministic_output"},
     .handler = on_member<drain>,
-};
+});
 
 }  // namespace skein

@@ -160,30 +160,17 @@ constexpr CommandSpec kClusterCountkeysinslot{
     .handler = on_member<countkeysinslot>,
 };
 
-constexpr CommandSpec kClusterDelslots{
+constexpr CommandSpec kClusterDelslots = kClusterAddslots.variant({
     .name = "DELSLOTS",
     .summary = "Marks slots as unassigned on this node.",
-    .complexity = "O(N) where N is the total number of hash slot arguments",
-    .since = "3.0.0",
-    .group = Group::kCluster,
-    .arity = at_least(3),
-    .flags = kEditFlags,
-    .args = kSlotsArgs,
     .handler = on_member<delslots>,
-};
+});
 
-constexpr CommandSpec kClusterDelslotsrange{
+constexpr CommandSpec kClusterDelslotsrange = kClusterAddslotsrange.variant({
     .name = "DELSLOTSRANGE",
     .summary = "Marks slot ranges as unassigned on this node.",
-    .complexity =
-        "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
-    .since = "7.0.0",
-    .group = Group::kCluster,
-    .arity = at_least(4),
-    .flags = kEditFlags,
-    .args = kRangesArgs,
     .handler = on_member<delslotsrange>,
-};
+});
 
 constexpr CommandSpec kClusterFlushslots{
     .name = "FLUSHSLOTS",

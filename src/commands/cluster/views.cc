@@ -162,17 +162,13 @@ constexpr CommandSpec kClusterInfo{
     .handler = on_member<info>,
 };
 
-constexpr CommandSpec kClusterLinks{
+constexpr CommandSpec kClusterLinks = kClusterInfo.variant({
     .name = "LINKS",
     .summary = "Lists the bus connections to and from the other nodes.",
     .complexity = "O(N) where N is the total number of Cluster nodes",
     .since = "7.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(2),
-    .flags = flag::kStale,
-    .tips = {"nondeterministic_output"},
     .handler = on_member<links>,
-};
+});
 
 constexpr CommandSpec kClusterMyid{
     .name = "MYID",
@@ -185,29 +181,19 @@ constexpr CommandSpec kClusterMyid{
     .handler = on_member<myid>,
 };
 
-constexpr CommandSpec kClusterMyshardid{
+constexpr CommandSpec kClusterMyshardid = kClusterInfo.variant({
     .name = "MYSHARDID",
     .summary = "Returns the ID that this node shares with the other nodes of its shard.",
-    .complexity = "O(1)",
     .since = "7.2.0",
-    .group = Group::kCluster,
-    .arity = exactly(2),
-    .flags = flag::kStale,
-    .tips = {"nondeterministic_output"},
     .handler = on_member<myshardid>,
-};
+});
 
-constexpr CommandSpec kClusterNodes{
+constexpr CommandSpec kClusterNodes = kClusterInfo.variant({
     .name = "NODES",
     .summary = "Shows all nodes as this one sees them.",
     .complexity = "O(N) where N is the total number of Cluster nodes",
-    .since = "3.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(2),
-    .flags = flag::kStale,
-    .tips = {"nondeterministic_output"},
     .handler = on_member<nodes>,
-};
+});
 
 constexpr CommandSpec kClusterReplicas{
     .name = "REPLICAS",
@@ -222,48 +208,32 @@ constexpr CommandSpec kClusterReplicas{
     .handler = on_member<replicas>,
 };
 
-constexpr CommandSpec kClusterShards{
+constexpr CommandSpec kClusterShards = kClusterNodes.variant({
     .name = "SHARDS",
     .summary = "Shows slots and nodes, shard by shard.",
     .complexity = "O(N) where N is the total number of cluster nodes",
     .since = "7.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(2),
-    .flags = flag::kStale,
-    .tips = {"nondeterministic_output"},
     .handler = on_member<shards>,
-};
+});
 
-constexpr CommandSpec kClusterSlaves{
+constexpr CommandSpec kClusterSlaves = kClusterReplicas.variant({
     .name = "SLAVES",
     .summary = "Lists the replicas of a primary.",
-    .complexity = "O(1)",
     .since = "3.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(3),
-    .flags = flag::kAdmin | flag::kStale,
-    .args = kNodeIdArg,
-    .tips = {"nondeterministic_output"},
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "5.0.0",
     .replaced_by = "`CLUSTER REPLICAS`",
     .handler = on_member<replicas>,
-};
+});
 
-constexpr CommandSpec kClusterSlots{
+constexpr CommandSpec kClusterSlots = kClusterNodes.variant({
     .name = "SLOTS",
     .summary = "Shows ranges of slots with their nodes.",
-    .complexity = "O(N) where N is the total number of Cluster nodes",
-    .since = "3.0.0",
-    .group = Group::kCluster,
-    .arity = exactly(2),
-    .flags = flag::kStale,
-    .tips = {"nondeterministic_output"},
     .history = kSlotsHistory,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "7.0.0",
     .replaced_by = "`CLUSTER SHARDS`",
     .handler = on_member<slots>,
-};
+});
 
 }  // namespace skein

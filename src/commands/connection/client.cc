@@ -43,17 +43,12 @@ void client_getname(Call& call) {
   }
 }
 
-constexpr CommandSpec kClientGetname{
+constexpr CommandSpec kClientGetname = kClientId.variant({
     .name = "GETNAME",
     .summary = "Returns the name of this connection.",
-    .complexity = "O(1)",
     .since = "2.6.9",
-    .group = Group::kConnection,
-    .arity = exactly(2),
-    .flags = flag::kNoScript | flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
     .handler = client_getname,
-};
+});
 
 void client_setname(Call& call) {
   if (!is_client_name(call.arg(2))) {
@@ -440,17 +435,7 @@ constexpr CommandSpec kClientUnblock{
     .handler = client_unblock,
 };
 
-constexpr CommandSpec kClientHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kConnection,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
-    .handler = reply_help,
-};
+constexpr CommandSpec kClientHelp = help_spec("5.0.0", Group::kConnection, category::kConnection);
 
 constexpr const CommandSpec* kSubcommands[] = {
     &kClientCaching,  &kClientCapa,         &kClientGetname, &kClientGetredir, &kClientHelp,

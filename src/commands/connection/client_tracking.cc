@@ -245,16 +245,11 @@ constexpr CommandSpec kClientGetredir{
     .acl_also = category::kConnection,
     .handler = client_getredir,
 };
-constexpr CommandSpec kClientTrackinginfo{
+constexpr CommandSpec kClientTrackinginfo = kClientGetredir.variant({
     .name = "TRACKINGINFO",
     .summary = "Reports how keys are tracked for this connection.",
-    .complexity = "O(1)",
     .since = "6.2.0",
-    .group = Group::kConnection,
-    .arity = exactly(2),
-    .flags = kTrackingFlags,
-    .acl_also = category::kConnection,
     .handler = client_trackinginfo,
-};
+});
 
 }  // namespace skein

@@ -166,19 +166,11 @@ void geohash(Call& call) {
   });
 }
 
-constexpr CommandSpec kGeohash{
+constexpr CommandSpec kGeohash = kGeopos.variant({
     .name = "GEOHASH",
     .summary = "Returns the geohashes of locations.",
-    .complexity = "O(1) for each place",
-    .since = "3.2.0",
-    .group = Group::kGeo,
-    .arity = at_least(2),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kGeo,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kGeoposArgs,
     .handler = geohash,
-};
+});
 
 void geodist(Call& call) {
   const auto unit = call.size() == 5 ? read_distance_unit(call, 4) : std::optional<double>(1);

@@ -45,20 +45,11 @@ void hkeys(Call& call) {
   hash.each([&](std::string_view field, std::string_view) { call.reply.bulk(field); });
 }
 
-constexpr CommandSpec kHkeys{
+constexpr CommandSpec kHkeys = kHgetall.variant({
     .name = "HKEYS",
     .summary = "Returns the names of all fields of a hash.",
-    .complexity = "O(N), N being the size of the hash",
-    .since = "2.0.0",
-    .group = Group::kHash,
-    .arity = exactly(2),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output_order"},
     .handler = hkeys,
-};
+});
 
 void hvals(Call& call) {
   const Entry* entry = read_hash(call, [&] { call.reply.array(0); });
@@ -68,20 +59,11 @@ void hvals(Call& call) {
   hash.each([&](std::string_view, std::string_view value) { call.reply.bulk(value); });
 }
 
-constexpr CommandSpec kHvals{
+constexpr CommandSpec kHvals = kHgetall.variant({
     .name = "HVALS",
     .summary = "Returns the values of all fields of a hash.",
-    .complexity = "O(N), N being the size of the hash",
-    .since = "2.0.0",
-    .group = Group::kHash,
-    .arity = exactly(2),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output_order"},
     .handler = hvals,
-};
+});
 
 void hscan(Call& call) {
   scan_collection<HashView>(call, ValueType::kHash,

@@ -102,19 +102,12 @@ void hstrlen(Call& call) {
   });
 }
 
-constexpr CommandSpec kHstrlen{
+constexpr CommandSpec kHstrlen = kHexists.variant({
     .name = "HSTRLEN",
     .summary = "Returns how long the value of a hash's field is.",
-    .complexity = "O(1)",
     .since = "3.2.0",
-    .group = Group::kHash,
-    .arity = exactly(3),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadOnly)},
-    .args = kHgetArgs,
     .handler = hstrlen,
-};
+});
 
 void hlen(Call& call) {
   reply_count(call, [](const HashView& hash) { return hash.size(); });

@@ -82,19 +82,13 @@ void hincrbyfloat(Call& call) {
 }
 
 constexpr ArgSpec kHincrbyfloatArgs[] = {key_arg(), text_arg("field"), double_arg("increment")};
-constexpr CommandSpec kHincrbyfloat{
+constexpr CommandSpec kHincrbyfloat = kHincrby.variant({
     .name = "HINCRBYFLOAT",
     .summary = "Adds a floating-point number to the number that a hash's field holds.",
-    .complexity = "O(1)",
     .since = "2.6.0",
-    .group = Group::kHash,
-    .arity = exactly(4),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
     .args = kHincrbyfloatArgs,
     .handler = hincrbyfloat,
-};
+});
 
 }  // namespace
 

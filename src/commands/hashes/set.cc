@@ -47,22 +47,14 @@ constexpr CommandSpec kHset{
     .handler = hset,
 };
 
-constexpr CommandSpec kHmset{
+constexpr CommandSpec kHmset = kHset.variant({
     .name = "HMSET",
     .summary = "Sets fields of a hash.",
-    .complexity = "O(N), N being the number of fields given",
-    .since = "2.0.0",
-    .group = Group::kHash,
-    .arity = at_least(4),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kHash,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
-    .args = kHsetArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "4.0.0",
     .replaced_by = "`HSET` with several fields",
     .handler = hmset,
-};
+});
 
 void hsetnx(Call& call) {
   bool is_new = false;

@@ -98,19 +98,13 @@ void command_docs(Call& call) {
 
 constexpr ArgSpec kCommandDocsArgs[] = {
     {.name = "command-name", .flags = arg_flag::kOptional | arg_flag::kMultiple}};
-constexpr CommandSpec kCommandDocs{
+constexpr CommandSpec kCommandDocs = kCommandInfo.variant({
     .name = "DOCS",
     .summary = "Returns the documentation of commands.",
-    .complexity = "O(N), N being the commands looked up",
     .since = "7.0.0",
-    .group = Group::kServer,
-    .arity = at_least(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
     .args = kCommandDocsArgs,
-    .tips = {"nondeterministic_output_order"},
     .handler = command_docs,
-};
+});
 
 // Chooses the names that COMMAND LIST returns.
 struct NameFilter {
@@ -269,29 +263,14 @@ void command_getkeysandflags(Call& call) {
   }
 }
 
-constexpr CommandSpec kCommandGetkeysandflags{
+constexpr CommandSpec kCommandGetkeysandflags = kCommandGetkeys.variant({
     .name = "GETKEYSANDFLAGS",
     .summary = "Returns a command's keys and how it accesses each.",
-    .complexity = "O(N), N being the call's arguments",
     .since = "7.0.0",
-    .group = Group::kServer,
-    .arity = at_least(4),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
     .handler = command_getkeysandflags,
-};
+});
 
-constexpr CommandSpec kCommandHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kConnection,
-    .handler = reply_help,
-};
+constexpr CommandSpec kCommandHelp = help_spec("5.0.0", Group::kServer, category::kConnection);
 
 constexpr const CommandSpec* kSubcommands[] = {&kCommandCount,   &kCommandDocs,
                                                &kCommandGetkeys, &kCommandGetkeysandflags,

@@ -92,50 +92,32 @@ constexpr CommandSpec kExpire{
     .handler = expire,
 };
 
-constexpr CommandSpec kPexpire{
+constexpr CommandSpec kPexpire = kExpire.variant({
     .name = "PEXPIRE",
     .summary = "Sets a key to expire after a number of milliseconds.",
-    .complexity = "O(1)",
     .since = "2.6.0",
-    .group = Group::kGeneric,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
     .args = kPexpireArgs,
     .history = kConditionsCame,
     .handler = pexpire,
-};
+});
 
-constexpr CommandSpec kExpireat{
+constexpr CommandSpec kExpireat = kExpire.variant({
     .name = "EXPIREAT",
     .summary = "Sets a key to expire at a Unix time in seconds.",
-    .complexity = "O(1)",
     .since = "1.2.0",
-    .group = Group::kGeneric,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
     .args = kExpireatArgs,
     .history = kConditionsCame,
     .handler = expireat,
-};
+});
 
-constexpr CommandSpec kPexpireat{
+constexpr CommandSpec kPexpireat = kExpire.variant({
     .name = "PEXPIREAT",
     .summary = "Sets a key to expire at a Unix time in milliseconds.",
-    .complexity = "O(1)",
     .since = "2.6.0",
-    .group = Group::kGeneric,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kUpdate)},
     .args = kPexpireatArgs,
     .history = kConditionsCame,
     .handler = pexpireat,
-};
+});
 
 void persist(Call& call) {
   const KeyRef key = call.key(1);
@@ -194,21 +176,13 @@ constexpr CommandSpec kTtl{
     .handler = ttl,
 };
 
-constexpr CommandSpec kPttl{
+constexpr CommandSpec kPttl = kTtl.variant({
     .name = "PTTL",
     .summary = "Returns how many milliseconds a key has left.",
-    .complexity = "O(1)",
     .since = "2.6.0",
-    .group = Group::kGeneric,
-    .arity = exactly(2),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output"},
     .history = kMissingKeyIsTold,
     .handler = pttl,
-};
+});
 
 constexpr CommandSpec kExpiretime{
     .name = "EXPIRETIME",
@@ -224,19 +198,11 @@ constexpr CommandSpec kExpiretime{
     .handler = expiretime,
 };
 
-constexpr CommandSpec kPexpiretime{
+constexpr CommandSpec kPexpiretime = kExpiretime.variant({
     .name = "PEXPIRETIME",
     .summary = "Returns the Unix time in milliseconds at which a key expires.",
-    .complexity = "O(1)",
-    .since = "7.0.0",
-    .group = Group::kGeneric,
-    .arity = exactly(2),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kKeyOnly,
     .handler = pexpiretime,
-};
+});
 
 }  // namespace
 

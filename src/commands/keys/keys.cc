@@ -84,20 +84,12 @@ void touch(Call& call) {
   count_keys(call, [](Database& db, const KeyRef& key) { return db.find(key, Use::kRead) != nullptr; });
 }
 
-constexpr CommandSpec kTouch{
+constexpr CommandSpec kTouch = kExists.variant({
     .name = "TOUCH",
     .summary = "Marks keys as used just now; returns how many of them exist.",
-    .complexity = "O(N), N being the number of keys",
     .since = "3.2.1",
-    .group = Group::kGeneric,
-    .arity = at_least(2),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kKeyspace,
-    .keys = {keys_from(1, -1, 1, key_use::kReadOnly)},
-    .args = kManyKeys,
-    .tips = kSummedOverShards,
     .handler = touch,
-};
+});
 
 void type(Call& call) {
   const Entry* entry = call.db().find(call.key(1), Use::kInspect);

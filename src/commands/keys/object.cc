@@ -63,62 +63,26 @@ constexpr CommandSpec kEncoding{
     .handler = object_encoding,
 };
 
-constexpr CommandSpec kFreq{
+constexpr CommandSpec kFreq = kEncoding.variant({
     .name = "FREQ",
     .summary = "Reports how often a key is used, on a logarithmic scale.",
-    .complexity = "O(1)",
     .since = "4.0.0",
-    .group = Group::kGeneric,
-    .arity = exactly(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(2, key_use::kReadOnly)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output"},
     .handler = object_freq,
-};
+});
 
-constexpr CommandSpec kHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "6.2.0",
-    .group = Group::kGeneric,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kKeyspace,
-    .handler = reply_help,
-};
+constexpr CommandSpec kHelp = help_spec("6.2.0", Group::kGeneric, category::kKeyspace);
 
-constexpr CommandSpec kIdletime{
+constexpr CommandSpec kIdletime = kEncoding.variant({
     .name = "IDLETIME",
     .summary = "Returns the seconds since a key was last accessed.",
-    .complexity = "O(1)",
-    .since = "2.2.3",
-    .group = Group::kGeneric,
-    .arity = exactly(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(2, key_use::kReadOnly)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output"},
     .handler = object_idletime,
-};
+});
 
-constexpr CommandSpec kRefcount{
+constexpr CommandSpec kRefcount = kEncoding.variant({
     .name = "REFCOUNT",
     .summary = "Reports how many references there are to a key's value.",
-    .complexity = "O(1)",
-    .since = "2.2.3",
-    .group = Group::kGeneric,
-    .arity = exactly(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kKeyspace,
-    .keys = {key_at(2, key_use::kReadOnly)},
-    .args = kKeyOnly,
-    .tips = {"nondeterministic_output"},
     .handler = object_refcount,
-};
+});
 
 constexpr const CommandSpec* kObjectSubcommands[] = {&kEncoding, &kFreq, &kHelp, &kIdletime, &kRefcount};
 constexpr CommandSpec kObject{

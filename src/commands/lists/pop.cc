@@ -66,20 +66,12 @@ constexpr CommandSpec kLpop{
 
 void rpop(Call& call) { list_pop(call, ListEnd::kTail); }
 
-constexpr CommandSpec kRpop{
+constexpr CommandSpec kRpop = kLpop.variant({
     .name = "RPOP",
     .summary = "Removes the last elements of a list and returns them.",
-    .complexity = "O(N), N being the number of elements removed",
-    .since = "1.0.0",
-    .group = Group::kList,
-    .arity = at_least(2),
-    .flags = flag::kWrite | flag::kFast,
-    .acl_also = category::kList,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-    .args = kLpopArgs,
     .history = kLpopHistory,
     .handler = rpop,
-};
+});
 
 std::string_view list_pop_name(ListEnd end) { return end == ListEnd::kHead ? "LPOP" : "RPOP"; }
 
@@ -121,20 +113,12 @@ constexpr CommandSpec kBlpop{
 
 void brpop(Call& call) { blocking_list_pop(call, ListEnd::kTail); }
 
-constexpr CommandSpec kBrpop{
+constexpr CommandSpec kBrpop = kBlpop.variant({
     .name = "BRPOP",
     .summary = "Removes the last element of the first non-empty list; blocks if all are empty.",
-    .complexity = "O(N), N being the number of keys",
-    .since = "2.0.0",
-    .group = Group::kList,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kBlocking,
-    .acl_also = category::kList,
-    .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-    .args = kBlpopArgs,
     .history = kBlpopHistory,
     .handler = brpop,
-};
+});
 
 // Pops from the first non-empty list for LMPOP or BLMPOP. Returns false without replying if all lists are
 // empty.

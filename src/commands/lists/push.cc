@@ -41,55 +41,32 @@ constexpr CommandSpec kLpush{
 
 void rpush(Call& call) { list_push(call, ListEnd::kTail, true); }
 
-constexpr CommandSpec kRpush{
+constexpr CommandSpec kRpush = kLpush.variant({
     .name = "RPUSH",
     .summary = "Inserts elements at the tail of a list.",
-    .complexity = "O(N), N being the number of elements given",
-    .since = "1.0.0",
-    .group = Group::kList,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kList,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
-    .args = kLpushArgs,
     .history = kLpushHistory,
     .handler = rpush,
-};
+});
 
 void lpushx(Call& call) { list_push(call, ListEnd::kHead, false); }
 
 constexpr HistoryEntry kLpushxHistory[] = {{"4.0.0", "Takes several elements."}};
-constexpr CommandSpec kLpushx{
+constexpr CommandSpec kLpushx = kLpush.variant({
     .name = "LPUSHX",
     .summary = "Inserts elements at the head of an existing list.",
-    .complexity = "O(N), N being the number of elements given",
     .since = "2.2.0",
-    .group = Group::kList,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kList,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
-    .args = kLpushArgs,
     .history = kLpushxHistory,
     .handler = lpushx,
-};
+});
 
 void rpushx(Call& call) { list_push(call, ListEnd::kTail, false); }
 
-constexpr CommandSpec kRpushx{
+constexpr CommandSpec kRpushx = kLpushx.variant({
     .name = "RPUSHX",
     .summary = "Inserts elements at the tail of an existing list.",
-    .complexity = "O(N), N being the number of elements given",
-    .since = "2.2.0",
-    .group = Group::kList,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kList,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kInsert)},
-    .args = kLpushArgs,
     .history = kLpushxHistory,
     .handler = rpushx,
-};
+});
 
 // Returns the index of the first element equal to `text`, or the list's length if there is none.
 std::size_t find_element(const ListView& list, std::string_view text) {

@@ -59,17 +59,13 @@ constexpr CommandSpec kChannelsSpec{
     .args = kPatternArgs,
     .handler = pubsub_channels,
 };
-constexpr CommandSpec kShardChannelsSpec{
+constexpr CommandSpec kShardChannelsSpec = kChannelsSpec.variant({
     .name = "SHARDCHANNELS",
     .summary = "Lists the shard channels that have subscribers.",
     .complexity = "O(N), N being the shard channels",
     .since = "7.0.0",
-    .group = Group::kPubsub,
-    .arity = at_least(2),
-    .flags = kPubsubFlags,
-    .args = kPatternArgs,
     .handler = pubsub_shardchannels,
-};
+});
 constexpr CommandSpec kNumsub{
     .name = "NUMSUB",
     .summary = "Counts each channel's subscribers, excluding pattern subscriptions.",
@@ -81,17 +77,13 @@ constexpr CommandSpec kNumsub{
     .args = kChannelArgs,
     .handler = pubsub_numsub,
 };
-constexpr CommandSpec kShardnumsub{
+constexpr CommandSpec kShardnumsub = kNumsub.variant({
     .name = "SHARDNUMSUB",
     .summary = "Counts each shard channel's subscribers.",
-    .complexity = "O(N), N being the channels named",
     .since = "7.0.0",
-    .group = Group::kPubsub,
-    .arity = at_least(2),
-    .flags = kPubsubFlags,
     .args = kShardChannelArgs,
     .handler = pubsub_shardnumsub,
-};
+});
 constexpr CommandSpec kNumpat{
     .name = "NUMPAT",
     .summary = "Counts the patterns that have subscribers.",
@@ -102,16 +94,7 @@ constexpr CommandSpec kNumpat{
     .flags = kPubsubFlags,
     .handler = pubsub_numpat,
 };
-constexpr CommandSpec kPubsubHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "6.2.0",
-    .group = Group::kPubsub,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kPubsubHelp = help_spec("6.2.0", Group::kPubsub);
 
 constexpr const CommandSpec* kPubsubSubcommands[] = {&kChannelsSpec, &kPubsubHelp,        &kNumpat,
                                                      &kNumsub,       &kShardChannelsSpec, &kShardnumsub};

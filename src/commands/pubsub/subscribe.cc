@@ -171,18 +171,13 @@ constexpr CommandSpec kUnsubscribe{
     .args = kSomeChannels,
     .handler = unsubscribe,
 };
-constexpr CommandSpec kPunsubscribe{
+constexpr CommandSpec kPunsubscribe = kUnsubscribe.variant({
     .name = "PUNSUBSCRIBE",
     .summary = "Unsubscribes from the given patterns, or from all.",
     .complexity = "O(N), N being the patterns left",
-    .since = "2.0.0",
-    .group = Group::kPubsub,
-    .arity = at_least(1),
-    .flags = kSubscribeFlags,
-    .traits = kSubscribeTraits,
     .args = kSomePatterns,
     .handler = punsubscribe,
-};
+});
 constexpr CommandSpec kSunsubscribe{
     .name = "SUNSUBSCRIBE",
     .summary = "Unsubscribes from the given shard channels, or from all.",

@@ -91,20 +91,15 @@ constexpr CommandSpec kReplicaof{
     .handler = replicaof,
 };
 
-constexpr CommandSpec kSlaveof{
+constexpr CommandSpec kSlaveof = kReplicaof.variant({
     .name = "SLAVEOF",
     .summary = "Older alias of REPLICAOF.",
-    .complexity = "O(1)",
     .since = "1.0.0",
-    .group = Group::kServer,
-    .arity = exactly(3),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kStale | flag::kNoAsyncLoading,
-    .args = kReplicaofArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "5.0.0",
     .replaced_by = "`REPLICAOF`",
     .handler = replicaof,
-};
+});
 
 }  // namespace
 

@@ -238,16 +238,7 @@ constexpr CommandSpec kHotkeysStart =
                        kHotkeysStartArgs);
 constexpr CommandSpec kHotkeysStop =
     hotkeys_subcommand("STOP", "Stops tracking, and keeps the results.", hotkeys_stop);
-constexpr CommandSpec kHotkeysHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "8.6.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kHotkeysHelp = help_spec("8.6.0", Group::kServer);
 constexpr const CommandSpec* kHotkeysSubcommands[] = {&kHotkeysGet, &kHotkeysHelp, &kHotkeysReset,
                                                       &kHotkeysStart, &kHotkeysStop};
 

@@ -106,18 +106,12 @@ void latency_graph(Call& call) {
 }
 
 constexpr ArgSpec kLatencyGraphArgs[] = {{.name = "event"}};
-constexpr CommandSpec kLatencyGraph{
+constexpr CommandSpec kLatencyGraph = kLatencyHistory.variant({
     .name = "GRAPH",
     .summary = "Draws the latency samples of an event.",
-    .complexity = "O(1)",
-    .since = "2.8.13",
-    .group = Group::kServer,
-    .arity = exactly(3),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
     .args = kLatencyGraphArgs,
-    .tips = {"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"},
     .handler = latency_graph,
-};
+});
 
 void latency_doctor(Call& call) {
   const LatencyEvents& events = services_of(call).stats.events;
@@ -144,17 +138,11 @@ void latency_doctor(Call& call) {
   call.reply.verbatim("txt", report);
 }
 
-constexpr CommandSpec kLatencyDoctor{
+constexpr CommandSpec kLatencyDoctor = kLatencyLatest.variant({
     .name = "DOCTOR",
     .summary = "Analyzes the recorded latency samples.",
-    .complexity = "O(1)",
-    .since = "2.8.13",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
-    .tips = {"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"},
     .handler = latency_doctor,
-};
+});
 
 // How many events had samples to forget.
 void latency_reset(Call& call) {
@@ -255,16 +243,7 @@ constexpr CommandSpec kLatencyHistogram{
     .handler = latency_histogram,
 };
 
-constexpr CommandSpec kLatencyHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "2.8.13",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kLatencyHelp = help_spec("2.8.13", Group::kServer);
 
 constexpr const CommandSpec* kLatencySubcommands[] = {&kLatencyDoctor,    &kLatencyGraph,   &kLatencyHelp,
                                                       &kLatencyHistogram, &kLatencyHistory, &kLatencyLatest,

@@ -178,16 +178,11 @@ void memory_stats(Call& call) {
   reply.integer(difference(facts.resident, used));
 }
 
-constexpr CommandSpec kMemoryStats{
+constexpr CommandSpec kMemoryStats = kMemoryDoctor.variant({
     .name = "STATS",
     .summary = "Returns a breakdown of memory usage.",
-    .complexity = "O(1)",
-    .since = "4.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .tips = {"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
     .handler = memory_stats,
-};
+});
 
 void memory_purge(Call& call) {
   give_back_unused_memory();
@@ -207,27 +202,14 @@ constexpr CommandSpec kMemoryPurge{
 
 void memory_malloc_stats(Call& call) { call.reply.verbatim("txt", allocator_report()); }
 
-constexpr CommandSpec kMemoryMallocStats{
+constexpr CommandSpec kMemoryMallocStats = kMemoryDoctor.variant({
     .name = "MALLOC-STATS",
     .summary = "Returns the allocator's own report.",
     .complexity = "Depends on the allocator",
-    .since = "4.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .tips = {"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
     .handler = memory_malloc_stats,
-};
+});
 
-constexpr CommandSpec kMemoryHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "4.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kMemoryHelp = help_spec("4.0.0", Group::kServer);
 
 constexpr const CommandSpec* kMemorySubcommands[] = {&kMemoryDoctor, &kMemoryHelp,  &kMemoryMallocStats,
                                                      &kMemoryPurge,  &kMemoryStats, &kMemoryUsage};

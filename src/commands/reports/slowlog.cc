@@ -96,16 +96,7 @@ constexpr CommandSpec kSlowlogReset{
     .handler = slowlog_reset,
 };
 
-constexpr CommandSpec kSlowlogHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "6.2.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kSlowlogHelp = help_spec("6.2.0", Group::kServer);
 
 constexpr const CommandSpec* kSlowlogSubcommands[] = {&kSlowlogGet, &kSlowlogHelp, &kSlowlogLen,
                                                       &kSlowlogReset};

@@ -85,17 +85,7 @@ constexpr CommandSpec kScriptFlush{
     .handler = script_flush,
 };
 
-constexpr CommandSpec kScriptHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kScripting,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kScripting,
-    .handler = reply_help,
-};
+constexpr CommandSpec kScriptHelp = help_spec("5.0.0", Group::kScripting, category::kScripting);
 
 constexpr CommandSpec kScriptKill{
     .name = "KILL",

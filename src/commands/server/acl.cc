@@ -106,16 +106,11 @@ void acl_users(Call& call) {
   for (const auto& [name, user] : users) call.reply.bulk(name);
 }
 
-constexpr CommandSpec kAclUsers{
+constexpr CommandSpec kAclUsers = kAclList.variant({
     .name = "USERS",
     .summary = "Lists the names of all users.",
-    .complexity = "O(N), N being the users",
-    .since = "6.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
     .handler = acl_users,
-};
+});
 
 void write_pair(ReplyWriter& reply, std::string_view name, std::string_view value) {
   reply.bulk(name);
@@ -279,16 +274,7 @@ constexpr CommandSpec kAclLog{
     .handler = acl_log,
 };
 
-constexpr CommandSpec kAclHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "6.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kAclHelp = help_spec("6.0.0", Group::kServer);
 
 constexpr const CommandSpec* kAclSubcommands[] = {&kAclCat,     &kAclDeluser, &kAclDryrun,  &kAclGenpass,
                                                   &kAclGetuser, &kAclHelp,    &kAclList,    &kAclLoad,

@@ -153,15 +153,10 @@ constexpr CommandSpec kAclLoad{
     .handler = acl_load,
 };
 
-constexpr CommandSpec kAclSave{
+constexpr CommandSpec kAclSave = kAclLoad.variant({
     .name = "SAVE",
     .summary = "Writes all users to the ACL file.",
-    .complexity = "O(N), N being the users",
-    .since = "6.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = kChangeFlags,
     .handler = acl_save,
-};
+});
 
 }  // namespace skein

@@ -155,16 +155,13 @@ void config_reload(Call& call) {
   disconnect_revoked_clients(call);
 }
 
-constexpr CommandSpec kConfigReload{
+constexpr CommandSpec kConfigReload = kConfigRewrite.variant({
     .name = "RELOAD",
     .summary = "Applies the lines that have changed in the configuration and ACL files, all or none.",
     .complexity = "O(N), N being the lines and the connections",
     .since = "7.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
     .handler = config_reload,
-};
+});
 
 void config_resetstat(Call& call) {
   KeyspaceContext& context = call.keyspace.context();
@@ -187,16 +184,7 @@ constexpr CommandSpec kConfigResetstat{
     .handler = config_resetstat,
 };
 
-constexpr CommandSpec kConfigHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kConfigHelp = help_spec("5.0.0", Group::kServer);
 
 constexpr const CommandSpec* kConfigSubcommands[] = {&kConfigGet,       &kConfigHelp,    &kConfigReload,
                                                      &kConfigResetstat, &kConfigRewrite, &kConfigSet};

@@ -58,17 +58,13 @@ constexpr ArgSpec kModuleLoadexArgs2[] = {
         .name = "configs", .type = ArgType::kBlock, .token = "CONFIG", .arguments = kModuleLoadexConfigs})),
     optional(multiple(
         ArgSpec{.name = "args", .type = ArgType::kBlock, .token = "ARGS", .arguments = kModuleLoadexArgs}))};
-constexpr CommandSpec kModuleLoadex{
+constexpr CommandSpec kModuleLoadex = kModuleLoad.variant({
     .name = "LOADEX",
     .summary = "Loads a module with configuration of its own.",
-    .complexity = "O(1)",
     .since = "7.0.0",
-    .group = Group::kServer,
-    .arity = at_least(3),
-    .flags = flag::kAdmin | flag::kNoScript | flag::kNoAsyncLoading,
     .args = kModuleLoadexArgs2,
     .handler = module_load,
-};
+});
 
 void module_unload(Call& call) {
   if (may_load(call)) call.reply.error("ERR Error unloading module: no such module with that name");
@@ -87,16 +83,7 @@ constexpr CommandSpec kModuleUnload{
     .handler = module_unload,
 };
 
-constexpr CommandSpec kModuleHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kServer,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .handler = reply_help,
-};
+constexpr CommandSpec kModuleHelp = help_spec("5.0.0", Group::kServer);
 
 constexpr const CommandSpec* kModuleSubcommands[] = {&kModuleHelp, &kModuleList, &kModuleLoad, &kModuleLoadex,
                                                      &kModuleUnload};

@@ -78,31 +78,12 @@ constexpr CommandSpec kFlushall{
 
 void flushdb(Call& call) { flush(call, call.session.db); }
 
-constexpr ArgSpec kFlushdbArgsAsync[] = {
-    {.name = "async", .type = ArgType::kPureToken, .token = "ASYNC", .since = "4.0.0"},
-    {.name = "sync", .type = ArgType::kPureToken, .token = "SYNC", .since = "6.2.0"},
-};
-constexpr ArgSpec kFlushdbArgs[] = {
-    {.name = "async", .type = ArgType::kOneOf, .flags = arg_flag::kOptional, .arguments = kFlushdbArgsAsync},
-};
-constexpr HistoryEntry kFlushdbHistory[] = {
-    {"4.0.0", "The mode ASYNC."},
-    {"6.2.0", "The mode SYNC."},
-};
-constexpr CommandSpec kFlushdb{
+constexpr CommandSpec kFlushdb = kFlushall.variant({
     .name = "FLUSHDB",
     .summary = "Removes all keys of the database.",
-    .complexity = "O(N), N being the keys",
-    .since = "1.0.0",
-    .group = Group::kServer,
-    .arity = at_least(1),
-    .flags = flag::kWrite,
-    .acl_also = category::kKeyspace | category::kDangerous,
-    .args = kFlushdbArgs,
-    .tips = {"request_policy:all_shards", "response_policy:all_succeeded"},
-    .history = kFlushdbHistory,
+    .history = kFlushallHistory,
     .handler = flushdb,
-};
+});
 
 void time(Call& call) {
   constexpr std::int64_t kMicros = 1'000'000;

@@ -248,20 +248,12 @@ constexpr CommandSpec kSinterstore{
 
 void sunion(Call& call) { reply_set_result(call, SetOperation::kUnion); }
 
-constexpr CommandSpec kSunion{
+constexpr CommandSpec kSunion = kSinter.variant({
     .name = "SUNION",
     .summary = "Returns the members of several sets, each once.",
     .complexity = "O(N), N being the sum of the sets' sizes",
-    .since = "1.0.0",
-    .group = Group::kSet,
-    .arity = at_least(2),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSet,
-    .keys = {keys_from(1, -1, 1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kSinterArgs,
-    .tips = {"nondeterministic_output_order"},
     .handler = sunion,
-};
+});
 
 void sunionstore(Call& call) { store_set_result(call, SetOperation::kUnion, KeyEvent::kSunionstore); }
 
@@ -282,37 +274,19 @@ constexpr CommandSpec kSunionstore{
 
 void sdiff(Call& call) { reply_set_result(call, SetOperation::kDiff); }
 
-constexpr CommandSpec kSdiff{
+constexpr CommandSpec kSdiff = kSunion.variant({
     .name = "SDIFF",
     .summary = "Returns the members of the first set that none of the others has.",
-    .complexity = "O(N), N being the sum of the sets' sizes",
-    .since = "1.0.0",
-    .group = Group::kSet,
-    .arity = at_least(2),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSet,
-    .keys = {keys_from(1, -1, 1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kSinterArgs,
-    .tips = {"nondeterministic_output_order"},
     .handler = sdiff,
-};
+});
 
 void sdiffstore(Call& call) { store_set_result(call, SetOperation::kDiff, KeyEvent::kSdiffstore); }
 
-constexpr CommandSpec kSdiffstore{
+constexpr CommandSpec kSdiffstore = kSunionstore.variant({
     .name = "SDIFFSTORE",
     .summary = "Stores the members of the first set that none of the others has as a set.",
-    .complexity = "O(N), N being the sum of the sets' sizes",
-    .since = "1.0.0",
-    .group = Group::kSet,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kDenyOom,
-    .acl_also = category::kSet,
-    .keys = {key_at(1, key_use::kOverwrite | key_use::kUpdate),
-             keys_from(2, -1, 1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kSinterstoreArgs,
     .handler = sdiffstore,
-};
+});
 
 // Parses SINTERCARD's LIMIT option, and returns SIZE_MAX for no limit. Replies with an error and returns
 // nullopt if it is invalid.

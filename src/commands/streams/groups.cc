@@ -247,17 +247,7 @@ constexpr CommandSpec kXgroupDelconsumer{
     .handler = xgroup_delconsumer,
 };
 
-constexpr CommandSpec kXgroupHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kStream,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kStream,
-    .handler = reply_help,
-};
+constexpr CommandSpec kXgroupHelp = help_spec("5.0.0", Group::kStream, category::kStream);
 
 constexpr const CommandSpec* kXgroupSubcommands[] = {&kXgroupCreate,      &kXgroupCreateconsumer,
                                                      &kXgroupDelconsumer, &kXgroupDestroy,

@@ -229,17 +229,7 @@ constexpr CommandSpec kXinfoStream{
     .handler = xinfo_stream,
 };
 
-constexpr CommandSpec kXinfoHelp{
-    .name = "HELP",
-    .summary = "Lists the subcommands.",
-    .complexity = "O(1)",
-    .since = "5.0.0",
-    .group = Group::kStream,
-    .arity = exactly(2),
-    .flags = flag::kLoading | flag::kStale,
-    .acl_also = category::kStream,
-    .handler = reply_help,
-};
+constexpr CommandSpec kXinfoHelp = help_spec("5.0.0", Group::kStream, category::kStream);
 
 constexpr const CommandSpec* kXinfoSubcommands[] = {&kXinfoConsumers, &kXinfoGroups, &kXinfoHelp,
                                                     &kXinfoStream};

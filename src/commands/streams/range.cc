@@ -85,20 +85,13 @@ void xrevrange(Call& call) { stream_range(call, true); }
 
 constexpr ArgSpec kXrevrangeArgs[] = {key_arg(), text_arg("end"), text_arg("start"),
                                       optional(int_arg("count", "COUNT"))};
-constexpr CommandSpec kXrevrange{
+constexpr CommandSpec kXrevrange = kXrange.variant({
     .name = "XREVRANGE",
     .summary = "Returns the entries of a stream between two ids, the newest first.",
-    .complexity = "O(N), N being the number of entries returned",
-    .since = "5.0.0",
-    .group = Group::kStream,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kStream,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kXrevrangeArgs,
     .history = kXrangeHistory,
     .handler = xrevrange,
-};
+});
 
 void xlen(Call& call) {
   const Entry* entry = read_typed(call, call.key(1), ValueType::kStream, [&] { call.reply.integer(0); });

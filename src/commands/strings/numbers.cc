@@ -75,19 +75,11 @@ constexpr CommandSpec kIncr{
     .handler = incr,
 };
 
-constexpr CommandSpec kDecr{
+constexpr CommandSpec kDecr = kIncr.variant({
     .name = "DECR",
     .summary = "Subtracts one from the number stored at a key.",
-    .complexity = "O(1)",
-    .since = "1.0.0",
-    .group = Group::kString,
-    .arity = exactly(2),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kString,
-    .keys = {key_at(1, kChangesNumber)},
-    .args = kKeyOnly,
     .handler = decr,
-};
+});
 
 constexpr ArgSpec kIncrbyArgs[] = {key_arg(), int_arg("increment")};
 constexpr CommandSpec kIncrby{
@@ -105,19 +97,12 @@ constexpr CommandSpec kIncrby{
 };
 
 constexpr ArgSpec kDecrbyArgs[] = {key_arg(), int_arg("decrement")};
-constexpr CommandSpec kDecrby{
+constexpr CommandSpec kDecrby = kIncrby.variant({
     .name = "DECRBY",
     .summary = "Subtracts an integer from the number stored at a key.",
-    .complexity = "O(1)",
-    .since = "1.0.0",
-    .group = Group::kString,
-    .arity = exactly(3),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kString,
-    .keys = {key_at(1, kChangesNumber)},
     .args = kDecrbyArgs,
     .handler = decrby,
-};
+});
 
 // The sum is stored as text, and replicas get the sum: floating point differs between machines.
 void incrbyfloat(Call& call) {
@@ -146,19 +131,13 @@ void incrbyfloat(Call& call) {
 }
 
 constexpr ArgSpec kIncrbyfloatArgs[] = {key_arg(), {.name = "increment", .type = ArgType::kDouble}};
-constexpr CommandSpec kIncrbyfloat{
+constexpr CommandSpec kIncrbyfloat = kIncrby.variant({
     .name = "INCRBYFLOAT",
     .summary = "Adds a floating-point number to the number stored at a key.",
-    .complexity = "O(1)",
     .since = "2.6.0",
-    .group = Group::kString,
-    .arity = exactly(3),
-    .flags = flag::kWrite | flag::kDenyOom | flag::kFast,
-    .acl_also = category::kString,
-    .keys = {key_at(1, kChangesNumber)},
     .args = kIncrbyfloatArgs,
     .handler = incrbyfloat,
-};
+});
 
 }  // namespace
 

@@ -118,22 +118,15 @@ constexpr CommandSpec kGetrange{
     .handler = getrange,
 };
 
-constexpr CommandSpec kSubstr{
+constexpr CommandSpec kSubstr = kGetrange.variant({
     .name = "SUBSTR",
     .summary = "Returns the part of a string between two offsets.",
-    .complexity = "O(N), N being the length of the part returned",
     .since = "1.0.0",
-    .group = Group::kString,
-    .arity = exactly(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kString,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kGetrangeArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "2.0.0",
     .replaced_by = "`GETRANGE`",
     .handler = getrange,
-};
+});
 
 void setrange(Call& call) {
   const auto offset = call.integer(2);

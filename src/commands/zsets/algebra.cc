@@ -351,79 +351,46 @@ constexpr CommandSpec kZunionstore{
 
 void zinter(Call& call) { reply_zset_result(call, ZsetOperation::kInter); }
 
-constexpr CommandSpec kZinter{
+constexpr CommandSpec kZinter = kZunion.variant({
     .name = "ZINTER",
     .summary = "Returns the members that several sorted sets have in common, with aggregated scores.",
     .complexity =
         "O(N*K+M*log(M)), N being the size of the smallest of K sorted sets and M the number of members returned",
-    .since = "6.2.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {counted_keys(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kZunionArgs,
     .handler = zinter,
-    .unroutable = {},
-};
+});
 
 void zinterstore(Call& call) { store_zset_result(call, ZsetOperation::kInter, KeyEvent::kZinterstore); }
 
-constexpr CommandSpec kZinterstore{
+constexpr CommandSpec kZinterstore = kZunionstore.variant({
     .name = "ZINTERSTORE",
     .summary = "Stores the intersection of sorted sets, with aggregated scores, as one sorted set.",
     .complexity =
         "O(N*K+M*log(M)), N being the size of the smallest of K sorted sets and M the number of members stored",
-    .since = "2.0.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kWrite | flag::kDenyOom,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kOverwrite | key_use::kUpdate),
-             counted_keys(2, key_use::kReadOnly | key_use::kAccess)},
-    .args = kZunionstoreArgs,
     .handler = zinterstore,
-    .unroutable = {},
-};
+});
 
 void zdiff(Call& call) { reply_zset_result(call, ZsetOperation::kDiff); }
 
 constexpr ArgSpec kZdiffArgs[] = {int_arg("numkeys"), multiple(key_arg()),
                                   optional(word_arg("withscores", "WITHSCORES"))};
-constexpr CommandSpec kZdiff{
+constexpr CommandSpec kZdiff = kZunion.variant({
     .name = "ZDIFF",
     .summary = "Returns the members of the first sorted set that none of the others has.",
-    .complexity = "O(N+M*log(M)), N being the sum of the sizes and M the number of members returned",
-    .since = "6.2.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {counted_keys(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZdiffArgs,
     .handler = zdiff,
-    .unroutable = {},
-};
+});
 
 void zdiffstore(Call& call) { store_zset_result(call, ZsetOperation::kDiff, KeyEvent::kZdiffstore); }
 
 constexpr ArgSpec kZdiffstoreArgs[] = {key_arg("destination"), int_arg("numkeys"),
                                        multiple(key_arg("key", 1))};
-constexpr CommandSpec kZdiffstore{
+constexpr CommandSpec kZdiffstore = kZunionstore.variant({
     .name = "ZDIFFSTORE",
     .summary = "Stores the members of the first sorted set that none of the others has as one sorted set.",
-    .complexity = "O(N+M*log(M)), N being the sum of the sizes and M the number of members stored",
     .since = "6.2.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kWrite | flag::kDenyOom,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kOverwrite | key_use::kUpdate),
-             counted_keys(2, key_use::kReadOnly | key_use::kAccess)},
     .args = kZdiffstoreArgs,
     .handler = zdiffstore,
-    .unroutable = {},
-};
+});
 
 void zintercard(Call& call) {
   auto request = read_zset_request(call, 1, {.operation = ZsetOperation::kInter, .counts = true});
@@ -435,20 +402,14 @@ void zintercard(Call& call) {
 
 constexpr ArgSpec kZintercardArgs[] = {int_arg("numkeys"), multiple(key_arg()),
                                        optional(int_arg("limit", "LIMIT"))};
-constexpr CommandSpec kZintercard{
+constexpr CommandSpec kZintercard = kZunion.variant({
     .name = "ZINTERCARD",
     .summary = "Counts the members that several sorted sets have in common.",
     .complexity = "O(N*K), N being the size of the smallest of K sorted sets",
     .since = "7.0.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(3),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {counted_keys(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZintercardArgs,
     .handler = zintercard,
-    .unroutable = {},
-};
+});
 
 }  // namespace
 

@@ -62,19 +62,11 @@ constexpr CommandSpec kZpopmin{
 
 void zpopmax(Call& call) { zset_pop(call, ZsetEnd::kMax); }
 
-constexpr CommandSpec kZpopmax{
+constexpr CommandSpec kZpopmax = kZpopmin.variant({
     .name = "ZPOPMAX",
     .summary = "Removes the members with the highest scores from a sorted set and returns them.",
-    .complexity = "O(N*log(M)), N being the number of members removed and M the size of the sorted set",
-    .since = "5.0.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(2),
-    .flags = flag::kWrite | flag::kFast,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-    .args = kZpopminArgs,
     .handler = zpopmax,
-};
+});
 
 std::string_view zset_pop_name(ZsetEnd end) { return end == ZsetEnd::kMin ? "ZPOPMIN" : "ZPOPMAX"; }
 
@@ -118,21 +110,13 @@ constexpr CommandSpec kBzpopmin{
 
 void bzpopmax(Call& call) { blocking_zset_pop(call, ZsetEnd::kMax); }
 
-constexpr CommandSpec kBzpopmax{
+constexpr CommandSpec kBzpopmax = kBzpopmin.variant({
     .name = "BZPOPMAX",
     .summary =
         "Removes the highest-scored member of the first non-empty sorted set; blocks if all are empty.",
-    .complexity = "O(N+log(M)), N being the number of keys and M the size of the sorted set",
-    .since = "5.0.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(3),
-    .flags = flag::kWrite | flag::kBlocking | flag::kFast,
-    .acl_also = category::kSortedSet,
-    .keys = {keys_from(1, -2, 1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-    .args = kBzpopminArgs,
     .history = kBzpopminHistory,
     .handler = bzpopmax,
-};
+});
 
 // Pops from the first non-empty sorted set for ZMPOP or BZMPOP. Returns false without replying if all are
 // empty.

@@ -164,22 +164,15 @@ void zrevrange(Call& call) { zset_range(call, {RangeBy::kRank, true}); }
 
 constexpr ArgSpec kZrevrangeArgs[] = {key_arg(), int_arg("start"), int_arg("stop"),
                                       optional(word_arg("withscores", "WITHSCORES"))};
-constexpr CommandSpec kZrevrange{
+constexpr CommandSpec kZrevrange = kZrange.variant({
     .name = "ZREVRANGE",
     .summary = "Returns the members of a sorted set between two ranks, in reverse order.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
-    .since = "1.2.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZrevrangeArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`ZRANGE` with `REV`",
     .handler = zrevrange,
-};
+});
 
 void zrangebyscore(Call& call) { zset_range(call, {RangeBy::kScore, false}); }
 
@@ -187,23 +180,17 @@ constexpr ArgSpec kZrangebyscoreArgs[] = {key_arg(), double_arg("min"), double_a
                                           optional(since("2.0.0", word_arg("withscores", "WITHSCORES"))),
                                           optional(kZrangeLimit)};
 constexpr HistoryEntry kZrangebyscoreHistory[] = {{"2.0.0", "The `WITHSCORES` option."}};
-constexpr CommandSpec kZrangebyscore{
+constexpr CommandSpec kZrangebyscore = kZrange.variant({
     .name = "ZRANGEBYSCORE",
     .summary = "Returns the members of a sorted set between two scores.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "1.0.5",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZrangebyscoreArgs,
     .history = kZrangebyscoreHistory,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`ZRANGE` with `BYSCORE`",
     .handler = zrangebyscore,
-};
+});
 
 void zrevrangebyscore(Call& call) { zset_range(call, {RangeBy::kScore, true}); }
 
@@ -211,65 +198,47 @@ constexpr ArgSpec kZrevrangebyscoreArgs[] = {key_arg(), double_arg("max"), doubl
                                              optional(word_arg("withscores", "WITHSCORES")),
                                              optional(kZrangeLimit)};
 constexpr HistoryEntry kZrevrangebyscoreHistory[] = {{"2.1.6", "The lower score may be excluded."}};
-constexpr CommandSpec kZrevrangebyscore{
+constexpr CommandSpec kZrevrangebyscore = kZrange.variant({
     .name = "ZREVRANGEBYSCORE",
     .summary = "Returns the members of a sorted set between two scores, in reverse order.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.2.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZrevrangebyscoreArgs,
     .history = kZrevrangebyscoreHistory,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`ZRANGE` with `REV` and `BYSCORE`",
     .handler = zrevrangebyscore,
-};
+});
 
 void zrangebylex(Call& call) { zset_range(call, {RangeBy::kLex, false}); }
 
 constexpr ArgSpec kZrangebylexArgs[] = {key_arg(), text_arg("min"), text_arg("max"), optional(kZrangeLimit)};
-constexpr CommandSpec kZrangebylex{
+constexpr CommandSpec kZrangebylex = kZrange.variant({
     .name = "ZRANGEBYLEX",
     .summary = "Returns the members in a lexicographic range from a sorted set whose scores are all equal.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.8.9",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZrangebylexArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`ZRANGE` with `BYLEX`",
     .handler = zrangebylex,
-};
+});
 
 void zrevrangebylex(Call& call) { zset_range(call, {RangeBy::kLex, true}); }
 
 constexpr ArgSpec kZrevrangebylexArgs[] = {key_arg(), text_arg("max"), text_arg("min"),
                                            optional(kZrangeLimit)};
-constexpr CommandSpec kZrevrangebylex{
+constexpr CommandSpec kZrevrangebylex = kZrange.variant({
     .name = "ZREVRANGEBYLEX",
     .summary =
         "Returns the members in a lexicographic range from a sorted set with equal scores, in reverse order.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members returned",
     .since = "2.8.9",
-    .group = Group::kSortedSet,
-    .arity = at_least(4),
-    .flags = flag::kReadOnly,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kZrevrangebylexArgs,
     .doc_flags = doc_flag::kDeprecated,
     .deprecated_since = "6.2.0",
     .replaced_by = "`ZRANGE` with `REV` and `BYLEX`",
     .handler = zrevrangebylex,
-};
+});
 
 void zrangestore(Call& call) { zset_range(call, {.stores = true}); }
 

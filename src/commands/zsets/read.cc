@@ -116,19 +116,11 @@ constexpr CommandSpec kZrank{
 
 void zrevrank(Call& call) { reply_rank(call, true); }
 
-constexpr CommandSpec kZrevrank{
+constexpr CommandSpec kZrevrank = kZrank.variant({
     .name = "ZREVRANK",
     .summary = "Returns a sorted set member's rank, highest score first.",
-    .complexity = "O(log(N)), N being the size of the sorted set",
-    .since = "2.0.0",
-    .group = Group::kSortedSet,
-    .arity = at_least(3),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-    .args = kZrankArgs,
     .handler = zrevrank,
-};
+});
 
 void count_between(Call& call, RangeBy by) {
   const auto bounds = ZsetBounds::read(call, by, 2, 3);
@@ -155,19 +147,13 @@ constexpr CommandSpec kZcount{
 
 void zlexcount(Call& call) { count_between(call, RangeBy::kLex); }
 
-constexpr CommandSpec kZlexcount{
+constexpr CommandSpec kZlexcount = kZcount.variant({
     .name = "ZLEXCOUNT",
     .summary = "Counts the members in a lexicographic range in a sorted set whose scores are all equal.",
-    .complexity = "O(log(N)), N being the size of the sorted set",
     .since = "2.8.9",
-    .group = Group::kSortedSet,
-    .arity = exactly(4),
-    .flags = flag::kReadOnly | flag::kFast,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
     .args = kLexRangeArgs,
     .handler = zlexcount,
-};
+});
 
 void zscan(Call& call) {
   scan_collection<ZsetView>(call, ValueType::kZset,

@@ -42,35 +42,23 @@ constexpr CommandSpec kZremrangebyrank{
 
 void zremrangebyscore(Call& call) { remove_range(call, RangeBy::kScore, KeyEvent::kZremrangebyscore); }
 
-constexpr CommandSpec kZremrangebyscore{
+constexpr CommandSpec kZremrangebyscore = kZremrangebyrank.variant({
     .name = "ZREMRANGEBYSCORE",
     .summary = "Removes the members between two scores from a sorted set.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members removed",
     .since = "1.2.0",
-    .group = Group::kSortedSet,
-    .arity = exactly(4),
-    .flags = flag::kWrite,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
     .args = kScoreRangeArgs,
     .handler = zremrangebyscore,
-};
+});
 
 void zremrangebylex(Call& call) { remove_range(call, RangeBy::kLex, KeyEvent::kZremrangebylex); }
 
-constexpr CommandSpec kZremrangebylex{
+constexpr CommandSpec kZremrangebylex = kZremrangebyrank.variant({
     .name = "ZREMRANGEBYLEX",
     .summary = "Removes the members in a lexicographic range from a sorted set whose scores are all equal.",
-    .complexity = "O(log(N)+M), N being the size of the sorted set and M the number of members removed",
     .since = "2.8.9",
-    .group = Group::kSortedSet,
-    .arity = exactly(4),
-    .flags = flag::kWrite,
-    .acl_also = category::kSortedSet,
-    .keys = {key_at(1, key_use::kReadWrite | key_use::kDelete)},
     .args = kLexRangeArgs,
     .handler = zremrangebylex,
-};
+});
 
 }  // namespace
 

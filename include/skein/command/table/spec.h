@@ -150,6 +150,37 @@ struct CommandSpec {
   // What a cluster's node answers to a call whose keys cannot be found: it has no slot, so it does not run.
   // Empty: the handler refuses all of those itself, and says better why.
   std::string_view unroutable = "ERR Invalid arguments specified for command: its keys cannot be found";
+
+  // The fields in which closely related commands, such as LPOP and RPOP, may differ.
+  struct Variant {
+    std::string_view name;
+    std::string_view summary;
+    std::string_view complexity{};    // Inherited if empty.
+    std::string_view since{};         // Inherited if empty.
+    std::span<const ArgSpec> args{};  // Inherited if empty.
+    std::span<const HistoryEntry> history{};
+    std::uint8_t doc_flags = 0;
+    std::string_view deprecated_since{};
+    std::string_view replaced_by{};
+    Handler handler = nullptr;
+  };
+
+  // Returns the spec of a related command. It shares every field that Variant lacks, including the arity,
+  // flags, ACL categories and key specs.
+  [[nodiscard]] constexpr CommandSpec variant(const Variant& own) const {
+    CommandSpec spec = *this;
+    spec.name = own.name;
+    spec.summary = own.summary;
+    if (!own.complexity.empty()) spec.complexity = own.complexity;
+    if (!own.since.empty()) spec.since = own.since;
+    if (!own.args.empty()) spec.args = own.args;
+    spec.history = own.history;
+    spec.doc_flags = own.doc_flags;
+    spec.deprecated_since = own.deprecated_since;
+    spec.replaced_by = own.replaced_by;
+    spec.handler = own.handler;
+    return spec;
+  }
 };
 
 // The commands of a family.
