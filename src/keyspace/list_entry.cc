@@ -1,6 +1,5 @@
 #include <skein/keyspace/list_entry.h>
 
-#include <algorithm>
 #include <memory>
 
 namespace skein {

@@ -1,6 +1,5 @@
 #include <skein/sentinel/sentinel.h>
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
 
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/doctor/doctor.h>

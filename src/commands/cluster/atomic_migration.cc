@@ -1,7 +1,6 @@
 // Commands that newer Redis and Valkey primaries send to their replicas during atomic slot migration. CLUSTER
 // SYNCSLOTS reports progress. TRIMSLOTS (Redis) and CLUSTER FLUSHSLOT (Valkey) delete all keys in the given
 // slots.
-#include <algorithm>
 #include <string_view>
 
 #include <fmt/format.h>

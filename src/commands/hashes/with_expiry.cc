@@ -1,5 +1,4 @@
 // Implements HGETEX, HSETEX and HGETDEL.
-#include <algorithm>
 
 #include "field_calls.h"
 

@@ -1,8 +1,6 @@
 // MIGRATE: what is brought to another node, and what becomes of it here. Sending it is the node's
 // (migration_actions.h).
 #include <algorithm>
-#include <charconv>
-#include <limits>
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
