@@ -1,3 +1,4 @@
+// Collects the state of persistence and replication for INFO and DOCTOR.
 #include <fmt/format.h>
 
 #include <skein/server/append_only/append_only.h>

@@ -1,3 +1,4 @@
+// Collects memory, expiry, eviction and defragmentation statistics for INFO and DOCTOR.
 #include <unistd.h>
 
 #include <fstream>

@@ -1,3 +1,4 @@
+// Collects port, connection, traffic and TLS statistics for INFO and DOCTOR.
 #include <fmt/format.h>
 
 #include <skein/config/config.h>

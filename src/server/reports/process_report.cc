@@ -1,3 +1,4 @@
+// Collects the build details, CPU time and state of the process for INFO and DOCTOR.
 #include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
