@@ -1,4 +1,4 @@
-#include "dump_file.h"
+#include <skein/server/snapshots/dump_file.h>
 
 #include <algorithm>
 #include <filesystem>

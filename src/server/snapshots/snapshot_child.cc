@@ -1,4 +1,4 @@
-#include "snapshot_child.h"
+#include <skein/server/snapshots/snapshot_child.h>
 
 #include <array>
 #include <cerrno>

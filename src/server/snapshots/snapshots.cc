@@ -21,8 +21,8 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "dump_file.h"
-#include "snapshot_child.h"
+#include <skein/server/snapshots/dump_file.h>
+#include <skein/server/snapshots/snapshot_child.h>
 
 namespace skein {
 

@@ -1,4 +1,4 @@
-#include "oldest_peer_file.h"
+#include <skein/server/replication/oldest_peer_file.h>
 
 #include <algorithm>
 #include <cctype>

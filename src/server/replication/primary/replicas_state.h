@@ -33,7 +33,7 @@
 #include <skein/server/replication/replicas.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "oldest_peer_file.h"
+#include <skein/server/replication/oldest_peer_file.h>
 #include "version_probe.h"
 
 namespace skein {

@@ -1,4 +1,4 @@
-#include "full_sync.h"
+#include <skein/server/replication/full_sync.h>
 
 #include <fcntl.h>
 #include <unistd.h>

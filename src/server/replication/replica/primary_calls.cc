@@ -1,4 +1,4 @@
-#include "primary_calls.h"
+#include <skein/server/replication/primary_calls.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -11,8 +11,8 @@
 #include <skein/server/process/job_thread.h>
 #include <skein/server/replication/primary_link.h>
 
-#include "full_sync.h"
-#include "primary_calls.h"
+#include <skein/server/replication/full_sync.h>
+#include <skein/server/replication/primary_calls.h>
 
 namespace skein {
 
