@@ -50,7 +50,7 @@ Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
   if (!wants_rdb(request) || parts_.loading.is_loading()) return {};
   parts_.log.notice("Saving the final RDB snapshot before exiting.");
   notify_supervisor(parts_.process.supervised, "STATUS=Saving the final RDB snapshot\n");
-  const auto saved = parts_.snapshots.save_for_shutdown();
+  const auto saved = parts_.snapshots.save_now();
   if (saved) return {};
   if (may_end_unsaved(request, is_data_elsewhere() || is_rdb_current())) {
     parts_.log.warning("Error trying to save the DB. Exit anyway.");

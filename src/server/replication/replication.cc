@@ -33,20 +33,20 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
                  .keyspace = parts.keyspace,
                  .facts = parts.facts},
                 *this),
-      link_({.loop = parts.loop,
-             .config = parts.config,
-             .keyspace = parts.keyspace,
-             .dispatcher = parts.dispatcher,
-             .log = log_,
-             .history = history_,
-             .snapshots = parts.snapshots,
-             .loading = parts.loading,
-             .logger = parts.logger,
-             .facts = parts.facts,
-             .turn = parts.turn,
-             .node = owner,
-             .sessions = &parts.sessions},
-            *this) {
+      link_(std::make_shared<PrimaryLink>(PrimaryLink::Parts{.loop = parts.loop,
+                                                             .config = parts.config,
+                                                             .keyspace = parts.keyspace,
+                                                             .dispatcher = parts.dispatcher,
+                                                             .log = log_,
+                                                             .history = history_,
+                                                             .snapshots = parts.snapshots,
+                                                             .loading = parts.loading,
+                                                             .logger = parts.logger,
+                                                             .facts = parts.facts,
+                                                             .turn = parts.turn,
+                                                             .node = owner,
+                                                             .sessions = &parts.sessions},
+                                          static_cast<PrimaryLink::Owner&>(*this))) {
   parts_.turns.tell_of_closing(*this);
   parts_.turns.outputs().flush_replicas_by([this](Session& session) { replicas_.on_writable(session); });
 }
@@ -59,7 +59,7 @@ void Replication::on_replicas_changed() {
 }
 
 bool Replication::has_data() const {
-  return (link_.is_up() || owner_.syncs_without_link()) && !parts_.loading.shuts_gate();
+  return (link_->is_up() || owner_.syncs_without_link()) && !parts_.loading.shuts_gate();
 }
 
 void Replication::on_renamed(const ReplicationId& id) {
@@ -82,7 +82,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
   log_.open();
   if (as_replica) {
     history_ = {.id = stood.id, .former = std::nullopt};
-    link_.select_db(stood.selected_db);
+    link_->select_db(stood.selected_db);
     resumed_db_ = stood.selected_db;
   } else {
     // This node's writes from here on are a history of their own: others may have seen more of the old one
@@ -135,9 +135,9 @@ void Replication::change_id() { history_ = History::begin(random_); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
   discards_after_loading_ = false;
-  if (follows_primary() && link_.host() == host && link_.port() == port &&
-      link_.token() == owner_.source_token()) {
-    link_.stay();
+  if (follows_primary() && link_->host() == host && link_->port() == port &&
+      link_->token() == owner_.source_token()) {
+    link_->stay();
     return false;
   }
   const bool was_primary = !follows_primary();
@@ -153,7 +153,7 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
   }
   parts_.logger.set_role('S');
   primary_oldest_peer_ = PeerAge::kCurrent;
-  link_.follow(std::string(host), port);
+  link_->follow(std::string(host), port);
   owner_.on_following({.host = std::string(host), .port = port});
   refresh_feed();
   owner_.on_replication_changed();
@@ -162,8 +162,8 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
 
 void Replication::stop_following() {
   if (!follows_primary()) return;
-  const std::string primary = fmt::format("{}:{}", link_.host(), link_.port());
-  if (!link_.stop()) return;  // later
+  const std::string primary = fmt::format("{}:{}", link_->host(), link_->port());
+  if (!link_->stop()) return;  // later
   replicas_.inherit_oldest_peer(std::exchange(primary_oldest_peer_, PeerAge::kCurrent), primary);
   owner_.on_following({});
   history_.branch(random_, log_.end());
@@ -191,8 +191,8 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
 }
 
 void Replication::on_link_changed() {
-  if (handover_.state() == Handover::State::kInProgress && link_.is_up()) {
-    replicas_.redirect_blocked_clients(link_.host(), link_.port());
+  if (handover_.state() == Handover::State::kInProgress && link_->is_up()) {
+    replicas_.redirect_blocked_clients(link_->host(), link_->port());
     end_failover("");
   }
   owner_.on_replication_changed();
@@ -221,7 +221,7 @@ ReplOffset Replication::ask_for_last_acknowledgements() {
   return last;
 }
 
-void Replication::acknowledge_to_primary() { link_.acknowledge(); }
+void Replication::acknowledge_to_primary() { link_->acknowledge(); }
 
 std::uint64_t Replication::acknowledged_by(const Session& session) {
   return replicas_.acknowledged_by(session.written);
@@ -233,7 +233,7 @@ Replication::Keepers Replication::kept_by(const Session& session) {
 
 void Replication::on_file_kept(std::optional<ReplOffset> until) {
   replicas_.on_file_kept(until);
-  link_.on_file_kept(until);
+  link_->on_file_kept(until);
 }
 
 void Replication::ask_for_offsets() { replicas_.ask_for_offsets(); }
@@ -246,21 +246,21 @@ void Replication::on_end_of_turn() {
 }
 
 void Replication::on_cron(Now now) {
-  link_.on_cron(now);
+  link_->on_cron(now);
   replicas_.on_cron(now);
   if (handover_.is_under_way()) judge_failover(now.mono);
-  input_rate_.sample(link_.bytes_in(), now.mono);
+  input_rate_.sample(link_->bytes_in(), now.mono);
   output_rate_.sample(replicas_.bytes_out(), now.mono);
 }
 
 void Replication::keep_alive(MonoTime now) {
   replicas_.keep_alive(now);
-  link_.keep_alive(now);
+  link_->keep_alive(now);
 }
 
 void Replication::apply_settings() {
   log_.set_backlog(parts_.config->repl_backlog_size);
-  link_.apply_settings();
+  link_->apply_settings();
   replicas_.apply_settings();
 }
 
@@ -306,7 +306,7 @@ void Replication::overwrite_own_dump() {
 void Replication::tell_owed_removals() { skein::tell_owed_removals(parts_.keyspace.context(), feed_); }
 
 void Replication::stop() {
-  link_.end();
+  link_->end();
   replicas_.end_waits();
   replicas_.disconnect_all("this node is shutting down");
 }
@@ -326,7 +326,7 @@ std::optional<std::size_t> Replication::replicas_in_sync(Now now) const {
 
 std::optional<RdbFacts::Replication> Replication::facts_for_snapshot() const {
   if (follows_primary()) {
-    return RdbFacts::Replication{history_.id, log_.end(), std::max(link_.selected_db(), 0)};
+    return RdbFacts::Replication{history_.id, log_.end(), std::max(link_->selected_db(), 0)};
   }
   if (!log_.is_open()) return std::nullopt;
   RdbFacts::Replication facts{history_.id, log_.end(), std::max(feed_.database(), 0)};
@@ -355,13 +355,13 @@ ReplicationFacts Replication::replication_facts() {
   facts.failover_state = name_of(handover_.state());
   if (follows_primary()) {
     ReplicationFacts::Primary primary;
-    primary.host = link_.host();
-    primary.port = link_.port();
-    link_.fill(primary, now);
+    primary.host = link_->host();
+    primary.port = link_->port();
+    link_->fill(primary, now);
     facts.primary = std::move(primary);
   }
   replicas_.fill(facts, now);
-  facts.net_input_bytes = link_.bytes_in();
+  facts.net_input_bytes = link_->bytes_in();
   facts.input_kbps = input_rate_.per_second() / 1024;
   facts.output_kbps = output_rate_.per_second() / 1024;
   return facts;
@@ -403,7 +403,7 @@ Result<void> Replication::abort_failover() {
 void Replication::judge_failover(MonoTime now) {
   if (handover_.state() == Handover::State::kInProgress) {
     // The replica does not take over: it is gone, refuses, or wants a full sync.
-    if (!link_.is_asking_to_take_over() && !link_.is_up()) {
+    if (!link_->is_asking_to_take_over() && !link_->is_up()) {
       end_failover("Failover target rejected psync request");
       stop_following();
     }
@@ -429,7 +429,7 @@ void Replication::judge_failover(MonoTime now) {
   }
   parts_.logger.notice(fmt::format("Failover target {}:{} is being promoted", target.host, target.port));
   (void)follow(target.host, target.port);
-  link_.ask_to_take_over();
+  link_->ask_to_take_over();
 }
 
 // Writers go on: as clients of a primary again, or refused by a replica.

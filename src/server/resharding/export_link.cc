@@ -106,18 +106,20 @@ void ExportLink::start_snapshot() {
     if (parts_.keyspace.db(0).count_in_slot(slot) > 0) slots.push_back(slot);
   });
   if (!slots.empty()) {
-    const auto started = parts_.snapshots.slots_to_stream(
-        slots, {.on_bytes = [this](std::string_view bytes) { client_->send_bytes(bytes); },
-                .want_more = [this] { return client_->unsent() < kSendWindow; },
-                .on_end =
-                    [this, alive = std::weak_ptr(alive_)](const Result<void>& outcome) {
-                      if (!alive.expired()) on_snapshot_end(outcome);
-                    },
-                .drop_hung =
-                    [this] {
-                      if (client_->unsent() > 0 && read_boot_clock() - written_at_ > kStalledSnapshot)
-                        fail("the target stopped reading, and a save or full sync needed the child process");
-                    }});
+    const auto started = parts_.snapshots.snapshot_to_stream(
+        {},
+        {.on_bytes = [this](std::string_view bytes) { client_->send_bytes(bytes); },
+         .want_more = [this] { return client_->unsent() < kSendWindow; },
+         .on_end =
+             [this, alive = std::weak_ptr(alive_)](const Result<void>& outcome) {
+               if (!alive.expired()) on_snapshot_end(outcome);
+             },
+         .drop_hung =
+             [this] {
+               if (client_->unsent() > 0 && read_boot_clock() - written_at_ > kStalledSnapshot)
+                 fail("the target stopped reading, and a save or full sync needed the child process");
+             }},
+        slots);
     if (!started) return fail("the snapshot could not be started: " + started.error().message());
   }
   stage_ = Stage::kSnapshot;

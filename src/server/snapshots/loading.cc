@@ -13,7 +13,6 @@
 
 #include <fmt/format.h>
 #include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
 
 #include <skein/base/clock.h>
 #include <skein/keyspace/keyspace.h>
@@ -79,252 +78,211 @@ class InputFile {
 
 }  // namespace
 
-class Loading::State {
- public:
-  State(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
-        std::function<void()> changed)
-      : settings_(settings),
-        loop_(loop),
-        keyspace_(keyspace),
-        log_(log),
-        changed_(std::move(changed)),
-        delay_(loop) {}
-
-  void load_file(const std::string& path, const RdbLoadOptions& options, std::function<void(Loaded)> done) {
-    SKEIN_ASSERT(!job_ && !loading_);
-    begin(path, &keyspace_, options);
-    done_ = std::move(done);
-    go_on_later();
-  }
-
-  Loaded load_now(const std::string& path, const RdbLoadOptions& options) {
-    return load_now(path, &keyspace_, options);
-  }
-  Loaded load_now(const std::string& path, Keyspace* into, const RdbLoadOptions& options) {
-    SKEIN_ASSERT(!job_ && !loading_);
-    begin(path, into, options);
-    while (!step()) std::this_thread::sleep_for(owed_delay());
-    return end();
-  }
-
-  Loaded merge_now(const std::string& path, const RdbLoadOptions& options) {
-    // Keys keep their hashes when they move from one to the other.
-    Keyspace beside(keyspace_.count(), keyspace_.context().rules.cluster_mode,
-                    keyspace_.context().rules.hash_seed);
-    beside.context().now = keyspace_.context().now;
-    beside.context().rules.delete_expired = false;
-    Loaded loaded = load_now(path, &beside, options);
-    if (!loaded.outcome) return loaded;
-    keyspace_.libraries().add_texts(loaded.facts.functions);
-    const auto uncounted = keyspace_.context().unsaved.uncounted();
-    for (int i = 0; i < beside.count(); ++i) {
-      Database& from = beside.db(i);
-      Database& to = keyspace_.db(i);
-      std::vector<std::string> keys;
-      from.for_each([&](const Entry& entry) { keys.emplace_back(entry.key()); });
-      for (const auto& key : keys) {
-        const KeyRef ref = to.ref(key);
-        if (to.peek(ref) != nullptr) to.erase(ref);
-        // A key that has expired before its turn to move may be gone.
-        if (from.find(ref, Use::kCheck) != nullptr) to.move_from(from, ref);
-      }
-    }
-    return loaded;
-  }
-
-  // The slice that is already under way to the loop ends it.
-  void abandon() {
-    if (job_) job_->outcome = Error("abandoned");
-  }
-
-  void begin_foreign(bool beside, std::uint64_t total_bytes) {
-    loading_ = true;
-    beside_ = beside;
-    total_bytes_ = total_bytes;
-    loaded_bytes_ = 0;
-    used_memory_ = 0;
-    since_ = read_wall_clock();
-    changed_();
-  }
-  void note_foreign(std::uint64_t loaded_bytes) { loaded_bytes_ = loaded_bytes; }
-  void end_foreign(std::uint64_t keys, std::uint64_t expired) {
-    last_loaded_ = keys;
-    last_expired_ = expired;
-    loading_ = beside_ = false;
-    changed_();
-  }
-
-  void tell_remarks(std::string_view source, const RdbLoader& loader) {
-    for (const std::string& remark : loader.remarks()) log_.warning(fmt::format("{}: {}", source, remark));
-  }
-
-  [[nodiscard]] bool is_loading() const { return loading_; }
-  [[nodiscard]] bool shuts_gate() const { return loading_ && !beside_; }
-
-  void fill(PersistenceFacts& facts) const {
-    facts.loading = loading_ && !beside_;
-    facts.loading_beside = loading_ && beside_;
-    facts.loading_since = since_.value / 1000;
-    facts.loading_total_bytes = total_bytes_;
-    facts.loading_loaded_bytes = loaded_bytes_;
-    facts.loading_rdb_used_memory = used_memory_;
-    facts.last_load_loaded = last_loaded_;
-    facts.last_load_expired = last_expired_;
-  }
-
- private:
-  struct Job {
-    Job(std::string where, Keyspace* into, const RdbLoadOptions& options)
-        : path(std::move(where)), loader(into, options), file(InputFile::open(path)) {}
-    std::string path;
-    RdbLoader loader;
-    Result<InputFile> file;
-    Result<void> outcome;
-  };
-
-  void begin(const std::string& path, Keyspace* into, const RdbLoadOptions& options) {
-    job_.emplace(path, into, options);
-    loading_ = true;
-    delayed_ = 0;
-    total_bytes_ = job_->file ? job_->file->size() : 0;
-    loaded_bytes_ = 0;
-    used_memory_ = 0;
-    since_ = read_wall_clock();
-    begun_ = told_ = read_boot_clock();
-    changed_();
-  }
-
-  void tell_progress(MonoTime now) {
-    if (now - told_ < kTellEvery || loaded_bytes_ == 0) return;
-    told_ = now;
-    const double done = static_cast<double>(loaded_bytes_) / static_cast<double>(total_bytes_);
-    const double left = std::chrono::duration<double>(now - begun_).count() * (1 / done - 1);
-    log_.notice(fmt::format("Loading RDB: {:.0f}% of {:.1f} MB, {} keys, about {:.0f} seconds left",
-                            100 * done, static_cast<double>(total_bytes_) / 1e6, job_->loader.loaded(),
-                            left));
-  }
-
-  // One piece more; true at the end, good or bad.
-  bool step() {
-    Job& job = *job_;
-    if (!job.outcome) return true;
-    if (!job.file) {
-      job.outcome = job.file.error();
-      return true;
-    }
-    const auto piece = job.file->next();
-    if (!piece) {
-      job.outcome = piece.error();
-    } else if (piece->empty()) {
-      job.outcome = job.loader.finish();
-      return true;
-    } else {
-      // The keys that a load puts in are in the file already: they are no change to be saved.
-      const auto uncounted = keyspace_.context().unsaved.uncounted();
-      job.outcome = job.loader.feed(*piece);
-    }
-    loaded_bytes_ = job.loader.offset();
-    used_memory_ = job.loader.facts().used_memory;
-    return !job.outcome;
-  }
-
-  Loaded end() {
-    Loaded loaded;
-    loaded.outcome = job_->outcome ? job_->outcome : Result<void>(job_->outcome.error().within(job_->path));
-    loaded.facts = job_->loader.facts();
-    loaded.keys = last_loaded_ = job_->loader.loaded();
-    loaded.expired = last_expired_ = job_->loader.expired();
-    loaded.scraps = job_->loader.scraps();
-    loaded.end = job_->loader.offset() - loaded.scraps;
-    if (job_->loader.could_skip()) {
-      loaded.outcome = Error(fmt::format(
-          "{}. Start with 'rdb-skip-unsupported yes' to load the rest and keep the original file under another name",
-          loaded.outcome.error().message()));
-    }
-    if (loaded.outcome) {
-      loaded.skipped = job_->loader.skipped();
-      if (!loaded.skipped.empty())
-        log_.warning(fmt::format("{}: skipped unsupported data ('rdb-skip-unsupported'): {}", job_->path,
-                                 loaded.skipped));
-      tell_remarks(job_->path, job_->loader);
-    }
-    job_.reset();
-    loading_ = false;
-    changed_();
-    return loaded;
-  }
-
-  void go_on_later() {
-    asio::post(loop_, [this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) go_on();
-    });
-  }
-
-  void go_on() {
-    const MonoTime until = read_boot_clock() + kSlice;
-    const std::uint64_t enough =
-        loaded_bytes_ + static_cast<std::uint64_t>(settings_.loading_process_events_interval_bytes);
-    do {
-      if (!step()) continue;
-      const auto done = std::exchange(done_, {});
-      done(end());
-      return;
-    } while (read_boot_clock() < until && loaded_bytes_ < enough && settings_.key_load_delay == 0);
-    tell_progress(read_boot_clock());
-    const microseconds delay = owed_delay();
-    if (delay.count() == 0) return go_on_later();
-    delay_.expires_after(delay);
-    delay_.async_wait([this](const asio::error_code& error) {
-      if (!error) go_on();
-    });
-  }
-
-  // key-load-delay, for tests that want a load to take its time: microseconds for each key since this was
-  // last asked, or below zero one for so many keys.
-  microseconds owed_delay() {
-    const auto delay = settings_.key_load_delay;
-    if (delay == 0) return {};
-    const auto keys =
-        static_cast<std::int64_t>(job_->loader.loaded() - std::exchange(delayed_, job_->loader.loaded()));
-    return microseconds{delay > 0 ? keys * delay : keys / -delay};
-  }
-
-  const Settings& settings_;
-  asio::io_context& loop_;
-  Keyspace& keyspace_;
-  Log& log_;
-  std::function<void()> changed_;
-  std::optional<Job> job_;
-  std::function<void(Loaded)> done_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  asio::steady_timer delay_;
-  std::uint64_t delayed_ = 0;  // keys that have had theirs
-  bool loading_ = false;
-  bool beside_ = false;
-  UnixMillis since_{};
-  MonoTime begun_{};
-  MonoTime told_{};
-  std::uint64_t total_bytes_ = 0;
-  std::uint64_t loaded_bytes_ = 0;
-  std::uint64_t used_memory_ = 0;
-  std::uint64_t last_loaded_ = 0;
-  std::uint64_t last_expired_ = 0;
+struct Loading::Job {
+  Job(std::string where, Keyspace* into, const RdbLoadOptions& options)
+      : path(std::move(where)), loader(into, options), file(InputFile::open(path)) {}
+  std::string path;
+  RdbLoader loader;
+  Result<InputFile> file;
+  Result<void> outcome;
 };
 
 Loading::Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
                  std::function<void()> changed)
-    : state_(std::make_unique<State>(loop, settings, keyspace, log, std::move(changed))) {}
+    : settings_(settings),
+      loop_(loop),
+      keyspace_(keyspace),
+      log_(log),
+      changed_(std::move(changed)),
+      delay_(loop) {}
+
 Loading::~Loading() = default;
 
 void Loading::load_file(const std::string& path, const RdbLoadOptions& options,
                         std::function<void(Loaded)> done) {
-  state_->load_file(path, options, std::move(done));
+  SKEIN_ASSERT(!job_ && !loading_);
+  begin(path, &keyspace_, options);
+  done_ = std::move(done);
+  go_on_later();
 }
+
 Loading::Loaded Loading::load_file_now(const std::string& path, const RdbLoadOptions& options) {
-  return state_->load_now(path, options);
+  return load_now(path, &keyspace_, options);
 }
+
+Loading::Loaded Loading::load_now(const std::string& path, Keyspace* into, const RdbLoadOptions& options) {
+  SKEIN_ASSERT(!job_ && !loading_);
+  begin(path, into, options);
+  while (!step()) std::this_thread::sleep_for(owed_delay());
+  return end();
+}
+
 Loading::Loaded Loading::merge_file_now(const std::string& path, const RdbLoadOptions& options) {
-  return state_->merge_now(path, options);
+  // Keys keep their hashes when they move from one to the other.
+  Keyspace beside(keyspace_.count(), keyspace_.context().rules.cluster_mode,
+                  keyspace_.context().rules.hash_seed);
+  beside.context().now = keyspace_.context().now;
+  beside.context().rules.delete_expired = false;
+  Loaded loaded = load_now(path, &beside, options);
+  if (!loaded.outcome) return loaded;
+  keyspace_.libraries().add_texts(loaded.facts.functions);
+  const auto uncounted = keyspace_.context().unsaved.uncounted();
+  for (int i = 0; i < beside.count(); ++i) {
+    Database& from = beside.db(i);
+    Database& to = keyspace_.db(i);
+    std::vector<std::string> keys;
+    from.for_each([&](const Entry& entry) { keys.emplace_back(entry.key()); });
+    for (const auto& key : keys) {
+      const KeyRef ref = to.ref(key);
+      if (to.peek(ref) != nullptr) to.erase(ref);
+      // A key that has expired before its turn to move may be gone.
+      if (from.find(ref, Use::kCheck) != nullptr) to.move_from(from, ref);
+    }
+  }
+  return loaded;
+}
+
+// The slice that is already under way to the loop ends it.
+void Loading::abandon() {
+  if (job_) job_->outcome = Error("abandoned");
+}
+
+void Loading::begin_foreign(bool beside, std::uint64_t total_bytes) {
+  loading_ = true;
+  beside_ = beside;
+  total_bytes_ = total_bytes;
+  loaded_bytes_ = 0;
+  used_memory_ = 0;
+  since_ = read_wall_clock();
+  changed_();
+}
+
+void Loading::end_foreign(std::uint64_t keys, std::uint64_t expired) {
+  last_loaded_ = keys;
+  last_expired_ = expired;
+  loading_ = beside_ = false;
+  changed_();
+}
+
+void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
+  for (const std::string& remark : loader.remarks()) log_.warning(fmt::format("{}: {}", source, remark));
+}
+
+void Loading::fill(PersistenceFacts& facts) const {
+  facts.loading = loading_ && !beside_;
+  facts.loading_beside = loading_ && beside_;
+  facts.loading_since = since_.value / 1000;
+  facts.loading_total_bytes = total_bytes_;
+  facts.loading_loaded_bytes = loaded_bytes_;
+  facts.loading_rdb_used_memory = used_memory_;
+  facts.last_load_loaded = last_loaded_;
+  facts.last_load_expired = last_expired_;
+}
+
+void Loading::begin(const std::string& path, Keyspace* into, const RdbLoadOptions& options) {
+  job_ = std::make_unique<Job>(path, into, options);
+  loading_ = true;
+  delayed_ = 0;
+  total_bytes_ = job_->file ? job_->file->size() : 0;
+  loaded_bytes_ = 0;
+  used_memory_ = 0;
+  since_ = read_wall_clock();
+  begun_ = told_ = read_boot_clock();
+  changed_();
+}
+
+void Loading::tell_progress(MonoTime now) {
+  if (now - told_ < kTellEvery || loaded_bytes_ == 0) return;
+  told_ = now;
+  const double done = static_cast<double>(loaded_bytes_) / static_cast<double>(total_bytes_);
+  const double left = std::chrono::duration<double>(now - begun_).count() * (1 / done - 1);
+  log_.notice(fmt::format("Loading RDB: {:.0f}% of {:.1f} MB, {} keys, about {:.0f} seconds left", 100 * done,
+                          static_cast<double>(total_bytes_) / 1e6, job_->loader.loaded(), left));
+}
+
+// One piece more; true at the end, good or bad.
+bool Loading::step() {
+  Job& job = *job_;
+  if (!job.outcome) return true;
+  if (!job.file) {
+    job.outcome = job.file.error();
+    return true;
+  }
+  const auto piece = job.file->next();
+  if (!piece) {
+    job.outcome = piece.error();
+  } else if (piece->empty()) {
+    job.outcome = job.loader.finish();
+    return true;
+  } else {
+    // The keys that a load puts in are in the file already: they are no change to be saved.
+    const auto uncounted = keyspace_.context().unsaved.uncounted();
+    job.outcome = job.loader.feed(*piece);
+  }
+  loaded_bytes_ = job.loader.offset();
+  used_memory_ = job.loader.facts().used_memory;
+  return !job.outcome;
+}
+
+Loading::Loaded Loading::end() {
+  Loaded loaded;
+  loaded.outcome = job_->outcome ? job_->outcome : Result<void>(job_->outcome.error().within(job_->path));
+  loaded.facts = job_->loader.facts();
+  loaded.keys = last_loaded_ = job_->loader.loaded();
+  loaded.expired = last_expired_ = job_->loader.expired();
+  loaded.scraps = job_->loader.scraps();
+  loaded.end = job_->loader.offset() - loaded.scraps;
+  if (job_->loader.could_skip()) {
+    loaded.outcome = Error(fmt::format(
+        "{}. Start with 'rdb-skip-unsupported yes' to load the rest and keep the original file under another name",
+        loaded.outcome.error().message()));
+  }
+  if (loaded.outcome) {
+    loaded.skipped = job_->loader.skipped();
+    if (!loaded.skipped.empty())
+      log_.warning(fmt::format("{}: skipped unsupported data ('rdb-skip-unsupported'): {}", job_->path,
+                               loaded.skipped));
+    tell_remarks(job_->path, job_->loader);
+  }
+  job_.reset();
+  loading_ = false;
+  changed_();
+  return loaded;
+}
+
+void Loading::go_on_later() {
+  asio::post(loop_, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) go_on();
+  });
+}
+
+void Loading::go_on() {
+  const MonoTime until = read_boot_clock() + kSlice;
+  const std::uint64_t enough =
+      loaded_bytes_ + static_cast<std::uint64_t>(settings_.loading_process_events_interval_bytes);
+  do {
+    if (!step()) continue;
+    const auto done = std::exchange(done_, {});
+    done(end());
+    return;
+  } while (read_boot_clock() < until && loaded_bytes_ < enough && settings_.key_load_delay == 0);
+  tell_progress(read_boot_clock());
+  const microseconds delay = owed_delay();
+  if (delay.count() == 0) return go_on_later();
+  delay_.expires_after(delay);
+  delay_.async_wait([this](const asio::error_code& error) {
+    if (!error) go_on();
+  });
+}
+
+// key-load-delay, for tests that want a load to take its time: microseconds for each key since this was
+// last asked, or below zero one for so many keys.
+microseconds Loading::owed_delay() {
+  const auto delay = settings_.key_load_delay;
+  if (delay == 0) return {};
+  const auto keys =
+      static_cast<std::int64_t>(job_->loader.loaded() - std::exchange(delayed_, job_->loader.loaded()));
+  return microseconds{delay > 0 ? keys * delay : keys / -delay};
 }
 
 Result<void> Loading::check_file(const std::string& path, const RdbLoadOptions& options) {
@@ -339,18 +297,5 @@ Result<void> Loading::check_file(const std::string& path, const RdbLoadOptions& 
     if (piece->empty()) return {};
   }
 }
-
-void Loading::abandon() { state_->abandon(); }
-void Loading::begin_foreign(bool beside, std::uint64_t total_bytes) {
-  state_->begin_foreign(beside, total_bytes);
-}
-void Loading::note_foreign(std::uint64_t loaded_bytes) { state_->note_foreign(loaded_bytes); }
-void Loading::end_foreign(std::uint64_t keys, std::uint64_t expired) { state_->end_foreign(keys, expired); }
-void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
-  state_->tell_remarks(source, loader);
-}
-bool Loading::is_loading() const { return state_->is_loading(); }
-bool Loading::shuts_gate() const { return state_->shuts_gate(); }
-void Loading::fill(PersistenceFacts& facts) const { state_->fill(facts); }
 
 }  // namespace skein

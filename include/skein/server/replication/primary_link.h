@@ -9,12 +9,20 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/clock.h>
 #include <skein/base/sync_token.h>
 #include <skein/command/node_facts.h>
+#include <skein/net/resp_client.h>
+#include <skein/replication/primary_link_machine.h>
+#include <skein/server/process/job_thread.h>
+#include <skein/server/replication/full_sync.h>
+#include <skein/server/replication/primary_calls.h>
 #include <skein/services/replication_actions.h>
 
 namespace skein {
@@ -32,7 +40,7 @@ class Turn;
 struct History;
 struct RdbFacts;
 
-class PrimaryLink {
+class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, public RespClient::Owner {
  public:
   struct Parts {
     asio::io_context& loop;
@@ -65,7 +73,7 @@ class PrimaryLink {
     virtual void on_may_leave() = 0;
   };
   PrimaryLink(Parts parts, Owner& owner);
-  ~PrimaryLink();
+  ~PrimaryLink() override;
   PrimaryLink(const PrimaryLink&) = delete;
   PrimaryLink& operator=(const PrimaryLink&) = delete;
 
@@ -77,22 +85,28 @@ class PrimaryLink {
   // The node is to follow its present primary after all.
   void stay();
   // Does not wait any longer after full syncs in vain.
-  void hurry();
+  void hurry() { link_.hurry(); }
   // The node ends: what is being loaded is on disk as a whole, and left at that.
   void end();
-  [[nodiscard]] bool is_following() const;  // has been told whom
-  [[nodiscard]] bool is_up() const;         // the stream flows
-  [[nodiscard]] bool is_syncing() const;
-  [[nodiscard]] bool is_primary_down() const;
-  [[nodiscard]] bool is_awaiting_data() const;  // asked for, or under way
-  [[nodiscard]] const std::string& host() const;
-  [[nodiscard]] std::uint16_t port() const;
+  [[nodiscard]] bool is_following() const {
+    return link_.stage() != PrimaryLinkMachine::Stage::kNone;
+  }  // has been told whom
+  [[nodiscard]] bool is_up() const {
+    return link_.stage() == PrimaryLinkMachine::Stage::kConnected;
+  }  // the stream flows
+  [[nodiscard]] bool is_syncing() const { return link_.stage() == PrimaryLinkMachine::Stage::kSyncing; }
+  [[nodiscard]] bool is_primary_down() const { return link_.is_primary_down(read_boot_clock()); }
+  [[nodiscard]] bool is_awaiting_data() const {
+    return link_.is_awaiting_data(read_boot_clock());
+  }  // asked for, or under way
+  [[nodiscard]] const std::string& host() const { return host_; }
+  [[nodiscard]] std::uint16_t port() const { return port_; }
   // FAILOVER: the next PSYNC to this primary carries the word. Whether it then continues or
   // sends a full sync, it has become a primary.
   void ask_to_take_over();
   // Asked, and neither refused nor up yet. Once it is false and the link is not up, the primary will not.
-  [[nodiscard]] bool is_asking_to_take_over() const;
-  [[nodiscard]] std::uint64_t bytes_in() const;  // since the start
+  [[nodiscard]] bool is_asking_to_take_over() const { return asking_to_take_over_; }
+  [[nodiscard]] std::uint64_t bytes_in() const { return bytes_in_; }  // since the start
 
   // Tells the primary how far we are: every second, after GETACK, at the end of a full sync.
   void acknowledge();
@@ -109,25 +123,105 @@ class PrimaryLink {
   // data never has.
   [[nodiscard]] milliseconds silence() const;
   // The old data went for a new set that could not be loaded.
-  [[nodiscard]] bool is_data_lost() const;
+  [[nodiscard]] bool is_data_lost() const { return data_lost_; }
   // Returns whether writes of the primary have failed here and were skipped.
-  [[nodiscard]] bool lacks_writes() const;
+  [[nodiscard]] bool lacks_writes() const { return stream_.lacking_writes() > 0; }
   // Returns whether this replica's data may differ from its primary's stream. It is then never in sync.
-  [[nodiscard]] bool has_diverged() const;
-  [[nodiscard]] const SyncToken& token() const;
+  [[nodiscard]] bool has_diverged() const {
+    return !host_.empty() && (data_lost_ || lacks_writes() || was_writable_);
+  }
+  [[nodiscard]] const SyncToken& token() const { return link_.token(); }
   // Closes a synchronous link, so that the primary's writers do not wait for a long final save.
   void leave_in_sync_set();
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;
   // SelectDB of the stream, for snapshots: aux repl-stream-db.
-  [[nodiscard]] int selected_db() const;
+  [[nodiscard]] int selected_db() const { return stream_.session().db; }
   // The data that was loaded at start says in which database the stream goes on.
   void select_db(int db);
 
  private:
-  class State;
-  std::shared_ptr<State> state_;  // shared with operations under way
+  enum class Leaving : std::uint8_t { kNot, kForNobody, kForAnother };
+
+  void on_socket_up() override;
+  void on_socket_read(std::string_view bytes) override;
+  void on_socket_down(const std::string& why) override;
+
+  // Carries out effects in order, reads on or executes, tells what has changed.
+  void handle(const PrimaryLinkMachine::Effects& effects);
+  void carry_out(const PrimaryLinkMachine::Effects& effects);
+  void carry_out(const link_effect::Connect& effect);
+  void carry_out(const link_effect::Close& effect);
+  void carry_out(const link_effect::Send& effect);
+  void carry_out(const link_effect::BeginFullSync& effect);
+  void carry_out(const link_effect::Payload& effect);
+  void carry_out(const link_effect::PayloadComplete& effect);
+  void carry_out(const link_effect::AbandonFullSync& effect);
+  void carry_out(const link_effect::Continue& effect);
+  void carry_out(const link_effect::Stream& effect);
+  void carry_out(const link_effect::Acknowledge& effect);
+  void carry_out(const link_effect::TakeOverAnswered& effect);
+  void carry_out(const link_effect::Say& effect);
+
+  void fail_sync(SyncFailure trouble, const std::string& why);
+  void on_installed(FullSync::Installed installed);
+  void new_data(const RdbFacts& facts);
+  void forget_history();
+  [[nodiscard]] static std::string one_line(std::string text);
+  // Whether the link has to be kept until the data set that replaces ours is here; from then on it is left.
+  bool leave_later(Leaving how);
+  [[nodiscard]] bool is_paused() const;
+  void go_on();
+  void execute();
+  void execute_later();
+  [[nodiscard]] std::optional<ReplOffset> safe_offset() const;
+  void acknowledge_progress();
+  void tell_changes();
+  void begin_session();
+  void end_session();
+  void close_later();
+  [[nodiscard]] std::optional<PrimaryLinkMachine::Place> place() const;
+  [[nodiscard]] PrimaryLinkMachine::Settings settings_of_link() const;
+
+  Parts parts_;
+  Owner& owner_;
+  PrimaryLinkMachine link_;
+  PrimaryCalls stream_;
+  std::string host_;
+  std::uint16_t port_ = 0;
+  std::shared_ptr<RespClient> socket_;
+  std::optional<ReplOffset> file_kept_;
+  // The primary was last told less than it had sent: it hears of it once the disk has that.
+  std::optional<ReplOffset> owes_kept_;
+  bool connected_ = false;
+  bool reading_ = false;
+  bool executing_later_ = false;
+  bool registered_ = false;
+  // Bytes of the handshake and of payloads. The stream's bytes are read into its own buffer.
+  std::vector<char> buffer_;
+  std::unique_ptr<JobThread> jobs_;
+  std::shared_ptr<FullSync> sync_;
+  ReplicationId sync_id_;
+  ReplOffset sync_offset_;
+  // Grows when what was under way is over: effects behind it are out of date.
+  std::uint64_t round_ = 0;
+  bool history_lost_ = false;
+  // As soon as what is being loaded is there; the other one is `host_` and `port_` already.
+  Leaving leaving_ = Leaving::kNot;
+  bool asking_to_take_over_ = false;
+  bool was_up_ = false;
+  bool has_had_data_ = false;  // of this primary, since it is followed
+  bool was_writable_ = false;  // The settings have allowed local changes since the last full sync.
+  std::optional<ReplOffset> sent_safe_offset_;
+  bool data_lost_ = false;  // the set is empty: what was to replace it could not be loaded
+  bool was_syncing_ = false;
+  bool shut_ = false;
+  MonoTime down_since_{};
+  // When a command closed the link. The socket is closed later, possibly after a slow command.
+  std::optional<MonoTime> killed_at_;
+  MonoTime payload_complete_{};
+  std::uint64_t bytes_in_ = 0;
 };
 
 }  // namespace skein

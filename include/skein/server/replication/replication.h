@@ -58,9 +58,9 @@ class Replication final : public ReplicationActions,
   void on_loaded(const RdbFacts& facts, bool as_replica);
 
   ReplicationFacts replication_facts() override;
-  [[nodiscard]] bool follows_primary() const override { return link_.is_following(); }
+  [[nodiscard]] bool follows_primary() const override { return link_->is_following(); }
   bool follow(std::string_view host, std::uint16_t port) override;
-  void hurry_link() override { link_.hurry(); }
+  void hurry_link() override { link_->hurry(); }
   void stop_following() override;
   void serve_replica(Session& session, const SyncRequest& request) override;
   void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) override;
@@ -108,38 +108,38 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] const History& history() const { return history_; }
   // The database that the stream goes on in; below zero: the stream will select one.
   [[nodiscard]] int selected_db() const {
-    if (follows_primary()) return link_.selected_db();
+    if (follows_primary()) return link_->selected_db();
     return feed_.database() < 0 ? resumed_db_ : feed_.database();
   }
 
-  [[nodiscard]] bool is_link_up() const { return link_.is_up(); }
-  [[nodiscard]] bool is_primary_down() const { return link_.is_primary_down(); }
+  [[nodiscard]] bool is_link_up() const { return link_->is_up(); }
+  [[nodiscard]] bool is_primary_down() const { return link_->is_primary_down(); }
   // Whether this replica has a complete dataset, from a sync or from its own files.
   [[nodiscard]] bool has_replica_data() const {
     return !is_data_lost() && (primary_silence() != milliseconds::max() || parts_.keyspace.total_keys() > 0);
   }
   // Since when nothing has come from the primary; max() when its data never has.
-  [[nodiscard]] milliseconds primary_silence() const { return link_.silence(); }
+  [[nodiscard]] milliseconds primary_silence() const { return link_->silence(); }
   // The primary's data was asked for and is being waited for, or is coming.
-  [[nodiscard]] bool is_awaiting_data() const { return link_.is_awaiting_data(); }
+  [[nodiscard]] bool is_awaiting_data() const { return link_->is_awaiting_data(); }
   // Why full syncs were in vain lately; empty: they were not.
-  [[nodiscard]] std::string sync_trouble() const { return link_.sync_trouble(); }
+  [[nodiscard]] std::string sync_trouble() const { return link_->sync_trouble(); }
   // The number of replicas that the stream reaches and that were heard lately; nothing if this node is a
   // replica or min-replicas-max-lag is 0.
   [[nodiscard]] std::optional<std::size_t> replicas_in_sync(Now now) const;
   // The number of replicas whose full sync is under way.
   [[nodiscard]] std::size_t replicas_syncing() const { return replicas_.copying_count(); }
   // A data set of its primary's could not be loaded to its end, and what was there before is gone.
-  [[nodiscard]] bool is_data_lost() const { return link_.is_data_lost(); }
+  [[nodiscard]] bool is_data_lost() const { return link_->is_data_lost(); }
   // Asks replicas how far they are, because the node ends; the offset they have to reach for that.
   ReplOffset ask_for_last_acknowledgements();
   [[nodiscard]] bool has_enough_replicas(Now now) const;
   [[nodiscard]] ReplOffset offset() const { return log_.end(); }
   [[nodiscard]] const ReplicationLog& stream() const { return log_; }
   [[nodiscard]] ReplOffset last_write() const { return log_.last_write(); }
-  [[nodiscard]] bool lacks_writes() const { return link_.lacks_writes(); }
-  [[nodiscard]] bool has_diverged() const { return link_.has_diverged(); }
-  void leave_in_sync_set() { link_.leave_in_sync_set(); }
+  [[nodiscard]] bool lacks_writes() const { return link_->lacks_writes(); }
+  [[nodiscard]] bool has_diverged() const { return link_->has_diverged(); }
+  void leave_in_sync_set() { link_->leave_in_sync_set(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
   // The history and the offset, as a snapshot records them.
@@ -175,7 +175,7 @@ class Replication final : public ReplicationActions,
   ReplicationLog log_;
   EffectFeed feed_;
   Replicas replicas_;
-  PrimaryLink link_;
+  std::shared_ptr<PrimaryLink> link_;  // Its pending operations hold weak references.
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 
 #include <skein/persist/rdb_writer.h>
 
@@ -51,21 +52,50 @@ class Loading {
   // Another source (a full sync from a socket) loads: the gate and INFO's figures alone.
   // `beside`: the old data is served meanwhile (swapdb).
   void begin_foreign(bool beside, std::uint64_t total_bytes);
-  void note_foreign(std::uint64_t loaded_bytes);
+  void note_foreign(std::uint64_t loaded_bytes) { loaded_bytes_ = loaded_bytes; }
   void end_foreign(std::uint64_t keys, std::uint64_t expired);
   // Logs what a complete data set was loaded without.
   void tell_remarks(std::string_view source, const RdbLoader& loader);
 
   // Something loads, from wherever.
-  [[nodiscard]] bool is_loading() const;
+  [[nodiscard]] bool is_loading() const { return loading_; }
   // Commands are answered with -LOADING.
-  [[nodiscard]] bool shuts_gate() const;
+  [[nodiscard]] bool shuts_gate() const { return loading_ && !beside_; }
   // Fills the loading_* fields and the last load's figures.
   void fill(PersistenceFacts& facts) const;
 
  private:
-  class State;
-  std::unique_ptr<State> state_;
+  struct Job;
+
+  Loaded load_now(const std::string& path, Keyspace* into, const RdbLoadOptions& options);
+  void begin(const std::string& path, Keyspace* into, const RdbLoadOptions& options);
+  void tell_progress(MonoTime now);
+  bool step();
+  Loaded end();
+  void go_on_later();
+  void go_on();
+  microseconds owed_delay();
+
+  const Settings& settings_;
+  asio::io_context& loop_;
+  Keyspace& keyspace_;
+  Log& log_;
+  std::function<void()> changed_;
+  std::unique_ptr<Job> job_;
+  std::function<void(Loaded)> done_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  asio::steady_timer delay_;
+  std::uint64_t delayed_ = 0;  // keys that have had theirs
+  bool loading_ = false;
+  bool beside_ = false;
+  UnixMillis since_{};
+  MonoTime begun_{};
+  MonoTime told_{};
+  std::uint64_t total_bytes_ = 0;
+  std::uint64_t loaded_bytes_ = 0;
+  std::uint64_t used_memory_ = 0;
+  std::uint64_t last_loaded_ = 0;
+  std::uint64_t last_expired_ = 0;
 };
 
 }  // namespace skein

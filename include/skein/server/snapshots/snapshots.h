@@ -12,16 +12,17 @@
 #include <asio/io_context.hpp>
 
 #include <skein/persist/rdb_writer.h>
+#include <skein/server/snapshots/dump_file.h>
+#include <skein/server/snapshots/snapshot_child.h>
 #include <skein/services/snapshot_actions.h>
 
 namespace skein {
 
 class Config;
-class DumpKeeper;
 class Keyspace;
 class Loading;
 class Log;
-struct NewDataSet;
+struct SavePoint;
 
 class Snapshots final : public SnapshotActions {
  public:
@@ -43,10 +44,10 @@ class Snapshots final : public SnapshotActions {
   PersistenceFacts persistence_facts() override;
   Result<void> save() override;
   [[nodiscard]] bool is_saving() const override;
-  [[nodiscard]] bool has_child() const override;
+  [[nodiscard]] bool has_child() const override { return job_ != nullptr; }
   void end_stalled_child() override;
   Result<void> save_in_background() override;
-  void schedule_save() override;
+  void schedule_save() override { scheduled_ = true; }
   Cancelled cancel_save() override;
   Result<void> reload(const Reload& how) override;
   void on_flushed_all() override;
@@ -56,19 +57,20 @@ class Snapshots final : public SnapshotActions {
 
   // For full syncs. The outcome comes once, on the event loop. Ask may_fork first.
   //
-  // To a file: dbfilename itself unless `temporary`; `path` is what was written.
+  // To a file: dbfilename itself unless `temporary`; `path` is what was written. If `is_optional`, a failure
+  // does not stop writes.
   struct FileOutcome {
     Result<void> written;
     std::string path;
   };
   Result<void> snapshot_to_file(const RdbWriteOptions& what, bool temporary,
-                                std::function<void(FileOutcome)> done);
+                                std::function<void(FileOutcome)> done, bool is_optional = false);
   // Starts a background save that the user has not asked for, so its failure does not stop writes.
   Result<void> try_save(std::function<void(FileOutcome)> done);
   // Returns how many times this process has saved the RDB file.
-  [[nodiscard]] std::uint64_t completed_saves() const;
+  [[nodiscard]] std::uint64_t completed_saves() const { return completed_saves_; }
   // Keeps save points from starting a save before this time. A later call replaces the time.
-  void defer_save_points(MonoTime until);
+  void defer_save_points(MonoTime until) { save_points_deferred_until_ = until; }
   // The base of the append-only file: everything, in `folder`, which ends with '/'. The caller gives the file
   // its name: should this process die, its child may come to an end when another one is at work there.
   Result<void> rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done);
@@ -84,9 +86,9 @@ class Snapshots final : public SnapshotActions {
     std::function<void(Result<void>)> on_end;
     std::function<void()> drop_hung = {};  // others wait for the child; may lead to kill_child
   };
-  Result<void> snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader);
-  // Streams the keys of these slots as commands. There must be at least one slot.
-  Result<void> slots_to_stream(std::span<const Slot> slots, StreamReader reader);
+  // If `slots` is not empty, the stream has only the keys of those slots, as commands.
+  Result<void> snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader,
+                                  std::span<const Slot> slots = {});
   void resume_stream();
   // Ends the child if there is one; its outcome is an error. Its temporary file is gone.
   void kill_child();
@@ -95,20 +97,22 @@ class Snapshots final : public SnapshotActions {
   void on_cron(MonoTime now);
   // The gate of stop-writes-on-bgsave-error.
   [[nodiscard]] bool refuses_writes() const;
-  // SHUTDOWN's save; `dbfilename` holds everything when it returns. There is no child.
-  Result<void> save_for_shutdown();
+  // Saves in the foreground; `dbfilename` holds everything when it returns. There is no child.
+  Result<void> save_now();
   // The file data is loaded from and saved to.
-  [[nodiscard]] std::string path() const;
+  [[nodiscard]] std::string path() const { return dump_.path(); }
   // Says in the log what stands in the way of saves there: at the start, and when the settings change.
-  void look_at_place();
+  void look_at_place() { dump_.look_at_place(); }
   // The file that a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
-  [[nodiscard]] std::string find_dump();
+  [[nodiscard]] std::string find_dump() { return dump_.find_dump(); }
   [[nodiscard]] bool is_child(pid_t process) const;
   // The DumpKeeper knows which dumps are this server's own.
-  [[nodiscard]] DumpKeeper& dumps();
+  [[nodiscard]] DumpKeeper& dumps() { return dump_.keeper(); }
   // Before another data set takes the place of this node's `keys` keys: a dump at `path` that belongs to more
   // than comes, or is somebody else's, stays under another name.
-  [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
+  [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
+    return dump_.make_room(path, keys, by);
+  }
   // The dump at `path` has been loaded in part: it stays under another name.
   [[nodiscard]] Result<void> keep_original(const std::string& path);
   // Makes a kept copy with the keys of these slots, and returns its path. If `is_in_rdb`, the copy is a link
@@ -120,8 +124,49 @@ class Snapshots final : public SnapshotActions {
   void reset_statistics();
 
  private:
-  class State;
-  std::unique_ptr<State> state_;
+  struct Job;
+
+  SnapshotPlan plan_slots(std::span<const Slot> slots);
+  [[nodiscard]] RdbWriteOptions own_form() const;
+  [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const;
+  [[nodiscard]] SnapshotPlan base_plan() const;
+  [[nodiscard]] SnapshotChild::Hooks child_hooks();
+  void tell_progress(Job& job);
+  Error refuse_without_name(std::string_view what);
+  void begin(std::unique_ptr<SnapshotChild> child, bool is_base = false);
+  Job take_job();
+  void on_end(Child::Ending ending);
+  void log_end(const Job& job, const Child::Ending& ending);
+  static void tell(Job& job, Result<void> outcome);
+  [[nodiscard]] const SavePoint* due_point(MonoTime now) const;
+  void set_ok(bool ok);
+
+  asio::io_context& loop_;
+  const Config& config_;
+  Keyspace& keyspace_;
+  Loading& loading_;
+  Log& log_;
+  Owner& owner_;
+  DumpFile dump_;
+  std::unique_ptr<Job> job_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Now last_save_;
+  MonoTime last_try_{};
+  bool last_ok_ = true;
+  bool scheduled_ = false;
+  bool has_kept_slots_ = false;
+  MonoTime save_points_deferred_until_{};
+  std::uint64_t completed_saves_ = 0;
+  std::int64_t last_seconds_ = -1;
+  std::uint64_t saves_ = 0;
+  std::uint64_t last_cow_ = 0;
+  // Of the append-only file's bases.
+  bool base_ok_ = true;
+  std::int64_t last_base_seconds_ = -1;
+  std::uint64_t bases_ = 0;
+  std::uint64_t last_base_cow_ = 0;
+  std::int64_t fork_micros_ = 0;
+  std::uint64_t forks_ = 0;
 };
 
 }  // namespace skein

@@ -37,9 +37,10 @@ std::string name_of_replica(const Session& session) {
                    : fmt::format("{}:<unknown-replica-port>", ip_of_replica(session));
 }
 
-Replicas::State::State(Parts parts, Owner& owner) : parts_(parts), owner_(owner), held_timer_(parts.loop) {}
+Replicas::Replicas(Parts parts, Owner& owner) : parts_(parts), owner_(owner), held_timer_(parts.loop) {}
+Replicas::~Replicas() = default;
 
-void Replicas::State::serve(Session& session, const SyncRequest& request) {
+void Replicas::serve(Session& session, const SyncRequest& request) {
   if (session.is_primary_link) return;  // our primary's stream is no client
   if (session.replica == nullptr) session.replica = std::make_unique<ReplicaSession>();
   if (session.replica->is_replica()) return;
@@ -78,7 +79,7 @@ void Replicas::State::serve(Session& session, const SyncRequest& request) {
   remove_doomed();
 }
 
-std::string_view Replicas::State::why_not_now(const SyncToken& token) const {
+std::string_view Replicas::why_not_now(const SyncToken& token) const {
   if (!token.empty() && !parts_.node.accepts_token(token))
     return "NOMASTERLINK This node is not the primary that the replica's shard record names";
   if (owner_.follows_primary() && !owner_.has_data())
@@ -87,7 +88,7 @@ std::string_view Replicas::State::why_not_now(const SyncToken& token) const {
 }
 
 // It is known now what the replica can hold.
-void Replicas::State::admit(Follower& follower) {
+void Replicas::admit(Follower& follower) {
   if (const std::string_view error = why_not_now(follower.facts().token); !error.empty())
     return turn_away(follower, error);
   if (refuse_if_too_old(follower)) return;
@@ -101,13 +102,13 @@ void Replicas::State::admit(Follower& follower) {
   begin_full_sync(follower);
 }
 
-void Replicas::State::turn_away(Follower& follower, std::string_view error) {
+void Replicas::turn_away(Follower& follower, std::string_view error) {
   follower.head += fmt::format("-{}\r\n", error);
   push(follower);
   doom(follower);
 }
 
-bool Replicas::State::may_go_on(Follower& follower) {
+bool Replicas::may_go_on(Follower& follower) {
   const SyncRequest request{.id = follower.asked_id, .next_byte = follower.asked_byte};
   const SyncVerdict verdict = judge_sync(request.id, request.next_byte, parts_.history, parts_.log);
   if (verdict == SyncVerdict::kContinue) {
@@ -124,7 +125,7 @@ bool Replicas::State::may_go_on(Follower& follower) {
   return false;
 }
 
-bool Replicas::State::take_over(Session& session, const SyncRequest& request) {
+bool Replicas::take_over(Session& session, const SyncRequest& request) {
   // There the member says whose replica this node is; whoever may speak to the port must not undo it.
   if (parts_.config->cluster_enabled) {
     session.writer().error("ERR PSYNC FAILOVER not allowed in cluster mode.");
@@ -142,7 +143,7 @@ bool Replicas::State::take_over(Session& session, const SyncRequest& request) {
   return true;
 }
 
-void Replicas::State::tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict) {
+void Replicas::tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict) {
   const std::string name = name_of_replica(session);
   const History& history = parts_.history;
   switch (verdict) {
@@ -177,7 +178,7 @@ void Replicas::State::tell_refusal(const Session& session, const SyncRequest& re
   }
 }
 
-void Replicas::State::go_on(Follower& follower, ReplOffset at) {
+void Replicas::go_on(Follower& follower, ReplOffset at) {
   const Session& session = follower.session;
   if (follower.facts().is_skein) told_oldest_.reset();
   follower.caught_up = true;  // it was let in by the backlog, within which its limit never is
@@ -196,14 +197,14 @@ void Replicas::State::go_on(Follower& follower, ReplOffset at) {
   push(follower);
 }
 
-void Replicas::State::go_online(Follower& follower) {
+void Replicas::go_online(Follower& follower) {
   follower.facts().phase = Phase::kOnline;
   follower.facts().acknowledged_at = follower.progress_at = read_boot_clock();
   follower.awaits_acknowledgement = false;
   changed_ = true;
 }
 
-Follower& Replicas::State::add(Session& session) {
+Follower& Replicas::add(Session& session) {
   auto follower = std::make_unique<Follower>(session, Client::of(session).connection);
   follower->progress_at = read_boot_clock();
   Follower& added = *followers_.emplace_back(std::move(follower));
@@ -214,14 +215,14 @@ Follower& Replicas::State::add(Session& session) {
   return added;
 }
 
-Follower* Replicas::State::find(const Session& session) const {
+Follower* Replicas::find(const Session& session) const {
   for (const auto& follower : followers_) {
     if (&follower->session == &session && !follower->doomed) return follower.get();
   }
   return nullptr;
 }
 
-void Replicas::State::doom(Follower& follower) {
+void Replicas::doom(Follower& follower) {
   if (follower.doomed) return;
   follower.doomed = true;
   changed_ = true;
@@ -236,7 +237,7 @@ void Replicas::State::doom(Follower& follower) {
   follower.session.peer()->close(false);
 }
 
-void Replicas::State::remove_doomed() {
+void Replicas::remove_doomed() {
   const std::size_t gone = std::erase_if(followers_, [](const auto& follower) { return follower->doomed; });
   if (gone > 0) resume_stream_later();  // the slowest may have been among them
   const bool reads_files = std::any_of(followers_.begin(), followers_.end(), [](const auto& follower) {
@@ -250,8 +251,8 @@ void Replicas::State::remove_doomed() {
   if (std::exchange(changed_, false)) owner_.on_replicas_changed();
 }
 
-void Replicas::State::on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> kept,
-                                      MonoTime now) {
+void Replicas::on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> kept,
+                               MonoTime now) {
   Follower* follower = find(session);
   if (follower == nullptr) return;
   // Before it has our data its offset is one of another history.
@@ -274,7 +275,7 @@ void Replicas::State::on_acknowledged(Session& session, ReplOffset offset, std::
   remove_doomed();
 }
 
-void Replicas::State::on_closed(Session& session) {
+void Replicas::on_closed(Session& session) {
   if (session.replica == nullptr || !session.replica->is_replica()) return;
   Follower* follower = find(session);
   if (follower != nullptr) {
@@ -284,7 +285,7 @@ void Replicas::State::on_closed(Session& session) {
   remove_doomed();
 }
 
-void Replicas::State::disconnect_all(std::string_view why) {
+void Replicas::disconnect_all(std::string_view why) {
   if (current_ != nullptr) current_->joinable = false;
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
@@ -296,20 +297,20 @@ void Replicas::State::disconnect_all(std::string_view why) {
   remove_doomed();
 }
 
-std::size_t Replicas::State::count() const {
+std::size_t Replicas::count() const {
   return static_cast<std::size_t>(std::count_if(followers_.begin(), followers_.end(),
                                                 [](const auto& follower) { return !follower->doomed; }));
 }
 
 // A replica whose next full sync is held back has had one in vain.
-std::size_t Replicas::State::copying_count() const {
+std::size_t Replicas::copying_count() const {
   return static_cast<std::size_t>(
       std::count_if(followers_.begin(), followers_.end(), [](const auto& follower) {
         return !follower->doomed && !follower->facts().has_data_set() && follower->held_until == MonoTime{};
       }));
 }
 
-std::uint64_t Replicas::State::good_count(Now now) const {
+std::uint64_t Replicas::good_count(Now now) const {
   std::uint64_t good = 0;
   for (const auto& follower : followers_) {
     if (follower->doomed || !follower->facts().has_data_set()) continue;
@@ -319,20 +320,20 @@ std::uint64_t Replicas::State::good_count(Now now) const {
   return good;
 }
 
-std::uint64_t Replicas::State::count_in_sync(ReplOffset ReplicaSession::*stands, ReplOffset written) const {
+std::uint64_t Replicas::count_in_sync(ReplOffset ReplicaSession::*stands, ReplOffset written) const {
   return static_cast<std::uint64_t>(
       std::count_if(followers_.begin(), followers_.end(), [&](const auto& follower) {
         return !follower->doomed && follower->facts().has_data_set() && follower->facts().*stands >= written;
       }));
 }
 
-ReplicationActions::Keepers Replicas::State::kept_by(ReplOffset written) const {
+ReplicationActions::Keepers Replicas::kept_by(ReplOffset written) const {
   return {.has_own_file = file_kept_.has_value(),
           .own = file_kept_ && *file_kept_ >= written,
           .replicas = count_in_sync(&ReplicaSession::kept, written)};
 }
 
-void Replicas::State::on_file_kept(std::optional<ReplOffset> until) {
+void Replicas::on_file_kept(std::optional<ReplOffset> until) {
   file_kept_ = until;
   answer_disk_waits(false);
 }
@@ -356,7 +357,7 @@ std::string_view state_word(const Follower& follower) {
 
 }  // namespace
 
-void Replicas::State::fill(ReplicationFacts& facts, Now now) const {
+void Replicas::fill(ReplicationFacts& facts, Now now) const {
   facts.replicas.clear();
   facts.replicas_memory = 0;
   for (const auto& follower : followers_) {
@@ -386,53 +387,10 @@ void Replicas::State::fill(ReplicationFacts& facts, Now now) const {
   facts.net_output_bytes = bytes_sent_;
 }
 
-Replicas::Replicas(Parts parts, Owner& owner) : state_(std::make_unique<State>(parts, owner)) {}
-Replicas::~Replicas() = default;
-void Replicas::serve(Session& session, const SyncRequest& request) { state_->serve(session, request); }
-void Replicas::on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> kept,
-                               MonoTime now) {
-  state_->on_acknowledged(session, offset, kept, now);
-}
-void Replicas::on_closed(Session& session) { state_->on_closed(session); }
-void Replicas::load_oldest_peer() { state_->load_oldest_peer(); }
-void Replicas::inherit_oldest_peer(PeerAge age, const std::string& primary) {
-  state_->inherit_oldest_peer(age, primary);
-}
-Result<void> Replicas::judge_oldest_peer() const { return state_->judge_oldest_peer(); }
-void Replicas::apply_settings() { state_->apply_settings(); }
 void Replicas::for_each_session(const std::function<void(const ReplicaSession&)>& visit) const {
-  state_->for_each_session(visit);
-}
-void Replicas::flush() { state_->flush(); }
-void Replicas::on_writable(Session& session) { state_->on_writable(session); }
-void Replicas::on_cron(Now now) { state_->on_cron(now); }
-void Replicas::keep_alive(MonoTime now) { state_->keep_alive(now); }
-void Replicas::disconnect_all(std::string_view why) { state_->disconnect_all(why); }
-std::uint64_t Replicas::acknowledged_by(ReplOffset written) const { return state_->acknowledged_by(written); }
-ReplicationActions::Keepers Replicas::kept_by(ReplOffset written) const { return state_->kept_by(written); }
-void Replicas::on_file_kept(std::optional<ReplOffset> until) { state_->on_file_kept(until); }
-void Replicas::ask_for_offsets() { state_->asks_acknowledgements_ = true; }
-std::optional<ReplOffset> Replicas::fsynced() const { return state_->file_kept_; }
-void Replicas::hurry_full_syncs(bool on) { state_->hurry_full_syncs(on); }
-void Replicas::hold_replies(Session& session) { state_->hold_replies(session); }
-void Replicas::end_waits() {
-  state_->answer_waits(true);
-  state_->release_all_replies();
-}
-void Replicas::redirect_blocked_clients(std::string_view host, std::uint16_t port) {
-  state_->redirect_blocked_clients(fmt::format("{}:{}", host, port));
-}
-void Replicas::break_off_waits() {
-  state_->break_off_waits();
-  state_->release_all_replies();
-}
-std::size_t Replicas::count() const { return state_->count(); }
-std::size_t Replicas::copying_count() const { return state_->copying_count(); }
-std::uint64_t Replicas::bytes_out() const { return state_->bytes_sent_; }
-std::uint64_t Replicas::good_count(Now now) const { return state_->good_count(now); }
-void Replicas::fill(ReplicationFacts& facts, Now now) const { state_->fill(facts, now); }
-void Replicas::reset_statistics() {
-  state_->full_syncs_ = state_->partial_syncs_ = state_->partial_refusals_ = state_->bytes_sent_ = 0;
+  for (const auto& follower : followers_) {
+    if (!follower->doomed && follower->facts().has_data_set()) visit(follower->facts());
+  }
 }
 
 }  // namespace skein

@@ -47,17 +47,17 @@ std::string fix_for_refusal(const Follower& follower, const NewerData& data) {
 
 }  // namespace
 
-NewerData Replicas::State::newer_data() const {
+NewerData Replicas::newer_data() const {
   return {.expiring_hashes = parts_.keyspace.expiring_hashes(),
           .libraries = parts_.keyspace.libraries().all().size()};
 }
 
-PeerAge Replicas::State::presumed_age() const {
+PeerAge Replicas::presumed_age() const {
   return presume_peer(parts_.config->oldest_peer_given, parts_.config->oldest_peer_found);
 }
 
 // Determines the replica's version and then calls admit(), either at once or when the version probe finishes.
-void Replicas::State::identify(Follower& follower) {
+void Replicas::identify(Follower& follower) {
   const ReplicaSession& replica = follower.facts();
   if (follower.is_tool()) {
     follower.audience = parts_.config->rdb_audience();
@@ -78,7 +78,7 @@ void Replicas::State::identify(Follower& follower) {
   admit(follower);
 }
 
-bool Replicas::State::ask_port(Follower& follower) {
+bool Replicas::ask_port(Follower& follower) {
   const auto place = probe_address(follower.session);
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
   if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kMaxProbes) return false;
@@ -98,7 +98,7 @@ bool Replicas::State::ask_port(Follower& follower) {
 
 // Refuses a replica that cannot load the dataset. The error code is not ERR, because Redis would then fall
 // back to SYNC without logging the reason.
-bool Replicas::State::refuse_if_too_old(Follower& follower) {
+bool Replicas::refuse_if_too_old(Follower& follower) {
   const NewerData data = newer_data();
   const std::string beyond = unsupported_data(follower.audience.age, data);
   if (follower.is_tool() || beyond.empty()) return false;
@@ -120,7 +120,7 @@ bool Replicas::State::refuse_if_too_old(Follower& follower) {
 
 // Rechecks the replicas that wait for a snapshot. The dataset may have gained unsupported data meanwhile,
 // because writes from this node's own primary are never refused.
-void Replicas::State::refuse_waiting_if_too_old() {
+void Replicas::refuse_waiting_if_too_old() {
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->is_admitted && follower->snapshot == nullptr &&
         follower->phase() == ReplicaSession::Phase::kWaitingForSnapshot) {
@@ -129,13 +129,13 @@ void Replicas::State::refuse_waiting_if_too_old() {
   }
 }
 
-void Replicas::State::begin_check(Follower& follower, ReplOffset from) {
+void Replicas::begin_check(Follower& follower, ReplOffset from) {
   if (follower.is_tool() || follower.facts().is_skein) return;
   follower.check.emplace(follower.audience);
   follower.checked.emplace(parts_.log.read_from(from));
 }
 
-std::string_view Replicas::State::unknown_in_stream(Follower& follower) {
+std::string_view Replicas::unknown_in_stream(Follower& follower) {
   if (!follower.checked) return {};
   while (follower.checked->behind() > 0 && follower.check->unknown().empty()) {
     follower.checked->pieces(kCheckedPieces, pieces_);
@@ -151,7 +151,7 @@ std::string_view Replicas::State::unknown_in_stream(Follower& follower) {
 
 // Returns the oldest version among this replica and its sub-replicas. Sub-replicas that cannot store the
 // current data are ignored, because the Skein replica disconnects them.
-PeerAge Replicas::State::oldest_at(const Follower& follower) const {
+PeerAge Replicas::oldest_at(const Follower& follower) const {
   if (follower.doomed || follower.is_tool() || !(follower.is_admitted || follower.hands_over))
     return PeerAge::kCurrent;
   const PeerAge own =
@@ -160,7 +160,7 @@ PeerAge Replicas::State::oldest_at(const Follower& follower) const {
   return behind > own && unsupported_data(behind, newer_data()).empty() ? behind : own;
 }
 
-void Replicas::State::refresh_oldest() {
+void Replicas::refresh_oldest() {
   PeerAge oldest = PeerAge::kCurrent;
   for (const auto& follower : followers_) {
     const PeerAge age = oldest_at(*follower);
@@ -173,7 +173,7 @@ void Replicas::State::refresh_oldest() {
 
 // Lowers oldest-peer to `age` on behalf of the server `by`. Redis 7.4 can store all of Skein's data, so it
 // never lowers the setting.
-void Replicas::State::lower(PeerAge age, const std::string& by) {
+void Replicas::lower(PeerAge age, const std::string& by) {
   if (holds_field_expiries(age) || age <= note_.age()) return;
   const auto written = note_.write(age, by);
   parts_.node.on_oldest_peer_found(age);
@@ -184,13 +184,13 @@ void Replicas::State::lower(PeerAge age, const std::string& by) {
   if (!written) warn_of_note(written.error());
 }
 
-void Replicas::State::warn_of_note(const Error& error) {
+void Replicas::warn_of_note(const Error& error) {
   parts_.logger.warning(fmt::format(
       "Could not save oldest-peer: {}. Set it in the configuration file to keep it after a restart",
       error.message()));
 }
 
-void Replicas::State::load_oldest_peer() {
+void Replicas::load_oldest_peer() {
   note_.load();
   parts_.node.on_oldest_peer_found(note_.age());
   refresh_oldest();
@@ -200,12 +200,12 @@ void Replicas::State::load_oldest_peer() {
       name_of(parts_.config->oldest_peer()), note_.by()));
 }
 
-void Replicas::State::inherit_oldest_peer(PeerAge age, const std::string& primary) {
+void Replicas::inherit_oldest_peer(PeerAge age, const std::string& primary) {
   if (unsupported_data(age, newer_data()).empty()) lower(age, primary);
   refresh_oldest();
 }
 
-Result<void> Replicas::State::judge_oldest_peer() const {
+Result<void> Replicas::judge_oldest_peer() const {
   for (const auto& follower : followers_) {
     const PeerAge age = oldest_at(*follower);
     if (holds_field_expiries(age) || age <= parts_.config->oldest_peer()) continue;
@@ -218,7 +218,7 @@ Result<void> Replicas::State::judge_oldest_peer() const {
 
 // Applies a configuration change. CONFIG SET oldest-peer always clears the value detected from replicas, so
 // it is restored here unless the setting was raised.
-void Replicas::State::apply_settings() {
+void Replicas::apply_settings() {
   const Settings& settings = parts_.config.settings();
   const bool is_raised = settings.oldest_peer() < note_.age();
   if (is_raised)
@@ -237,7 +237,7 @@ void Replicas::State::apply_settings() {
 
 // Propagates oldest-peer to Skein replicas. If one is promoted, it needs the value before the older replicas
 // reconnect to it.
-void Replicas::State::tell_oldest_peer() {
+void Replicas::tell_oldest_peer() {
   const PeerAge age = parts_.config->oldest_peer();
   if (told_oldest_ == age || (!has_told_oldest_ && holds_field_expiries(age))) return;
   const auto listens = [](const auto& follower) { return follower->stream && follower->facts().is_skein; };
@@ -247,7 +247,7 @@ void Replicas::State::tell_oldest_peer() {
   has_told_oldest_ = true;
 }
 
-void Replicas::State::fill_peers(ReplicationFacts& facts, MonoTime now) const {
+void Replicas::fill_peers(ReplicationFacts& facts, MonoTime now) const {
   facts.oldest_peer_lowered_by = note_.by();
   facts.refusal = now - refused_at_ < kRefusalLasts ? refusal_ : std::nullopt;
 }

@@ -18,26 +18,26 @@ namespace {
 constexpr milliseconds kHeldAtMost{500};
 }
 
-bool Replicas::State::is_in_sync(const Follower& follower) const {
+bool Replicas::is_in_sync(const Follower& follower) const {
   return !follower.doomed && follower.facts().has_data_set() && follower.caught_up &&
          follower.facts().acknowledged >= follower.too_late_for;
 }
 
-void Replicas::State::hold_replies(Session& session) {
+void Replicas::hold_replies(Session& session) {
   const bool any = std::ranges::any_of(followers_, [&](const auto& one) { return is_in_sync(*one); });
   if (parts_.turns.gate().hold_for_replica(Client::of(session), any && !owner_.follows_primary()))
     asks_acknowledgements_ = true;
 }
 
 // Runs at the end of an event loop iteration, when its writes are in the replication log.
-void Replicas::State::note_written() {
+void Replicas::note_written() {
   ReplyGate::Held& held = parts_.turns.gate().held();
   if (held.empty(Commit::kAnyReplica)) return;
   held.assign_offset(Commit::kAnyReplica, parts_.log.end(), read_boot_clock());
   arm_held_timer();
 }
 
-void Replicas::State::release_replies() {
+void Replicas::release_replies() {
   ReplyGate& gate = parts_.turns.gate();
   if (gate.held().empty(Commit::kAnyReplica)) return;
   ReplOffset safe;
@@ -55,7 +55,7 @@ void Replicas::State::release_replies() {
 }
 
 // A running timer is not reset, because a spurious wake-up costs less than resetting it in every iteration.
-void Replicas::State::arm_held_timer() {
+void Replicas::arm_held_timer() {
   if (held_timer_set_) return;
   held_timer_set_ = true;
   const MonoTime now = read_boot_clock();

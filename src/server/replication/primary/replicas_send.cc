@@ -36,7 +36,7 @@ LagLimit limit_of(const Config& config) {
 
 }  // namespace
 
-void Replicas::State::flush() {
+void Replicas::flush() {
   note_written();
   const bool held = owner_.stream_is_held();
   if (!held && std::exchange(asks_acknowledgements_, false) && !followers_.empty() &&
@@ -54,7 +54,7 @@ void Replicas::State::flush() {
   remove_doomed();
 }
 
-void Replicas::State::on_writable(Session& session) {
+void Replicas::on_writable(Session& session) {
   Follower* follower = find(session);
   if (follower == nullptr) return;
   push(*follower);
@@ -62,7 +62,7 @@ void Replicas::State::on_writable(Session& session) {
   remove_doomed();
 }
 
-void Replicas::State::push(Follower& follower) {
+void Replicas::push(Follower& follower) {
   if (follower.doomed) return;
   const Output& replies = follower.session.output();
   if (!replies.empty() || replies.has_passed_bound()) {
@@ -96,7 +96,7 @@ void Replicas::State::push(Follower& follower) {
 
 // As much as the socket takes, before the link is closed: what it gets now it need not ask for again,
 // and with all of it it can go on where the node stood.
-void Replicas::State::send_last(Follower& follower) {
+void Replicas::send_last(Follower& follower) {
   if (follower.phase() != Phase::kOnline || !unknown_in_stream(follower).empty()) return;
   std::size_t sent = 0;
   while (sent < kAtMostAtLast && !follower.doomed && !follower.connection.waits_to_send()) {
@@ -108,7 +108,7 @@ void Replicas::State::send_last(Follower& follower) {
 }
 
 // One write. Zero: there is nothing to send, or the socket takes nothing.
-std::size_t Replicas::State::send_some(Follower& follower) {
+std::size_t Replicas::send_some(Follower& follower) {
   if (!follower.head.empty()) {
     const std::string_view piece = follower.head;
     const std::size_t sent = follower.connection.send({&piece, 1});
@@ -125,12 +125,12 @@ std::size_t Replicas::State::send_some(Follower& follower) {
   return send_pieces(follower, *follower.stream);
 }
 
-char* Replicas::State::file_buffer() {
+char* Replicas::file_buffer() {
   if (buffer_ == nullptr) buffer_ = std::make_unique_for_overwrite<char[]>(kBuffer);
   return buffer_.get();
 }
 
-std::size_t Replicas::State::send_file(Follower& follower) {
+std::size_t Replicas::send_file(Follower& follower) {
   const FileReader& file = *follower.snapshot->file;
   const std::uint64_t left = file.size() - follower.file_sent;
   if (left == 0) {
@@ -152,7 +152,7 @@ std::size_t Replicas::State::send_file(Follower& follower) {
   return sent;
 }
 
-std::size_t Replicas::State::send_payload(Follower& follower) {
+std::size_t Replicas::send_payload(Follower& follower) {
   const std::size_t sent = send_pieces(follower, *follower.payload);
   const bool complete = follower.snapshot->complete && follower.payload->behind() == 0;
   if (complete) finish_snapshot(follower);
@@ -160,7 +160,7 @@ std::size_t Replicas::State::send_payload(Follower& follower) {
   return sent;
 }
 
-std::size_t Replicas::State::send_spill(Follower& follower) {
+std::size_t Replicas::send_spill(Follower& follower) {
   const auto got = follower.spill->peek({file_buffer(), kBuffer});
   if (!got) {
     warning(fmt::format("Disconnecting replica {}: could not read its buffered stream from disk: {}",
@@ -174,7 +174,7 @@ std::size_t Replicas::State::send_spill(Follower& follower) {
   return sent;
 }
 
-std::size_t Replicas::State::send_pieces(Follower& follower, ReplicationLog::Reader& reader) {
+std::size_t Replicas::send_pieces(Follower& follower, ReplicationLog::Reader& reader) {
   if (reader.behind() == 0) return 0;
   reader.pieces(kPieces, pieces_);
   const std::size_t sent = follower.connection.send(pieces_);
@@ -185,7 +185,7 @@ std::size_t Replicas::State::send_pieces(Follower& follower, ReplicationLog::Rea
 // The part of the log that a replica holds back is bounded always: while its full sync is under way, and
 // until it has caught up after it, by moving its part to a file. Cutting it then would only make it come back
 // for another full sync. After that by cutting it.
-void Replicas::State::hold_to_limit(Follower& follower) {
+void Replicas::hold_to_limit(Follower& follower) {
   if (follower.doomed || !follower.stream) return;
   const LagLimit limit = limit_of(parts_.config);
   const std::size_t behind = follower.stream->behind();
@@ -212,7 +212,7 @@ void Replicas::State::hold_to_limit(Follower& follower) {
   }
 }
 
-void Replicas::State::cut_by_limit(Follower& follower) {
+void Replicas::cut_by_limit(Follower& follower) {
   note_owed(follower);
   warning(fmt::format("Client {} scheduled to be closed ASAP for overcoming of output buffer limits.",
                       Clients::describe(follower.session)));
@@ -221,7 +221,7 @@ void Replicas::State::cut_by_limit(Follower& follower) {
   doom(follower);
 }
 
-void Replicas::State::spill(Follower& follower, const LagLimit& limit) {
+void Replicas::spill(Follower& follower, const LagLimit& limit) {
   const std::uint64_t hard =
       limit.hard == 0 ? 0 : std::max<std::uint64_t>(limit.hard, parts_.log.backlog_limit());
   // Well before the hard limit, in steps: moving all of it at once would keep everybody waiting.
@@ -260,7 +260,7 @@ void Replicas::State::spill(Follower& follower, const LagLimit& limit) {
   while (Follower* largest = largest_spill_above(bound)) cut_by_limit(*largest);
 }
 
-Follower* Replicas::State::largest_spill_above(std::uint64_t bound) const {
+Follower* Replicas::largest_spill_above(std::uint64_t bound) const {
   Follower* largest = nullptr;
   std::uint64_t sum = 0;
   for (const auto& follower : followers_) {
@@ -271,7 +271,7 @@ Follower* Replicas::State::largest_spill_above(std::uint64_t bound) const {
   return sum > bound ? largest : nullptr;
 }
 
-void Replicas::State::note_owed(Follower& follower) const {
+void Replicas::note_owed(Follower& follower) const {
   if (follower.doomed) return;
   std::size_t owed = follower.head.size();
   if (follower.stream) owed += follower.stream->behind();

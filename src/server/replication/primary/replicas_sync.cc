@@ -33,14 +33,14 @@ SnapshotWish wish_of(const Follower& follower) {
 
 }  // namespace
 
-void Replicas::State::begin_full_sync(Follower& follower) {
+void Replicas::begin_full_sync(Follower& follower) {
   ++full_syncs_;
   if (!hold_back(follower)) plan_for(follower);
 }
 
 // A replica that is held back is kept waiting like any that waits for a snapshot: with a line end each
 // second.
-bool Replicas::State::hold_back(Follower& follower) {
+bool Replicas::hold_back(Follower& follower) {
   const std::string name = name_of_replica(follower.session);
   follower.held_until = backoff_.may_begin_at(origin_of_replica(follower.session));
   const MonoTime now = read_boot_clock();
@@ -55,7 +55,7 @@ bool Replicas::State::hold_back(Follower& follower) {
   return true;
 }
 
-void Replicas::State::plan_for_held(MonoTime now) {
+void Replicas::plan_for_held(MonoTime now) {
   for (const auto& follower : followers_) {
     if (follower->doomed || follower->held_until == MonoTime{}) continue;
     if (now < follower->held_until && !is_hurried_) continue;
@@ -64,7 +64,7 @@ void Replicas::State::plan_for_held(MonoTime now) {
   }
 }
 
-void Replicas::State::plan_for(Follower& follower) {
+void Replicas::plan_for(Follower& follower) {
   follower.held_until = {};
   const Session& session = follower.session;
   const ReplicaSession& replica = follower.facts();
@@ -99,7 +99,7 @@ void Replicas::State::plan_for(Follower& follower) {
 }
 
 // Nothing is written any more that could make a full sync too slow, and no others are waited for.
-void Replicas::State::hurry_full_syncs(bool on) {
+void Replicas::hurry_full_syncs(bool on) {
   is_hurried_ = on;
   if (!on) return;
   plan_for_held(read_boot_clock());
@@ -107,7 +107,7 @@ void Replicas::State::hurry_full_syncs(bool on) {
 }
 
 // Not from inside the call or the callback that made it possible.
-void Replicas::State::start_later() {
+void Replicas::start_later() {
   if (start_posted_) return;
   start_posted_ = true;
   asio::post(parts_.loop, [this, alive = std::weak_ptr(alive_)] {
@@ -118,7 +118,7 @@ void Replicas::State::start_later() {
   });
 }
 
-void Replicas::State::start_due() {
+void Replicas::start_due() {
   if (plan_.waiting() == 0) return;
   refuse_waiting_if_too_old();
   const Settings& settings = parts_.config.settings();
@@ -138,7 +138,7 @@ void Replicas::State::start_due() {
 
 // With persistence switched off nobody wants the file that a full sync leaves behind, if the
 // user says so.
-bool Replicas::State::removes_sync_files() const {
+bool Replicas::removes_sync_files() const {
   const Settings& settings = parts_.config.settings();
   if (settings.dbfilename.empty()) return true;  // there is no name under which it could stay
   // The next save would write into it while it is sent.
@@ -146,7 +146,7 @@ bool Replicas::State::removes_sync_files() const {
   return settings.rdb_del_sync_files && settings.save.empty() && !settings.appendonly;
 }
 
-bool Replicas::State::begin(const FullSyncPlan::Start& start) {
+bool Replicas::begin(const FullSyncPlan::Start& start) {
   notice(fmt::format("Starting BGSAVE for SYNC with target: {}",
                      start.kind == Kind::kFile ? "disk" : "replicas sockets"));
   // From here on every write must be in the log: the snapshot ends at this offset.
@@ -181,8 +181,8 @@ bool Replicas::State::begin(const FullSyncPlan::Start& start) {
   return begun.has_value();
 }
 
-Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
-                                          const std::shared_ptr<SyncSnapshot>& snapshot) {
+Result<void> Replicas::begin_child(const FullSyncPlan::Start& start,
+                                   const std::shared_ptr<SyncSnapshot>& snapshot) {
   const RdbWriteOptions options{.compress = parts_.config->rdbcompression,
                                 .checksum = parts_.config->rdbchecksum,
                                 .with_keys = start.wish.keys,
@@ -218,7 +218,7 @@ Result<void> Replicas::State::begin_child(const FullSyncPlan::Start& start,
                     }});
 }
 
-void Replicas::State::attach(Follower& follower, const std::shared_ptr<SyncSnapshot>& snapshot) {
+void Replicas::attach(Follower& follower, const std::shared_ptr<SyncSnapshot>& snapshot) {
   follower.snapshot = snapshot;
   follower.snapshot_at = snapshot->at;
   if (!follower.old_protocol) {
@@ -236,8 +236,8 @@ void Replicas::State::attach(Follower& follower, const std::shared_ptr<SyncSnaps
   push(follower);
 }
 
-void Replicas::State::on_file_written(const std::shared_ptr<SyncSnapshot>& snapshot,
-                                      const Snapshots::FileOutcome& outcome) {
+void Replicas::on_file_written(const std::shared_ptr<SyncSnapshot>& snapshot,
+                               const Snapshots::FileOutcome& outcome) {
   if (current_ == snapshot) current_.reset();
   plan_.on_ended();
   if (outcome.written) {
@@ -265,7 +265,7 @@ void Replicas::State::on_file_written(const std::shared_ptr<SyncSnapshot>& snaps
   start_later();
 }
 
-void Replicas::State::on_stream_bytes(SyncSnapshot& snapshot, std::string_view bytes) {
+void Replicas::on_stream_bytes(SyncSnapshot& snapshot, std::string_view bytes) {
   snapshot.payload.append(bytes);
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->snapshot.get() == &snapshot) push(*follower);
@@ -273,7 +273,7 @@ void Replicas::State::on_stream_bytes(SyncSnapshot& snapshot, std::string_view b
   remove_doomed();
 }
 
-bool Replicas::State::wants_more(const SyncSnapshot& snapshot) const {
+bool Replicas::wants_more(const SyncSnapshot& snapshot) const {
   std::size_t farthest = 0;
   for (const auto& follower : followers_) {
     if (follower->snapshot.get() == &snapshot && follower->payload)
@@ -282,7 +282,7 @@ bool Replicas::State::wants_more(const SyncSnapshot& snapshot) const {
   return farthest < kStreamAhead;
 }
 
-void Replicas::State::resume_stream_later() {
+void Replicas::resume_stream_later() {
   if (resume_posted_ || current_ == nullptr || current_->kind != Kind::kStream || !wants_more(*current_))
     return;
   resume_posted_ = true;
@@ -293,8 +293,7 @@ void Replicas::State::resume_stream_later() {
   });
 }
 
-void Replicas::State::on_stream_ended(const std::shared_ptr<SyncSnapshot>& snapshot,
-                                      const Result<void>& outcome) {
+void Replicas::on_stream_ended(const std::shared_ptr<SyncSnapshot>& snapshot, const Result<void>& outcome) {
   if (current_ == snapshot) current_.reset();
   plan_.on_ended();
   if (outcome) {
@@ -320,7 +319,7 @@ void Replicas::State::on_stream_ended(const std::shared_ptr<SyncSnapshot>& snaps
 }
 
 // All of it has left for this replica.
-void Replicas::State::finish_snapshot(Follower& follower) {
+void Replicas::finish_snapshot(Follower& follower) {
   const bool streamed = follower.snapshot->kind == Kind::kStream;
   const std::string name = name_of_replica(follower.session);
   follower.payload.reset();
@@ -343,7 +342,7 @@ void Replicas::State::finish_snapshot(Follower& follower) {
 
 // Ends the child if no replica waits for its snapshot any more. A file may be wanted by the user's save
 // points.
-void Replicas::State::abandon_unneeded_snapshot() {
+void Replicas::abandon_unneeded_snapshot() {
   if (current_ == nullptr) return;
   for (const auto& follower : followers_) {
     if (follower->snapshot == current_) return;

@@ -20,7 +20,7 @@ constexpr seconds kStandstill{2};
 constexpr seconds kHungAfter{5};
 }  // namespace
 
-void Replicas::State::on_cron(Now now) {
+void Replicas::on_cron(Now now) {
   // Input that replicas sent while this node stood still is yet to be read.
   if (now.mono - now_ > kStandstill) judges_silence_from_ = now.mono + kStandstill;
   now_ = now.mono;
@@ -37,7 +37,7 @@ void Replicas::State::on_cron(Now now) {
   answer_waits(false);
 }
 
-void Replicas::State::keep_alive(MonoTime now) {
+void Replicas::keep_alive(MonoTime now) {
   if (followers_.empty()) {
     last_ping_ = now;
     return;
@@ -60,7 +60,7 @@ void Replicas::State::keep_alive(MonoTime now) {
 }
 
 // In which part of its life a replica has kept us waiting for too long; empty: in none.
-std::string_view Replicas::State::overdue(Follower& follower, MonoTime now) const {
+std::string_view Replicas::overdue(Follower& follower, MonoTime now) const {
   const auto timeout = as_timeout(parts_.config->repl_timeout);
   const auto heard = std::max(follower.facts().acknowledged_at, follower.session.last_active);
   switch (follower.phase()) {
@@ -82,7 +82,7 @@ std::string_view Replicas::State::overdue(Follower& follower, MonoTime now) cons
   return "";
 }
 
-void Replicas::State::cut_silent(MonoTime now) {
+void Replicas::cut_silent(MonoTime now) {
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
     const std::string_view during = overdue(*follower, now);
@@ -94,7 +94,7 @@ void Replicas::State::cut_silent(MonoTime now) {
 }
 
 // There is one child, and a stream goes no faster than its slowest replica.
-bool Replicas::State::is_hung(const Follower& follower, MonoTime now) const {
+bool Replicas::is_hung(const Follower& follower, MonoTime now) const {
   if (follower.doomed || current_ == nullptr || follower.snapshot != current_ || !follower.payload)
     return false;
   const MonoTime last_sign = std::max(follower.progress_at, follower.session.last_active);
@@ -102,14 +102,14 @@ bool Replicas::State::is_hung(const Follower& follower, MonoTime now) const {
          now >= judges_silence_from_;
 }
 
-bool Replicas::State::others_wait_for_hung(MonoTime now) const {
+bool Replicas::others_wait_for_hung(MonoTime now) const {
   return plan_.waiting() > 0 || std::any_of(followers_.begin(), followers_.end(), [&](const auto& follower) {
            return current_ != nullptr && follower->snapshot == current_ && !is_hung(*follower, now);
          });
 }
 
 // Where it keeps nobody waiting it has all of repl-timeout.
-void Replicas::State::cut_hung(MonoTime now) {
+void Replicas::cut_hung(MonoTime now) {
   if (current_ == nullptr || wants_more(*current_)) return;
   for (const auto& follower : followers_) {
     if (!is_hung(*follower, now)) continue;
@@ -121,7 +121,7 @@ void Replicas::State::cut_hung(MonoTime now) {
   }
 }
 
-void Replicas::State::free_backlog(MonoTime now) {
+void Replicas::free_backlog(MonoTime now) {
   const seconds ttl = std::chrono::duration_cast<seconds>(as_timeout(parts_.config->repl_backlog_ttl));
   // Once promoted it has the whole time for those who followed the same primary to come.
   if (owner_.follows_primary() || parts_.node.commits_synchronously()) without_replicas_since_ = now;
@@ -133,7 +133,7 @@ void Replicas::State::free_backlog(MonoTime now) {
   owner_.on_replicas_changed();
 }
 
-void Replicas::State::answer_waits(bool all) {
+void Replicas::answer_waits(bool all) {
   parts_.waiting.each(SuspendReason::kReplicas, [&](SuspendedCall& wait) {
     const std::uint64_t count = acknowledged_by(wait.session.written);
     if (!all && count < wait.wanted) return;
@@ -143,7 +143,7 @@ void Replicas::State::answer_waits(bool all) {
   answer_disk_waits(all);
 }
 
-void Replicas::State::answer_disk_waits(bool all) {
+void Replicas::answer_disk_waits(bool all) {
   parts_.waiting.each(SuspendReason::kDisks, [&](SuspendedCall& wait) {
     const auto keepers = kept_by(wait.session.written);
     const bool is_kept = (keepers.own || !wait.wants_own) && keepers.replicas >= wait.wanted;
@@ -151,11 +151,12 @@ void Replicas::State::answer_disk_waits(bool all) {
   });
 }
 
-bool Replicas::State::accepts_redirects(const Session& session) const {
+bool Replicas::accepts_redirects(const Session& session) const {
   return session.shuts(gate::kRedirect) && !parts_.config->cluster_enabled;
 }
 
-void Replicas::State::redirect_blocked_clients(std::string_view new_primary) {
+void Replicas::redirect_blocked_clients(std::string_view host, std::uint16_t port) {
+  const std::string new_primary = fmt::format("{}:{}", host, port);
   parts_.waiting.each(SuspendReason::kKeys, [&](SuspendedCall& wait) {
     if (!accepts_redirects(wait.session)) return;
     // A replica can serve this client's blocked read.
@@ -164,7 +165,7 @@ void Replicas::State::redirect_blocked_clients(std::string_view new_primary) {
   });
 }
 
-void Replicas::State::break_off_waits() {
+void Replicas::break_off_waits() {
   for (const SuspendReason reason : {SuspendReason::kReplicas, SuspendReason::kDisks, SuspendReason::kKeys}) {
     parts_.waiting.each(reason, [&](SuspendedCall& wait) {
       Session& session = wait.session;
@@ -176,6 +177,12 @@ void Replicas::State::break_off_waits() {
       session.peer()->close(true);
     });
   }
+  release_all_replies();
+}
+
+void Replicas::end_waits() {
+  answer_waits(true);
+  release_all_replies();
 }
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-#include "primary_link_state.h"
+#include <skein/server/replication/primary_link.h>
 
 #include <algorithm>
 #include <utility>
@@ -29,7 +29,7 @@ std::string name_of(const std::string& host, std::uint16_t port) { return fmt::f
 
 }  // namespace
 
-PrimaryLink::State::State(Parts parts, PrimaryLink::Owner& owner)
+PrimaryLink::PrimaryLink(Parts parts, Owner& owner)
     : parts_(parts),
       owner_(owner),
       link_(settings_of_link()),
@@ -41,9 +41,7 @@ PrimaryLink::State::State(Parts parts, PrimaryLink::Owner& owner)
                .logger = parts.logger},
               [this] { close_later(); }) {}
 
-PrimaryLink::State::~State() = default;
-
-PrimaryLinkMachine::Settings PrimaryLink::State::settings_of_link() const {
+PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
   const Settings& settings = parts_.config.settings();
   return {.user = settings.masteruser,
           .password = settings.masterauth,
@@ -54,7 +52,7 @@ PrimaryLinkMachine::Settings PrimaryLink::State::settings_of_link() const {
 }
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.
-void PrimaryLink::State::apply_settings() {
+void PrimaryLink::apply_settings() {
   was_writable_ = was_writable_ || (!host_.empty() && may_diverge(parts_.config.settings()));
   link_.set(settings_of_link());
   const Settings& settings = parts_.config.settings();
@@ -62,17 +60,17 @@ void PrimaryLink::State::apply_settings() {
   if (!socket_->stream().is_open() || socket_->stream().is_plain() != settings.tls_replication) return;
   asio::post(parts_.loop, [weak = weak_from_this(), socket = socket_] {
     const auto self = weak.lock();
-    if (self == nullptr || self->shut_ || self->socket_ != socket) return;
+    if (self == nullptr || self->socket_ != socket) return;
     self->handle(self->link_.on_lost("tls-replication has changed", read_boot_clock()));
   });
 }
 
-std::optional<PrimaryLinkMachine::Place> PrimaryLink::State::place() const {
+std::optional<PrimaryLinkMachine::Place> PrimaryLink::place() const {
   if (history_lost_ || parts_.history.id.is_none()) return std::nullopt;
   return PrimaryLinkMachine::Place{parts_.history.id, parts_.log.end()};
 }
 
-void PrimaryLink::State::follow(std::string host, std::uint16_t port) {
+void PrimaryLink::follow(std::string host, std::uint16_t port) {
   const bool later = leave_later(Leaving::kForAnother);
   if (!later) end();
   host_ = std::move(host);
@@ -86,19 +84,19 @@ void PrimaryLink::State::follow(std::string host, std::uint16_t port) {
   handle(link_.follow(name_of(host_, port_), read_boot_clock()));
 }
 
-bool PrimaryLink::State::stop() {
+bool PrimaryLink::stop() {
   if (leave_later(Leaving::kForNobody)) return false;
   was_writable_ = false;
   end();
   return true;
 }
 
-void PrimaryLink::State::stay() {
+void PrimaryLink::stay() {
   // Where it leads to now nobody remembers: anew.
   if (leaving_ != Leaving::kNot) leaving_ = Leaving::kForAnother;
 }
 
-bool PrimaryLink::State::leave_later(Leaving how) {
+bool PrimaryLink::leave_later(Leaving how) {
   if (sync_ == nullptr || !sync_->is_loading()) return false;
   if (leaving_ == Leaving::kNot) {
     parts_.logger.notice("This node will disconnect from its primary once the dataset has finished loading.");
@@ -107,7 +105,7 @@ bool PrimaryLink::State::leave_later(Leaving how) {
   return true;
 }
 
-void PrimaryLink::State::end() {
+void PrimaryLink::end() {
   leaving_ = Leaving::kNot;
   asking_to_take_over_ = false;
   handle(link_.stop());
@@ -115,7 +113,7 @@ void PrimaryLink::State::end() {
   port_ = 0;
 }
 
-void PrimaryLink::State::shut() {
+PrimaryLink::~PrimaryLink() {
   shut_ = true;
   end_session();
   if (socket_ != nullptr) socket_->close();
@@ -125,18 +123,18 @@ void PrimaryLink::State::shut() {
   stream_.reset();
 }
 
-void PrimaryLink::State::ask_to_take_over() {
+void PrimaryLink::ask_to_take_over() {
   asking_to_take_over_ = true;
   link_.ask_to_take_over();
 }
 
-void PrimaryLink::State::select_db(int db) {
+void PrimaryLink::select_db(int db) {
   if (db >= 0 && db < parts_.keyspace.count()) stream_.session().db = db;
 }
 
 // Returns the offset that may count for a synchronous commit. With `appendfsync always` that is what the AOF
 // has synced, so that the write also survives a crash of every member.
-std::optional<ReplOffset> PrimaryLink::State::safe_offset() const {
+std::optional<ReplOffset> PrimaryLink::safe_offset() const {
   if (token().empty() || has_diverged()) return std::nullopt;
   if (!parts_.config->appendonly || parts_.config->appendfsync != AppendFsync::kAlways)
     return parts_.log.end();
@@ -144,16 +142,16 @@ std::optional<ReplOffset> PrimaryLink::State::safe_offset() const {
 }
 
 // The primary's clients are waiting, so a member does not wait to be asked.
-void PrimaryLink::State::acknowledge_progress() {
+void PrimaryLink::acknowledge_progress() {
   if (!token().empty() && safe_offset() != sent_safe_offset_) acknowledge();
 }
 
-void PrimaryLink::State::leave_in_sync_set() {
+void PrimaryLink::leave_in_sync_set() {
   if (!token().empty() && link_.is_streaming())
     handle(link_.on_lost("this node is shutting down", read_boot_clock()));
 }
 
-void PrimaryLink::State::acknowledge() {
+void PrimaryLink::acknowledge() {
   if (!link_.acknowledges() || socket_ == nullptr || socket_->unsent() > kMaxUnsent) return;
   stream_.note_executed();
   const ReplOffset end = parts_.log.end();
@@ -176,16 +174,16 @@ void PrimaryLink::State::acknowledge() {
   socket_->send(std::move(request));
 }
 
-void PrimaryLink::State::on_file_kept(std::optional<ReplOffset> until) {
+void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) {
   file_kept_ = until;
   if (owes_kept_ && until && *until >= *owes_kept_) acknowledge();
   acknowledge_progress();
 }
 
 // CLIENT PAUSE keeps the primary's writes waiting, too. The cron finds that it has ended.
-bool PrimaryLink::State::is_paused() const { return parts_.facts.pause_until != MonoTime{}; }
+bool PrimaryLink::is_paused() const { return parts_.facts.pause_until != MonoTime{}; }
 
-void PrimaryLink::State::on_cron(Now now) {
+void PrimaryLink::on_cron(Now now) {
   if (was_writable_ && !token().empty() && link_.is_streaming() && !may_diverge(parts_.config.settings()) &&
       !parts_.turn.is_held()) {
     parts_.logger.notice(
@@ -198,13 +196,13 @@ void PrimaryLink::State::on_cron(Now now) {
   handle(link_.on_tick(now.mono));
 }
 
-void PrimaryLink::State::keep_alive(MonoTime now) {
+void PrimaryLink::keep_alive(MonoTime now) {
   if (!link_.is_streaming()) return;
   link_.note_heard(now);
   on_cron({.mono = now});
 }
 
-void PrimaryLink::State::on_socket_up() {
+void PrimaryLink::on_socket_up() {
   socket_->stream().options().set_keep_alive(parts_.config->tcp_keepalive);
   connected_ = true;
   if (buffer_.empty()) buffer_.resize(kReadAtOnce);
@@ -212,12 +210,12 @@ void PrimaryLink::State::on_socket_up() {
   handle(link_.on_connected(read_boot_clock()));
 }
 
-void PrimaryLink::State::on_socket_read(std::string_view bytes) {
+void PrimaryLink::on_socket_read(std::string_view bytes) {
   // A read that was under way may bring a whole data set.
   if (parts_.turn.is_held() && !link_.is_streaming()) [[unlikely]] {
     return parts_.turn.postpone([weak = weak_from_this(), socket = std::weak_ptr(socket_), bytes] {
       const auto self = weak.lock();
-      if (self != nullptr && !self->shut_ && self->socket_ != nullptr && self->socket_ == socket.lock())
+      if (self != nullptr && self->socket_ != nullptr && self->socket_ == socket.lock())
         self->on_socket_read(bytes);
     });
   }
@@ -233,18 +231,16 @@ void PrimaryLink::State::on_socket_read(std::string_view bytes) {
   handle(link_.on_bytes({buffer_.data(), bytes.size()}, place(), now));
 }
 
-void PrimaryLink::State::on_socket_down(const std::string& why) {
-  handle(link_.on_lost(why, read_boot_clock()));
-}
+void PrimaryLink::on_socket_down(const std::string& why) { handle(link_.on_lost(why, read_boot_clock())); }
 
-void PrimaryLink::State::handle(const PrimaryLinkMachine::Effects& effects) {
+void PrimaryLink::handle(const PrimaryLinkMachine::Effects& effects) {
   if (shut_) return;
   carry_out(effects);
   tell_changes();
   go_on();
 }
 
-void PrimaryLink::State::carry_out(const PrimaryLinkMachine::Effects& effects) {
+void PrimaryLink::carry_out(const PrimaryLinkMachine::Effects& effects) {
   const std::uint64_t round = round_;
   for (const LinkEffect& effect : effects) {
     // An effect that was carried out has ended the round that the remaining effects are about.
@@ -253,13 +249,13 @@ void PrimaryLink::State::carry_out(const PrimaryLinkMachine::Effects& effects) {
   }
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Connect&) {
+void PrimaryLink::carry_out(const link_effect::Connect&) {
   socket_ = std::make_shared<RespClient>(parts_.loop.get_executor(), this);
   const Settings& settings = parts_.config.settings();
   socket_->connect(host_, port_, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Close&) {
+void PrimaryLink::carry_out(const link_effect::Close&) {
   if (socket_ != nullptr) socket_->close();
   socket_.reset();
   connected_ = reading_ = false;
@@ -267,11 +263,11 @@ void PrimaryLink::State::carry_out(const link_effect::Close&) {
   stream_.reset();
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Send& effect) {
+void PrimaryLink::carry_out(const link_effect::Send& effect) {
   if (socket_ != nullptr && socket_->unsent() <= kMaxUnsent) socket_->send(effect.bytes);
 }
 
-void PrimaryLink::State::carry_out(const link_effect::BeginFullSync& effect) {
+void PrimaryLink::carry_out(const link_effect::BeginFullSync& effect) {
   // A primary that knows SYNC alone has no histories: this state of its gets a name of ours.
   sync_id_ = effect.id ? *effect.id : History::begin(*std::make_unique<Random>(Random::from_system())).id;
   sync_offset_ = effect.offset;
@@ -293,29 +289,29 @@ void PrimaryLink::State::carry_out(const link_effect::BeginFullSync& effect) {
     fail_sync(SyncFailure::kInterrupted, begun.error().message());
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Payload& effect) {
+void PrimaryLink::carry_out(const link_effect::Payload& effect) {
   if (sync_ == nullptr) return;
   if (const auto taken = sync_->take(effect.bytes); !taken)
     fail_sync(sync_->trouble(), taken.error().message());
 }
 
-void PrimaryLink::State::carry_out(const link_effect::PayloadComplete&) {
+void PrimaryLink::carry_out(const link_effect::PayloadComplete&) {
   if (sync_ == nullptr) return;
   payload_complete_ = read_boot_clock();
   const auto sync = sync_;  // it may be over when this returns
   sync->complete([this](FullSync::Installed installed) { on_installed(std::move(installed)); });
 }
 
-void PrimaryLink::State::carry_out(const link_effect::AbandonFullSync&) { sync_.reset(); }
+void PrimaryLink::carry_out(const link_effect::AbandonFullSync&) { sync_.reset(); }
 
-void PrimaryLink::State::fail_sync(SyncFailure trouble, const std::string& why) {
+void PrimaryLink::fail_sync(SyncFailure trouble, const std::string& why) {
   ++round_;
   carry_out(link_.on_sync_failed(trouble, why, read_boot_clock()));
 }
 
 // A copy: whose it is goes first.
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
-void PrimaryLink::State::on_installed(FullSync::Installed installed) {
+void PrimaryLink::on_installed(FullSync::Installed installed) {
   // The full sync ends here, whatever became of it; this function is called from inside the FullSync.
   const auto sync = std::exchange(sync_, nullptr);
   if (installed.data_lost) {
@@ -346,7 +342,7 @@ void PrimaryLink::State::on_installed(FullSync::Installed installed) {
   handle(link_.on_installed(read_boot_clock()));
 }
 
-void PrimaryLink::State::new_data(const RdbFacts& facts) {
+void PrimaryLink::new_data(const RdbFacts& facts) {
   history_lost_ = data_lost_ = false;
   was_writable_ = may_diverge(parts_.config.settings());
   // Should the connection have ended while the set was loaded, it is as old as its last byte.
@@ -358,24 +354,24 @@ void PrimaryLink::State::new_data(const RdbFacts& facts) {
   owner_.on_new_data(sync_id_, sync_offset_, facts);
 }
 
-void PrimaryLink::State::forget_history() {
+void PrimaryLink::forget_history() {
   history_lost_ = true;
   owner_.on_history_lost();
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Continue& effect) {
+void PrimaryLink::carry_out(const link_effect::Continue& effect) {
   if (effect.id) owner_.on_renamed(*effect.id);
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Stream& effect) { stream_.append(effect.bytes); }
-void PrimaryLink::State::carry_out(const link_effect::Acknowledge&) { acknowledge(); }
+void PrimaryLink::carry_out(const link_effect::Stream& effect) { stream_.append(effect.bytes); }
+void PrimaryLink::carry_out(const link_effect::Acknowledge&) { acknowledge(); }
 
-void PrimaryLink::State::carry_out(const link_effect::TakeOverAnswered& effect) {
+void PrimaryLink::carry_out(const link_effect::TakeOverAnswered& effect) {
   // Taken, the answer is complete when the link is up; a full sync may come before that.
   if (!effect.taken) asking_to_take_over_ = false;
 }
 
-void PrimaryLink::State::carry_out(const link_effect::Say& effect) {
+void PrimaryLink::carry_out(const link_effect::Say& effect) {
   if (effect.level == link_effect::Say::Level::kWarning) {
     parts_.logger.warning(effect.text);
   } else {
@@ -383,7 +379,7 @@ void PrimaryLink::State::carry_out(const link_effect::Say& effect) {
   }
 }
 
-void PrimaryLink::State::go_on() {
+void PrimaryLink::go_on() {
   if (shut_ || !connected_ || reading_ || executing_later_ || link_.is_installing()) return;
   if (parts_.turn.is_held()) [[unlikely]]
     return execute_later();
@@ -400,18 +396,18 @@ void PrimaryLink::State::go_on() {
   socket_->read(buffer_);
 }
 
-void PrimaryLink::State::execute_later() {
+void PrimaryLink::execute_later() {
   executing_later_ = true;
   const auto again = [weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self == nullptr || self->shut_) return;
+    if (self == nullptr) return;
     self->executing_later_ = false;
     self->go_on();
   };
   parts_.turn.is_held() ? parts_.turn.postpone(again) : asio::post(parts_.loop, again);
 }
 
-void PrimaryLink::State::execute() {
+void PrimaryLink::execute() {
   parts_.turn.begin();
   const auto outcome = stream_.run(kSlice);
   parts_.turn.end();
@@ -440,7 +436,7 @@ void PrimaryLink::State::execute() {
   handle(link_.on_stream_broken(stream_.damage(), read_boot_clock()));
 }
 
-void PrimaryLink::State::tell_changes() {
+void PrimaryLink::tell_changes() {
   if (was_up_ == is_up() && was_syncing_ == is_syncing()) return;
   if (was_up_ && !is_up()) down_since_ = std::exchange(killed_at_, std::nullopt).value_or(read_boot_clock());
   if (is_up() && !was_up_) {
@@ -455,7 +451,7 @@ void PrimaryLink::State::tell_changes() {
 }
 
 // A client like others for who looks at them: CLIENT LIST shows it, CLIENT KILL ends it.
-void PrimaryLink::State::begin_session() {
+void PrimaryLink::begin_session() {
   end_session();
   stream_.begin_session(parts_.sessions != nullptr ? parts_.sessions->next_id() : 0);
   Session& session = stream_.session();
@@ -468,39 +464,40 @@ void PrimaryLink::State::begin_session() {
   registered_ = true;
 }
 
-void PrimaryLink::State::end_session() {
+void PrimaryLink::end_session() {
   if (std::exchange(registered_, false)) parts_.sessions->remove(stream_.session());
 }
 
 // The caller is walking the sessions: the link ends when that walk has finished.
-void PrimaryLink::State::close_later() {
+void PrimaryLink::close_later() {
   if (is_up()) killed_at_ = read_boot_clock();
   asio::post(parts_.loop, [weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self == nullptr || self->shut_ || !self->stream_.is_closed()) return;
+    if (self == nullptr || !self->stream_.is_closed()) return;
     self->handle(self->link_.on_lost("closed by a command", read_boot_clock()));
   });
 }
 
 // Names of keys may stand in it: nothing of them ends the field of INFO.
-std::string PrimaryLink::State::one_line(std::string text) {
+std::string PrimaryLink::one_line(std::string text) {
   for (char& c : text) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
   }
   return text;
 }
 
-std::string PrimaryLink::State::sync_trouble(MonoTime now) const {
-  return link_.patience().is_over(now) ? std::string() : one_line(link_.patience().why());
+std::string PrimaryLink::sync_trouble() const {
+  return link_.patience().is_over(read_boot_clock()) ? std::string() : one_line(link_.patience().why());
 }
 
-milliseconds PrimaryLink::State::silence(MonoTime now) const {
+milliseconds PrimaryLink::silence() const {
   // While one is left whose data set is being loaded, what was heard was heard of that one.
   if (!has_had_data_ || leaving_ == Leaving::kForAnother) return milliseconds::max();
-  return std::chrono::duration_cast<milliseconds>(now - (is_up() ? link_.heard() : down_since_));
+  return std::chrono::duration_cast<milliseconds>(read_boot_clock() -
+                                                  (is_up() ? link_.heard() : down_since_));
 }
 
-void PrimaryLink::State::fill(ReplicationFacts::Primary& facts, Now now) const {
+void PrimaryLink::fill(ReplicationFacts::Primary& facts, Now now) const {
   using Link = ReplicationFacts::Primary::Link;
   using Stage = PrimaryLinkMachine::Stage;
   const auto seconds_since = [&](MonoTime then) {
