@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "descriptor.h"
-#include "system_error.h"
+#include <skein/disk/descriptor.h>
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

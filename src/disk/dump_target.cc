@@ -21,8 +21,8 @@
 #include <skein/disk/file_stamp.h>
 #include <skein/disk/new_file.h>
 
-#include "descriptor.h"
-#include "system_error.h"
+#include <skein/disk/descriptor.h>
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

@@ -13,7 +13,7 @@
 
 #include <skein/disk/directory_sync.h>
 
-#include "system_error.h"
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

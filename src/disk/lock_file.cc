@@ -7,8 +7,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "descriptor.h"
-#include "system_error.h"
+#include <skein/disk/descriptor.h>
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

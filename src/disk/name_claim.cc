@@ -2,7 +2,7 @@
 
 #include <skein/base/checksums.h>
 
-#include "descriptor.h"
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 

@@ -13,7 +13,7 @@
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
 
-#include "system_error.h"
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

@@ -18,8 +18,8 @@
 #include <skein/disk/dump_target.h>
 #include <skein/disk/leftovers.h>
 
-#include "descriptor.h"
-#include "system_error.h"
+#include <skein/disk/descriptor.h>
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

@@ -2,7 +2,7 @@
 
 #include <fcntl.h>
 
-#include "system_error.h"
+#include <skein/disk/system_error.h>
 
 namespace skein {
 

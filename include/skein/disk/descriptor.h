@@ -10,7 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "system_error.h"
+#include <skein/disk/system_error.h>
 
 namespace skein {
 
