@@ -40,19 +40,10 @@ Result<AppendFile> AppendFile::open(const std::string& path, int flags) {
   return file;
 }
 
-AppendFile::AppendFile(AppendFile&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)),
-      size_(other.size_),
-      has_partial_write_(other.has_partial_write_) {}
-
-AppendFile::~AppendFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
   constexpr std::size_t kMaxIovecs = 64;
   std::array<iovec, kMaxIovecs> parts;
-  if (has_partial_write_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0)
+  if (has_partial_write_ && ::ftruncate(descriptor_.get(), static_cast<off_t>(size_)) != 0)
     return Error(std::strerror(errno));
   has_partial_write_ = false;
   std::uint64_t at = size_;
@@ -63,12 +54,12 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
       parts[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
     parts[0] = {const_cast<char*>(pieces[0].data()) + skip, pieces[0].size() - skip};
     const ssize_t written =
-        ::pwritev(descriptor_, parts.data(), static_cast<int>(count), static_cast<off_t>(at));
+        ::pwritev(descriptor_.get(), parts.data(), static_cast<int>(count), static_cast<off_t>(at));
     if (written < 0 && errno == EINTR) continue;
     if (written < 0) {
       const Error error(std::strerror(errno));  // The error omits the path, because it is sent to clients.
       // Roll back the partial write, so that readers do not see an incomplete record.
-      has_partial_write_ = at > size_ && ::ftruncate(descriptor_, static_cast<off_t>(size_)) != 0;
+      has_partial_write_ = at > size_ && ::ftruncate(descriptor_.get(), static_cast<off_t>(size_)) != 0;
       return error;
     }
     at += static_cast<std::uint64_t>(written);
@@ -85,11 +76,11 @@ Result<void> AppendFile::append(std::span<const std::string_view> pieces) {
 
 bool AppendFile::has_name() const {
   struct stat info {};
-  return ::fstat(descriptor_, &info) != 0 || info.st_nlink > 0;
+  return ::fstat(descriptor_.get(), &info) != 0 || info.st_nlink > 0;
 }
 
 Result<void> AppendFile::sync() {
-  if (::fdatasync(descriptor_) != 0) return system_error("fsync");
+  if (::fdatasync(descriptor_.get()) != 0) return system_error("fsync");
   return {};
 }
 

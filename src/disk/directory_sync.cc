@@ -16,13 +16,11 @@ namespace skein {
 namespace {
 
 Result<void> sync(const char* path, int flags, std::string_view what) {
-  const int descriptor = open_retrying(path, O_RDONLY | flags);
-  if (descriptor < 0) return system_error(fmt::format("open {}", what)).within(path);
+  const Descriptor file(open_retrying(path, O_RDONLY | flags));
+  if (!file.is_open()) return system_error(fmt::format("open {}", what)).within(path);
   // EINVAL and EROFS mean that the file system does not support this fsync, so they are ignored.
-  const bool failed = ::fsync(descriptor) != 0 && errno != EINVAL && errno != EROFS;
-  const Error error = system_error(fmt::format("fsync {}", what)).within(path);
-  ::close(descriptor);
-  if (failed) return error;
+  if (::fsync(file.get()) != 0 && errno != EINVAL && errno != EROFS)
+    return system_error(fmt::format("fsync {}", what)).within(path);
   return {};
 }
 

@@ -21,33 +21,25 @@ Result<std::optional<LockFile>> LockFile::take(const std::string& path) {
   return std::optional(std::move(lock));
 }
 
-LockFile::LockFile(LockFile&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-LockFile& LockFile::operator=(LockFile&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
 std::string LockFile::read() const {
   char record[4096];
-  const ssize_t got = ::pread(descriptor_, record, sizeof record, 0);
+  const ssize_t got = ::pread(descriptor_.get(), record, sizeof record, 0);
   return {record, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};
 }
 
 Result<void> LockFile::write(std::string_view record, bool sync) const {
-  const ssize_t written = ::pwrite(descriptor_, record.data(), record.size(), 0);
+  const ssize_t written = ::pwrite(descriptor_.get(), record.data(), record.size(), 0);
   if (written < 0) return system_error("write");
   if (static_cast<std::size_t>(written) != record.size()) return Error("short write to the lock file");
-  if (sync && ::fsync(descriptor_) != 0) return system_error("fsync");
+  if (sync && ::fsync(descriptor_.get()) != 0) return system_error("fsync");
   return {};
 }
 
 LockFile::~LockFile() {
-  if (descriptor_ < 0) return;
+  if (!descriptor_.is_open()) return;
   // Unlock explicitly, because close() does not release the lock while a forked child still has the
   // descriptor.
-  (void)::flock(descriptor_, LOCK_UN);
-  ::close(descriptor_);
+  (void)::flock(descriptor_.get(), LOCK_UN);
 }
 
 }  // namespace skein

@@ -25,16 +25,12 @@ NameClaim::NameClaim(const std::string& directory, std::string_view name)
     : descriptor_(open_retrying(directory.empty() ? "." : directory, O_RDONLY | O_DIRECTORY)),
       offset_(static_cast<long>(crc64(0, name) >> 2)) {
   struct flock lock = lock_of_byte(F_RDLCK, offset_);
-  (void)::fcntl(descriptor_, F_OFD_SETLK, &lock);
-}
-
-NameClaim::~NameClaim() {
-  if (descriptor_ >= 0) ::close(descriptor_);
+  (void)::fcntl(descriptor_.get(), F_OFD_SETLK, &lock);
 }
 
 bool NameClaim::is_shared() const {
   struct flock lock = lock_of_byte(F_WRLCK, offset_);
-  return ::fcntl(descriptor_, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  return ::fcntl(descriptor_.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 }  // namespace skein

@@ -24,12 +24,7 @@ constexpr std::uint64_t kSyncEvery = 4 * 1024 * 1024;
 }  // namespace
 
 Result<NewFile> NewFile::create(std::string path, bool sync_on_the_way) {
-  const auto open_new = [&path] {
-    int descriptor = -1;
-    do descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    while (descriptor < 0 && errno == EINTR);
-    return descriptor;
-  };
+  const auto open_new = [&path] { return open_retrying(path, O_WRONLY | O_CREAT | O_EXCL); };
   int descriptor = open_new();
   // Left by a process that had our number, or planted: what it stands for is not written to, and nobody
   // leaves a link.
@@ -44,22 +39,13 @@ Result<NewFile> NewFile::create(std::string path, bool sync_on_the_way) {
   return NewFile(std::move(path), descriptor, sync_on_the_way);
 }
 
-NewFile::NewFile(NewFile&& other) noexcept
-    : path_(std::move(other.path_)),
-      descriptor_(std::exchange(other.descriptor_, -1)),
-      sync_on_the_way_(other.sync_on_the_way_),
-      size_(other.size_),
-      synced_to_(other.synced_to_) {}
-
 NewFile::~NewFile() {
-  if (descriptor_ < 0) return;
-  ::unlink(path_.c_str());
-  ::close(descriptor_);
+  if (descriptor_.is_open()) ::unlink(path_.c_str());
 }
 
 Result<void> NewFile::write(std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
+    const ssize_t written = ::write(descriptor_.get(), bytes.data(), bytes.size());
     if (written < 0 && errno == EINTR) continue;
     if (written <= 0) return system_error("write");
     bytes.remove_prefix(static_cast<std::size_t>(written));
@@ -68,25 +54,22 @@ Result<void> NewFile::write(std::string_view bytes) {
   if (sync_on_the_way_ && size_ - synced_to_ >= kSyncEvery) {
     // Begins to write this part and waits for the one before: the disk is kept busy, and what
     // waits in memory stays small.
-    if (auto begun = write_out(descriptor_, synced_to_, size_, WriteOut::kBegin); !begun) return begun;
+    if (auto begun = write_out(descriptor_.get(), synced_to_, size_, WriteOut::kBegin); !begun) return begun;
     const std::uint64_t before = synced_to_ - std::min(synced_to_, kSyncEvery);
     if (before < synced_to_) {
-      if (auto done = write_out(descriptor_, before, synced_to_, WriteOut::kFinish); !done) return done;
+      if (auto done = write_out(descriptor_.get(), before, synced_to_, WriteOut::kFinish); !done) return done;
     }
     synced_to_ = size_;
   }
   return {};
 }
 
-Result<void> NewFile::sync() {
-  if (::fsync(descriptor_) != 0) return system_error("fsync");
-  return {};
-}
+Result<void> NewFile::sync() { return sync_descriptor(descriptor_.get()); }
 
 Result<void> NewFile::commit(const std::string& name) {
   if (auto synced = sync(); !synced) return synced;
   if (::rename(path_.c_str(), name.c_str()) != 0) return system_error("rename");
-  ::close(std::exchange(descriptor_, -1));
+  descriptor_ = {};
   return sync_folder_of(name);
 }
 

@@ -34,12 +34,6 @@ NoteFile::NoteFile(const std::string& path) {
   places_[1].path = path + ".pending-2";
 }
 
-NoteFile::~NoteFile() {
-  for (const Place& place : places_) {
-    if (place.descriptor >= 0) ::close(place.descriptor);
-  }
-}
-
 std::uint64_t NoteFile::fingerprint(std::string_view content) { return crc64(0, content); }
 
 std::optional<NoteFile::Note> NoteFile::read(std::string_view content) const {
@@ -74,8 +68,9 @@ std::optional<NoteFile::Numbered> NoteFile::read(const Place& place, std::uint64
 
 Result<void> NoteFile::write(const Note& note, std::span<const std::uint64_t> follows) {
   Place& place = places_[++written_ % places_.size()];
-  if (place.descriptor < 0) place.descriptor = open_retrying(place.path, O_RDWR | O_CREAT | O_TRUNC);
-  if (place.descriptor < 0) return Error(std::strerror(errno)).within(place.path);
+  if (!place.descriptor.is_open())
+    place.descriptor = Descriptor(open_retrying(place.path, O_RDWR | O_CREAT | O_TRUNC));
+  if (!place.descriptor.is_open()) return Error(std::strerror(errno)).within(place.path);
   const auto head = [&](std::string_view text) {
     return fmt::format("{} {:x} {:016x} {:016x}\n", note.kind == Kind::kWhole ? kWholeMark : kChangesMark,
                        written_, fingerprint(text), fmt::join(follows, " "));
@@ -86,22 +81,23 @@ Result<void> NoteFile::write(const Note& note, std::span<const std::uint64_t> fo
     text.append(place.size - size, '\n');
   text.insert(0, head(text));
   // Longer old text would make it a torn one: it goes first.
-  if (text.size() < place.size && ::ftruncate(place.descriptor, 0) != 0)
+  if (text.size() < place.size && ::ftruncate(place.descriptor.get(), 0) != 0)
     return Error(std::strerror(errno)).within(place.path);
   place.size = text.size();
-  if (auto written = write_at(place.descriptor, text, 0); !written) return written.error().within(place.path);
+  if (auto written = write_at(place.descriptor.get(), text, 0); !written)
+    return written.error().within(place.path);
   return {};
 }
 
 void NoteFile::clear() {
   for (Place& place : places_) {
-    if (place.descriptor >= 0 && std::exchange(place.size, 0) == 0) continue;
-    const int failed =
-        place.descriptor >= 0 ? ::ftruncate(place.descriptor, 0) : ::truncate(place.path.c_str(), 0);
+    if (place.descriptor.is_open() && std::exchange(place.size, 0) == 0) continue;
+    const int failed = place.descriptor.is_open() ? ::ftruncate(place.descriptor.get(), 0)
+                                                  : ::truncate(place.path.c_str(), 0);
     if (failed == 0 || errno == ENOENT) continue;
     // The note must not be found again, be it by removing its file.
     ::unlink(place.path.c_str());
-    if (place.descriptor >= 0) ::close(std::exchange(place.descriptor, -1));
+    place.descriptor = {};
   }
 }
 

@@ -87,19 +87,6 @@ Result<void> put_new_file(const std::string& temporary, const std::string& path,
 
 }  // namespace
 
-LockedFile::LockedFile(LockedFile&& other) noexcept
-    : path_(std::move(other.path_)), descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-LockedFile& LockedFile::operator=(LockedFile&& other) noexcept {
-  std::swap(path_, other.path_);
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
-LockedFile::~LockedFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 std::string LockedFile::resolve(const std::string& path) {
   std::error_code failed;
   auto absolute = std::filesystem::absolute(path, failed);
@@ -138,7 +125,7 @@ Result<LockedFile> LockedFile::open(std::string path) {
 }
 
 Result<std::string> LockedFile::read() const {
-  auto text = read_all(descriptor_);
+  auto text = read_all(descriptor_.get());
   if (!text) return text.error().within(path_);
   return whole_text(path_, std::move(*text));
 }
@@ -178,7 +165,7 @@ Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_w
   };
   // Before it has the name: nobody may find the new file unlocked.
   if (::flock(fresh.get(), LOCK_EX | LOCK_NB) != 0) return give_up(system_error("cannot lock"));
-  copy_rights(descriptor_, fresh.get());
+  copy_rights(descriptor_.get(), fresh.get());
   if (auto written = write_at(fresh.get(), content, 0); !written) return give_up(written.error());
   if (auto synced = sync_descriptor(fresh.get()); !synced) return give_up(synced.error());
   if (::rename(temporary.c_str(), path_.c_str()) != 0) {
@@ -186,7 +173,7 @@ Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_w
     return give_up(system_error("cannot rename"));
   }
   // The new one has the name: it is ours whether or not the directory can be synced.
-  const Descriptor replaced(std::exchange(descriptor_, fresh.release()));
+  const Descriptor replaced(std::exchange(descriptor_, std::move(fresh)));
   return sync_folder_of(path_);
 }
 
@@ -194,22 +181,23 @@ Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_w
 // lines behind the new text and no half of an old one.
 Result<void> LockedFile::overwrite(std::string_view content) {
   struct stat old {};
-  if (::fstat(descriptor_, &old) != 0) return system_error("stat");
+  if (::fstat(descriptor_.get(), &old) != 0) return system_error("stat");
   std::string text(content);
   text.resize(std::max(text.size(), static_cast<std::size_t>(old.st_size)), '\n');
-  if (auto written = write_at(descriptor_, text, 0); !written) return written;
-  if (auto synced = sync_descriptor(descriptor_); !synced) return synced;
+  if (auto written = write_at(descriptor_.get(), text, 0); !written) return written;
+  if (auto synced = sync_descriptor(descriptor_.get()); !synced) return synced;
   if (text.size() == content.size()) return {};
-  if (::ftruncate(descriptor_, static_cast<off_t>(content.size())) != 0) return system_error("truncate");
-  return sync_descriptor(descriptor_);
+  if (::ftruncate(descriptor_.get(), static_cast<off_t>(content.size())) != 0)
+    return system_error("truncate");
+  return sync_descriptor(descriptor_.get());
 }
 
 Result<void> LockedFile::overwrite_behind_copy(std::string_view content) {
   if (content.empty() || !can_write_directory(std::filesystem::path(path_).parent_path()))
     return overwrite(content);
   const auto begin_with = [&](char first) {
-    auto written = write_at(descriptor_, {&first, 1}, 0);
-    return written ? sync_descriptor(descriptor_) : written;
+    auto written = write_at(descriptor_.get(), {&first, 1}, 0);
+    return written ? sync_descriptor(descriptor_.get()) : written;
   };
   auto done = put_new_file(temporary_of(path_), copy_of(path_), content);
   if (done) done = begin_with('\0');

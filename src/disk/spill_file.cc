@@ -28,28 +28,10 @@ Result<SpillFile> SpillFile::create(const std::string& folder) {
   return SpillFile(descriptor);
 }
 
-SpillFile::SpillFile(SpillFile&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)),
-      begin_(other.begin_),
-      end_(other.end_),
-      freed_to_(other.freed_to_) {}
-
-SpillFile& SpillFile::operator=(SpillFile&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  std::swap(begin_, other.begin_);
-  std::swap(end_, other.end_);
-  std::swap(freed_to_, other.freed_to_);
-  return *this;
-}
-
-SpillFile::~SpillFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<void> SpillFile::append(std::string_view bytes) {
   std::uint64_t at = end_;
   while (!bytes.empty()) {
-    const ssize_t count = ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(at));
+    const ssize_t count = ::pwrite(descriptor_.get(), bytes.data(), bytes.size(), static_cast<off_t>(at));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return last_error();
     at += static_cast<std::uint64_t>(count);
@@ -64,7 +46,7 @@ Result<std::size_t> SpillFile::peek(std::span<char> into) const {
   std::size_t got = 0;
   while (got < wanted) {
     const ssize_t count =
-        ::pread(descriptor_, into.data() + got, wanted - got, static_cast<off_t>(begin_ + got));
+        ::pread(descriptor_.get(), into.data() + got, wanted - got, static_cast<off_t>(begin_ + got));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return last_error();
     if (count == 0) return Error("the file is shorter than what was written to it");
@@ -78,10 +60,10 @@ void SpillFile::consume(std::size_t bytes) {
   begin_ += bytes;
   if (empty()) {
     // A file system that cannot is left with what is there until the file goes.
-    if (::ftruncate(descriptor_, 0) == 0) begin_ = end_ = freed_to_ = 0;
+    if (::ftruncate(descriptor_.get(), 0) == 0) begin_ = end_ = freed_to_ = 0;
   } else if (begin_ - freed_to_ >= kFreeStep) {
-    (void)::fallocate(descriptor_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(freed_to_),
-                      static_cast<off_t>(begin_ - freed_to_));
+    (void)::fallocate(descriptor_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                      static_cast<off_t>(freed_to_), static_cast<off_t>(begin_ - freed_to_));
     freed_to_ = begin_;
   }
 }

@@ -58,11 +58,9 @@ Result<std::string> read_config_text(int descriptor, const std::string& path) {
 }
 
 Result<std::string> DiskConfigFiles::read(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return Error(std::strerror(errno));
-  auto text = read_config_text(descriptor, path);
-  ::close(descriptor);
-  return text;
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) return Error(std::strerror(errno));
+  return read_config_text(file.get(), path);
 }
 
 std::vector<std::string> DiskConfigFiles::expand(const std::string& pattern) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -19,10 +20,6 @@ class AppendFile {
   static Result<AppendFile> open(const std::string& path);
   // Returns whether the file is locked, in which case open() would fail.
   [[nodiscard]] static bool is_locked(const std::string& path);
-
-  AppendFile(AppendFile&& other) noexcept;
-  AppendFile& operator=(AppendFile&& other) = delete;
-  ~AppendFile();
 
   // Appends all of `pieces`. On an error, the partial write is rolled back and the call may be retried.
   Result<void> append(std::span<const std::string_view> pieces);
@@ -37,7 +34,7 @@ class AppendFile {
   AppendFile(int descriptor, std::uint64_t size) : descriptor_(descriptor), size_(size) {}
   static Result<AppendFile> open(const std::string& path, int flags);
 
-  int descriptor_;
+  Descriptor descriptor_;
   std::uint64_t size_;
   // Whether a failed append left bytes at the end of the file that must still be truncated.
   bool has_partial_write_ = false;

@@ -8,16 +8,13 @@
 #include <string>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
 class FileReader {
  public:
   static Result<FileReader> open(const std::string& path);
-
-  FileReader(FileReader&& other) noexcept;
-  FileReader& operator=(FileReader&& other) = delete;
-  ~FileReader();
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
   // As many bytes as there are from `offset` on, or fit.
@@ -28,7 +25,7 @@ class FileReader {
  private:
   FileReader(int descriptor, std::uint64_t size) : descriptor_(descriptor), size_(size) {}
 
-  int descriptor_;
+  Descriptor descriptor_;
   std::uint64_t size_;
 };
 

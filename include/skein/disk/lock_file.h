@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -16,8 +17,8 @@ class LockFile {
   // deleted on unlock, because another process may already have opened it.
   static Result<std::optional<LockFile>> take(const std::string& path);
 
-  LockFile(LockFile&& other) noexcept;
-  LockFile& operator=(LockFile&& other) noexcept;
+  LockFile(LockFile&& other) noexcept = default;
+  LockFile& operator=(LockFile&& other) noexcept = default;
   ~LockFile();
 
   [[nodiscard]] std::string read() const;
@@ -28,7 +29,7 @@ class LockFile {
  private:
   explicit LockFile(int descriptor) : descriptor_(descriptor) {}
 
-  int descriptor_;
+  Descriptor descriptor_;
 };
 
 }  // namespace skein

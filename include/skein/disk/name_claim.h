@@ -5,20 +5,19 @@
 #include <string>
 #include <string_view>
 
+#include <skein/disk/descriptor.h>
+
 namespace skein {
 
 class NameClaim {
  public:
   NameClaim(const std::string& directory, std::string_view name);
-  ~NameClaim();
-  NameClaim(const NameClaim&) = delete;
-  NameClaim& operator=(const NameClaim&) = delete;
 
   // Returns whether another process has claimed the same name.
   [[nodiscard]] bool is_shared() const;
 
  private:
-  int descriptor_;
+  Descriptor descriptor_;
   long offset_;  // The offset of the locked byte, which is a hash of the name.
 };
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -20,7 +21,7 @@ class NewFile {
   // written, so that the last sync has little left to do.
   static Result<NewFile> create(std::string path, bool sync_on_the_way);
 
-  NewFile(NewFile&& other) noexcept;
+  NewFile(NewFile&& other) noexcept = default;
   NewFile& operator=(NewFile&& other) = delete;
   ~NewFile();
 
@@ -37,7 +38,7 @@ class NewFile {
       : path_(std::move(path)), descriptor_(descriptor), sync_on_the_way_(sync_on_the_way) {}
 
   std::string path_;
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   bool sync_on_the_way_ = false;
   std::uint64_t size_ = 0;
   std::uint64_t synced_to_ = 0;

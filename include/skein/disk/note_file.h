@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -21,9 +22,6 @@ class NoteFile {
  public:
   // Beside `path`. Nothing is opened yet.
   explicit NoteFile(const std::string& path);
-  NoteFile(const NoteFile&) = delete;
-  NoteFile& operator=(const NoteFile&) = delete;
-  ~NoteFile();
 
   // Each kind has a mark of its own in the file: a release that knows only the first passes the second over.
   enum class Kind : std::uint8_t {
@@ -47,7 +45,7 @@ class NoteFile {
  private:
   struct Place {
     std::string path;
-    int descriptor = -1;
+    Descriptor descriptor;
     std::size_t size = 0;  // that the file may have
   };
   struct Numbered {

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -27,10 +28,6 @@ class LockedFile {
   // The absolute path under which `path` would be opened now. A link stays a link: what it points to is
   // replaced.
   static std::string resolve(const std::string& path);
-
-  LockedFile(LockedFile&& other) noexcept;
-  LockedFile& operator=(LockedFile&& other) noexcept;
-  ~LockedFile();
 
   [[nodiscard]] Result<std::string> read() const;
   // When this returns without an error a crash cannot bring the old content back. After an
@@ -51,7 +48,7 @@ class LockedFile {
   Result<void> overwrite_behind_copy(std::string_view content);
 
   std::string path_;  // absolute: a later change of directory does not move the file
-  int descriptor_ = -1;
+  Descriptor descriptor_;
 };
 
 // By `replace_whole`. A file that is not there yet appears with all of its content, readable for its owner

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -17,10 +18,6 @@ class SpillFile {
  public:
   // In a folder whose file system has room for it.
   static Result<SpillFile> create(const std::string& folder);
-
-  SpillFile(SpillFile&& other) noexcept;
-  SpillFile& operator=(SpillFile&& other) noexcept;
-  ~SpillFile();
 
   // At the end. After an error none of it is there.
   Result<void> append(std::string_view bytes);
@@ -33,7 +30,7 @@ class SpillFile {
  private:
   explicit SpillFile(int descriptor) : descriptor_(descriptor) {}
 
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = 0;
   std::uint64_t freed_to_ = 0;

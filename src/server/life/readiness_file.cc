@@ -22,7 +22,6 @@ constexpr std::size_t kReadinessLineSize = 2 * (kReadinessFieldWidth + 1);
 
 ReadinessFile::~ReadinessFile() {
   if (line_ != nullptr) ::munmap(line_, kReadinessLineSize);
-  if (descriptor_ >= 0) ::close(descriptor_);
 }
 
 Result<void> ReadinessFile::create() {
@@ -30,11 +29,11 @@ Result<void> ReadinessFile::create() {
   if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < kReadinessLineSize)
     return Error("'ulimit -f' is too low");
   if (!may_call(RiskyCall::kMemfdCreate)) return Error("a system call filter forbids memfd_create");
-  descriptor_ = ::memfd_create("skein-readiness", MFD_CLOEXEC);
+  descriptor_ = Descriptor(::memfd_create("skein-readiness", MFD_CLOEXEC));
   void* mapping = MAP_FAILED;
   // Writing the last byte allocates the page now, so that `publish` cannot fail later.
-  if (descriptor_ >= 0 && ::pwrite(descriptor_, "\n", 1, kReadinessLineSize - 1) == 1)
-    mapping = ::mmap(nullptr, kReadinessLineSize, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_, 0);
+  if (descriptor_.is_open() && ::pwrite(descriptor_.get(), "\n", 1, kReadinessLineSize - 1) == 1)
+    mapping = ::mmap(nullptr, kReadinessLineSize, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_.get(), 0);
   if (mapping == MAP_FAILED) return Error(std::generic_category().message(errno));
   line_ = static_cast<char*>(mapping);
   publish(Readiness::kLoading);

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
 
 #include "readiness.h"
 
@@ -15,9 +16,6 @@ namespace skein {
 
 class ReadinessFile {
  public:
-  ReadinessFile() = default;
-  ReadinessFile(const ReadinessFile&) = delete;
-  ReadinessFile& operator=(const ReadinessFile&) = delete;
   ~ReadinessFile();
 
   // Call at most once. Until it has succeeded, `publish` does nothing.
@@ -26,7 +24,7 @@ class ReadinessFile {
   void publish(Readiness readiness);
 
  private:
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   char* line_ = nullptr;  // Points to the memory mapping of the file.
   std::uint32_t counter_ = 0;
 };

@@ -21,7 +21,6 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
       feed_(log_),
       replicas_({.loop = parts.loop,
                  .config = parts.config,
-                 .sessions = parts.sessions,
                  .turns = parts.turns,
                  .waiting = parts.waiting,
                  .snapshots = parts.snapshots,

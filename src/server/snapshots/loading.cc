@@ -1,3 +1,4 @@
+#include <skein/disk/descriptor.h>
 #include <skein/server/snapshots/loading.h>
 
 #include <array>
@@ -32,8 +33,6 @@ constexpr std::chrono::seconds kTellEvery{5};
 // Between two looks at the clock; a millisecond or so, as much as the loader takes together.
 constexpr std::size_t kReadAtOnce = 256UL * 1024;
 
-Error system_error(std::string_view what) { return Error(fmt::format("{}: {}", what, std::strerror(errno))); }
-
 // A file read from its beginning to its end, in pieces.
 class InputFile {
  public:
@@ -48,19 +47,11 @@ class InputFile {
     ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_SEQUENTIAL);
     return file;
   }
-  InputFile(InputFile&& other) noexcept
-      : descriptor_(std::exchange(other.descriptor_, -1)),
-        size_(other.size_),
-        buffer_(std::move(other.buffer_)) {}
-  InputFile& operator=(InputFile&&) = delete;
-  ~InputFile() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
 
   // The next piece, good until the next call; empty at the end.
   Result<std::string_view> next() {
     for (;;) {
-      const ssize_t got = ::read(descriptor_, buffer_->data(), buffer_->size());
+      const ssize_t got = ::read(descriptor_.get(), buffer_->data(), buffer_->size());
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return system_error("read");
       return std::string_view(buffer_->data(), static_cast<std::size_t>(got));
@@ -71,7 +62,7 @@ class InputFile {
  private:
   explicit InputFile(int descriptor) : descriptor_(descriptor) {}
 
-  int descriptor_;
+  Descriptor descriptor_;
   std::uint64_t size_ = 0;
   std::unique_ptr<std::array<char, kReadAtOnce>> buffer_ = std::make_unique<std::array<char, kReadAtOnce>>();
 };

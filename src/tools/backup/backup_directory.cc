@@ -34,7 +34,6 @@ bool belongs_to_unfinished_backup(std::string_view name) {
 
 BackupDirectory::~BackupDirectory() {
   if (is_open_) static_cast<void>(remove_backup_files(kDownloadSuffix));
-  if (descriptor_ >= 0) ::close(descriptor_);
 }
 
 Result<void> BackupDirectory::open() {
@@ -43,10 +42,10 @@ Result<void> BackupDirectory::open() {
   if (std::filesystem::create_directories(path_, error))
     std::filesystem::permissions(path_, std::filesystem::perms::owner_all, error);
   if (error) return Error(error.message()).within("cannot use " + path_.string());
-  descriptor_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor_ < 0) return Error(std::strerror(errno)).within("cannot use " + path_.string());
+  descriptor_ = Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!descriptor_.is_open()) return Error(std::strerror(errno)).within("cannot use " + path_.string());
   // Other errors are ignored, because some network file systems cannot lock a directory.
-  if (::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+  if (::flock(descriptor_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return Error("another backup is writing to " + path_.string());
   const auto names = list_directory(path_);
   if (!names) return names.error();

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include <skein/disk/descriptor.h>
 #include <skein/tools/manifest/manifest.h>
 
 namespace skein {
@@ -12,8 +13,6 @@ class BackupDirectory {
   explicit BackupDirectory(std::filesystem::path path) : path_(std::move(path)) {}
   // Removes the downloads unless they were committed.
   ~BackupDirectory();
-  BackupDirectory(const BackupDirectory&) = delete;
-  BackupDirectory& operator=(const BackupDirectory&) = delete;
 
   // Creates and locks the directory. It may contain only lost+found and the files of an interrupted backup.
   Result<void> open();
@@ -25,7 +24,7 @@ class BackupDirectory {
   Result<void> remove_backup_files(std::string_view suffix) const;
 
   std::filesystem::path path_;
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   bool is_open_ = false;
 };
 

@@ -40,7 +40,6 @@ class Keyspace;
 class Log;
 class ReplicationLog;
 class ReplicationOwner;
-class SessionRegistry;
 class Snapshots;
 struct Follower;
 struct History;
@@ -52,7 +51,6 @@ class Replicas {
   struct Parts {
     asio::io_context& loop;
     const Config& config;
-    SessionRegistry& sessions;
     ClientTurns& turns;
     WaitingRoom& waiting;
     Snapshots& snapshots;

@@ -1,3 +1,4 @@
+#include <skein/disk/system_error.h>
 #include <skein/server/replication/full_sync.h>
 
 #include <fcntl.h>
@@ -26,8 +27,6 @@ namespace {
 
 // Writing out is begun this often, so that the last fsync finds little left. As redis.
 constexpr std::uint64_t kFlushEvery = 8ULL * 1024 * 1024;
-
-Error system_error(std::string_view what) { return Error(fmt::format("{}: {}", what, std::strerror(errno))); }
 
 FullSync::Way way_without_file(const Keyspace& keyspace) {
   return keyspace.total_keys() == 0 ? FullSync::Way::kEmpty : FullSync::Way::kBeside;
