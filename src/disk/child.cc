@@ -23,6 +23,7 @@
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
 #include <skein/base/system_filter.h>
+#include <skein/disk/descriptor.h>
 
 namespace skein {
 
@@ -40,16 +41,6 @@ struct Record {
   std::uint32_t text_size = 0;
   std::uint32_t failed = 0;
 };
-
-bool write_all(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return true;
-}
 
 // Whether anybody has the other end of a pipe open.
 bool has_reader(int descriptor) {

@@ -44,13 +44,8 @@ NewFile::~NewFile() {
 }
 
 Result<void> NewFile::write(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor_.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return system_error("write");
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-    size_ += static_cast<std::uint64_t>(written);
-  }
+  if (!write_all(descriptor_.get(), bytes)) return system_error("write");
+  size_ += bytes.size();
   if (sync_on_the_way_ && size_ - synced_to_ >= kSyncEvery) {
     // Begins to write this part and waits for the one before: the disk is kept busy, and what
     // waits in memory stays small.

@@ -44,7 +44,7 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
                                                              .facts = parts.facts,
                                                              .turn = parts.turn,
                                                              .node = owner,
-                                                             .sessions = &parts.sessions},
+                                                             .sessions = parts.sessions},
                                           static_cast<PrimaryLink::Owner&>(*this))) {
   parts_.turns.tell_of_closing(*this);
   parts_.turns.outputs().flush_replicas_by([this](Session& session) { replicas_.on_writable(session); });

@@ -1,4 +1,3 @@
-#include <skein/disk/descriptor.h>
 #include <skein/server/snapshots/loading.h>
 
 #include <array>
@@ -16,6 +15,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/disk/descriptor.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>

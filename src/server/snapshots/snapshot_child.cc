@@ -14,6 +14,7 @@
 #include <asio/posix/stream_descriptor.hpp>
 
 #include <skein/append_only/base_writer.h>
+#include <skein/disk/descriptor.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
@@ -38,44 +39,14 @@ std::string folder_of(const std::string& path) {
   return slash == std::string::npos ? "" : path.substr(0, slash + 1);
 }
 
-class FileSink final : public ByteSink {
+class CallbackSink final : public ByteSink {
  public:
-  explicit FileSink(NewFile& file) : file_(file) {}
-  Result<void> write(std::string_view bytes) override { return file_.write(bytes); }
+  using Write = std::function<Result<void>(std::string_view)>;
+  explicit CallbackSink(Write callback) : callback_(std::move(callback)) {}
+  Result<void> write(std::string_view bytes) override { return callback_(bytes); }
 
  private:
-  NewFile& file_;
-};
-
-class PipeSink final : public ByteSink {
- public:
-  explicit PipeSink(int descriptor) : descriptor_(descriptor) {}
-  Result<void> write(std::string_view bytes) override {
-    while (!bytes.empty()) {
-      const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
-      if (written < 0 && errno == EINTR) continue;
-      if (written <= 0) return Error(fmt::format("write: {}", std::strerror(errno)));
-      bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
-    return {};
-  }
-
- private:
-  int descriptor_;
-};
-
-// Does what it is given while the parent listens: a child nobody waits for ends.
-class HeardSink final : public ByteSink {
- public:
-  HeardSink(ByteSink& to, const bool& heard) : to_(to), heard_(heard) {}
-  Result<void> write(std::string_view bytes) override {
-    if (!heard_) return Error("the parent process has exited");
-    return to_.write(bytes);
-  }
-
- private:
-  ByteSink& to_;
-  const bool& heard_;
+  Write callback_;
 };
 
 void sleep_for(microseconds time) {
@@ -125,7 +96,10 @@ Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint6
 
 Result<void> write_in_child(const SnapshotPlan& plan, ByteSink& to, ChildReport& report) {
   bool heard = true;
-  HeardSink sink(to, heard);
+  // The child stops writing once its parent no longer listens.
+  CallbackSink sink([&](std::string_view bytes) {
+    return heard ? to.write(bytes) : Error("the parent process has exited");
+  });
   KeyDelay delay(plan.key_delay);
   const auto note = [&](std::uint64_t keys) {
     heard = report.note(keys);
@@ -164,7 +138,7 @@ Result<void> write_snapshot_file(const SnapshotPlan& plan, const std::string& pa
   const HalfWritten given_up_on(temporary);
   auto file = NewFile::create(temporary, plan.sync_on_the_way);
   if (!file) return file.error();
-  FileSink sink(*file);
+  CallbackSink sink([&](std::string_view bytes) { return file->write(bytes); });
   if (auto written = write(plan, {}, sink); !written) return written;
   return commit(*file, plan, path);
 }
@@ -178,7 +152,7 @@ Result<std::unique_ptr<SnapshotChild>> SnapshotChild::write_file(asio::io_contex
     if (!plan.title.empty()) set_title(plan.title);
     auto file = NewFile::create(folder + temporary_name(::getpid()), plan.sync_on_the_way);
     if (!file) return file.error();
-    FileSink sink(*file);
+    CallbackSink sink([&](std::string_view bytes) { return file->write(bytes); });
     if (auto written = write_in_child(plan, sink, report); !written) return written;
     return commit(*file, plan, path_by(::getpid()));
   };
@@ -272,7 +246,9 @@ Result<std::unique_ptr<SnapshotChild>> SnapshotChild::write_stream(asio::io_cont
   ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
   const auto work = [&](ChildReport& report) -> Result<void> {
     if (!plan.title.empty()) set_title(plan.title);
-    PipeSink sink(ends[1]);
+    CallbackSink sink([&](std::string_view bytes) {
+      return write_all(ends[1], bytes) ? Result<void>() : system_error("write");
+    });
     return write_in_child(plan, sink, report);
   };
   auto pump = std::make_shared<Pump>(loop, ends[0], std::move(reader), std::move(hooks.on_end));

@@ -55,7 +55,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
     NodeFacts& facts;
     Turn& turn;
     ReplicationOwner& node;
-    SessionRegistry* sessions = nullptr;  // where the link is shown as a client
+    SessionRegistry& sessions;  // where the link is shown as a client
   };
   class Owner {
    public:

@@ -1,4 +1,3 @@
-#include <skein/disk/system_error.h>
 #include <skein/server/replication/full_sync.h>
 
 #include <fcntl.h>
@@ -12,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <skein/config/config.h>
+#include <skein/disk/descriptor.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
@@ -195,16 +195,11 @@ Result<void> FullSync::open_file() {
 }
 
 Result<void> FullSync::write(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t took = ::write(file_, bytes.data(), bytes.size());
-    if (took < 0 && errno == EINTR) continue;
-    if (took <= 0) {
-      return system_error(
-          "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA synchronization");
-    }
-    bytes.remove_prefix(static_cast<std::size_t>(took));
-    written_ += static_cast<std::uint64_t>(took);
+  if (!write_all(file_, bytes)) {
+    return system_error(
+        "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA synchronization");
   }
+  written_ += bytes.size();
   if (written_ - flushed_ >= kFlushEvery) {
     if (auto begun = write_out(file_, flushed_, written_, WriteOut::kBegin); !begun) return begun;
     flushed_ = written_;
@@ -376,8 +371,7 @@ void FullSync::on_loaded(Loading::Loaded loaded) {
 
 std::vector<DetachedTables> FullSync::empty_keyspace() {
   const auto uncounted = parts_.keyspace.context().unsaved.uncounted();
-  auto tables = parts_.keyspace.flush(-1);
-  return tables;
+  return parts_.keyspace.flush(-1);
 }
 
 void FullSync::close_file() {

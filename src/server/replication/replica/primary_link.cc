@@ -453,19 +453,18 @@ void PrimaryLink::tell_changes() {
 // A client like others for who looks at them: CLIENT LIST shows it, CLIENT KILL ends it.
 void PrimaryLink::begin_session() {
   end_session();
-  stream_.begin_session(parts_.sessions != nullptr ? parts_.sessions->next_id() : 0);
+  stream_.begin_session(parts_.sessions.next_id());
   Session& session = stream_.session();
   session.address = socket_->stream().remote().text();
   session.local_address = socket_->stream().local().text();
   session.descriptor = socket_->stream().shown_number();
   session.created = session.last_active = read_boot_clock();
-  if (parts_.sessions == nullptr) return;
-  parts_.sessions->add(session);
+  parts_.sessions.add(session);
   registered_ = true;
 }
 
 void PrimaryLink::end_session() {
-  if (std::exchange(registered_, false)) parts_.sessions->remove(stream_.session());
+  if (std::exchange(registered_, false)) parts_.sessions.remove(stream_.session());
 }
 
 // The caller is walking the sessions: the link ends when that walk has finished.
