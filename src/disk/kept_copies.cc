@@ -4,7 +4,6 @@
 #include <ctime>
 #include <filesystem>
 #include <map>
-#include <utility>
 
 #include <sys/stat.h>
 #include <unistd.h>

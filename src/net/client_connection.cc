@@ -5,7 +5,6 @@
 #include <cstring>
 #include <utility>
 
-#include <skein/base/assert.h>
 #include <skein/base/memory.h>
 #include <skein/net/client_net.h>
 

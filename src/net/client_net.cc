@@ -6,7 +6,6 @@
 
 #include <asio/post.hpp>
 
-#include <skein/base/assert.h>
 #include <skein/base/clock.h>
 
 #include "loop_front.h"

@@ -1,6 +1,5 @@
 #include "io_worker.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>

@@ -16,8 +16,6 @@ std::unique_ptr<skein::LoopWait> skein::make_direct_wait(asio::io_context& /*loo
 
 #else
 
-#include <algorithm>
-
 #include <asio/detail/reactor.hpp>
 #include <asio/detail/scheduler.hpp>
 #include <asio/detail/scheduler_operation.hpp>

@@ -4,7 +4,6 @@
 // caller's buffers into records and sends them together. A connection buffers only the leftover bytes.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 

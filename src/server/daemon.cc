@@ -6,7 +6,6 @@
 
 #include <skein/base/compat.h>
 #include <skein/base/memory.h>
-#include <skein/base/redis_version.h>
 #include <skein/disk/leftovers.h>
 #include <skein/server/dry_start.h>
 #include <skein/server/process/process.h>

@@ -12,7 +12,6 @@
 #include <skein/base/compat.h>
 #include <skein/base/memory.h>
 #include <skein/base/memory_growth.h>
-#include <skein/base/redis_version.h>
 #include <skein/config/parse.h>
 #include <skein/config/title.h>
 #include <skein/server/config_files.h>

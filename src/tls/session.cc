@@ -1,6 +1,5 @@
 #include <skein/tls/session.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 

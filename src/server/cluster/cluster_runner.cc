@@ -1,6 +1,5 @@
 #include <skein/server/cluster/cluster_runner.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 

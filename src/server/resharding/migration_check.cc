@@ -8,7 +8,6 @@
 #include <skein/base/text.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/disk/writable.h>
-#include <skein/net/resp_client.h>
 #include <skein/scripting/functions.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>

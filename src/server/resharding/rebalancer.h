@@ -16,7 +16,6 @@
 
 namespace skein {
 
-class ClusterRunner;
 class DryRuns;
 class Log;
 class Role;

@@ -2,7 +2,6 @@
 // client's connection, and relays requests to the child and replies back.
 #pragma once
 
-#include <cstdint>
 #include <list>
 
 #include <sys/types.h>

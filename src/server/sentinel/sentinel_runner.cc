@@ -5,7 +5,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <csignal>
-#include <optional>
 
 #include <fmt/format.h>
 #include <asio/post.hpp>

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <skein/base/compat.h>
-#include <skein/base/redis_version.h>
 #include <skein/base/text.h>
 
 #include "aof_check.h"

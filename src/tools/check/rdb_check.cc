@@ -9,7 +9,6 @@
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/disk/file_reader.h>
-#include <skein/keyspace/access_clock.h>
 #include <skein/persist/rdb_loader.h>
 
 namespace skein {

@@ -4,7 +4,6 @@
 // Owns the member, the bus and nodes.conf. Decides nothing about the cluster.
 #pragma once
 
-#include <array>
 #include <map>
 #include <memory>
 #include <optional>

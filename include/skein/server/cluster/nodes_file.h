@@ -2,7 +2,6 @@
 // helper thread, whichever comes first. It follows the node into another folder.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <optional>

@@ -18,7 +18,6 @@
 #include <vector>
 
 #include <skein/base/result.h>
-#include <skein/command/table/flags.h>
 #include <skein/command/table/gates.h>
 #include <skein/disk/dump_target.h>
 #include <skein/keyspace/keyspace.h>

@@ -15,7 +15,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <skein/config/settings.h>
 #include <skein/dispatch/request_batch.h>

@@ -33,14 +33,9 @@
 
 namespace skein {
 
-class ClientTurns;
-class Config;
 class EffectFeed;
 class Keyspace;
-class Log;
-class ReplicationLog;
 class ReplicationOwner;
-class Snapshots;
 struct Follower;
 struct History;
 struct NodeFacts;

@@ -1,4 +1,3 @@
-#include <skein/command/node_facts.h>
 #include <skein/server/clients/gates/gate_mask.h>
 
 namespace skein {

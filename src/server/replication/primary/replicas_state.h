@@ -10,14 +10,15 @@
 #include <optional>
 #include <string>
 
-#include <skein/config/settings.h>
 #include <skein/disk/file_reader.h>
 #include <skein/disk/spill_file.h>
 #include <skein/net/client_connection.h>
 #include <skein/replication/full_sync_plan.h>
+#include <skein/replication/history.h>
 #include <skein/replication/log.h>
 #include <skein/replication/stream_check.h>
 #include <skein/server/replication/replicas.h>
+#include <skein/server/replication/replication_owner.h>
 
 #include "version_probe.h"
 

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <skein/base/clock.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/replication/effect_feed.h>
 

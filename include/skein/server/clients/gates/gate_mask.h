@@ -8,7 +8,6 @@
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/command/node_facts.h>
-#include <skein/command/table/flags.h>
 #include <skein/command/table/gates.h>
 
 namespace skein {
