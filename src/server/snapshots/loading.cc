@@ -171,14 +171,9 @@ void Loading::fill(PersistenceFacts& facts) const {
 
 void Loading::begin(const std::string& path, Keyspace* into, const RdbLoadOptions& options) {
   job_ = std::make_unique<Job>(path, into, options);
-  loading_ = true;
   delayed_ = 0;
-  total_bytes_ = job_->file ? job_->file->size() : 0;
-  loaded_bytes_ = 0;
-  used_memory_ = 0;
-  since_ = read_wall_clock();
   begun_ = told_ = read_boot_clock();
-  changed_();
+  begin_foreign(beside_, job_->file ? job_->file->size() : 0);
 }
 
 void Loading::tell_progress(MonoTime now) {

@@ -19,6 +19,7 @@
 
 #include <skein/base/result.h>
 #include <skein/command/table/gates.h>
+#include <skein/disk/descriptor.h>
 #include <skein/disk/dump_target.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
@@ -92,7 +93,6 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   [[nodiscard]] bool is_small() const;
   void on_loaded(Loading::Loaded loaded);
   void remove_file();
-  void close_file();
   [[nodiscard]] Error refuse(const Error& error);
   void swap_in();
   void end_snapshot();
@@ -116,7 +116,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   std::string directory_;
   std::string temporary_;
   std::string dump_;
-  int file_ = -1;
+  Descriptor file_;
   std::uint64_t written_ = 0;
   std::uint64_t flushed_ = 0;
 };

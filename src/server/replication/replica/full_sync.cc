@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <skein/config/config.h>
-#include <skein/disk/descriptor.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
@@ -68,7 +67,7 @@ FullSync::~FullSync() {
   }
   loader_.reset();
   if (beside_ != nullptr) parts_.node.free_later(beside_->flush(-1));
-  close_file();
+  file_ = {};
   remove_file();
 }
 
@@ -178,9 +177,9 @@ Result<void> FullSync::open_file() {
   const std::int64_t unix_seconds = now_.value / 1000;
   for (int attempt = 0; attempt < 5; ++attempt) {
     temporary_ = fmt::format("{}temp-{}.{}.rdb", directory_, unix_seconds + attempt, ::getpid());
-    file_ = ::open(temporary_.c_str(), O_CREAT | O_WRONLY | O_EXCL | O_CLOEXEC, 0666);
-    if (file_ >= 0) {
-      hold_unfinished(file_);
+    file_ = Descriptor(::open(temporary_.c_str(), O_CREAT | O_WRONLY | O_EXCL | O_CLOEXEC, 0666));
+    if (file_.is_open()) {
+      hold_unfinished(file_.get());
       // Without a name of its own it is loaded from where it is, and goes with this object.
       if (parts_.config->dbfilename.empty()) dump_ = temporary_;
       return {};
@@ -194,13 +193,13 @@ Result<void> FullSync::open_file() {
 }
 
 Result<void> FullSync::write(std::string_view bytes) {
-  if (!write_all(file_, bytes)) {
+  if (!write_all(file_.get(), bytes)) {
     return system_error(
         "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA synchronization");
   }
   written_ += bytes.size();
   if (written_ - flushed_ >= kFlushEvery) {
-    if (auto begun = write_out(file_, flushed_, written_, WriteOut::kBegin); !begun) return begun;
+    if (auto begun = write_out(file_.get(), flushed_, written_, WriteOut::kBegin); !begun) return begun;
     flushed_ = written_;
   }
   return {};
@@ -210,7 +209,7 @@ Result<void> FullSync::write(std::string_view bytes) {
 void FullSync::sync_file() {
   stage_ = Stage::kSyncing;
   // The thread has a descriptor of its own, as this sync may be given up meanwhile.
-  const int descriptor = ::fcntl(file_, F_DUPFD_CLOEXEC, 0);
+  const int descriptor = ::fcntl(file_.get(), F_DUPFD_CLOEXEC, 0);
   auto result = std::make_shared<Result<void>>();
   parts_.jobs.submit(
       [descriptor, result] {
@@ -224,7 +223,7 @@ void FullSync::sync_file() {
 
 void FullSync::on_synced(const Result<void>& synced) {
   if (stage_ != Stage::kSyncing) return;
-  close_file();
+  file_ = {};
   auto ready = synced;
   if (ready) {
     end_snapshot();
@@ -371,10 +370,6 @@ void FullSync::on_loaded(Loading::Loaded loaded) {
 std::vector<DetachedTables> FullSync::empty_keyspace() {
   const auto uncounted = parts_.keyspace.context().unsaved.uncounted();
   return parts_.keyspace.flush(-1);
-}
-
-void FullSync::close_file() {
-  if (file_ >= 0) ::close(std::exchange(file_, -1));
 }
 
 void FullSync::remove_file() {
