@@ -1,5 +1,5 @@
 // What a primary sends is executed and noted once, however its link ends.
-#include <replication/replica/primary_calls.h>
+#include <skein/server/replication/primary_calls.h>
 
 #include "command/fixture.h"
 
