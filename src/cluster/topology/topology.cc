@@ -195,8 +195,16 @@ void Topology::rename(NodeIndex index, const NodeId& id) {
 void Topology::set_owner(Slot slot, NodeIndex index) {
   const NodeIndex before = owner(slot);
   if (before == index) return;
-  if (!before.is_none()) edit(before, [](Node& node) { --node.slot_count; });
-  if (!index.is_none()) edit(index, [](Node& node) { ++node.slot_count; });
+  const auto add_slots = [this](NodeIndex at, int change) {
+    if (at.is_none()) return;
+    Node& changed = writable(at);
+    // Only a node's first or last slot affects the rest of the census.
+    if (changed.slot_count <= 1) return edit(at, [&](Node& node) { node.slot_count += change; });
+    changed.slot_count += change;
+    census_.assigned_slots += change;
+  };
+  add_slots(before, -1);
+  add_slots(index, 1);
   writable_page(slot).owners[slot.value % kPageSlots] = index;
   ++slots_revision_;
 }

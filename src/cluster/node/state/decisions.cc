@@ -40,12 +40,12 @@ void Decisions::note_slot(std::string_view verdict, Slot slot, NodeIndex from, N
   const auto epoch = [&](NodeIndex index) {
     return index.is_none() ? Epoch{} : topology_.node(index).config_epoch;
   };
-  SlotChange change{verdict, id(from), id(to), epoch(from), epoch(to)};
-  auto at = std::find_if(slot_changes_.rbegin(), slot_changes_.rend(),
-                         [&](const SlotChange& other) { return other.is_alike(change); });
+  auto at = std::find_if(slot_changes_.rbegin(), slot_changes_.rend(), [&](const SlotChange& other) {
+    return other.verdict == verdict && other.from == id(from) && other.to == id(to);
+  });
   if (at == slot_changes_.rend()) {
-    change.own = is_own_shard(from) || is_own_shard(to);
-    slot_changes_.push_back(change);
+    slot_changes_.push_back(
+        {verdict, id(from), id(to), epoch(from), epoch(to), is_own_shard(from) || is_own_shard(to)});
     at = slot_changes_.rbegin();
   }
   at->slots.set(slot);
