@@ -31,6 +31,10 @@ function(skein_unit name)
   target_link_libraries(${name}_unit PRIVATE skein_flags skein_third_party)
   # asio reads macros of the standard library to choose its allocator, and all units must make the same choice.
   target_compile_options(${name}_unit PRIVATE -include cstdlib)
+  # gcc's default budget for inlining runs out in a large unit, which costs GET and SET about 3 % more instructions.
+  if(NOT ARG_LEVEL)
+    target_compile_options(${name}_unit PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=70>)
+  endif()
   skein_apply_unit_level(${name}_unit ${name})
   string(REPLACE "-" "_" suffix "${ARG_LEVEL}")
   set_property(TARGET skein_units APPEND PROPERTY SKEIN_OBJECTS${suffix} $<TARGET_OBJECTS:${name}_unit>)

@@ -17,7 +17,7 @@ skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/in
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
 skein_unit(main LEVEL -Og SOURCES main/)
 
-# A test program with its own allocator must be able to leave these objects out.
-skein_compile_apart(base/memory.cc base/memory_growth.cc base/quiet_thread.cc base/relocator.cc)
+# A test program with its own allocator must be able to replace operator new, so that must not be inlined.
+skein_compile_apart(base/memory.cc)
 # Boost has its own copy of asio, which conflicts with the standalone one.
 skein_compile_apart(server/monitoring/http_request.cc)

@@ -4,6 +4,13 @@
 find_package(GTest REQUIRED)
 include(SkeinTests)
 
+# gold links the test programs faster than the default linker.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=gold SKEIN_HAS_GOLD)
+if(SKEIN_HAS_GOLD AND NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-fuse-ld=gold)
+endif()
+
 # python3-redis belongs to the system's interpreter, not to one found earlier on the PATH.
 find_program(DEBIAN_PYTHON python3 HINTS /usr/bin REQUIRED)
 
@@ -160,4 +167,11 @@ set_source_files_properties(command/table/documented_command_test.cc PROPERTIES 
 foreach(folder sim sim/rewrite fuzz integration)
   add_subdirectory(${folder})
 endforeach()
+# The linker keeps the first copy of an inline function. These programs run the cluster code for a long time, so its
+# optimized copies must come before their own.
+if(SKEIN_LARGE_UNITS)
+  foreach(program unit_cluster_node joined_cluster sim_tests)
+    target_link_options(${program} PRIVATE $<TARGET_OBJECTS:cluster_unit>)
+  endforeach()
+endif()
 add_subdirectory(bench EXCLUDE_FROM_ALL)

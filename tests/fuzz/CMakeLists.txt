@@ -7,8 +7,7 @@ list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
 
 # `fixture.cc` is the node without sockets that the command tests run on.
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)
-# They read specs, as their neighbours do not.
-set_source_files_properties(fuzz_keys.cc fuzz_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_target_properties(fuzz_targets PROPERTIES UNITY_BUILD_BATCH_SIZE ${test_batch_size})
 target_link_libraries(fuzz_targets PUBLIC skein_commands skein_replication skein_append_only skein_tools_manifest skein_sentinel GTest::gmock GTest::gtest)
 if(SKEIN_FUZZ)
   target_precompile_headers(fuzz_targets REUSE_FROM skein_test_pch)
