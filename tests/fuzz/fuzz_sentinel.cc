@@ -15,14 +15,14 @@ namespace skein::fuzz {
 namespace {
 
 using sentinel::Channel;
-using Words = std::vector<std::string>;
+using SentinelWords = std::vector<std::string>;
 
 bool can_run(const std::string&) { return true; }
 
 class Talk {
  public:
   void configure(std::string_view line) {
-    Words words;
+    SentinelWords words;
     while (!line.empty()) {
       const std::size_t end = std::min(line.find(' '), line.size());
       words.emplace_back(line.substr(0, end));
@@ -52,10 +52,10 @@ class Talk {
     expect(read && *read == lines, "the file says what was to be written");
     sentinel::Sentinel again(Random(2), now_);
     auto sorted = lines;
-    std::stable_sort(sorted.begin(), sorted.end(), [](const Words& a, const Words& b) {
+    std::stable_sort(sorted.begin(), sorted.end(), [](const SentinelWords& a, const SentinelWords& b) {
       return sentinel::Sentinel::load_pass(a) < sentinel::Sentinel::load_pass(b);
     });
-    for (const Words& words : sorted) {
+    for (const SentinelWords& words : sorted) {
       const auto taken = again.apply_line(words, can_run);
       if (!taken) throw Finding("written and not readable: " + words[0] + ": " + taken.error().message());
     }
