@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view kTimestamp = "#TS:";
 
 // Returns the position of a command that was appended directly after a partly written annotation, or npos.
-// Skein's and Redis's annotations never contain an asterisk. Those of other tools may, so they are not split.
+// The command is recognized by its leading asterisk, which never occurs in Skein's or Redis's annotations.
+// Other tools' annotations may contain an asterisk, so the result for those is always npos.
 std::size_t find_command_after_torn(std::string_view line) {
   const std::size_t at = line.find('*');
   if (at == std::string_view::npos) return at;
@@ -140,8 +141,8 @@ bool AofParser::hides_damage(const ChecksumRecord& seal, const Find& find) {
   };
   std::uint64_t from = block_begin();
   for (const Line& line : lines_) {
-    // The secret inside a command means that a corrupt length prefix has made a checksum record part of a
-    // value.
+    // Only checksum records contain the file's secret token. If the token occurs inside a command, a corrupt
+    // length prefix has made the parser read a record as part of a value.
     if (find_secret(from, line.begin)) return true;
     from = line.end;
     if (!line.has_zeros && !find_secret(line.begin, line.end)) continue;

@@ -21,7 +21,7 @@ constexpr std::uint64_t kProgressKeys = 1024;
 // Encodes commands and writes them to a sink, inserting checksum records between them.
 class Commands final : public CommandSink {
  public:
-  // With an empty secret, there are no checksum records.
+  // `secret` is the random token to put in the checksum records. If it is empty, no records are written.
   Commands(ByteSink& sink, const RdbFacts& facts, const std::string& secret)
       : sink_(sink), facts_(facts), secret_(secret) {
     if (!secret.empty()) write(ChecksumRecord::begin_line(secret));

@@ -47,8 +47,8 @@ std::optional<ChecksumRecord> ChecksumRecord::read(std::string_view line) {
   const bool is_old = words.find(' ') == std::string_view::npos;
   const auto synced = is_old ? 0 : parse_uint64(take_word(words));
   const std::string_view secret = is_old ? std::string_view() : take_word(words);
-  // Accept any line ending. A record with a converted ending fails verification, but still proves that the
-  // preceding data reached the disk.
+  // Accept any line ending. A record whose CRLF was converted to LF fails verification, but still proves that
+  // the preceding data reached the disk.
   const std::size_t digits = std::min(words.find_first_of("\r\n"), words.size());
   if (!size || replid.empty() || !offset || !synced || digits != kSumDigits) return std::nullopt;
   return ChecksumRecord{*size, std::string(replid), ReplOffset{*offset}, *synced, std::string(secret)};

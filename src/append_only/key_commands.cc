@@ -31,7 +31,8 @@ class Elements {
     if (--left_ == 0 || sizes_.size() / element.size() + 1 == kElementsPerCommand ||
         bytes >= kBytesPerCommand)
       return end_command_with(element);
-    // The arguments are copied, because the text of a packed number is temporary.
+    // Copy the arguments, because an element that is stored as an integer was formatted into a temporary
+    // buffer.
     for (const std::string_view argument : element) {
       buffer_ += argument;
       sizes_.push_back(argument.size());

@@ -65,7 +65,7 @@ Result<ListedFile> parse_file(std::string_view line) {
   if (file.name.empty() || file.seq <= 0 || !kind)
     return Error(fmt::format("{}: the name, type or positive sequence number is missing", kBadFormat));
   file.kind = *kind;
-  // The line may become too long when it is written back with Skein's quoting.
+  // Reject a name whose line would exceed the length limit when Skein writes the manifest back with quoting.
   if (file_line(file).size() > kLongestLine) return Error("the name is too long");
   return file;
 }

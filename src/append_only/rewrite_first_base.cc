@@ -74,8 +74,8 @@ RewritePlan RewriteMachine::advance(const FirstIncrCreated& step, const Results&
   Manifest next = step.next;
   const ListedFile file = next.increments().back();
   (void)next.replace_base(facts.base_is_rdb, 1);
-  // If the old files have disappeared, do not delete their names later: an operator may be restoring a backup
-  // there.
+  // If the old AOF files have disappeared, take them off the list of files to delete, because an operator may
+  // be restoring a backup under the same names.
   if (found.old_files_are_gone) next.forget_history();
 
   Plan plan{.then = FirstForked{step.turns_on}};
@@ -145,8 +145,8 @@ RewritePlan RewriteMachine::advance(const StreamTrusted&, const Results&, const 
   return set_error({});
 }
 
-// Sets or clears the error that makes the server refuse writes. It is ignored until the AOF has been complete
-// once, because no durability was promised before that.
+// Sets or clears the error that makes the server refuse writes. Does nothing until the first base file has
+// been installed, because clients cannot rely on the AOF before then.
 RewritePlan RewriteMachine::set_error(std::string trouble) {
   if (enabled_->trouble == trouble || !enabled_->has_had_base) return {};
   enabled_->trouble = std::move(trouble);

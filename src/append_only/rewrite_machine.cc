@@ -66,8 +66,8 @@ RewritePlan RewriteMachine::advance(const LockedToEnable&, const Results& found,
                           "AOF enabled; an AOF background was scheduled to write the initial base file."}}};
 }
 
-// The phase changes only after the file is closed, because the final fsync may fail and trigger another
-// event.
+// Starts disabling the AOF. The phase becomes kOff only in the next step, after the file is closed, because
+// the final fsync may fail and call back into this state machine.
 RewritePlan RewriteMachine::turn_off(const Inputs& facts) const {
   SKEIN_ASSERT(enabled_.has_value());
   Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = ClosedToDisable{}};
@@ -83,7 +83,8 @@ RewritePlan RewriteMachine::advance(const ClosedToDisable&, const Results&, cons
   manifest_.reset();
   is_scheduled_ = false;
   ++round_;
-  // A background job cannot be cancelled, so no other rewrite may start until it has finished.
+  // Stay busy if a background thread is still changing the AOF files. That job cannot be cancelled, and no
+  // other rewrite may start before the job has finished.
   if (!is_changing_files()) work_ = Idle{};
   return plan;
 }
@@ -106,8 +107,8 @@ RewritePlan RewriteMachine::advance(const ClosedForSync& step, const Results&, c
   enabled_->phase = Phase::kAwaitingData;
   enabled_->is_due = false;
   Plan plan{.effects = {MarkOutdated{step.by}}, .then = OutdatedMarked{}};
-  // If a base file of the old dataset is being installed, wait for it, so that it is the one marked as
-  // outdated.
+  // If a base file of the old dataset is being installed, let the installation finish first, so that the
+  // outdated mark applies to that base file.
   return std::holds_alternative<Persisting>(work_) ? after(WaitForJobs{}, std::move(plan)) : plan;
 }
 

@@ -36,7 +36,7 @@ RewritePlan RewriteMachine::rewrite_grown(MonoTime now, const Inputs& facts) {
 }
 
 // Defers the rewrite while a background write or fsync is running, because flushing the AOF buffer would
-// block the main thread until it finishes.
+// block the main thread until that operation finishes.
 RewritePlan RewriteMachine::rewrite_when_idle(const Inputs& facts) {
   if (!facts.stream.is_writing) return start_rewrite(facts);
   SKEIN_ASSERT(enabled_.has_value());
@@ -57,9 +57,9 @@ RewritePlan RewriteMachine::start_rewrite(const Inputs& facts) {
   if (!enabled_)
     return {.effects = {LockDir{}, ReadManifest{.keeps_foreign = true}}, .then = OneOffDirRead{}};
   if (!facts.stream.has_error) return {.effects = {KeepForeignFiles{}, WriteOut{}}, .then = WrittenOut{}};
-  // The incremental file cannot be written, but the missing writes are still in memory. If a new base file
-  // fits on the disk, the AOF continues from it. If it does not, or the incremental file becomes writable
-  // first, the old files stay in use.
+  // Start a recovery rewrite: the incremental file cannot be written, but the dataset in memory has all
+  // writes. If a new base file fits on the disk, it replaces the old files. The old files stay in use if the
+  // new base does not fit, or if the incremental file becomes writable first.
   const Recovery recovery{.from = facts.stream.end, .db = facts.stream.db, .is_snapshot = facts.base_is_rdb};
   return {.effects = {KeepForeignFiles{}, begin_round(recovery)}, .then = RecoveryForked{}};
 }
@@ -94,8 +94,8 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inpu
   Switching switching = std::get<Switching>(std::exchange(work_, Idle{}));
   if (switching.round != round_) return {};
   if (!switched) {
-    // Discard the new base file, because later writes still go to the incremental file that it was meant to
-    // replace.
+    // The switch to a new incremental file failed, so discard the new base file. Installing the base would
+    // delete the old incremental file, which is still receiving writes.
     pace_.on_ended(false, facts.now);
     ++round_;
     const Plan left = switching.ended ? drop(*switching.ended) : Plan{};
@@ -137,7 +137,8 @@ RewritePlan RewriteMachine::advance(const OldFileTried& step, const Results& fou
           .then = RecoveryFileCreated{step.recovery, step.base, std::move(next)}};
 }
 
-// From this step on, a recovery rewrite is handled like an initial rewrite.
+// Installs the base file of a recovery rewrite, which replaces an AOF that could not be written. The
+// remaining steps are the same as for the initial rewrite after the AOF is enabled.
 RewritePlan RewriteMachine::advance(const RecoveryFileCreated& step, const Results& found,
                                     const Inputs& facts) {
   if (!found.outcome) return {.effects = {cannot_write(found.outcome.error()), DropBase{step.base}}};
@@ -175,7 +176,8 @@ RewritePlan RewriteMachine::advance(const OneOffForked&, const Results& found, c
   return found.outcome ? Plan{} : after(UnlockDir{}, fail_fork(found.outcome.error()));
 }
 
-// If the AOF was enabled during a one-off rewrite, the directory stays locked and an initial rewrite follows.
+// Handles the child's exit for a BGREWRITEAOF that started with the AOF disabled. If the AOF has been enabled
+// since, the directory stays locked and an initial rewrite follows.
 RewritePlan RewriteMachine::on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
   if (base.written) return {.effects = {persist(std::move(next), base.path, false, facts)}};

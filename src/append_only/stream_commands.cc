@@ -17,10 +17,12 @@ namespace skein::append_only {
 
 namespace {
 
-// This many pending entries take less than 1 MB, the lowest possible proto-max-bulk-len.
+// Limits the pending entries in the initial RESTORE command, so that they take less than 1 MB, the lowest
+// possible proto-max-bulk-len.
 constexpr std::size_t kPendingInSkeleton = 16384;
 
-// XSETID refuses counters that contradict each other, which a stream can have after another XSETID.
+// Returns whether XSETID would accept this stream's counters. XSETID rejects inconsistent counters, although
+// an earlier XSETID can leave a stream in such a state.
 bool can_set_counters(const Stream& stream) {
   return stream.max_deleted_id() <= stream.last_id() && stream.size() <= stream.entries_added() &&
          stream.entries_added() <= INT64_MAX;
@@ -37,7 +39,8 @@ bool has_deleted_pending(const Stream& stream) {
   });
 }
 
-// The last ID and the highest deleted ID stay 0-0, so that XADD and XSETID accept any ID.
+// Builds a stream that has the groups, the consumers and some pending entries of `stream`, but no entries.
+// Its last ID and highest deleted ID stay 0-0, so that the later XADD and XSETID commands accept any ID.
 OwnedEntry make_skeleton(const Stream& stream) {
   auto skeleton = std::make_unique<Stream>();
   skeleton->set_entries_added(stream.entries_added());
@@ -49,7 +52,8 @@ OwnedEntry make_skeleton(const Stream& stream) {
     for (const auto& [consumer_name, consumer] : group.consumers())
       copy.add_consumer(consumer_name, consumer.seen)->active = consumer.active;
     group.walk_in_restore_order([&](PendingEntry entry) {
-      // A client's XCLAIM cannot create an entry that XNACK has released.
+      // Leave pending entries beyond the limit to XCLAIM. Entries that XNACK has released are always included
+      // here, because a client's XCLAIM cannot recreate them.
       if (++pending > kPendingInSkeleton && !entry.is_released() && !entry.consumer->is_placeholder())
         return true;
       entry.consumer = copy.find_consumer(entry.consumer->name);
@@ -78,7 +82,7 @@ class StreamWriter {
     for (const auto& [name, group] : stream_.groups()) claim_existing(name, group, written[name]);
   }
 
-  // Requires that all pending entries exist.
+  // Writes the stream without using RESTORE. Every pending ID must still have its entry in the stream.
   void write_without_skeleton() {
     // Create an empty stream by adding an entry that MAXLEN 0 trims immediately.
     if (stream_.size() == 0)
@@ -133,8 +137,10 @@ class StreamWriter {
     });
   }
 
-  // XCLAIM ignores an ID that is not in the stream, so each one gets a temporary entry. Trimming removes it
-  // again, and changes neither the groups nor the highest deleted ID. The stream is empty before and after.
+  // Recreates the pending entries whose stream entries were deleted. XCLAIM ignores an ID that is not in the
+  // stream, so a temporary entry is added for each ID. The temporary entries are then trimmed, which changes
+  // neither the groups nor the highest deleted ID. The target stream is empty before and after these
+  // commands.
   void claim_deleted(std::string_view name, const StreamGroup& group, StreamGroup& written) {
     bool has_added = false;
     group.pending().walk({}, [&](const PendingEntry& entry) {
@@ -160,7 +166,8 @@ class StreamWriter {
 void write_stream_commands(const Entry& entry, const KeyCommandOptions& options, CommandSink& out) {
   const Stream& stream = stream_of(entry);
   StreamWriter writer(entry, options.audience, out);
-  // Redis 6.2 lacks the options that set a stream's counters.
+  // Send the whole stream in one RESTORE if XSETID cannot set its counters. Redis 6.2 lacks the XSETID
+  // options for them.
   if (options.audience.age == PeerAge::kRedis62 || !can_set_counters(stream))
     return writer.write_restore(entry);
   if (stream.groups().empty() || (options.avoids_restore && !has_deleted_pending(stream)))

@@ -1,4 +1,4 @@
-// Implements key_commands.h for streams.
+// Writes the commands that recreate a stream and its consumer groups, for write_key_commands().
 #pragma once
 
 #include <skein/append_only/key_commands.h>

@@ -24,7 +24,8 @@ int fail(std::string_view text) {
   return 1;
 }
 
-// A caller that starts the program as redis-server reads the version of redis from this line.
+// Prints the --version line. If the program is started under the name redis-server, the line has Redis's
+// format, because scripts parse the Redis version from it.
 void show_version(std::string_view program) {
   const std::string build = fmt::format("sha={}:{} malloc={} bits=64 build=", kBuildInfo.commit,
                                         kBuildInfo.modified ? 1 : 0, allocator_name());
@@ -46,7 +47,8 @@ int show_system_check() {
   return fine ? 0 : 1;
 }
 
-// If the kernel overcommits memory, a size that is too large kills the process instead of failing here.
+// Runs --test-memory and returns the exit code. If the kernel overcommits memory, allocating too much
+// succeeds, and the OOM killer then ends the process during the test.
 int try_memory(std::size_t megabytes) {
   constexpr std::size_t kWordsPerMegabyte = 1024 * 1024 / sizeof(std::uint64_t);
   if (megabytes == 0 || megabytes > SIZE_MAX / (1024 * 1024))

@@ -12,21 +12,21 @@
 namespace skein {
 
 enum class ToWorker : std::uint8_t {
-  kOpen = 1,  // A ByteStream*, which the worker now owns.
+  kOpen = 1,  // Hands a socket to the I/O thread. The payload is an owning ByteStream*.
   kData,      // Bytes to send.
   kCredit,    // A uint32_t: the main thread has consumed this many more bytes of input.
   kConfirm,   // Asks for kSent as soon as the socket has accepted all bytes.
-  kRecall,    // Asks for kReturned as soon as the socket has accepted all bytes.
-  kClose,     // Closes the socket, if the worker still has it. It is always the last message.
+  kRecall,    // Asks for the socket back (kReturned) once all its output has been sent.
+  kClose,     // Closes the socket unless it was handed back. This is a connection's last message.
 };
 
 enum class ToMain : std::uint8_t {
   kData = 1,  // Received bytes.
-  kSent,      // A SentReport.
+  kSent,      // Reports how much output was sent. The payload is a SentReport.
   kHangUp,    // The client has closed its side, but some of its input has not been forwarded yet.
   kEnd,       // The client has closed its side, and all input has been forwarded.
   kFailed,    // The connection is broken.
-  kReturned,  // A ByteStream*, which the main thread now owns.
+  kReturned,  // Hands the socket back to the main thread. The payload is an owning ByteStream*.
   kClosed,    // Answers kClose. The connection's number may be used again.
 };
 
@@ -50,21 +50,23 @@ struct IoChannel {
         input_window(ring_bytes / 8),
         output_window(ring_bytes / 4) {}
 
-  // Consumed bytes are acknowledged when they reach this fraction of their window, so that small requests and
-  // replies cause no extra messages.
+  // A thread acknowledges a connection's bytes only after it has consumed a quarter of the flow control
+  // window, so that small requests and replies cause no extra messages.
   static constexpr std::size_t kAcknowledgementsPerWindow = 4;
 
   Doorbell worker_doorbell;
   MessageRing<ToWorker> to_worker;
   MessageRing<ToMain> to_main;
-  // A side stops forwarding a connection's bytes while this many are unacknowledged.
+  // The flow control windows, in bytes. A thread stops forwarding a connection's input or output while the
+  // other thread has not acknowledged this many bytes.
   const std::size_t input_window;
   const std::size_t output_window;
   std::latch has_started{1};
   std::atomic<bool> is_stopping = false;
 };
 
-// Wakes an event loop when a doorbell rings. The descriptor is edge-triggered, so it is never read.
+// Wakes an event loop when another thread signals the Doorbell's eventfd. The eventfd is watched in
+// edge-triggered mode, so it never needs to be read.
 class DoorbellWatch final : private LoopFront::Watched {
  public:
   DoorbellWatch(asio::execution_context& loop, const Doorbell& doorbell)
@@ -79,7 +81,7 @@ class DoorbellWatch final : private LoopFront::Watched {
  private:
   static constexpr std::uint32_t kEvents = EPOLLIN | EPOLLET;
 
-  // Any event makes ClientNet take a turn, in which the rings are read.
+  // There is nothing to do here: any event starts an event loop iteration, which reads the message queues.
   void on_ready(std::uint32_t /*events*/) override {}
   void abandon() override {}
 

@@ -35,7 +35,7 @@ void IoThreads::after_serving() {
 }
 
 bool IoThreads::has_work() {
-  after_serving();  // Timers and other handlers also send replies.
+  after_serving();  // Pass on the replies that timers and other handlers have queued for the I/O threads.
   const auto any_has_work = [&] { return std::ranges::any_of(links_, &WorkerLink::has_work); };
   if (any_has_work()) return true;
   doorbell_->arm();

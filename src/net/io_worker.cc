@@ -25,7 +25,8 @@ struct WorkerSocket {
   std::size_t unreported_output = 0;
   std::size_t reported_backlog = 0;
   Output backlog;
-  // A broken socket stays open until kClose, because the main thread still shows its descriptor.
+  // A broken socket stays open until kClose, because the main thread still reports the descriptor number as
+  // the client's.
   ByteStream broken;
   bool must_confirm = false;
   bool ignores_window = false;
@@ -35,7 +36,8 @@ struct WorkerSocket {
 class IoWorker final : private ClientHandler, private ClientNet::Relay {
  public:
   explicit IoWorker(IoChannel& channel) : channel_(channel) { net_.set_relay(this); }
-  // If the buffers were allocated when the first clients arrive, maxmemory would evict keys for them.
+  // Allocates the buffers and runs the event loop. The buffers are allocated at startup, because allocating
+  // them when the first clients arrive could exceed maxmemory and evict keys.
   void run() {
     net_.allocate_buffers();
     channel_.has_started.count_down();
@@ -50,12 +52,14 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
   void on_broken(ClientConnection& connection, bool ended) override {
     WorkerSocket& socket = WorkerSocket::of(connection);
     if (ended) {
-      // With this report, the main thread can usually close the client without asking for a confirmation.
+      // Report the sent bytes now, so that the main thread can usually close the client without first asking
+      // whether all output was sent.
       report(socket);
       return post(socket.number, connection.is_read_out() ? ToMain::kEnd : ToMain::kHangUp);
     }
-    // A Unix socket reports a close as a hang-up while it still holds requests. They are limited by the
-    // socket's buffer, so they are read regardless of the window. Any lasting error is then reported again.
+    // A Unix socket reports a hang-up as soon as the client closes, even if requests are still unread. Read
+    // those requests despite the flow control window; the socket buffer limits their size. If the socket is
+    // really broken, this function is called again.
     if (socket.unacknowledged_input >= channel_.input_window && !std::exchange(socket.ignores_window, true)) {
       update_reading(socket);
       return connection.send_later();
@@ -81,7 +85,8 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
 
   void before_serving() override { channel_.worker_doorbell.disarm(); }
 
-  // Sockets are destroyed only here, because the rest of a turn has pointers to them.
+  // Handles the main thread's messages. Sockets are destroyed only here, because the earlier stages of an
+  // event loop iteration hold pointers to them.
   void after_serving() override {
     channel_.to_main.publish();
     const bool stops = channel_.is_stopping;
@@ -103,8 +108,9 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
     return channel_.to_worker.has_messages() || channel_.is_stopping;
   }
 
-  // Blocks while the ring is full, so that further input stays in the sockets. This cannot deadlock, because
-  // the main thread never waits for a ring. Returns null if the thread is stopping.
+  // Adds a message for the main thread, and returns where to write its payload. Blocks while the ring buffer
+  // is full, so that further input stays in the sockets. This cannot deadlock, because the main thread never
+  // waits for a ring. Returns null if the thread is stopping.
   char* add_message(std::uint32_t number, ToMain kind, std::size_t size) {
     for (;;) {
       if (char* const bytes = channel_.to_main.add(number, kind, size)) return bytes;
@@ -169,7 +175,8 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
     update_reading(*sockets_[number]);
   }
 
-  // Replies are sent straight from the ring. Only what a socket does not accept is copied.
+  // Adds output to the next batch of sends. The bytes are sent directly from the ring buffer, and are copied
+  // only if the socket cannot take them immediately.
   void queue_output(WorkerSocket& socket, std::string_view bytes) {
     if (!socket.backlog.empty()) return keep_unsent(socket, bytes);
     if (!socket.connection.is_open()) return;
@@ -213,7 +220,8 @@ class IoWorker final : private ClientHandler, private ClientNet::Relay {
                     static_cast<std::uint32_t>(socket.reported_backlog)});
   }
 
-  // Returns false if the socket must first send its backlog. A broken socket is not returned.
+  // Hands the socket back to the main thread. Returns false if unsent output remains, so the caller must
+  // retry. For a broken socket, returns true without handing it back.
   bool try_to_return(WorkerSocket& socket) {
     if (!socket.backlog.empty()) return false;
     if (!socket.connection.is_open()) return true;

@@ -1,5 +1,5 @@
-// The two ways to join LoopFront's epoll set with an asio loop. The direct one is faster, and the nested one
-// uses only asio's public interface.
+// Makes an asio loop also wait for the sockets in LoopFront, Skein's own epoll set. There are two
+// implementations: make_direct_wait() is faster, and make_nested_wait() uses only asio's public interface.
 #pragma once
 
 #include <memory>
@@ -13,11 +13,12 @@ namespace skein {
 class LoopWait {
  public:
   virtual ~LoopWait() = default;
-  // These bracket a reason for the loop to keep running, such as a watched stream.
+  // The event loop keeps running from work_started() until the matching work_finished(), for example while a
+  // stream is being watched.
   virtual void work_started() = 0;
   virtual void work_finished() = 0;
-  // Makes the loop check LoopFront::wants_turn soon. Only a wait that cannot do so before each sleep needs
-  // it.
+  // Makes the event loop check soon for pending work (LoopFront::wants_turn). An implementation that already
+  // checks before each sleep need not override this function.
   virtual void wake() {}
 };
 

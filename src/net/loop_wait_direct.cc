@@ -3,9 +3,9 @@
 // asio's scheduler waits by calling one task, normally its reactor. This class replaces that task, and calls
 // the reactor only when the reactor's set is ready. Posted handlers and timers work as before.
 //
-// It needs two private members of asio: the scheduler's task and the reactor's descriptor. If this file does
-// not compile with the installed asio, the build defines SKEIN_PUBLIC_ASIO_ONLY and loop_wait_nested.cc is
-// used.
+// This class needs two private members of asio: the scheduler's task and the reactor's descriptor. If this
+// file does not compile with the installed asio, the build defines SKEIN_PUBLIC_ASIO_ONLY and
+// loop_wait_nested.cc is used.
 #include "loop_wait.h"
 
 #ifdef SKEIN_PUBLIC_ASIO_ONLY
@@ -32,7 +32,8 @@ using asio::detail::scheduler_operation;
 using asio::detail::scheduler_task;
 using Reactor = asio::detail::reactor;
 
-// C++ allows an explicit instantiation to name private members.
+// Gives access to a private member of an asio class. This works because C++ does not check access in the
+// arguments of an explicit template instantiation.
 template <typename Which, typename Which::Member kMember>
 struct Reach {
   friend typename Which::Member member(Which) { return kMember; }
@@ -48,13 +49,14 @@ struct ReactorsDescriptor {
 template struct Reach<SchedulersTask, &scheduler::task_>;
 template struct Reach<ReactorsDescriptor, &Reactor::epoll_fd_>;
 
-// Runs LoopFront::take_turn from the scheduler's queue.
+// An operation in asio's scheduler queue that handles the ready sockets by calling LoopFront::take_turn.
 class TurnOperation final : public scheduler_operation {
  public:
   explicit TurnOperation(LoopFront& front) : scheduler_operation(&TurnOperation::run), front_(&front) {}
 
   bool queued = false;
-  // If the operation is still queued, the scheduler destroys it with its other unfinished operations.
+  // Deletes this operation. If it is still queued, the deletion is deferred until the scheduler runs or
+  // discards the operation.
   void abandon() {
     front_ = nullptr;
     if (!queued) delete this;
@@ -68,7 +70,8 @@ class TurnOperation final : public scheduler_operation {
     if (self->front_ == nullptr) {
       delete self;
     } else if (owner != nullptr) {
-      // The scheduler subtracts one unit of work for each operation, but none was added for this one.
+      // The scheduler decrements its count of outstanding work after each operation, and stops at zero.
+      // Increment the count to compensate, unless take_turn() has already done so.
       if (!self->front_->take_turn()) static_cast<scheduler*>(owner)->compensating_work_started();
     }
   }
@@ -102,7 +105,8 @@ class DirectWait final : public LoopWait, public scheduler_task {
 
   void run(long usec, asio::detail::op_queue<scheduler_operation>& operations) override {
     front_.run_late();
-    // Handlers that were just posted are in `operations`, and nothing else would wake the loop for them.
+    // Do not sleep if work is pending. That includes handlers that were just posted to `operations`, because
+    // nothing else would wake the loop to run them.
     const bool has_more = !operations.empty() || front_.has_late() || front_.wants_turn();
     int timeout = usec == 0 || has_more ? 0 : -1;
     if (timeout != 0 && usec > 0) timeout = static_cast<int>((usec - 1) / 1000 + 1);
@@ -112,7 +116,7 @@ class DirectWait final : public LoopWait, public scheduler_task {
     operations.push(turn_);
   }
 
-  // This makes the reactor's set readable, and with it ours.
+  // Interrupting the reactor makes asio's epoll set readable, which also ends the wait on LoopFront's set.
   void interrupt() override { reactor_.interrupt(); }
 
  private:

@@ -17,7 +17,8 @@ class NestedWait final : public LoopWait {
   ~NestedWait() override { static_cast<void>(set_.release()); }
 
   void work_started() override { wake(); }
-  // A pending wait counts as work for asio, so it must end with the last stream.
+  // Cancels the async_wait once the epoll set is no longer in use, because a pending wait would keep the asio
+  // loop from exiting.
   void work_finished() override {
     if (is_waiting_ && !front_.is_in_use()) set_.cancel();
   }
@@ -38,8 +39,9 @@ class NestedWait final : public LoopWait {
     const bool has_more = front_.has_late() || front_.wants_turn();
     is_in_turn_ = false;
     if (has_more) return wake();
-    if (is_waiting_)
-      set_.cancel();  // asio's set is edge-triggered, so only a new wait sees remaining events.
+    // Restart a pending wait: asio uses edge-triggered epoll, so only a new wait reports the events that
+    // are still unhandled.
+    if (is_waiting_) set_.cancel();
     if (is_waiting_ || !front_.is_in_use()) return;
     is_waiting_ = true;
     set_.async_wait(asio::posix::stream_descriptor::wait_read, [this](const asio::error_code& /*cancelled*/) {

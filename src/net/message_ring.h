@@ -1,9 +1,11 @@
-// A fixed-size queue of messages from one thread to another, and the doorbell that wakes a sleeping thread.
+// A fixed-size queue of messages from one thread to another, and an eventfd wrapper (Doorbell) that wakes a
+// sleeping thread.
 //
-// Each side works on private positions and publishes them once per event loop iteration. The published
-// positions and the flags are sequentially consistent, because a thread sets its flag and then reads the
-// position while the other thread writes the position and then reads the flag. With a weaker order both could
-// miss the other's write, and the thread would sleep forever.
+// The producer and the consumer each advance a private position, and publish it once per event loop
+// iteration. The published positions and the wake-up flags use sequentially consistent atomics. A thread that
+// is about to sleep sets its flag and then reads the position, while the other thread writes the position and
+// then reads the flag. With a weaker memory order, each could miss the other's write, and the sleeping thread
+// would never be woken.
 #pragma once
 
 #include <sys/eventfd.h>
@@ -22,7 +24,8 @@
 
 namespace skein {
 
-// To sleep, a thread calls arm(), checks its rings once more, and then waits for the descriptor.
+// Wakes a sleeping thread through an eventfd. To sleep, a thread calls arm(), checks its message queues once
+// more, and then waits for the descriptor.
 class Doorbell {
  public:
   Doorbell() : descriptor_(::eventfd(0, EFD_CLOEXEC)) { SKEIN_ASSERT(descriptor_ >= 0); }
@@ -35,12 +38,13 @@ class Doorbell {
   void disarm() {
     if (is_armed_) is_armed_ = false;
   }
-  // Blocks until the doorbell has been rung. It may also return because of an earlier ring.
+  // Blocks until another thread calls ring(). An earlier call to ring() may cause a spurious wake-up.
   void wait() const {
     eventfd_t ignored = 0;
     ::eventfd_read(descriptor_, &ignored);
   }
-  // Any thread may call this. It makes a system call only if the owner is going to sleep.
+  // Wakes the thread that owns this object. Any thread may call this function. It makes a system call only if
+  // the owner has called arm() to go to sleep.
   void ring() {
     if (is_armed_ && is_armed_.exchange(false)) ::eventfd_write(descriptor_, 1);
   }
@@ -50,18 +54,19 @@ class Doorbell {
   int descriptor_;
 };
 
-// `Kind` is an enum of one byte, whose value 0 is not used.
+// A single-producer, single-consumer ring buffer of messages. `Kind` is a one-byte enum of message types. It
+// must not use the value 0, which marks padding.
 template <typename Kind>
 class MessageRing {
  public:
   struct Message {
     std::uint32_t connection;
     Kind kind;
-    std::string_view bytes;  // It is valid until release().
+    std::string_view bytes;  // The payload, which is valid until release().
   };
 
-  // `capacity` must be a power of two. The memory is mapped directly, like a socket's buffer: it does not
-  // count towards maxmemory, and a fork does not make it copy-on-write.
+  // `capacity` must be a power of two. The buffer is allocated with mmap, so that it does not count towards
+  // maxmemory. Forked children do not inherit the buffer, which avoids copy-on-write.
   MessageRing(std::size_t capacity, Doorbell& producer, Doorbell& consumer)
       : memory_(static_cast<char*>(
             ::mmap(nullptr, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0))),
@@ -90,7 +95,7 @@ class MessageRing {
     const std::uint64_t end = written_ + padding_before(size) + footprint(size);
     return end - known_released_ <= capacity_ || end - (known_released_ = released_) <= capacity_;
   }
-  // Asks the consumer to ring the producer's doorbell when it frees space. Arm the doorbell first.
+  // Asks the consumer to wake the producer after freeing space. The producer must call Doorbell::arm() first.
   void request_room() { wants_room_ = true; }
   [[nodiscard]] std::size_t unpublished() const { return written_ - last_published_; }
   void publish() {
@@ -111,14 +116,15 @@ class MessageRing {
       Header header{};
       std::memcpy(&header, at, sizeof header);
       read_ += footprint(header.size);
-      // The producer's core has these lines, so fetching them takes as long as several messages.
+      // Prefetch the upcoming messages. They are in the cache of the producer's core, and fetching them from
+      // there takes as long as handling several messages.
       if (known_published_ - read_ > kPrefetched) __builtin_prefetch(address_of(read_ + kPrefetched));
       if (header.kind != kPadding)
         return Message{header.connection, static_cast<Kind>(header.kind), {at + sizeof header, header.size}};
     }
     return std::nullopt;
   }
-  // Gives the space of the messages that were read back to the producer.
+  // Frees the messages that next() has returned, so that the producer can reuse their space.
   void release() {
     if (last_released_ == read_) return;
     last_released_ = read_;
@@ -139,7 +145,8 @@ class MessageRing {
   [[nodiscard]] char* address_of(std::uint64_t position) const {
     return memory_ + (position & (capacity_ - 1));
   }
-  // A message never wraps around, so the end of the memory is skipped if the message does not fit there.
+  // Returns how many bytes to skip at the end of the buffer, so that a message of `size` bytes does not wrap
+  // around.
   [[nodiscard]] std::size_t padding_before(std::size_t size) const {
     const std::size_t rest = capacity_ - (written_ & (capacity_ - 1));
     return rest < footprint(size) ? rest : 0;
@@ -156,7 +163,8 @@ class MessageRing {
   Doorbell& producer_;
   Doorbell& consumer_;
 
-  // Positions count the bytes since the start. Each group has its own cache line.
+  // Each position is a total number of bytes since the ring was created. The producer's fields, the
+  // consumer's fields and each shared position are on separate cache lines, to avoid false sharing.
   alignas(kCacheLine) std::uint64_t written_ = 0;
   std::uint64_t last_published_ = 0;
   std::uint64_t known_released_ = 0;

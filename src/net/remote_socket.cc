@@ -10,7 +10,8 @@
 namespace skein {
 
 namespace {
-// This event says that the real socket can be put back. A client's socket is never watched for it.
+// A pseudo-event: the I/O thread has handed the socket back, and the connection can use it directly again.
+// EPOLLPRI is free for this purpose, because client sockets are never watched for that event.
 constexpr std::uint32_t kSocketReturned = EPOLLPRI;
 }  // namespace
 
@@ -36,7 +37,8 @@ std::size_t RemoteSocket::read(ByteStream& /*stream*/, std::span<char> into, asi
   return count;
 }
 
-// While the worker has a backlog, further output stays in the client's buffer, where its limits apply.
+// Returns whether more output may be passed to the I/O thread. While that thread has unsent bytes for this
+// socket, further output stays in the client's output buffer, where client-output-buffer-limit applies.
 bool RemoteSocket::may_write() const {
   if (is_recalled_) return false;
   return ignores_window_ || (unconfirmed_output_ < link_.channel().output_window && backlog_ == 0 &&
@@ -47,7 +49,8 @@ std::size_t RemoteSocket::write(ByteStream& /*stream*/, std::span<const std::str
                                 asio::error_code& error) {
   std::size_t offered = 0;
   for (const std::string_view piece : pieces) offered += piece.size();
-  // A failure is reported by read(), so that the requests that were received before it are still executed.
+  // If the socket has failed, discard the output without an error. read() reports the failure later, so that
+  // the requests that have already arrived are still executed.
   if (has_failed_) return offered;
   std::size_t written = 0;
   std::string_view current;

@@ -37,18 +37,19 @@ class RemoteSocket final : public ByteStream::Coding {
   void end(ByteStream& stream) override;
 
   void on_message(const MessageRing<ToMain>::Message& message);
-  // The ring has space again.
+  // Called when the full ring buffer to the I/O thread has space again.
   void on_room();
   // Schedules deliver_events() if an event is pending for which the connection waits.
   void check_events();
-  // Calls the connection's handler as for an epoll event. It may destroy this object.
+  // Calls the connection's handler as for an epoll event. The handler may destroy this object.
   void deliver_events();
 
   // These implement the functions of ClientConnection with the same names.
   [[nodiscard]] std::size_t backlog() const { return backlog_; }
   [[nodiscard]] bool confirm_sent();
   void recall();
-  // Lets the next flush ignore the output window, because no later event loop iteration could continue it.
+  // Lets the final flush at shutdown exceed the flow control window, because there is no later event loop
+  // iteration to send the remaining output.
   void allow_last_write();
 
  private:
@@ -61,7 +62,8 @@ class RemoteSocket final : public ByteStream::Coding {
   std::string_view arriving_;  // Input that is still in the ring. It is set only during on_data().
   std::string inbox_;          // Input that the connection has not read yet, from `inbox_start_` on.
   std::size_t inbox_start_ = 0;
-  std::unique_ptr<ByteStream> returned_;  // The real socket, which is put back when the inbox is empty.
+  // The socket that the I/O thread has handed back. The connection gets this socket once `inbox_` is empty.
+  std::unique_ptr<ByteStream> returned_;
   std::uint32_t number_;
   std::size_t unacknowledged_input_ = 0;
   std::size_t unconfirmed_output_ = 0;

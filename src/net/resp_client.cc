@@ -19,7 +19,8 @@ RespClient::Failure dial_failure(DialEnd end) {
   return end == DialEnd::kTooLate ? RespClient::Failure::kConnectTimeout : RespClient::Failure::kConnect;
 }
 
-// System errors get no prefix, because a replica's log lines contain them exactly as in Redis.
+// Returns the error message for a failure. System error texts are returned unchanged, so that a replica's log
+// lines match those of Redis.
 std::string describe_client_failure(RespClient::Failure failure, const std::string& cause) {
   using Failure = RespClient::Failure;
   switch (failure) {
@@ -67,7 +68,8 @@ void RespClient::count_down(int ticks) {
   if (ticks == 0 && !stream_.is_open()) return fail(Failure::kConnectTimeout, {});
   if (ticks == 0) return fail(unsent() != 0 ? Failure::kWrite : Failure::kRead, {});
   timer_ = std::make_shared<asio::steady_timer>(stream_.executor(), nanoseconds(timeout_) / kTimeoutTicks);
-  // Destroying a timer does not stop a handler that is already queued, so the handler checks for that.
+  // Destroying a timer does not stop a handler that is already queued, so the handler checks that its timer
+  // still exists.
   timer_->async_wait([self = shared_from_this(), timer = std::weak_ptr(timer_), ticks](const auto&) {
     if (!timer.expired()) self->count_down(ticks - 1);
   });

@@ -57,8 +57,9 @@ bool SocketBatch::send(std::span<Part> parts) {
   return run(parts);
 }
 
-// The operations are non-blocking, so all that the kernel accepts have completed when io_uring_submit()
-// returns. It may accept only some, in which case the loop submits the rest.
+// Submits the prepared operations and collects their results. The operations are non-blocking, so each
+// submitted one has completed when io_uring_submit() returns. If the kernel accepts only some operations, the
+// loop submits the rest.
 bool SocketBatch::run(std::span<Part> parts) {
   for (std::size_t left = parts.size(); left > 0;) {
     const int taken = ::io_uring_submit(&ring_);

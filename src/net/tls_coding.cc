@@ -20,15 +20,16 @@ constexpr int kRecordsPerRead = 32;
 // whatever the socket does not accept.
 constexpr std::size_t kEncryptBatch = 4 * kRecordContent;
 constexpr std::size_t kWrittenAtOnce = 1024 * 1024;
-// TLS records without data are rate limited. Most are key updates, which cost as much as twenty normal
-// records. Normal peers send one every few gigabytes, plus a few session tickets at the start. A peer may
-// send one per second, with bursts of eight, and one more after each kBytesForEmptyRecord of data.
+// These constants rate limit TLS records that carry no data. Most such records are key updates, each of which
+// costs as much CPU as twenty data records. A normal peer sends a key update every few gigabytes, plus a few
+// session tickets at the start. The limit is one empty record per second, with bursts of eight, plus one
+// after each kBytesForEmptyRecord bytes of data.
 constexpr seconds kEmptyRecordsAtOnce{8};
 constexpr std::size_t kBytesForEmptyRecord = 1024 * 1024;
 
 // All connections of a thread share these buffers, so their contents are valid only within one call.
 struct Scratch {
-  // Growing later would evict keys from a server that is at maxmemory.
+  // Reserve the full size now, because a later allocation would evict keys on a server that is at maxmemory.
   Scratch() { ciphertext.reserve(kEncryptBatch + kLongestRecord); }
 
   std::array<char, kLongestRecord + kReceivedAtOnce> received;

@@ -47,11 +47,12 @@ class TlsCoding final : public ByteStream::Coding {
   std::string kept_;  // Received ciphertext. The part from `kept_from_` on is not decrypted yet.
   std::size_t kept_from_ = 0;
   std::string unsent_;  // Ciphertext that the socket has not accepted yet.
-  // The number of plaintext bytes that are encrypted but not yet reported as written. The caller passes them
-  // again, so it waits for the socket and counts them against its output limits just as without TLS.
+  // The number of plaintext bytes that are encrypted but not yet reported as written. The caller keeps these
+  // bytes in its output buffer and passes them to the next write(). Waiting for the socket and the output
+  // buffer limits therefore work as they do without TLS.
   std::size_t unreported_ = 0;
-  // Each empty record advances this time by a second. The connection fails if it gets too far ahead of the
-  // clock.
+  // Rate limits TLS records without data. Each such record adds a second to this time, and the connection
+  // fails if this time gets too far ahead of the clock.
   MonoTime empty_records_until_{};
   std::size_t recent_bytes_ = 0;  // The number of bytes decrypted since the last empty record.
   asio::error_code failure_;

@@ -28,8 +28,8 @@ bool Handshake::has_hello() {
     options_.may_be_plain ? succeed() : refuse_plain();
     return false;
   }
-  // Under overload many clients disconnect while they are queued. Computing their handshakes would prolong
-  // the overload.
+  // Skip the handshake if the client has already disconnected. Under overload many clients give up while they
+  // are queued, and computing their handshakes would prolong the overload.
   if (glance.has_ended) fail({});
   return glance.first && !has_ended_;
 }

@@ -18,10 +18,12 @@ namespace skein {
 
 namespace {
 
-// Large replies are published before the end of the iteration, so that the worker can start sending.
+// Once this many bytes are queued, they are made visible to the I/O thread without waiting for the end of the
+// event loop iteration, so that the thread can start sending.
 constexpr std::size_t kPublishEarlyAt = 64 * 1024;
 
-// Closes the socket in a message for a connection that no longer exists.
+// Discards a message for a connection that no longer exists. If the message hands back a socket, that socket
+// is closed.
 void drop_message(const MessageRing<ToMain>::Message& message) {
   if (message.kind == ToMain::kReturned) delete payload_of<ByteStream*>(message.bytes);
 }
@@ -124,8 +126,9 @@ bool WorkerLink::try_to_post(const Control& control) {
   return bytes != nullptr;
 }
 
-// Later output can overtake a control message that waits here. That is harmless for kCredit, and no output
-// follows the other kinds.
+// Sends a control message to the I/O thread, or keeps it in `unposted_` if the ring buffer is full. Later
+// output can overtake a kept message. The order does not matter for kCredit, and a connection sends no output
+// while any other control message is outstanding.
 void WorkerLink::post(std::uint32_t number, ToWorker kind, std::uint32_t payload) {
   const Control control{number, kind, payload};
   if (!unposted_.empty() || !try_to_post(control)) unposted_.push_back(control);

@@ -1,5 +1,5 @@
-// The main thread's end of the channel to one I/O thread. Only the main thread uses it, and it never waits
-// for the worker, except during shutdown.
+// The main thread's end of the channel to one I/O thread. Only the main thread uses this class. The main
+// thread never waits for the I/O thread (the worker), except during shutdown.
 #pragma once
 
 #include <cstdint>
@@ -34,17 +34,18 @@ class WorkerLink {
   // Handles the worker's messages and the events of its sockets.
   void receive();
   void publish() { channel_.to_worker.publish(); }
-  // Returns whether receive() has something to do. If the main thread's doorbell was armed before a call that
-  // returns false, it will ring when that changes.
+  // Returns whether receive() has something to do. If the main thread called Doorbell::arm() first and the
+  // result is false, it may sleep: the I/O thread wakes it when new work arrives.
   [[nodiscard]] bool has_work();
   // From now on, writes wait for space in the ring until `deadline`.
   void begin_shutdown(MonoTime deadline);
-  // Lets the worker send what its sockets accept and close them, and joins it.
+  // Stops and joins the I/O thread, which first sends what it can without blocking and closes its sockets.
   void stop();
 
   // RemoteSocket calls the following functions.
 
-  // Returns where to write the bytes. If it returns null, RemoteSocket::on_room follows.
+  // Reserves `size` bytes of output in the ring buffer, and returns where to write them. If the ring is full,
+  // returns null and calls RemoteSocket::on_room() once there is space.
   [[nodiscard]] char* add_output(std::uint32_t number, std::size_t size);
   void post(std::uint32_t number, ToWorker kind, std::uint32_t payload = 0);
   void schedule(std::uint32_t number);

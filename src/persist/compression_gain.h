@@ -16,8 +16,8 @@ class CompressionGain {
   // If values of this size have been compressing poorly, returns true for only one in eight.
   [[nodiscard]] bool is_worth_trying(std::size_t size) {
     Size& same = of(size);
-    // Hash the counter, because taking every eighth string would sample only the fields or only the values of
-    // a hash.
+    // Pick the samples pseudo-randomly. Fields and values alternate in a Redis hash, so taking exactly every
+    // eighth string would sample only fields or only values.
     return same.saved >= kMinSaving || (++same.skipped * 0x9E3779B9U) >> kTriedShift == 0;
   }
 
@@ -31,8 +31,8 @@ class CompressionGain {
  private:
   // Ratios are fixed-point numbers in which this value means 100%.
   static constexpr std::uint32_t kScale = 1U << 24;
-  // Compression is mostly skipped below this average saving, so skipping enlarges the file by only about this
-  // ratio.
+  // If compression saves less than this fraction on average, most values are written uncompressed. The file
+  // then grows by at most about the same fraction.
   static constexpr std::uint32_t kMinSaving = kScale / 64;
   static constexpr int kTriedShift = 29;  // Keeps 3 of 32 hash bits, which selects one value in eight.
   // The moving average covers about this many values.

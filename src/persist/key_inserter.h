@@ -26,7 +26,8 @@ class KeyInserter {
   // `on_entry`.
   KeyInserter(Keyspace* into, std::uint64_t seed, std::function<void(int, const Entry&)> on_entry = {});
 
-  // select() sets the database for the following keys, and expect() reserves space in it.
+  // select() sets the database for the following keys, and expect() reserves space for `keys` keys in that
+  // database.
   void select(int db);
   void expect(std::uint64_t keys);
   // Queues a key. Its value may be still serialized or already decoded.

@@ -11,9 +11,9 @@ namespace {
 // The tolerance for comparing start times, because INFO reports uptime in whole seconds and arrives with a
 // delay.
 constexpr seconds kSameStart{2};
-// The start time tolerance for a server without a previous replication ID. It is either a promoted replica
-// that dropped the ID after repl-backlog-ttl, or it started at about the same time as its primary, as after a
-// power failure.
+// The larger tolerance for a server without a previous replication ID. Such a server counts as manually
+// promoted only if it started at least this long before the primary; it then dropped the ID after
+// repl-backlog-ttl. Otherwise the two servers probably restarted together, as after a power failure.
 constexpr seconds kStartedTogether{60};
 
 // Returns whether `replica` has all the writes of the other replicas that report the primary role.
@@ -43,9 +43,9 @@ bool promoted_manually(const Instance& replica, const Instance& primary) {
   return replica.started + (own.previous_id.empty() ? kStartedTogether : kSameStart) < primary.started;
 }
 
-// Checks a promoted replica while the primary is unavailable for comparison. If clients have written to it,
-// no other replica should be promoted. It may also have been promoted by a Sentinel that has not announced
-// that yet.
+// Checks a replica that reports the primary role while the primary is unavailable for comparison. If clients
+// have written to this replica, no other replica should be promoted. The promotion may have come from an
+// operator, or from a Sentinel that has not announced its failover yet.
 Conflict check_without_primary(const Instance& replica) {
   const RoleHistory& past = replica.past;
   if (replica.conflict == Conflict::kDiverged && past.promoted_manually) return Conflict::kDiverged;

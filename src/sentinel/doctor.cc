@@ -64,10 +64,10 @@ class ShardDoctor {
 
   void check_commands() {
     for (const auto& [command, refusal] : shard_.refusals) {
-      // Skip the error if the operator has changed rename-command since it occurred.
+      // Skip a rejected command if the operator has since changed its name with rename-command.
       if (refusal.sent_as != shard_.renamed(command)) continue;
-      // A failover works without the other commands, although it may not rewrite a server's configuration
-      // file or disconnect its clients.
+      // Only these three commands are critical. If another command is rejected, a failover still works, but
+      // may be unable to rewrite the server's configuration file or disconnect its clients.
       const bool is_needed = command == "SLAVEOF" || command == "INFO" || command == "PING";
       add("kCommandRefused", is_needed, describe_refusal(command, refusal),
           advice_for_refusal(shard_, command, refusal));
@@ -152,7 +152,7 @@ class ShardDoctor {
     }
     const std::size_t usable = all - silent.size();
     if (shard_.settings.quorum > all) {
-      // Do not report this before the Sentinels have had time to discover each other.
+      // Do not report the quorum as too large before the Sentinels have had time to discover each other.
       if (!knows_primary()) return;
       add("kQuorumTooLarge", true,
           fmt::format("the quorum is {}, but only {} Sentinels are known", shard_.settings.quorum, all),

@@ -20,8 +20,8 @@ constexpr seconds kHelloTimeout{7};
 // lagging replica has stopped replying, the primary waits until that replica is ineligible.
 constexpr milliseconds kSilentAfter{1500};
 constexpr seconds kUnfitAfter{5};
-// Limits the wait for ODOWN to about half a second. If the quorum needs a redis-sentinel, ODOWN is never
-// reached, because this node still answers its PINGs.
+// Limits the wait for ODOWN to about half a second. ODOWN is never reached if the quorum depends on a
+// redis-sentinel, which ignores the shutdown announcement and still gets replies to its PINGs.
 constexpr int kMaxOdownPolls = 25;
 
 Address address_of(std::string_view host, std::string_view port) {

@@ -15,7 +15,9 @@ bool replicates_from(const InfoReport& report, const Instance& server) {
          server.address.is_same_endpoint({*report.primary_host, *report.primary_host, *report.primary_port});
 }
 
-// A replica that restarts with a former primary in its configuration can be promoted before it has synced.
+// Returns whether a known replica has been promoted without restarting. Its replication IDs may be unknown,
+// because a replica that started with a former primary in its configuration can be promoted before it has
+// synced.
 bool is_promoted_replica(const Instance& replica, const InfoReport& report) {
   if (replica.membership.is_excluded() || report.run_id != replica.run_id || report.role != Role::kPrimary)
     return false;
@@ -36,7 +38,8 @@ bool has_link_to_shard(const Instance& replica, const InfoReport& report) {
   return replicates_from(report, *shard.primary) || shard.primary->follows(replica.address);
 }
 
-// Returns whether the member could report this after a restart, although nothing links it to the shard.
+// Returns whether `report` could come from the known server at this address after a restart, even though
+// neither its run ID nor its replication IDs are known.
 bool resembles_restarted_member(const Instance& replica, const InfoReport& report) {
   const auto is_source = [&](const auto& other) {
     return !other->membership.is_excluded() && replicates_from(report, *other);
@@ -44,7 +47,8 @@ bool resembles_restarted_member(const Instance& replica, const InfoReport& repor
   if (replica.past.promoted_manually || std::ranges::any_of(replica.shard.replicas, is_source)) return true;
   const Membership& member = replica.membership;
   if (member.is_vacated) return false;
-  // A former primary restarts as a primary, and clients that remember its address may write to it.
+  // Accept unknown data on a former primary: it restarts as a primary, and clients that remember its address
+  // may have written to it.
   if (!member.was_replica) return true;
   return member.restart_loses_id && report.restart_loses_id;
 }
@@ -58,7 +62,8 @@ MembershipVerdict check_membership(const Instance& replica, const InfoReport& re
   if (report.is_loading) return MembershipVerdict::kLoading;
   // Servers before Redis 4.0 report no replication ID.
   if (!report.history) return MembershipVerdict::kPresumed;
-  // An unrelated server stays so when it is empty for a moment, as a queue often is.
+  // A process that was found to belong to another deployment keeps that verdict even if it has no keys at the
+  // moment, as is common for a server that holds a queue.
   const bool was_unrelated =
       replica.membership.verdict == MembershipVerdict::kUnrelated && report.run_id == replica.run_id;
   return report.history->has_keys || was_unrelated ? MembershipVerdict::kUnrelated

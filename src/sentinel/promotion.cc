@@ -13,7 +13,7 @@ namespace skein::sentinel {
 namespace {
 
 // Returns the sort key for promotion, lowest first. If the primary is up, the replica catches up during the
-// handover, so a working disk matters more than the offset.
+// primary's FAILOVER command, so a working disk matters more than the offset.
 auto rank(const Instance& replica) {
   const bool catches_up = !replica.shard.primary->is_down;
   return std::tuple(replica.priority, catches_up && replica.disk_fails, UINT64_MAX - replica.offset,
@@ -38,7 +38,8 @@ std::shared_ptr<Instance> ahead_of(std::shared_ptr<Instance> best, const Periods
     if (other->role != Role::kPrimary || !other->history || !best->history) continue;
     if (check_replica(*other, periods, now) != Eligibility::kEligible) continue;
     History behind = *best->history;
-    // A replica's offset is exact even without a backlog, as in a redis-server that has just loaded its RDB
+    // History::holds() trusts an offset only if `has_backlog` is set, so set the flag for a replica. A
+    // replica's offset is exact even without a backlog, as in a redis-server that has just loaded its RDB
     // file.
     behind.has_backlog |= best->role == Role::kReplica;
     if (other->history->holds(behind) && !behind.holds(*other->history)) best = other;

@@ -332,8 +332,8 @@ Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   // SENTINEL FAILOVER may replace an attempt that is still waiting for votes, because those may never arrive.
   const bool waits_for_votes = shard.step == FailoverStep::kWaitStart && !shard.is_forced;
   if (shard.in_failover() && !waits_for_votes) return Error("INPROG Failover already in progress");
-  // Set this before selecting a replica: a forced failover does not wait for the primary's data, and accepts
-  // a manually promoted replica that has diverged.
+  // Set `is_forced` before selecting a replica: a forced failover does not wait for the primary's data, and
+  // accepts a manually promoted replica that has diverged.
   shard.is_forced = true;
   if (choose_replica(shard, state_->periods, now.mono) == nullptr) {
     shard.is_forced = false;

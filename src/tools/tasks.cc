@@ -22,7 +22,8 @@ namespace {
 // `here` is the directory in which the program was started; the checks change the working directory.
 CheckedConfig check_on_disk(const CommandLine& command_line, const std::optional<std::string>& standard_input,
                             const std::string& here) {
-  // Without a file, --check-takeover does not know how or where Skein will be started.
+  // Skip the startup checks of this machine if --check-takeover has no configuration file, because it is then
+  // unknown how and where Skein will be started.
   const bool describes_start =
       command_line.task == CommandLine::Task::kCheckConfig || !command_line.config_file.empty();
   return check_config(
@@ -89,7 +90,7 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
 
 int run_backup_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
   std::signal(SIGPIPE, SIG_IGN);
-  // Loading the configuration changes the working directory.
+  // Make the path absolute now, because loading the configuration changes the working directory.
   const std::filesystem::path path =
       std::filesystem::path(DiskConfigFiles().directory()) / command_line.backup_path;
   const bool is_backup = command_line.task == CommandLine::Task::kBackup;

@@ -1,12 +1,13 @@
-// An incremental AOF parser. The file contains RESP commands, and annotation lines that start with `#`.
+// Parses an AOF in chunks. The file contains RESP commands, and annotation lines that start with `#`.
 //
 // The parser reports the length of the valid prefix. In a truncated file, that prefix ends before the
 // incomplete command, or before a MULTI without EXEC, so that commands appended later do not become part of
-// it.
+// the unfinished command or transaction.
 //
-// The block between two checksum records is intact, edited or corrupt. An edited block is parsable but has a
-// different length than recorded. Corruption does not move bytes: either the length matches and the checksum
-// does not, or the block contains another record that was damaged or has become part of a value.
+// A block is the data between two checksum records (checksum_record.h). A block counts as manually edited if
+// it can be parsed but its length differs from the recorded length. Disk corruption does not change lengths,
+// so a block counts as corrupt in two cases: its length matches but its checksum does not, or it only appears
+// too long because an earlier record was damaged or was parsed as part of a value.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +27,8 @@ class AofParser {
  public:
   // Receives each parsed command. The arguments are valid only during the call.
   using Take = std::function<void(const Arguments& command)>;
-  // Returns the first offset of `text` in a range of the file. It is called for blocks that may have been
-  // edited.
+  // Returns the first offset of `text` in a range of the file. The parser uses this callback to search a
+  // block of unexpected length for damaged checksum records.
   using Find = std::function<std::optional<std::uint64_t>(std::uint64_t from, std::uint64_t until,
                                                           std::string_view text)>;
   // A byte range that must be removed to make the file loadable.
@@ -62,7 +63,8 @@ class AofParser {
   [[nodiscard]] const std::vector<Flaw>& flaws() const { return flaws_; }
   [[nodiscard]] const Edits& edits() const { return edits_; }
 
-  // Returns the last checksum record. If an unedited file ends with it, replication can resume at its offset.
+  // Returns the last checksum record. If an unedited file ends with this record, replication can resume at
+  // the replication offset that the record stores.
   [[nodiscard]] const std::optional<ChecksumRecord>& last_record() const { return last_record_; }
   [[nodiscard]] bool ends_with_record() const {
     return last_record_ && block_size_ == 0 && !edits_.are_new();
@@ -72,11 +74,12 @@ class AofParser {
   [[nodiscard]] std::int64_t timestamp() const { return timestamp_; }
   // Returns the file offset of the last #TS annotation.
   [[nodiscard]] std::uint64_t timestamp_at() const { return timestamp_at_; }
-  // Returns the secret of the last `begin` record. It is empty if there was no such record or it had the old
-  // format.
+  // Returns the random token (secret) that marks this file's checksum records, as given in the last
+  // #SKEIN:begin line. The result is empty if there was no such line, or if the line had the old format
+  // without a secret.
   [[nodiscard]] const std::string& secret() const { return secret_; }
-  // Returns whether Skein wrote the bytes after the last #SKEIN record. Redis appends without a `begin`
-  // record.
+  // Returns whether Skein wrote the bytes after the last #SKEIN record. Skein writes a #SKEIN:begin line
+  // before it appends to a closed file, whereas Redis does not.
   [[nodiscard]] bool is_ours() const { return is_ours_; }
   // Returns the offset after the last #SKEIN record, where the block that the next checksum covers starts.
   [[nodiscard]] std::uint64_t block_begin() const { return offset_ - block_size_; }
@@ -90,8 +93,8 @@ class AofParser {
     bool has_zeros;  // NUL bytes indicate lost disk sectors, which may have held commands.
   };
 
-  // Returns the offset of the current command, including an incomplete annotation line just before it. Such a
-  // line is valid only while a command follows it.
+  // Returns the offset at which the current command starts. A partly written annotation directly before the
+  // command counts as part of the command, so that a truncation removes both.
   [[nodiscard]] std::uint64_t command_begin() const { return torn_line_.value_or(offset_); }
 
   Step read_line(std::string_view input, std::size_t& at, const Find& find);

@@ -5,8 +5,8 @@
 //   #SKEIN:<size> <replid> <offset> <synced> <secret> <checksum>\r\n   covers the preceding <size> bytes
 //
 // `synced` is the length of the file that was known to be fsynced, so damage before that offset cannot be a
-// torn write from a power failure. A record with size 0 is written when the file is closed. Clients never see
-// the secret, so a stored value cannot imitate a record when the file is searched for one.
+// torn write from a power failure. A record with size 0 is written when the file is closed. The secret is a
+// random token that clients never see, so a client cannot store a value that would be mistaken for a record.
 //
 // Redis and redis-check-aof ignore lines between commands that start with `#`. The checksum (CRC-64, as in
 // RDB files) covers the block and the record up to that field. Data that redis-server appended, or that Skein
@@ -32,11 +32,11 @@ struct ChecksumRecord {
 
   static constexpr std::string_view kMark = "#SKEIN:";
   static constexpr std::string_view kBegin = "#SKEIN:begin";
-  // Redis reads lines of up to 1,023 bytes.
+  // The maximum length of an annotation line. It is below the 1,023 bytes that Redis can read.
   static constexpr std::size_t kLongestLine = 1000;
 
   [[nodiscard]] static std::string begin_line(std::string_view secret);
-  // Generates a random secret. Each file gets its own.
+  // Generates a random secret. Each AOF file has its own secret, which all its checksum records contain.
   [[nodiscard]] static std::string make_secret();
   // Encodes this record for a block whose checksum is `sum`.
   [[nodiscard]] std::string line(std::uint64_t sum) const;

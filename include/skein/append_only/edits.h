@@ -6,7 +6,7 @@
 //
 //   #edited <checksum of all earlier edits>\r\n
 //
-// It stops the same edits from being reported at the next start. Redis ignores it.
+// This annotation stops the same edits from being reported at the next start. Redis ignores the line.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,8 @@ class Edits {
   // Records that the block before offset `at` is parsable, but that its `size` differs from its checksum
   // record.
   void note_block(std::uint64_t at, std::uint64_t size, std::uint64_t sum);
-  // Records that files were concatenated. A server never changes the secret within one file.
+  // Records an edit when the secret (the per-file token in checksum records) changes at offset `at`. A server
+  // uses one secret per file, so the change means that two files were concatenated.
   void note_other_secret(std::uint64_t at, std::string_view secret);
   // Records a checksum record that ends at offset `end`. Its fsynced length, `synced`, must be the end of an
   // earlier record; otherwise the file was edited.

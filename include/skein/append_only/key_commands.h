@@ -29,8 +29,8 @@ struct KeyCommandOptions {
   bool avoids_restore = false;
 };
 
-// The receiver must not have the key. Expiry times come after all elements, so a key or field that expires
-// midway is not recreated by a later command.
+// Writes the commands that recreate `entry` on a server where the key does not exist. The expiry commands
+// come last, because a key or field that expired midway would be recreated by the remaining commands.
 void write_key_commands(const Entry& entry, const KeyCommandOptions& options, CommandSink& out);
 
 }  // namespace skein::append_only

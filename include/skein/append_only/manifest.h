@@ -5,8 +5,9 @@
 // deleted.
 //
 // Skein adds comment lines, which Redis drops when it rewrites the manifest. #sum has the count and checksum
-// of the other lines, to detect truncation. #boot has the machine's boot ID, because a reboot may have lost
-// data that was not fsynced. A manifest without files means that the initial rewrite has not finished.
+// of the other lines, to detect truncation. #boot has the machine's boot ID, to detect a reboot, which may
+// have lost data that was not fsynced. A manifest without files means that the initial rewrite has not
+// finished.
 //
 // This class does no I/O. The caller must write a changed manifest to disk before it relies on the change.
 #pragma once
@@ -68,8 +69,8 @@ class Manifest {
  private:
   // Adds a parsed entry. Returns an error message, or null on success.
   [[nodiscard]] const char* add(ListedFile file);
-  // Returns a file name with the next free sequence number. It skips the names of history files, which will
-  // be deleted by name.
+  // Returns a file name with the next free sequence number. The names of obsolete (history) files are
+  // skipped, because their pending deletion would remove a new file of the same name.
   [[nodiscard]] std::string new_name(std::int64_t& seq, std::string_view end) const;
 
   std::string name_;

@@ -17,8 +17,8 @@
 
 namespace skein::append_only {
 
-// The server's state at the time of an event. Anything that needs a system call is requested by an effect
-// instead.
+// The server's state at the time of an event. Information that needs a system call, such as free disk space,
+// is not included: RewriteMachine requests such information with an effect.
 struct RewriteInputs {
   // The state of the AOF writer, which appends the stream of writes to the last incremental file.
   struct Stream {
@@ -58,7 +58,8 @@ struct BaseOutcome {
 
 namespace rewrite_effect {
 
-// Effects on the AOF directory. If an effect marked "May fail" fails, the rest of its list is skipped.
+// Effects on the AOF directory. If an effect marked "May fail" fails, the caller skips the remaining effects
+// of the same plan.
 struct LockDir {};     // Creates and locks the directory. May fail.
 struct RestoreDir {};  // Recreates and locks the directory if it has been deleted.
 struct UnlockDir {};
@@ -67,7 +68,8 @@ struct UnlockDir {};
 struct CloseDir {
   std::optional<Manifest> written;
 };
-// Remembers that this process wrote these files, in a rewrite with the AOF disabled.
+// Records that this process wrote these files in a BGREWRITEAOF with the AOF disabled, so that they need no
+// backup copy before a later rewrite replaces them.
 struct NoteOwnFiles {
   Manifest written;
 };
@@ -109,8 +111,8 @@ struct MarkOutdated {
 };
 struct ClearOutdated {};
 
-// Effects on the child process. ForkBase may fail. If it succeeds, the event loop calls on_base_ended() when
-// the child exits.
+// Effects on the child process. ForkBase may fail. If the fork succeeds, the event loop calls on_base_ended()
+// when the child exits.
 struct ForkBase {
   std::uint64_t round = 0;
 };

@@ -19,7 +19,7 @@
 //           +-> WritingRecovery (write error) --+      any failure returns to Idle
 //           +-> WritingOneOff (AOF disabled) ---+
 //
-// The files that the manifest on disk lists are kept until another manifest has replaced it.
+// A file is never deleted while the manifest on disk needs that file to load the data.
 #pragma once
 
 #include <cstddef>
@@ -80,7 +80,8 @@ class RewriteMachine {
   [[nodiscard]] Plan on_base_ended(std::uint64_t round, const BaseOutcome& base, const Inputs& facts);
   [[nodiscard]] Plan on_switched(const Result<void>& switched, const Inputs& facts);
   [[nodiscard]] Plan on_persisted(const Result<void>& outcome, const Manifest& written, const Inputs& facts);
-  // Continues after the caller has performed a plan's effects, up to the first that failed.
+  // Returns the next plan. The caller calls this function after it has performed all effects of the previous
+  // plan, or has stopped at one that failed. `found` holds the results of those effects.
   [[nodiscard]] Plan resume(const rewrite_step::Step& step, const Results& found, const Inputs& facts);
 
   [[nodiscard]] Status status() const;
@@ -99,12 +100,13 @@ class RewriteMachine {
     // The AOF has been complete at least once, so clients rely on its durability.
     bool has_had_base = false;
     bool awaits_idle = false;  // A rewrite is waiting for a background write or fsync.
-    // The incremental file of the last attempt, which no manifest lists yet.
+    // The incremental file that the last attempt at an initial rewrite created. No manifest lists this file
+    // yet.
     std::optional<ListedFile> tried;
     std::string trouble;
   };
-  // The retry state of the initial rewrite. It is kept when the AOF is disabled, because that does not fix
-  // the disk.
+  // The retry state of the initial rewrite. This state survives turning the AOF off and on, because the disk
+  // problem that caused the failures is probably still there.
   struct Tries {
     std::uint64_t count = 0;
     MonoTime not_before{};

@@ -13,7 +13,8 @@
 
 namespace skein::append_only {
 
-// Each step is named after the action that has just been attempted.
+// A step tells RewriteMachine::resume() where to continue. Each step is named after the action that the
+// caller has just attempted.
 namespace rewrite_step {
 
 struct LockedToEnable {};

@@ -1,7 +1,8 @@
 // Records which cluster bus addresses reject this node's connections because of TLS or cluster-secret, so
 // that CLUSTER DOCTOR can name the cause.
 //
-// To the cluster logic such a port looks closed, which would send the operator looking for a network fault.
+// Without this record, a rejected connection would look like a closed port, and the operator would search for
+// a network fault.
 #pragma once
 
 #include <cstddef>

@@ -22,8 +22,8 @@ class HandshakeQueue {
   static constexpr seconds kTimeout{10};
   // The queue counts as overloaded once a ClientHello has waited this long.
   static constexpr milliseconds kOverloadedAfter{200};
-  // Each started handshake holds about 56 KiB. At this limit, one that has been running for kOverloadTimeout
-  // is dropped so that a waiting one can start.
+  // Limits the handshakes in progress, each of which holds about 56 KiB. At this limit, a handshake that has
+  // been running for kOverloadTimeout is dropped so that a queued handshake can start.
   static constexpr std::size_t kMaxStarted = 512;
   static constexpr seconds kOverloadTimeout{1};
 
@@ -34,8 +34,9 @@ class HandshakeQueue {
 
   // Returns the handshake whose ClientHello should be processed next, and takes it off the waiting list.
   [[nodiscard]] std::optional<Number> choose_hello(MonoTime now);
-  // These return a handshake to drop: one that has timed out, or the oldest if `most` are pending. They keep
-  // returning the same one until the caller removes it.
+  // These functions return a handshake to drop. choose_expired() picks one that has timed out, and
+  // choose_evicted() picks the oldest if at least `most` are pending. Both keep returning the same handshake
+  // until the caller removes it.
   [[nodiscard]] std::optional<Number> choose_expired(MonoTime now) const;
   [[nodiscard]] std::optional<Number> choose_evicted(std::size_t most) const;
   // Returns how long the caller may sleep if no event arrives. Nullopt means indefinitely.

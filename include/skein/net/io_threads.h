@@ -21,31 +21,33 @@ class IoThreads final : private ClientNet::Relay {
  public:
   static constexpr std::size_t kRingBytes = 1024 * 1024;
   static constexpr std::size_t kMinRingBytes = 256;
-  // A worker has asio's three descriptors, an epoll set, an io_uring and a doorbell. One more is reserved for
-  // the main thread's doorbell.
+  // The file descriptors to reserve per I/O thread: three for asio, an epoll set, an io_uring, the eventfd
+  // that wakes the thread, and one for the eventfd that wakes the main thread.
   static constexpr std::uint32_t kDescriptorsPerWorker = 7;
 
   struct Figures {
     std::size_t connections = 0;
-    std::uint64_t reads = 0;  // Pieces of input that the worker has forwarded.
+    std::uint64_t reads = 0;  // The number of input chunks forwarded to the main thread.
     std::uint64_t writes = 0;
     nanoseconds cpu{};
   };
 
-  // Starts the workers. `ring_bytes` must be a power of two. This object must outlive the connections that it
-  // takes, and `net` must outlive it.
+  // Starts the workers. `ring_bytes` must be a power of two. This object must outlive the connections passed
+  // to offload(), and `net` must outlive this object.
   IoThreads(ClientNet& net, std::size_t workers, std::size_t ring_bytes = kRingBytes);
   IoThreads(const IoThreads&) = delete;
   IoThreads& operator=(const IoThreads&) = delete;
   ~IoThreads();
 
-  // Gives the connection's socket to the worker that has the fewest. If the connection or that worker is busy
-  // sending, nothing happens, and the caller may try again later. ClientConnection::recall reverses it.
+  // Moves the connection's socket to the I/O thread with the fewest connections. If the connection or that
+  // thread is busy sending, nothing happens, and the caller may try again later. ClientConnection::recall
+  // moves the socket back to the main thread.
   void offload(ClientConnection& connection);
 
-  // Call this before the last flush of each connection. That flush may then wait briefly for its worker.
+  // Call this at shutdown, before the final flush of the connections. A flush may then block briefly until
+  // the queue to its I/O thread has space.
   void begin_shutdown();
-  // Sends what the sockets accept, closes them and joins the workers.
+  // Sends as much pending output as possible without blocking, closes the sockets and joins the I/O threads.
   void stop();
 
   [[nodiscard]] std::vector<Figures> figures() const;

@@ -35,7 +35,7 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   };
 
   // Callbacks run from the event loop, never from inside a call to the client. They may close the client and
-  // destroy the owner. An owner must close or detach the client before it is destroyed.
+  // destroy the owner. Before an owner is destroyed, it must close or detach its client.
   class Owner {
    public:
     virtual ~Owner() = default;
@@ -61,8 +61,8 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
     reader_.emplace(max_bytes, max_elements);
   }
   // Limits the time from connect() to the first reply, and then each wait for a reply to send_command().
-  // Without read_replies(), it therefore limits the life of the connection. Zero, the default, means no
-  // limit.
+  // Without read_replies(), no reply is ever recognized, so the timeout limits the total lifetime of the
+  // connection. Zero, the default, means no limit.
   void set_timeout(milliseconds timeout) { timeout_ = timeout; }
   // Queues AUTH, unless `password` is empty. The owner does not see the reply, and a refusal makes the
   // connection fail. Requires read_replies(), and must come before other output.
@@ -72,7 +72,7 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   void set_owner(Owner* owner) { owner_ = owner; }
   // Disconnects, or cancels the connection attempt. No callback runs afterwards.
   void close();
-  // Makes the connection fail from the event loop.
+  // Schedules a failure: the event loop later closes the connection and calls on_socket_down().
   void fail_later(Failure failure, std::string why);
 
   // Copies `bytes` to the output queue. It may be called before the connection is established.
@@ -105,11 +105,13 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   [[nodiscard]] const LoopStream& stream() const { return stream_; }
 
  private:
-  // A timeout is counted in ticks, so that one slow command on this node cannot use it all up.
+  // A timeout is split into this many consecutive timer waits. A slow command that blocks this node's event
+  // loop then uses up only one wait, instead of the whole timeout.
   static constexpr int kTimeoutTicks = 10;
 
   [[nodiscard]] std::size_t borrowed_size() const { return borrowed_[0].size() + borrowed_[1].size(); }
-  // Returns false. For kRead and kWrite, an empty `cause` means a timeout.
+  // Records the failure for failure() and why(). Always returns false, so that a failing caller can return
+  // the result. For kRead and kWrite, an empty `cause` means a timeout.
   bool set_failure(Failure failure, const std::string& cause);
   void fail(Failure failure, const std::string& cause);
   void count_down(int ticks = kTimeoutTicks);

@@ -28,9 +28,11 @@ struct HandshakeOptions {
   // Also accepts plaintext connections, which are detected by their first byte.
   bool may_be_plain = false;
   bool alerts_plain = false;  // Sends a TLS alert to a plaintext peer before rejecting it.
-  // The limit on unfinished handshakes in this lane. Beyond it, the oldest one is dropped.
+  // The limit on unfinished handshakes for this kind of connection (Tls::Lane). At the limit, the oldest
+  // handshake is dropped.
   std::size_t most_waiting = 1024;
-  CertificateField name_field = CertificateField::kNone;  // The source of HandshakeResult::peer_names.
+  // The field of the peer's certificate from which HandshakeResult::peer_names is read.
+  CertificateField name_field = CertificateField::kNone;
 };
 
 struct HandshakeResult {

@@ -44,9 +44,9 @@ enum class ForcedVerdict : std::uint8_t {
 };
 [[nodiscard]] ForcedVerdict check_forced_failover(const Shard& shard, const std::string& own_id,
                                                   MonoTime now);
-// Returns how many epochs a forced failover skips. A Sentinel that has not replied may also be leading, and
-// two configurations with the same epoch never converge. In that case the failover skips one epoch for each
-// Sentinel with a lower ID.
+// Returns how much SENTINEL FAILOVER adds to its epoch. The result is 0 if all other Sentinels have replied.
+// A silent Sentinel may be leading a failover too, and two configurations with the same epoch never converge.
+// The result is then the number of Sentinels with a lower ID, which differs for each leader.
 [[nodiscard]] std::uint64_t epochs_to_skip(const Shard& shard, const std::string& own_id);
 
 // Both delays count from the start of the last failover attempt. After the minimum delay the Sentinel retries

@@ -1,9 +1,10 @@
 // Detects a replica that an operator promoted while its primary was down, and compares the data of both
 // servers when the primary returns.
 //
-// Sentinels normally demote a replica that reports the primary role, because it is left over from a failed
-// failover, is a returning former primary, or was started without `replicaof`. After a manual promotion, that
-// would discard the writes made since. docs/internals/sentinel.md lists the cases.
+// Sentinels normally demote a replica that reports the primary role, because such a server is usually left
+// over from a failed failover, is a returning former primary, or was started without `replicaof`. Demoting a
+// manually promoted replica, however, would discard the writes that it has accepted since its promotion.
+// docs/internals/sentinel.md lists the cases.
 #pragma once
 
 #include <memory>

@@ -20,10 +20,12 @@ enum class Conflict : std::uint8_t {
 
 // The roles that this Sentinel has seen a server in.
 struct RoleHistory {
-  std::optional<MonoTime> followed_until;  // When the current process last reported the replica role.
+  // When the server last reported the replica role. A restart of the server clears this field.
+  std::optional<MonoTime> followed_until;
   bool was_replaced = false;  // The server was the primary until a Sentinel failover replaced it.
-  // Its replication ID as a replaced primary. A restarted Sentinel restores `was_replaced` only if the server
-  // still reports this ID, because it may have been demoted and promoted manually in the meantime.
+  // The replication ID that the server reported as a former primary. A restarted Sentinel restores
+  // `was_replaced` only if the server still reports this ID. With another ID, the server may have been
+  // demoted and then promoted manually while the Sentinel was down.
   std::string replaced_id;
   // The server was promoted manually and has not been a replica since.
   bool promoted_manually = false;

@@ -14,9 +14,8 @@ namespace skein::sentinel {
 
 struct Finding {
   std::string_view name;  // A stable identifier for scripts.
-  bool is_critical =
-      // True if a failover would not work now. Otherwise it would stop working after one more failure.
-      false;
+  // True if a failover would not work now. False if failover would stop working after one more failure.
+  bool is_critical = false;
   std::string text;
   std::string fix;
 };

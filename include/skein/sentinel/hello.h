@@ -37,7 +37,7 @@ struct Hello {
 // Returns the run ID in a goodbye message, or an empty string if `text` is not one.
 [[nodiscard]] std::string_view read_goodbye(std::string_view text);
 // Encodes the message with which a primary withdraws its shutdown announcement because no Sentinel accepted
-// the failover. The Sentinels then go back to checking it by PING.
+// the failover. The Sentinels then go back to checking the primary by PING.
 [[nodiscard]] std::string write_stay(std::string_view run_id);
 [[nodiscard]] std::string_view read_stay(std::string_view text);
 

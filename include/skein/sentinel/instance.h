@@ -86,7 +86,7 @@ struct Instance : std::enable_shared_from_this<Instance> {
   std::optional<MonoTime> info_at;
   Role role = Role::kPrimary;  // The role that the server reports.
   MonoTime role_since{};
-  // When a restart of the primary was detected. The next PONG clears it.
+  // When a restart of the primary was detected. The next PONG clears this field.
   std::optional<MonoTime> restarted;
   bool has_keys = false;
   bool awaits_keyspace = false;  // The server has restarted and has not reported its keyspace yet.
@@ -97,9 +97,10 @@ struct Instance : std::enable_shared_from_this<Instance> {
   bool disk_fails = false;
   // When the primary was found to have restarted with less data than its replicas.
   std::optional<MonoTime> lost_data;
-  // When the replicas lost their link to a primary that restarted empty before this Sentinel first saw it.
+  // When the replicas lost their link to this primary. This field is set only if the primary restarted empty
+  // before this Sentinel first connected to it.
   std::optional<MonoTime> away_since;
-  // When the primary announced its shutdown. It counts as down while this is set.
+  // When the primary announced its shutdown. The primary counts as down while this field is set.
   std::optional<MonoTime> goodbye;
   std::optional<History> history;
   MonoTime started{};      // The server's start time, computed from its reported uptime.
@@ -140,16 +141,16 @@ struct Instance : std::enable_shared_from_this<Instance> {
 
   // The remaining fields apply to other Sentinels.
   MonoTime hello_heard{};
-  bool says_down = false;      // That Sentinel reports the primary as down.
-  MonoTime last_down_reply{};  // When that Sentinel last replied to IS-MASTER-DOWN-BY-ADDR.
-  std::string vote;            // The run ID of the leader that it voted for, or empty.
+  bool says_down = false;      // The other Sentinel reports the primary as down.
+  MonoTime last_down_reply{};  // When the other Sentinel last replied to IS-MASTER-DOWN-BY-ADDR.
+  std::string vote;            // The run ID of the leader that the other Sentinel voted for, or empty.
   Epoch vote_epoch;
   // The stage of the failover that the other Sentinel is leading, according to its SENTINEL MASTER reply.
   enum class Leading : std::uint8_t { kNothing, kToElection, kToPromotion, kPromoted };
   Leading leads = Leading::kNothing;
   MonoTime leads_asked{};
   MonoTime leads_heard{};
-  Epoch config_epoch;  // The config epoch in its last SENTINEL MASTER reply.
+  Epoch config_epoch;  // The config epoch in the other Sentinel's last SENTINEL MASTER reply.
 
   // Returns whether this server's last INFO showed it as a replica of `other`.
   [[nodiscard]] bool follows(const Address& other) const {

@@ -1,7 +1,8 @@
 // Decides whether the server that answers at a known replica's address belongs to the monitored shard.
 //
 // A Sentinel never forgets an address, but containers and DHCP give addresses to other servers. Making such
-// a server a replica would destroy its data, and promoting it would destroy the shard's.
+// an unrelated server a replica would destroy that server's data, and promoting it would destroy the data of
+// the monitored primary and its replicas (the shard).
 #pragma once
 
 #include <cstdint>
@@ -13,13 +14,13 @@ struct InfoReport;
 struct Instance;
 
 enum class MembershipVerdict : std::uint8_t {
-  kConfirmed,  // The server's INFO shows that it is a member. This holds until its process exits.
-  kPresumed,   // The server has no keys to lose, or looks as the member would after a restart.
+  kConfirmed,  // INFO shows that the server belongs to the shard. This holds until the server restarts.
+  kPresumed,   // The server has no keys to lose, or could be the known server after a restart.
   kLoading,    // The server's membership cannot be checked until it has loaded its data.
   kUnrelated,
 };
 
-// What a Sentinel knows about the last confirmed member at an address.
+// What a Sentinel knows about the last server at an address that was confirmed to belong to the shard.
 struct Membership {
   // The verdict on the server that last replied at this address.
   MembershipVerdict verdict = MembershipVerdict::kPresumed;
@@ -27,8 +28,8 @@ struct Membership {
   std::string replication_id;
   bool was_replica = false;
   bool restart_loses_id = false;
-  // The member has probably left this address: a new replica joined in its absence, or an unrelated
-  // server has answered here.
+  // True if the known server has probably moved to another address: a new replica appeared while the primary
+  // did not list this one, or an unrelated server has answered at this address.
   bool is_vacated = false;
 
   [[nodiscard]] bool is_excluded() const {
@@ -36,11 +37,12 @@ struct Membership {
   }
 };
 
-// Decides whether the server at the address of `replica` is a member, given its latest INFO in `report`.
+// Decides whether the server at the address of `replica` belongs to the shard, given its latest INFO in
+// `report`.
 [[nodiscard]] MembershipVerdict check_membership(const Instance& replica, const InfoReport& report);
 
-// Returns whether hello messages may be sent and received through `instance`. Through an unrelated server
-// they would merge two sets of Sentinels that use the same primary name.
+// Returns whether hello messages may be sent and received through `instance`. Exchanging hello messages
+// through a server of another deployment would merge two sets of Sentinels that use the same primary name.
 [[nodiscard]] bool may_relay_hellos(const Instance& instance);
 
 // These functions describe an unrelated server and the fix, for the log and SENTINEL DOCTOR.

@@ -18,13 +18,13 @@ enum class Eligibility : std::uint8_t {
   kUnrelated,  // An unrelated server now has the replica's address.
   kDown,
   kDisconnected,
-  kSilent,        // The replica has not answered the last five PINGs.
-  kPriorityZero,  // Its replica-priority is 0.
+  kSilent,  // The replica has not answered the last five PINGs.
+  kPriorityZero,
   kInfoTooOld,
-  kLinkDownTooLong,  // Its replication link broke long before the primary went down.
+  kLinkDownTooLong,  // The replication link broke long before the primary went down.
   kLoading,
-  kLacksData,  // It has no complete copy of its primary's dataset.
-  kUndecided,  // It was promoted manually, and another server has writes that it lacks.
+  kLacksData,  // The replica has no complete copy of its primary's dataset.
+  kUndecided,  // The replica was promoted manually, but lacks writes that another server has.
 };
 [[nodiscard]] std::string_view eligibility_text(Eligibility fitness);
 
@@ -44,8 +44,9 @@ enum class Eligibility : std::uint8_t {
 
 // Returns the replica to promote, or null. A manually promoted replica comes first, then one that has already
 // swapped roles with the primary. Other eligible replicas are ranked by lowest priority, highest offset, a
-// working disk, and lowest run ID. Once the wait for the primary's data has ended, a long-disconnected
-// replica is accepted, or a replica without data if no running replica has any.
+// working disk, and lowest run ID. If the only candidates lack the primary's data, the result is null until
+// data_wait_deadline(). After that deadline, a replica without data is chosen if no running replica has data;
+// otherwise a long-disconnected replica is chosen.
 [[nodiscard]] std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& periods,
                                                        MonoTime now);
 

@@ -63,7 +63,7 @@ class Sentinel {
   // Handles a hello message that another Sentinel sent directly with PUBLISH.
   Effects on_hello(std::string_view text, Now now);
   // The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. The caller must perform the effects, which save the vote,
-  // before sending it.
+  // before sending this reply.
   struct DownReply {
     bool is_down = false;
     // The run ID that this Sentinel voted for. Empty if no vote was requested or cast.

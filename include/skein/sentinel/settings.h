@@ -10,8 +10,8 @@
 
 namespace skein::sentinel {
 
-// The timing parameters that SENTINEL DEBUG gets and sets. The defaults match redis-sentinel, as a mixed
-// group requires.
+// The timing parameters that SENTINEL DEBUG gets and sets. The defaults match redis-sentinel, so that Skein
+// and Redis Sentinels can monitor the same primary together.
 struct Periods {
   milliseconds info{10'000};
   milliseconds ping{1000};

@@ -63,7 +63,7 @@ struct Shard {
   // The start of the last failover attempt that this Sentinel made or voted for.
   std::optional<MonoTime> last_attempt;
   std::optional<MonoTime> logged_delay;  // The attempt for which "Next failover delay" was last logged.
-  // The last logged deadline for the primary to return with its data.
+  // The last data_wait_deadline() that was logged, so that each wait for the primary is logged only once.
   std::optional<MonoTime> logged_deadline;
   bool is_forced = false;
   bool is_handed_over = false;  // The primary was sent FAILOVER and performs the role swap itself.

@@ -10,7 +10,8 @@ namespace skein::rdb {
 
 namespace {
 
-// A smaller batch would probably be finished before the helper thread wakes up.
+// The helper thread is used only for batches of at least this many records. A smaller batch would probably be
+// finished before that thread wakes up.
 constexpr std::size_t kMinParallelBatch = 64;
 // A thread claims this many records at a time, to reduce contention.
 constexpr std::size_t kDecodeChunk = 16;

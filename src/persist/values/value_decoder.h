@@ -58,14 +58,14 @@ class ParallelDecoder {
   ParallelDecoder(const ParallelDecoder&) = delete;
   ParallelDecoder& operator=(const ParallelDecoder&) = delete;
 
-  // begin() lets the helper thread start decoding `records`. finish() joins in on the calling thread, and
-  // returns when all are decoded. The caller must not access `records` in between.
+  // begin() lets the helper thread start decoding `records`. finish() decodes records on the calling thread
+  // too, and returns when all records are decoded. The caller must not access `records` in between.
   void begin(std::vector<KeyRecord>& records);
   void finish();
 
  private:
-  // The helper thread's state. finish() cancels work that is still kOffered, and waits for it if it is
-  // kWorking.
+  // The helper thread's state. If the helper has not started on the batch yet (kOffered), finish() withdraws
+  // the batch. If the helper has started (kWorking), finish() waits for the helper.
   enum State : std::uint32_t { kIdle, kOffered, kWorking, kStopping };
 
   void decode_chunks(ValueDecoder& decoder);

@@ -13,8 +13,8 @@ namespace skein::rdb {
 namespace {
 
 // Writes a hash with field TTLs in Redis 7.4's format. The earliest expiry comes first. Each field is
-// preceded by its expiry minus the earliest plus one, or by 0 if it has no TTL. Redis converts a small hash
-// to a listpack on load.
+// preceded by (expiry - earliest + 1), or by 0 if it has no TTL. Redis converts a small hash to a listpack on
+// load.
 void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
   const HashView hash(entry);
   const std::int64_t earliest = hash.earliest_expiry().value;
@@ -58,7 +58,7 @@ constexpr VersionedWriter kListElementwise{1, write_plain_list};
 constexpr VersionedWriter kHashElementwise{4, write_hash};
 constexpr VersionedWriter kZsetElementwise{5, write_zset};
 constexpr VersionedWriter kStreamOf62{kStreamByteBefore7, write_stream_before_7};
-// This type adds the time of each consumer's last successful read.
+// The stream type of Redis 7.2 also stores the time of each consumer's last successful read.
 constexpr VersionedWriter kStreamOf72{kStreamByteSince72, write_stream_since_72};
 
 bool is_ambiguous_listpack(const Entry& entry) {

@@ -22,7 +22,7 @@ struct UsedFeatures {
   bool functions = false;
 };
 // Chooses the RDB version for the receiving server. If the receiver cannot represent the data, this picks a
-// version that it will reject, so that nothing is silently dropped.
+// version that the receiver will reject, so that nothing is silently dropped.
 [[nodiscard]] Form choose_form(RdbAudience audience, UsedFeatures features);
 
 // Like type_of and encode_value, but for the given RDB version, which must be able to represent the value.

@@ -37,8 +37,9 @@ class ExpiringHashBuilder : public ValueBuilder {
   bool is_empty_ = true;
 };
 
-// Loads both kAbsoluteTtlFields and kRelativeTtlFields. Absolute times are handled as relative to an earliest
-// expiry of 1.
+// Loads a Redis hash with field TTLs, in the kRelativeTtlFields or kAbsoluteTtlFields layout. A field's
+// expiry is (earliest + stored value - 1). The absolute layout stores no earliest expiry, so `earliest_`
+// stays 1 and the same formula applies.
 class RedisTtlBuilder final : public ExpiringHashBuilder {
  public:
   explicit RedisTtlBuilder(Shape shape) : value_at_(shape.size() - 1) {}

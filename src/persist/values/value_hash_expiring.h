@@ -14,8 +14,8 @@ inline constexpr std::array kAbsoluteTtlFields{Part{Part::Kind::kRepeated, 3}, P
                                                Part{Part::Kind::kString}, Part{Part::Kind::kString}};
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_absolute_ttl_builder();
 
-// Redis 7.4 and later: the earliest expiry comes first. Each field is preceded by its expiry minus the
-// earliest plus one, or by 0 if it has no TTL.
+// Redis 7.4 and later: the earliest expiry comes first. Each field is preceded by (expiry - earliest + 1), or
+// by 0 if it has no TTL.
 inline constexpr auto kRelativeTtlFields =
     joined(std::array{Part{Part::Kind::kBytes, 8}}, kAbsoluteTtlFields);
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_relative_ttl_builder();

@@ -9,7 +9,8 @@
 
 namespace skein::rdb {
 
-// Field names stored with the hash: either 0 and a listpack, or 1, a count and that many strings.
+// The layout of field names that are stored with the hash. It starts with a tag: 0 is followed by a listpack,
+// and 1 by a count and that many strings.
 inline constexpr std::array kOwnNames{Part{Part::Kind::kLength},      Part{Part::Kind::kWhile, 1},
                                       Part{Part::Kind::kString},      Part{Part::Kind::kWhile, 2},
                                       Part{Part::Kind::kRepeated, 1}, Part{Part::Kind::kString}};

@@ -77,9 +77,9 @@ void write_piece(Encoder& encoder, std::string_view listpack) {
   encoder.string(listpack);
 }
 
-// Splits a list buffer into quicklist nodes for the RDB file. An element whose backlen differs between
-// servers (see listpack.h) becomes a plain node, which every server reads. The elements around it become
-// listpacks.
+// Splits a list buffer into quicklist nodes for the RDB file. An element whose trailing length field
+// (backlen) is encoded differently by different servers (see listpack.h) becomes a plain node, which every
+// server reads. The elements around it become listpacks.
 template <typename TakeRun, typename TakePlain>
 void split_into_nodes(List::Piece rest, TakeRun&& take_run, TakePlain&& take_plain) {
   std::size_t run_bytes = 0;

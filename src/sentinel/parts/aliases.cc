@@ -36,7 +36,8 @@ bool Aliases::merge_by_run_id(Instance& server, const std::string& run_id) {
                      : replica != shard.replicas.end() ? *replica
                                                        : nullptr;
   if (known == nullptr) {
-    // If this was an alias, a different server now has the address. If that server is a replica, it will be
+    // No other known instance has this run ID. If `server` was an alias (a second address of a known server),
+    // a different server now has the address, so forget the alias. If the new server is a replica, it will be
     // rediscovered through the primary's INFO.
     if (is_alias) forget(self);
     return is_alias;
@@ -79,7 +80,8 @@ void Aliases::maintain(Shard& shard) {
     links_.maintain(*alias);
     links_.close_if_silent(*alias);
     const bool is_silent = state_.since(alias->link->last_good) > shard.settings.down_after;
-    // Keep an alias that the primary still lists, because its next INFO would add the address again.
+    // Keep an alias that the primary still lists, because the primary's next INFO would add the address
+    // again.
     const bool is_listed = state_.since(alias->last_listed) < 3 * state_.periods.info;
     if (is_silent && !is_listed) forget(alias);
   }

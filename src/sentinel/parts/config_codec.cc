@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::string_view kUnknown = "Unrecognized sentinel configuration statement.";
 // This marker is followed by <name> <host> <port> and optionally "undecided". redis-sentinel and older Skein
-// versions treat the line as a comment, so it may be stale after they have rewritten the file.
+// versions treat the line as a comment, so the marker may be stale in a file that one of those programs has
+// rewritten.
 constexpr std::string_view kPromotedByHand = "#skein:promoted-by-hand";
 constexpr std::string_view kUndecided = "undecided";
 // This marker is followed by <name> <host> <port>, and persists Membership::is_vacated.
@@ -258,8 +259,8 @@ void ConfigCodec::write_shard(const Shard& shard, std::vector<Words>& lines) con
     }
     if (!replica->past.replaced_id.empty()) add_marker(kReplaced).push_back(replica->past.replaced_id);
     if (replica->membership.is_vacated) add_marker(kVacated);
-    // Save a marker for a manually promoted replica. Once both it and this Sentinel have restarted, it would
-    // otherwise be indistinguishable from a returning former primary.
+    // Save a marker for a manually promoted replica. Without the marker, the replica would look like a
+    // returning former primary once both the replica and this Sentinel have restarted.
     if (!replica->past.promoted_manually) continue;
     Words& remark = add_marker(kPromotedByHand);
     if (replica->conflict == Conflict::kDiverged) remark.emplace_back(kUndecided);

@@ -13,8 +13,9 @@ using Phase = Demotion::Phase;
 
 namespace {
 
-// The duration of CLIENT PAUSE WRITE on the primary. On redis-server it also blocks the Sentinels' hello
-// messages. SLAVEOF is sent only in the first half of the pause, so that it arrives before writes resume.
+// The duration of CLIENT PAUSE WRITE on the primary. On redis-server the pause also blocks the Sentinels'
+// hello messages. SLAVEOF is sent only in the first half of the pause, so that it arrives before writes
+// resume.
 constexpr milliseconds kPause{2000};
 constexpr milliseconds kDemoteTimeout{5000};
 constexpr int kUnansweredPings = 3;
@@ -42,7 +43,8 @@ void ConflictResolver::update(Instance& replica) {
   if (!primary.is_down && !primary.has_info() && replica.role == Role::kPrimary) return;
   const Conflict before = std::exchange(replica.conflict, check_conflict(replica));
   if (replica.conflict == before) return;
-  // A replaced primary is protected only while the current primary is empty.
+  // Do not record a former primary as manually promoted. It is spared from demotion only for as long as the
+  // current primary is empty.
   if (replica.past.was_replaced && !replica.past.promoted_manually) return;
   replica.past.promoted_manually = replica.conflict != Conflict::kNone;
   state_.save_soon();
@@ -152,7 +154,8 @@ void ConflictResolver::on_compared(Instance& server) {
 }
 
 void ConflictResolver::compare(Shard& shard) {
-  // After a stall, the replies can be older than writes that the primary accepted when the pause expired.
+  // Give up if too much of the write pause has passed, for example because this Sentinel stalled. The pause
+  // may have expired, and the primary may have accepted writes since its INFO reply.
   if (state_.since(shard.step_since) > kPause / 2)
     return cancel(shard, "the comparison did not finish in time");
   Instance& replica = *shard.promoted;
@@ -161,8 +164,8 @@ void ConflictResolver::compare(Shard& shard) {
       replica.role == Role::kPrimary && (shard.is_forced || replica.conflict == Conflict::kHasAll);
   if (!is_decided || shard.primary->role != Role::kPrimary)
     return cancel(shard, "the primary accepted new writes, or one of the two servers changed its role");
-  // Also send SLAVEOF outside the transaction. CLIENT UNPAUSE resumes writes, so the demotion must take
-  // effect even if the server rejects the transaction.
+  // Send SLAVEOF on its own, in addition to the MULTI/EXEC that send_role() sends. The CLIENT UNPAUSE below
+  // resumes writes, so the demotion must take effect even if the server rejects that transaction.
   links_.ask(*shard.primary, ReplyUse::kNone,
              {"SLAVEOF", state_.shown(replica.address), fmt::format("{}", replica.address.port)});
   failovers_.send_role(*shard.primary, &replica.address);

@@ -11,8 +11,8 @@ namespace skein::sentinel {
 
 namespace {
 
-// A primary that is shutting down waits five seconds for its failover. If it still replies after this time,
-// it has not shut down.
+// A primary that is shutting down waits five seconds for its failover. If the primary still answers PING this
+// long after announcing its shutdown, the announcement is discarded.
 constexpr milliseconds kGoodbyeTime{5500};
 // After a shutdown announcement, automatic failovers are suppressed for this long, which leaves time for
 // another PING after kGoodbyeTime.
@@ -70,9 +70,9 @@ bool DownDetector::seems_down(const Instance& instance) const {
   if (is_silent(instance) || instance.goodbye || instance.membership.is_excluded()) return true;
   if (instance.kind != Instance::Kind::kPrimary) return false;
   if (instance.lost_data && state_.since(*instance.lost_data) < settings.failover_timeout) return true;
-  // A primary that keeps reporting the replica role counts as down. The timeout is shorter if it replicates
-  // from one of its former replicas, because the Sentinel that led that failover may have exited without
-  // announcing it.
+  // A primary that keeps reporting the replica role counts as down. The timeout is shorter if the primary
+  // replicates from one of its former replicas: a failover has then taken place, and its leader may have
+  // exited before announcing the new primary.
   const nanoseconds timeout = find_successor(instance.shard) != nullptr
                                   ? nanoseconds(2 * state_.periods.publish)
                                   : settings.down_after + 2 * state_.periods.info;
@@ -110,7 +110,8 @@ void DownDetector::update_odown(Shard& shard) {
 }
 
 void DownDetector::ask_others(Shard& shard, bool at_once) {
-  // A primary that is shutting down blocks its writers until a quorum agrees that it is down.
+  // Ask on every tick just after the primary has announced its shutdown, because the primary keeps writes
+  // paused while it waits for a quorum to agree that it is down.
   const bool is_urgent = at_once || (shard.primary->goodbye && !shard.is_objectively_down &&
                                      state_.since(*shard.primary->goodbye) < state_.periods.ask);
   for (const auto& sentinel : shard.sentinels) {

@@ -25,7 +25,7 @@ class DownDetector {
   void on_master_reply(Instance& sentinel, const Reply& reply);
 
   // Marks a primary as down when it announces its shutdown. The primary asks one Sentinel for the failover.
-  // The others do not start their own meanwhile, because the shutdown may still be aborted.
+  // The other Sentinels start no failover meanwhile, because the shutdown may still be aborted.
   void on_goodbye(std::string_view run_id);
   void on_stay(std::string_view run_id);
   void on_pong(Instance& instance) const;

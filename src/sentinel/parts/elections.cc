@@ -13,8 +13,9 @@ namespace skein::sentinel {
 
 namespace {
 
-// Failovers never raise the epoch as far as kFarEpoch. Above it, a Sentinel accepts only epochs that exceed
-// its own by at most kFewEpochs, so elections still work there.
+// These constants stop a bogus message from exhausting the epochs. Any received epoch below kFarEpoch is
+// accepted; real failovers never get that far. A higher epoch is accepted only if it exceeds this Sentinel's
+// epoch by at most kFewEpochs, which still lets elections advance the epoch.
 constexpr std::uint64_t kFarEpoch = 1ULL << 62;
 constexpr std::uint64_t kFewEpochs = 1ULL << 20;
 
@@ -37,7 +38,8 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
   const bool is_own = equals_ignore_case(candidate, state_.run_id);
   if (!is_own && (has_other_leader(shard, candidate) || would_lose_data(shard)))
     return {shard.vote, shard.vote_epoch};
-  // A vote for itself could also elect a second leader. `vote` is empty once the primary has been replaced.
+  // This Sentinel also must not vote for itself while another leader may be active, because two leaders could
+  // be elected. The check is skipped once the primary has been replaced, which clears `shard.vote`.
   if (is_own && !shard.vote.empty() && has_other_leader(shard, candidate))
     return {shard.vote, shard.vote_epoch};
   if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) {

@@ -144,7 +144,8 @@ void Failovers::advance(Shard& shard) {
 }
 
 void Failovers::wait_for_votes(Shard& shard) {
-  // Votes are requested in the current epoch, which the failover of another primary may have raised.
+  // Move this failover to the current epoch, because votes are requested in that epoch. The failover of
+  // another monitored primary may have raised the epoch since this attempt began.
   if (!shard.is_forced) shard.failover_epoch = state_.current_epoch;
   const auto leader = elections_.leader(shard, shard.failover_epoch);
   if (!shard.is_forced && !(leader && equals_ignore_case(*leader, state_.run_id))) {
@@ -181,7 +182,8 @@ void Failovers::choose(Shard& shard) {
   const auto replica = choose_replica(shard, state_.periods, state_.now.mono);
   const bool is_manual = replica != nullptr && replica == find_manual_primary(shard);
   const bool is_late = state_.since(shard.step_since) > 3 * state_.periods.ping;
-  // If the replica that was selected before is the only candidate, it gets time to reconnect.
+  // If no replica is eligible after the connection to the selected replica was lost, wait briefly for a
+  // reconnect instead of aborting.
   if (replica == nullptr && shard.promoted != nullptr && !is_late) return;
   if (replica == nullptr || (shard.demotion.is_active && !is_manual)) {
     state_.warn(fmt::format("Aborting the failover of '{}' because no replica is eligible: {}", shard.name,
@@ -209,7 +211,7 @@ void Failovers::promote(Shard& shard) {
   const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_open();
   // Abort if the primary is back, because a failover would lose the writes that it has accepted since.
   if (answers && !shard.is_forced) return cancel(shard, "-failover-abort-master-is-back");
-  // The selection holds only for the process that answered INFO. A new connection may lead to one that has
+  // Select again if the connection to the replica was lost since the selection, because the replica may have
   // restarted without its data.
   const Link::Connection& connection = shard.promoted->link->requests;
   if (!connection.is_active || connection.since > shard.step_since) {
@@ -262,8 +264,9 @@ void Failovers::on_not_handed_over(Shard& shard, std::string_view why) {
 }
 
 void Failovers::wait_for_promotion(Shard& shard) {
-  // If the primary fails during the handover, promote the replica now. Before another attempt, the primary
-  // could restart empty and its replicas would resync from it.
+  // If the primary goes down while its FAILOVER command is running, promote the replica directly. Waiting for
+  // another attempt would give the primary time to restart empty, and its replicas would then resync and lose
+  // their data.
   if (shard.is_handed_over && shard.primary->is_down && !shard.promoted->lacks_data) {
     shard.is_handed_over = false;
     state_.warn(fmt::format("The primary of '{}' went down during the handover: promoting {} directly",
@@ -312,8 +315,8 @@ void Failovers::reconfigure_replicas(Shard& shard) {
     if (replica->reconfiguration == Reconfiguration::kSent &&
         state_.since(replica->reconfiguration_sent) > state_.periods.replica_reconfiguration) {
       state_.emit(Level::kNotice, "-slave-reconf-sent-timeout", *replica);
-      // A later INFO reply will show that the replica has the wrong primary, and +fix-slave-config corrects
-      // it.
+      // Stop waiting for this replica. If a later INFO reply shows that it still has the wrong primary, it is
+      // reconfigured then (+fix-slave-config).
       replica->reconfiguration = Reconfiguration::kDone;
       continue;
     }
@@ -329,7 +332,8 @@ void Failovers::reconfigure_replicas(Shard& shard) {
 
 void Failovers::end_if_done(Shard& shard) {
   const bool is_late = state_.since(shard.step_since) > shard.settings.failover_timeout;
-  // If the promoted replica stays down, end this failover at the timeout so that another one can replace it.
+  // If the promoted replica stays down, end this failover at the timeout so that a new failover can promote
+  // another replica.
   if (shard.promoted->is_down && !is_late) return;
   const bool is_done = std::all_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
     return is_selected(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;

@@ -21,8 +21,9 @@ class Failovers {
   // Starts a failover. A forced one (SENTINEL FAILOVER) needs no votes.
   void begin(Shard& shard, bool is_forced);
   void advance(Shard& shard);
-  // Aborts an automatic failover that has not sent its promotion yet. TILT lasts longer than the voters wait,
-  // so another leader may have promoted another replica by the time it ends.
+  // Called when this Sentinel enters TILT. Aborts an automatic failover that has not sent SLAVEOF NO ONE yet.
+  // The Sentinels that voted for this one do not wait until TILT ends, so they may elect another leader,
+  // which may promote a different replica.
   void on_tilt(Shard& shard);
   // Called when the FAILOVER command that was sent to the primary is rejected or times out.
   void on_not_handed_over(Shard& shard, std::string_view why);

@@ -30,11 +30,12 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
 }
 
 // Returns whether the replica is empty because it synced from another server than the primary. That happens
-// when it misses a failover and the former primary restarts without its data.
+// when the replica misses a failover and the former primary restarts without its data.
 bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
   if (!report.history || report.history->has_keys || !shard.primary->has_keys || shard.histories.empty())
     return false;
-  // That server's ID becomes known if one of its replicas is promoted, but offset 0 still means no data.
+  // A replica at offset 0 of a replication ID other than the primary's has no data, even if that ID is known.
+  // The ID of the empty server becomes known if one of that server's replicas is promoted.
   const auto& current = shard.primary->history;
   if (report.history->end == 0 && current && current->id != report.history->id) return true;
   return std::ranges::none_of(shard.histories, [&](const std::string& id) {
@@ -50,10 +51,11 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
   return has_what_is_gone || (primary.end_of_data && *primary.end_of_data < replica.offset);
 }
 
-// Detects data loss in a primary restart that this Sentinel did not observe. Returns the time at which the
-// last replica was disconnected, if that was before the primary started and a replica disconnected then has
-// more data. Replicas that were disconnected much earlier are ignored, because they do not show what the
-// primary had when it stopped.
+// Detects data loss in a primary restart that this Sentinel did not observe. Data was lost if all replicas
+// were disconnected before the primary's process started, and one of the last to be disconnected has more
+// data than the primary. Returns the time of the last disconnect in that case, and nullopt otherwise.
+// Replicas that were disconnected much earlier are ignored, because they do not show what data the primary
+// had when it stopped.
 std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
   constexpr seconds kRounding{1};  // INFO reports times in whole seconds.
   const Instance& primary = *shard.primary;
@@ -83,7 +85,8 @@ void InfoHandler::on_info(Instance& server, const std::string& text) {
   server.info_at = state_.now.mono;
   const bool is_newcomer = std::exchange(server.is_newly_listed, false);
   if (aliases_.merge_by_run_id(server, report.run_id)) return;
-  // A known replica that announces another address replaces no member.
+  // A newly discovered replica may be a known server that restarted at a new address, so mark the addresses
+  // that it may have left. Skip this step if the same process is already known under another address.
   const auto is_same_process = [&](const auto& alias) { return alias->run_id == report.run_id; };
   if (is_newcomer && std::ranges::none_of(server.shard.aliases, is_same_process))
     mark_vacated_addresses(server);
@@ -123,7 +126,8 @@ bool InfoHandler::update_membership(Instance& replica, const InfoReport& report)
   }
   if (member.is_vacated != was_vacated) state_.save_soon();
   if (!member.is_excluded()) return true;
-  // The address now looks like that of a replica that is down, so that no decision uses this server's data.
+  // The server at this address may belong to another deployment. Record it as a disconnected replica without
+  // a replication history, so that no failover decision uses its data.
   if (note_run_id(replica, report.run_id)) replica.awaits_keyspace = true;
   replica.role = Role::kReplica;
   replica.link_is_up = false;
@@ -186,7 +190,8 @@ void InfoHandler::note_history(Shard& shard, const std::string& id) {
 
 void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
   server.is_loading = report.is_loading;
-  // The keyspace section may be missing in other implementations, and is incomplete during loading.
+  // Skip the checks if INFO does not show whether the server has keys. The keyspace section may be missing in
+  // other implementations, and is incomplete during loading.
   if (!report.has_keys) return;
   if (server.kind == Kind::kPrimary) {
     if (report.role != Role::kPrimary) return;
@@ -211,8 +216,8 @@ void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
     server.shard.primary->lost_data.reset();
 }
 
-// Detects a primary that restarted with less data than its replicas. It counts as down until a replica is
-// promoted, because the replicas would otherwise resync from it and lose data.
+// Detects a primary that restarted with less data than its replicas. Such a primary counts as down until a
+// replica is promoted, because the replicas would otherwise resync from it and lose data.
 void InfoHandler::note_data(Instance& server, const InfoReport& report) {
   const bool has_restarted = std::exchange(server.awaits_keyspace, false);
   const bool had_keys = std::exchange(server.has_keys, *report.has_keys);
@@ -230,7 +235,8 @@ void InfoHandler::note_data(Instance& server, const InfoReport& report) {
 // started together. The evidence is that the replication links have been down for longer than the primary's
 // uptime. The check is repeated on each INFO reply, because the replicas reply at different times.
 void InfoHandler::note_unseen_restart(Shard& shard) {
-  // After this much uptime, a failover could lose new writes that the primary has accepted.
+  // Only a primary that started within this time is marked as down. Later, a failover could lose new writes
+  // that the primary has accepted.
   constexpr seconds kJustStarted{10};
   Instance& primary = *shard.primary;
   if (!primary.is_first_seen || primary.role != Role::kPrimary || shard.in_failover()) return;

@@ -21,9 +21,12 @@ class InfoHandler {
   void on_info(Instance& server, const std::string& text);
 
  private:
-  // Returns false if the report comes from a server that is excluded from the shard.
+  // Checks whether the server at the replica's address still belongs to the shard, and records the result.
+  // Returns false if the server is unrelated or cannot be checked yet, in which case `report` must be
+  // ignored.
   bool update_membership(Instance& replica, const InfoReport& report);
-  // Marks the addresses that `newcomer` may have moved from.
+  // Sets Membership::is_vacated for the replicas that the primary no longer lists, because the newly
+  // discovered replica `newcomer` may be one of them at a new address.
   void mark_vacated_addresses(const Instance& newcomer);
   void note(Instance& server, const InfoReport& report);
   // Records the run ID, and returns whether it shows that the server has restarted.

@@ -150,14 +150,14 @@ void Links::send_due(Instance& instance) {
     return;
 
   // Poll a replica's INFO every second while it may have to be promoted, or has been promoted externally. Do
-  // the same for a loading primary, because its replicas will resync from it seconds after it finishes.
+  // the same for a loading primary, because its replicas will resync within seconds after the loading ends.
   const bool closely = instance.kind == Instance::Kind::kReplica
                            ? shard.is_objectively_down || shard.in_failover() ||
                                  instance.link_down.count() != 0 || instance.lacks_data ||
                                  instance.membership.is_excluded() || instance.role == Role::kPrimary
                            : instance.is_loading;
-  // Poll fastest during a handover, because clients are directed to the demoted primary until this Sentinel
-  // sees the role change.
+  // Poll fastest while the primary runs the FAILOVER command, because clients are directed to the demoted
+  // primary until this Sentinel sees the role change.
   const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
                                    : closely            ? milliseconds{1000}
                                                         : state_.periods.info;
@@ -207,7 +207,8 @@ void Links::close_if_silent(Instance& instance) {
   if (link.requests.is_active && state_.since(link.requests.since) > periods.min_reconnect &&
       link.ping_since && state_.since(*link.ping_since) > timeout && state_.since(link.last_answer) > timeout)
     close(link, Channel::kRequests);
-  // A working Pub/Sub connection receives at least this Sentinel's own hello messages, if it sends any there.
+  // Close a Pub/Sub connection that has gone silent. If this Sentinel publishes hello messages on the server,
+  // a working connection receives at least those messages.
   if (may_relay_hellos(instance) && link.messages.is_active &&
       state_.since(link.messages.since) > periods.min_reconnect &&
       state_.since(link.last_message) > 3 * periods.publish)

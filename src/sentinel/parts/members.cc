@@ -130,7 +130,7 @@ std::string Members::run_id_at(const Shard& shard, const Address& address) const
 }
 
 Instance* Members::add_replica(Shard& shard, const Address& address) {
-  // A primary lists a client that only fetches its data, such as redis-cli --rdb, as a replica at port 0.
+  // Reject port 0, which a primary reports for clients that only fetch its data, such as redis-cli --rdb.
   if (address.port <= 0 || address.port > 65535 || find_replica(shard, address) != nullptr) return nullptr;
   if (shard.replicas.size() + shard.aliases.size() >= kMaxReplicas) return nullptr;
   const std::string& host = state_.shown(address);
@@ -197,8 +197,8 @@ void Members::reset(Shard& shard, bool also_sentinels) {
 }
 
 void Members::switch_primary(Shard& shard, Address to) {
-  // A leader that is still reconfiguring replicas can be overtaken by the next failover, which replaces the
-  // server that it has promoted.
+  // Collect the servers that lose the primary role. A newer failover can finish while this Sentinel is still
+  // reconfiguring replicas for its own, so the replica that this Sentinel promoted may be replaced too.
   Shard::Members replaced{shard.primary};
   if (shard.step >= FailoverStep::kReconfigureReplicas) replaced.push_back(shard.promoted);
   const Shard::Members known = shard.replicas;
@@ -223,7 +223,8 @@ void Members::switch_primary(Shard& shard, Address to) {
     if (const auto replica = find_replica(shard, one->address); replica != nullptr) {
       replica->past = one->past;
       replica->membership = one->membership;
-      // The run ID tells whether the same unrelated process still answers there.
+      // Keep the run ID of a server that does not belong to the shard, so that its next INFO reply shows
+      // whether the same process still has this address.
       if (one->membership.is_excluded()) replica->run_id = one->run_id;
     }
   }

@@ -21,7 +21,8 @@ namespace skein {
 namespace {
 
 constexpr std::size_t kParallelDownloads = 8;
-// A primary sends a newline every second while it prepares the snapshot.
+// The timeout for each read from the primary. A slow snapshot does not trigger the timeout, because a primary
+// sends a newline every second while it prepares the snapshot.
 constexpr seconds kDownloadTimeout{120};
 
 // Receives one primary's RDB file. The reply to SYNC is "$<length>" or "$EOF:<mark>" on a line of its own,
@@ -54,7 +55,8 @@ class Download {
     auto primary = connect_to_primary(login, shard_, kDownloadTimeout);
     if (!primary) return primary.error();
     client_ = std::move(primary->client);
-    // Redis replies with an error, which does not matter.
+    // Announce a version, so that Valkey sends an RDB format that can hold hash field TTLs. Redis rejects
+    // this option, so an error reply is ignored.
     if (auto told = client_->ask({{"REPLCONF", "version", kVersionForValkey}}); !told) return told.error();
     if (auto set = client_->call({"REPLCONF", "capa", "eof", "rdb-only", "1"}); !set) return set.error();
     if (auto sent = client_->send("SYNC\r\n"); !sent) return sent;

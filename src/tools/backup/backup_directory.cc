@@ -38,13 +38,14 @@ BackupDirectory::~BackupDirectory() {
 
 Result<void> BackupDirectory::open() {
   std::error_code error;
-  // The files hold all data, so other users must not read them.
+  // Make a new directory accessible only to its owner, because the backup contains the whole dataset.
   if (std::filesystem::create_directories(path_, error))
     std::filesystem::permissions(path_, std::filesystem::perms::owner_all, error);
   if (error) return Error(error.message()).within("cannot use " + path_.string());
   descriptor_ = Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!descriptor_.is_open()) return Error(std::strerror(errno)).within("cannot use " + path_.string());
-  // Other errors are ignored, because some network file systems cannot lock a directory.
+  // Fail only if another process holds the lock. Other flock errors are ignored, because some network file
+  // systems cannot lock a directory.
   if (::flock(descriptor_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return Error("another backup is writing to " + path_.string());
   const auto names = list_directory(path_);

@@ -17,7 +17,8 @@ class BackupDirectory {
   // Creates and locks the directory. It may contain only lost+found and the files of an interrupted backup.
   Result<void> open();
   [[nodiscard]] std::filesystem::path download_path(std::size_t shard) const;
-  // Reads the downloads back, replaces the files of an interrupted backup with them, and writes the manifest.
+  // Verifies the checksums of the downloaded files on disk, deletes any files of an interrupted backup, gives
+  // the downloads their final names, and writes the manifest.
   Result<void> commit(const backup::Manifest& manifest, UnixMillis created);
 
  private:

@@ -1,5 +1,5 @@
-// Decides what happens when a backup or restore finds that data is missing, and remembers it for the exit
-// status.
+// Decides what happens when a backup or restore finds that data is missing, and records for the exit status
+// whether any data was missing.
 #pragma once
 
 #include <string>

@@ -7,7 +7,8 @@ namespace skein {
 
 namespace {
 
-// Hashes the commands that recreate one key. Parts without an order are added up, and the others are chained.
+// Hashes the commands that recreate one key. The checksums of set members and hash fields are summed, so that
+// their order does not matter. All other commands are hashed in sequence.
 struct KeyChecksum final : append_only::CommandSink {
   using Texts = std::span<const std::string_view>;
 
@@ -24,7 +25,8 @@ struct KeyChecksum final : append_only::CommandSink {
     } else if (name == "HPEXPIREAT") {
       sum += chain(0, command);
     } else if (name != "RESTORE") {
-      // An AOF does not preserve consumers' idle times (in RESTORE) or a group's ENTRIESREAD.
+      // Leave out a stream's RESTORE command, which holds the consumers' idle times, and XGROUP's ENTRIESREAD
+      // option, because an AOF does not preserve those values.
       sum = chain(sum, name == "XGROUP" ? command.first(5) : command);
     }
   }

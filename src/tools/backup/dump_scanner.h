@@ -21,8 +21,8 @@ struct DumpSummary {
   std::uint64_t keys = 0;  // The keys in the shard's slots, including the expired ones.
   std::uint64_t expired_keys = 0;
   std::uint64_t foreign_keys = 0;  // The keys in other slots, which a slot migration can leave behind.
-  std::set<int> databases;         // Those with keys that have not expired.
-  SlotBitmap used_slots;           // Those with keys that have not expired.
+  std::set<int> databases;         // The databases that have unexpired keys.
+  SlotBitmap used_slots;           // The slots that have unexpired keys.
   std::vector<std::string> libraries;
   std::optional<ReplicationId> replication_id;
   UnixMillis created{};  // When the snapshot began, rounded down to a second. It is 0 if unknown.

@@ -10,7 +10,8 @@ namespace skein {
 
 namespace {
 
-// Opening a named pipe would block, and a device may never end.
+// Opens `path` only if it is a regular file, because opening a named pipe would block, and reading a device
+// may never end.
 Result<FileReader> open_regular_file(const std::filesystem::path& path) {
   std::error_code error;
   if (std::filesystem::exists(path, error) && !std::filesystem::is_regular_file(path, error))

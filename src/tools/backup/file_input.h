@@ -12,7 +12,8 @@ namespace skein {
 
 struct DumpSummary;
 
-// Passes the content to `take` in chunks, and stops at its first error, which is returned unchanged.
+// Passes the file's content to `take` in chunks. If `take` returns an error, stops and returns that error
+// unchanged.
 Result<void> read_in_chunks(const std::filesystem::path& path,
                             const std::function<Result<void>(std::string_view)>& take);
 // Adds the file's size and checksum to `summary`.

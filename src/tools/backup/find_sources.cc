@@ -35,7 +35,8 @@ Result<append_only::Manifest> read_aof_manifest(const fs::path& path) {
   return manifest;
 }
 
-// Other backup tools also write files whose names end in .manifest.
+// Returns whether the directory contains files of a multi-part AOF. A .manifest file counts only if it parses
+// as an AOF manifest, because other backup tools use the same suffix.
 bool is_aof_directory(const fs::path& path) {
   const auto names = list_directory(path);
   return names && std::ranges::any_of(*names, [&](const std::string& name) {
@@ -43,8 +44,9 @@ bool is_aof_directory(const fs::path& path) {
          });
 }
 
-// Returns true for a name such as dump.rdb.gz, a directory that contains one, and a path that cannot be
-// inspected. The copies that Skein and skein-check-aof keep do not count.
+// Returns whether `path` might contain data that the user wants restored: it has a name such as dump.rdb.gz,
+// is a directory with such a file, or cannot be inspected. The safety copies that Skein and skein-check-aof
+// make (.kept-*, .before-fix) do not count.
 bool may_hold_data(const fs::path& path, int levels = 3) {
   const std::string name = path.filename().string();
   const auto has = [&](std::string_view part) { return name.find(part) != std::string::npos; };
@@ -64,8 +66,9 @@ bool may_hold_data(const fs::path& path, int levels = 3) {
   });
 }
 
-// Returns whether the AOF's file that ends in `suffix`, such as "3.incr.aof", has data that the listed files
-// lack. A crash during a rewrite can leave other unlisted files, which are redundant.
+// Returns whether an AOF file that the manifest does not list has data that the listed files lack. `suffix`
+// is the end of the file's name, such as "3.incr.aof". Not every unlisted file is needed, because a crash
+// during a rewrite can leave redundant files.
 bool is_needed_part(const append_only::Manifest& manifest, std::string_view suffix) {
   const auto seq = parse_int64(take_until('.', suffix));
   if (!seq) return false;
@@ -113,7 +116,7 @@ class SourceFinder {
     if (is_part_of_aof(path.native())) {
       const std::string what =
           path.string() + " is only one file of an AOF. Name its directory to restore all of it";
-      // A base in RDB format is also a snapshot in its own right.
+      // Only warn for a base file in RDB format, because that file is a complete snapshot by itself.
       if (path.extension() == ".rdb") {
         print_warning(what);
       } else if (auto allowed = completeness_.note_missing(what); !allowed) {
@@ -135,8 +138,8 @@ class SourceFinder {
       sources_.emplace_back(path.parent_path(), file);
     }
     if (missing.empty()) {
-      // --backup numbers its files without gaps, so this file exists only if a shard was removed from the
-      // list.
+      // Look for a shard file after the last listed one. --backup numbers its files without gaps, so such a
+      // file exists only if a shard was removed from the manifest.
       const std::string next = backup::name_of_shard_file(manifest->size());
       std::error_code error;
       if (!fs::exists(path.parent_path() / next, error)) return {};
@@ -160,7 +163,8 @@ class SourceFinder {
         continue;
       const std::string what =
           fmt::format("{} does not list {}, so that file is left out", path.string(), name);
-      // A manifest with a checksum is unedited. A rewrite may have begun after it was copied.
+      // Only warn if the manifest has a checksum, which proves that no line was removed. The unlisted file
+      // probably comes from a rewrite that began after the manifest was copied.
       if (!manifest.lacks_checksum()) {
         print_warning(what);
       } else if (auto allowed = completeness_.note_missing(what); !allowed) {
@@ -189,8 +193,8 @@ class SourceFinder {
                     paths.back(), manifest->closed_size() - size));
   }
 
-  // Adds the directory's RDB files, or its AOFs if it has none. --before-last-flush takes the AOF of a
-  // server's data directory.
+  // Adds the directory's RDB files as sources, or its AOFs if there is no RDB file. With --before-last-flush,
+  // the AOF is preferred if the directory looks like a server's data directory.
   Result<void> add_loose_files(const fs::path& directory, const std::vector<std::string>& names) {
     std::vector<fs::path> dumps;
     std::vector<fs::path> aofs;
@@ -220,7 +224,9 @@ class SourceFinder {
       const std::string what =
           path.string() +
           " may hold data, but is left out because it is not a readable RDB file or AOF directory. Unpack it or move it away";
-      // Beside dumps, other data is usually an older copy. But 2.rdb.gz without 2.rdb is probably a shard.
+      // If the directory has RDB files, a skipped file is usually an older copy and only gets a warning.
+      // However, a file such as 2.rdb.gz without a matching 2.rdb is probably another shard, and counts as
+      // missing data.
       const std::string name = path.filename();
       const std::size_t suffix = name.find(".rdb");
       const bool is_copy = is_data_directory || suffix == std::string::npos ||
@@ -239,13 +245,15 @@ class SourceFinder {
     return {};
   }
 
-  // An AOF can be left out if a dump in `sources_` has the same data, or if its own server saved a dump
-  // later.
+  // Checks that restoring only the RDB files in `sources_` loses nothing from the AOFs in `paths`. An AOF is
+  // redundant if an RDB file has the same data, or if the same server saved its RDB file after the last write
+  // to the AOF.
   Result<void> check_skipped_aofs(const std::vector<fs::path>& paths, bool is_data_directory) {
     const UnixMillis now = read_wall_clock();
     std::set<std::uint64_t> checksums;
     for (RestoreSource& dump : sources_) {
-      // The restore itself reports a dump that cannot be read.
+      // Ignore an unreadable RDB file here, because the restore reports the error when it verifies its
+      // sources.
       if (const auto checksum = content_checksum(dump, config_, now)) checksums.insert(*checksum);
     }
     const auto is_redundant = [&](RestoreSource& aof) {

@@ -5,7 +5,8 @@
 
 namespace skein {
 
-// Returns at least one source. Reads manifests, but no data.
+// Returns the RDB files and AOFs to restore from `path`, or an error if there are none. Reads their data only
+// to compare an AOF with RDB files in the same directory.
 [[nodiscard]] Result<std::vector<RestoreSource>> find_sources(const std::filesystem::path& path,
                                                               const RestoreOptions& options);
 

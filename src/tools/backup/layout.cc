@@ -46,7 +46,7 @@ Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text) {
 }
 
 bool has_running_migration(BlockingClient& client) {
-  // Redis has no such command.
+  // An error reply counts as no running migration, because Redis does not have this command.
   const auto jobs = client.call({"CLUSTER", "GETSLOTMIGRATIONS"});
   return jobs && std::ranges::any_of(jobs->parts, [](const Reply& job) {
            const std::string_view state = job.field("state");
@@ -54,7 +54,8 @@ bool has_running_migration(BlockingClient& client) {
          });
 }
 
-// A standalone server is described as one node that has all slots and no ID.
+// Connects to `address` and returns its parsed CLUSTER NODES reply. A standalone server is described as one
+// node that has all slots and no ID.
 Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
                                                       const ServerAddress& address) {
   if (auto connected = client.connect(login, address); !connected) return connected.error();
@@ -96,8 +97,9 @@ std::string name_of(const LiveShard& shard) {
   return fmt::format("{}:{}", shard.address.host, shard.address.port);
 }
 
-// The address on the command line comes first, because it may be a tunnel, and so the only way to that node.
-// If it is a service name or a load balancer, it can lead to another node each time.
+// If this primary has answered at the address on the command line, that address is tried first, because it
+// may be a tunnel and the only route to the node. The announced address is the fallback, because a service
+// name or load balancer can lead to a different node on each connection.
 Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard, seconds timeout) {
   if (shard.is_named &&
       (login.address.host != shard.address.host || login.address.port != shard.address.port)) {
@@ -119,7 +121,7 @@ Result<std::vector<LiveShard>> read_layout(const Login& login, Completeness* com
   for (NodesLine& line : *lines) {
     if (line.shard.slots.empty()) continue;
     line.shard.is_named = is_myself(line);
-    // A node that has no peers does not know its IP address.
+    // Use the address from the command line if the node reports no IP address, as a node without peers does.
     if (line.shard.is_named && line.shard.address.host.empty()) line.shard.address = login.address;
     const auto primary = connect_to_primary(login, line.shard);
     if (!primary) {

@@ -17,7 +17,7 @@ struct LiveShard {
   std::string node_id{};
   std::string config_epoch{};
   SlotBitmap slots{};
-  std::size_t replicas = 0;  // Those that are not marked as failing.
+  std::size_t replicas = 0;  // The number of replicas that are not marked as failing.
   bool has_open_slots = false;
   bool is_named = false;  // This primary has answered at the address on the command line.
 };

@@ -16,8 +16,8 @@ class LibraryVersions {
   };
 
   void add(const std::string& origin, const std::vector<std::string>& codes);
-  // Returns the version of each library that most shards have; in a tie, the one that was found last. The
-  // libraries that more shards have come first.
+  // For each library, returns the version that the most shards have. In a tie, the version that was found
+  // last wins. The result is sorted by the number of shards, highest first.
   [[nodiscard]] std::vector<Version> choose() const;
   void warn_of_differences() const;
 

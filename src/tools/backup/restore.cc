@@ -119,7 +119,8 @@ class Restore {
       const auto loaded = writer.link().call({"FUNCTION", "LOAD", "REPLACE", library.code});
       if (loaded) continue;
       if (!loaded.error().message().ends_with("already exists")) return loaded.error();
-      // Two shards of the backup had the same function in different libraries.
+      // Skip this library, because a library from another shard of the backup has already registered one of
+      // its function names.
       print_warning(fmt::format("the function library {} of {} is left out: {}", quote(library.name),
                                 library.origins.front(), loaded.error().message()));
       ++skipped_libraries_;
@@ -144,7 +145,8 @@ class Restore {
     std::uint64_t done = 0;
     SlotBitmap used_slots;
     for (RestoreSource& source : sources_) {
-      // Without a manifest, several files can have the same key.
+      // Without a manifest, files can overlap and contain the same key. In that case, reset the expected key
+      // counts, so that the final check does not count a key twice.
       if (!(used_slots & source.summary().used_slots).empty()) {
         print_warning(source.name() +
                       " has keys in the same slots as an earlier file, and replaces any keys that both have");
@@ -180,7 +182,9 @@ class Restore {
       if (auto replicated = writer.await_replicas(); !replicated) return replicated;
     }
     if (auto complete = verify_target(); !complete) {
-      static_cast<void>(set_marker());  // It may have been evicted or deleted too.
+      // Set the restore-in-progress key again, so that the restore can be repeated. That key may have been
+      // evicted or deleted along with the missing keys.
+      static_cast<void>(set_marker());
       return complete;
     }
     if (auto unmarked = call_on_marker({"DEL", backup::kRestoreMarker}); !unmarked) return unmarked.error();

@@ -44,8 +44,9 @@ Result<void> ShardLink::connect() {
   return {};
 }
 
-// Writes are never retried, because some are not idempotent. A connection that may have reached the server's
-// `timeout`, which is at least a second, is therefore tested first. The user need not be allowed to PING.
+// Reconnects if necessary before commands are sent. Failed writes cannot be retried, because some are not
+// idempotent. An idle connection is therefore tested first, in case the server's `timeout` (one second or
+// more) has closed it. The test uses DBSIZE, so that the ACL user needs no permission for PING.
 Result<void> ShardLink::ensure_connected() {
   constexpr milliseconds kTestAfter{250};
   const MonoTime now = read_boot_clock();

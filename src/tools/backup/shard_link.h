@@ -1,5 +1,5 @@
-// The connection of --restore to one primary. Commands are pipelined: one batch runs there while the next one
-// is being built. If the primary has closed the connection because it was idle, the link reconnects.
+// The connection of --restore to one primary. Commands are pipelined: the primary executes one batch while
+// the next one is being built. If the primary has closed an idle connection, the link reconnects.
 #pragma once
 
 #include <memory>
@@ -23,13 +23,15 @@ class ShardLink final : public append_only::CommandSink {
   // Waits for the replies to all queued commands, and returns the first error.
   Result<void> flush();
 
-  // These functions flush first. An error reply becomes an error.
+  // These functions call flush() and then run one command. An error reply from the server is returned as an
+  // Error.
   Result<Reply> call(const BlockingClient::Words& arguments);
   Result<void> select(int db);
   // Returns an empty string if INFO lacks the field.
   Result<std::string> read_info(std::string_view section, std::string_view field);
 
-  // Opens a new connection. Fails if the primary has restarted or its slots have changed since the first one.
+  // Opens a new connection. Fails if the primary has restarted or its slots have changed since the first
+  // connection.
   Result<void> connect();
 
  private:

@@ -14,7 +14,8 @@ namespace skein {
 
 namespace {
 
-// A smaller value fits into the lowest possible proto-max-bulk-len, and RESTORE builds it in milliseconds.
+// Returns whether a value is too large to send safely in one command. A value of up to 512 KiB fits into the
+// lowest possible proto-max-bulk-len, and RESTORE builds it in milliseconds.
 bool is_large_value(const Entry& entry) { return entry.memory() > std::size_t{512} << 10; }
 
 std::int64_t minute_of(UnixMillis time) { return time.value / 60'000; }
@@ -23,7 +24,8 @@ bool mentions(const Error& error, std::string_view text) {
   return error.message().find(text) != std::string::npos;
 }
 
-// Servers differ in how a payload encodes hash field TTLs and some listpack lengths.
+// Chooses the format of RESTORE payloads from the target server's version, because servers differ in how they
+// encode hash field TTLs and some listpack lengths.
 Result<RdbAudience> read_audience(ShardLink& link) {
   auto version = link.read_info("server", "valkey_version");
   const bool is_valkey = version && !version->empty();
@@ -66,12 +68,14 @@ void ShardWriter::write_whole(const Entry& entry) {
   }
 }
 
-// The user may not be allowed to ask for its own permissions, so this tries the pieces first.
+// Writes a large collection as many small commands, and falls back to one RESTORE if the server rejects those
+// commands. Permissions are not checked in advance, because the ACL user may not be allowed to query them. A
+// string is always sent in one command.
 Result<void> ShardWriter::write_large(const Entry& entry) {
   if (entry.type() != ValueType::kString && !refused_in_pieces_.contains(entry.encoding())) {
     link_.add({"UNLINK", entry.key()});
     auto sent = link_.flush();
-    if (!sent) link_.add({"DEL", entry.key()});  // UNLINK is optional.
+    if (!sent) link_.add({"DEL", entry.key()});  // Fall back to DEL if the server rejects UNLINK.
     append_only::write_key_commands(entry, {}, link_);
     sent = link_.flush();
     if (sent || !(mentions(sent.error(), "NOPERM") || mentions(sent.error(), "unknown command"))) return sent;
@@ -90,10 +94,11 @@ Result<void> ShardWriter::write_large(const Entry& entry) {
 }
 
 Result<void> ShardWriter::write(int db, const Entry& entry, UnixMillis now) {
-  // Later expiry times share one counter, which limits the size of the map.
+  // Count the written keys by the minute in which they expire, for verify(). Keys that expire more than this
+  // many minutes from now are counted as expiring at that horizon, which limits the size of the map.
   constexpr std::int64_t kHorizonMinutes = 3000;
   const std::int64_t horizon = minute_of(now) + kHorizonMinutes;
-  // A hash disappears when its last field expires, so such a hash is not counted.
+  // Do not count a hash with field TTLs, because the key disappears when its last field expires.
   if (!entry.has_expiring_fields())
     ++keys_by_expiry_minute_[entry.has_expiry() ? std::min(minute_of(entry.expiry()), horizon) : horizon];
   if (auto selected = link_.select(db); !selected) return selected;
@@ -110,7 +115,8 @@ Result<void> ShardWriter::write(int db, const Entry& entry, UnixMillis now) {
 Result<void> ShardWriter::remove_partial(int db, const Entry& entry) {
   if (!is_large_value(entry)) return {};
   if (auto flushed = link_.flush(); !flushed) return flushed;
-  // If the server refuses to select the database, the earlier restore did not write to it either.
+  // If the server rejects SELECT, there is nothing to delete, because the interrupted restore could not write
+  // to this database either.
   if (auto selected = link_.select(db); !selected)
     return mentions(selected.error(), "SELECT failed") ? Result<void>() : selected;
   link_.add({"DEL", entry.key()});
@@ -133,7 +139,8 @@ Result<std::uint64_t> ShardWriter::count_keys(const std::set<int>& databases) {
 Result<void> ShardWriter::await_replicas() {
   const auto wanted = static_cast<std::int64_t>(link_.shard().replicas);
   if (wanted == 0) return {};
-  // WAIT covers the writes up to this connection's last one, and the connection may be new.
+  // Write and delete a temporary key before WAIT. WAIT only covers writes up to the last one on the same
+  // connection, and this connection may have been reopened since the keys were restored.
   std::string key;
   for (int i = 0; key.empty() || !link_.shard().slots.has(slot_of_key(key)); ++i)
     key = fmt::format("{}:{}", backup::kRestoreMarker, i);

@@ -21,13 +21,15 @@ class ShardWriter {
   Result<void> begin();
   // Replaces the key. An error may belong to an earlier key, because writes are pipelined.
   Result<void> write(int db, const Entry& entry, UnixMillis now);
-  // Deletes an expired key if an interrupted restore may have left a part of it, which would have no TTL.
+  // Deletes a large key that has expired in the backup. An interrupted restore may have written only some of
+  // its elements and no TTL, so the key would never expire by itself.
   Result<void> remove_partial(int db, const Entry& entry);
-  // Stops expecting the keys written so far, because later writes may replace them.
+  // Resets the number of keys that verify() expects. Call it when later writes may overwrite earlier keys,
+  // which would otherwise be counted twice.
   void forget_written_keys() { keys_by_expiry_minute_.clear(); }
 
   Result<std::uint64_t> count_keys(const std::set<int>& databases);
-  // Waits until the replicas have all writes. Only warns if that takes too long.
+  // Waits until the replicas have all writes. A timeout prints a warning and is not an error.
   Result<void> await_replicas();
   // Fails if the primary has restarted, lost its slots, evicted keys, or has fewer keys than were written
   // plus `other_keys`. Keys that may have expired are not counted.

@@ -35,7 +35,8 @@ bool RestoreSource::has_commands_at(std::uint64_t offset) const {
   return first && (*first == "*" || *first == "#");
 }
 
-// Sets `is_aof_` if the snapshot turns out to be the preamble of an AOF.
+// Reads and verifies the RDB file, passing each key to `on_key`. Sets `is_aof_` if the snapshot turns out to
+// be the preamble of an AOF.
 Result<DumpSummary> RestoreSource::scan_rdb(const OnProgress& progress, const OnKey& on_key) {
   Result<void> status;
   DumpScanner scanner(listed_ ? listed_->slots : backup::every_slot(), [&](int db, const Entry& entry) {
@@ -135,9 +136,11 @@ Result<void> RestoreSource::read_keys(const RestoreOptions& options, const OnPro
   return replayed_ != nullptr ? walk_replayed(progress, on_key) : Result<void>();
 }
 
-// Through a service name, the first release of --backup could fetch one shard twice and another not at all.
-// Both files then have the same replication ID, and the wrong one has more foreign keys, or as many if that
-// shard is empty. Without that evidence, a file is suspect if all of its keys are foreign.
+// If its address led to different nodes, as a service name can, the first release of --backup could download
+// one shard twice and miss another. The two files then have the same replication ID. The wrong file is the
+// one with more keys outside its listed slots (foreign keys); if the counts are equal, both files are
+// reported. If a file has no replication ID, or the manifest has no key count, the file is reported if all of
+// its keys are foreign.
 Result<void> check_origins(const std::vector<RestoreSource>& sources, Completeness& completeness) {
   for (const RestoreSource& source : sources) {
     if (!source.listed() || source.listed()->foreign_keys) continue;

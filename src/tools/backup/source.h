@@ -37,11 +37,13 @@ class RestoreSource {
   RestoreSource(const std::filesystem::path& manifest, std::vector<std::string> paths)
       : name_(manifest.string()), paths_(std::move(paths)), is_aof_(true) {}
 
-  // Reads everything, compares it with the manifest, and fills in the summary.
+  // Reads all data of this source, compares it with the backup's manifest if there is one, and fills in
+  // summary().
   Result<void> verify(const RestoreOptions& options, const OnProgress& progress);
-  // Passes on each key, even if it has expired. Fails if the files have changed since `verify`.
+  // Calls `on_key` for each key, including expired keys. Fails if the files have changed since `verify`.
   Result<void> read_keys(const RestoreOptions& options, const OnProgress& progress, const OnKey& on_key);
-  // Frees the dataset of an AOF, which `read_keys` then replays again.
+  // Frees the in-memory dataset that was built by replaying an AOF. A later read_keys() replays the AOF
+  // again.
   void release_memory() { replayed_.reset(); }
 
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -67,7 +69,8 @@ class RestoreSource {
   ReplayReport report_;
 };
 
-// Checks that no file of a backup is the snapshot of another shard. Requires verified sources.
+// Checks that each file of a backup came from the shard that the manifest lists for it. verify() must have
+// been called on every source.
 Result<void> check_origins(const std::vector<RestoreSource>& sources, Completeness& completeness);
 
 }  // namespace skein

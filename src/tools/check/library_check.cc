@@ -31,8 +31,8 @@ std::size_t long_bracket_size(std::string_view text) {
   return end == std::string_view::npos ? text.size() : end + close.size();
 }
 
-// Returns the size of the comment, string, name or punctuation at the start of `text`. It may exceed the
-// text.
+// Returns the size of the comment, string, name or punctuation at the start of `text`. The result may be
+// larger than `text.size()`.
 std::size_t lua_token_size(std::string_view text) {
   if (text.starts_with("--")) {
     const std::size_t block = long_bracket_size(text.substr(2));
@@ -78,7 +78,7 @@ std::set<std::string> built_in_members_in(std::string_view source) {
   return members;
 }
 
-// The probe below calls no commands.
+// A stub command interface for the test function that engine_has() runs, which calls no Redis commands.
 class NoCommands final : public ScriptCalls {
  public:
   std::string_view call(ScriptArguments) override { return "-ERR no commands\r\n"; }

@@ -88,7 +88,8 @@ class TakeoverCheck {
     return std::nullopt;
   }
 
-  // Most replies that differ changed in 7.2, which is also the version that Valkey reports.
+  // Recommends a redis-compat-version. Servers newer than 7.0 get 7.4, because most replies that differ
+  // between 7.0 and 7.4 changed in 7.2. This includes Valkey, which reports version 7.2.
   void advise_version() {
     const std::string& version = info_["redis_version"];
     const bool is_older =
@@ -164,7 +165,8 @@ class TakeoverCheck {
     found_.obstacles.push_back("users: " + faults.substr(0, faults.rfind(" WARNING: ACL errors")));
   }
 
-  // A Skein primary that shuts down logs in to a Redis replica as `masteruser` and sends CLUSTER FAILOVER.
+  // Adds a note if `masteruser` may not run CLUSTER FAILOVER. A Skein primary that shuts down logs in to a
+  // Redis replica as that user and sends this command.
   void check_handover_user(const std::vector<User>& users) {
     if (!config_->cluster_enabled) return;
     const std::string_view name = config_->masteruser.empty() ? kDefaultUserName : config_->masteruser;
@@ -178,7 +180,8 @@ class TakeoverCheck {
         shown_word(name)));
   }
 
-  // Redis 6.2 has no functions, so its error for FUNCTION LIST does not count as a skipped check.
+  // Checks that the server's function libraries work in Skein. Redis 6.2 has no functions, so its error for
+  // FUNCTION LIST does not count as a skipped check.
   void check_functions() {
     const auto libraries = ask_one({"FUNCTION", "LIST", "WITHCODE"},
                                    info_["redis_version"].starts_with("6.") ? "" : "functions");

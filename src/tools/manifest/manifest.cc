@@ -40,7 +40,8 @@ bool is_nested_too_deeply(std::string_view text) {
   return depth > kMaxManifestDepth;
 }
 
-// Collects the files. Refusing the first repeated slot also limits the work that a manifest can cause.
+// Collects a manifest's files, and rejects duplicate names and slots. Stopping at the first duplicate slot
+// also limits the number of slot ranges that a malformed manifest can make this class parse.
 class FileList {
  public:
   Result<void> add(ShardFile file, std::string_view ranges) {

@@ -23,12 +23,13 @@ inline constexpr std::size_t kMaxManifestBytes = std::size_t{4} << 20;
 inline constexpr int kMaxManifestDepth = 16;
 
 struct ShardFile {
-  std::string name{};  // It has no directory part.
+  std::string name{};  // The file name, without a directory.
   SlotBitmap slots{};  // Only the file's keys in these slots belong to the backup.
   // The remaining fields are known only for Skein's own backups.
   std::string node{};
-  std::optional<std::uint64_t> keys{};  // Those in `slots` that had not expired.
-  // The keys in other slots. The release that lacks this field did not verify which node sent the file.
+  std::optional<std::uint64_t> keys{};  // The number of unexpired keys in `slots` at the time of the backup.
+  // The number of keys outside `slots`. This field is missing in backups from the first release of --backup,
+  // which did not verify which node sent each file (see check_origins).
   std::optional<std::uint64_t> foreign_keys{};
   std::optional<std::uint64_t> bytes{};
   std::optional<std::uint64_t> crc32c{};
@@ -43,7 +44,7 @@ using Manifest = std::vector<ShardFile>;
 [[nodiscard]] std::string encode_manifest(const Manifest& manifest, UnixMillis created);
 
 // These parse manifest.json and nodes.json. The result has at least one file, each file has slots, and no
-// name or slot occurs twice. Slots may be missing.
+// name or slot occurs twice. The files need not cover all slots.
 [[nodiscard]] Result<Manifest> parse_manifest(std::string_view text);
 [[nodiscard]] Result<Manifest> parse_redis_manifest(std::string_view text);
 
