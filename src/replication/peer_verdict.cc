@@ -17,8 +17,8 @@ struct VersionMarker {
   std::optional<RdbAudience> audience;
 };
 constexpr std::array kVersionMarkers{
-    // Only Valkey and Skein know DELIFEQ. As replicas they identify themselves, so another server has
-    // answered.
+    // Only Valkey and Skein know DELIFEQ. Their replicas identify themselves and are never probed, so the
+    // probe has reached a server other than the replica.
     VersionMarker{"DELIFEQ", std::nullopt},
     VersionMarker{"XNACK", audience_of(RdbFormat::kRedis88)},
     VersionMarker{"HSETEX", RdbAudience{PeerAge::kCurrent}},

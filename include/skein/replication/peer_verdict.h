@@ -17,8 +17,9 @@ namespace skein {
 // and no password is needed, because Redis reports an unknown command or wrong arity before it checks
 // authentication.
 [[nodiscard]] std::string encode_version_probe();
-// Derives the version from `answer`, which is everything the probed server sent. Returns nullopt unless it
-// looks like Redis 6.2 or later; in that case another server answered, or the version is unsupported.
+// Derives the version from `answer`, which is everything the probed server sent. Returns nullopt if the
+// answer is not from Redis 6.2 or later, which means that the probe reached a different server or an
+// unsupported version.
 [[nodiscard]] std::optional<RdbAudience> parse_version_probe(std::string_view answer);
 
 [[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);

@@ -164,7 +164,7 @@ GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, c
   ++signed_received_;
   seal = {};
   // If unsigned packets are accepted, rejecting a bad signature gains nothing: an attacker would simply omit
-  // it.
+  // the signature.
   if (!is_valid) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnverified;
   is_proven_ = true;
   peer_secrets_ = info;

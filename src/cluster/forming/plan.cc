@@ -65,8 +65,9 @@ class Colocation {
   std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
 };
 
-// A short run of empty slots between two slots of one dump was almost certainly part of the same range.
-// Giving it to another shard would split the slot map into thousands of ranges.
+// Gives each short run of empty slots to the shard that has keys on both sides of the run. Such a run was
+// almost certainly part of one range in the cluster that wrote the RDB file, and giving it to another shard
+// would split the slot map into thousands of ranges.
 void close_small_gaps(Plan& plan) {
   constexpr std::size_t kLongestGap = 64;
   SlotBitmap used;
@@ -85,13 +86,13 @@ void close_small_gaps(Plan& plan) {
   });
 }
 
-// Adds the unused slots to the shards' `slots`, so that the shards are as even and compact as possible. Dumps
-// from a cluster with equal ranges get those ranges back.
+// Adds the unused slots to the shards' `slots`, so that the shards are as even and compact as possible. If
+// the nodes loaded the RDB files of a cluster with equal slot ranges, this reproduces those ranges.
 void assign_unused_slots(Plan& plan) {
   close_small_gaps(plan);
   SlotBitmap used;
   std::vector<std::size_t> extra(plan.shards);
-  std::vector<std::ptrdiff_t> surplus;  // Relative to an equal range.
+  std::vector<std::ptrdiff_t> surplus;  // How many slots each shard has beyond an equal share.
   for (std::size_t shard = 0; shard < plan.shards; ++shard) {
     used = used | plan.slots[shard];
     extra[shard] = plan.slots[shard].empty() ? 1 : 0;
@@ -200,8 +201,8 @@ NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas)
   if (self.is_replica() && shards[self.primary].replicas <= replicas) return kNoNode;
 
   // Nodes that join simultaneously cannot see each other's choice. To spread out, each prefers the next host
-  // after its own, and uses its own port number to pick a primary there. With identical hosts, no two pick
-  // the same.
+  // after its own, and uses its own port number to pick a primary there. If all hosts use the same ports, no
+  // two nodes pick the same primary.
   using Rank = std::tuple<std::size_t, bool, bool, std::string>;
   std::map<Rank, std::map<std::uint16_t, NodeIndex>> in_need;
   for (const auto& [index, shard] : shards) {

@@ -169,8 +169,9 @@ bool has_shared_name(std::span<const SeedView> survey, const LocalNode& us) {
   return may_grow && (us.wish.shards > seeds.size() || (is_only_seed && !us.is_manual));
 }
 
-// Nodes may see different parts of a growing DNS answer. Quorums are therefore counted against the configured
-// size, so that any two of them overlap.
+// If a seed name stands for several nodes, checks that DNS lists enough of them. Nodes may see different
+// parts of a growing DNS answer, so the quorum is counted against the configured cluster size. Any two
+// quorums then overlap.
 std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const LocalNode& us,
                                         std::size_t present) {
   if (!has_shared_name(survey, us)) return std::nullopt;
@@ -248,7 +249,8 @@ std::map<NodeId, SlotBitmap> find_key_slots(std::span<const SeedView> survey) {
   return found;
 }
 
-// As for failback, zones replace addresses only if every node has one and they are not all the same.
+// Returns the availability zone of each seed that answers. If a seed has no zone or all zones are the same,
+// returns an empty map, so that the nodes are grouped by address instead.
 HostsById find_zones(std::span<const SeedView> survey) {
   HostsById zones;
   bool differ = false;
@@ -261,8 +263,8 @@ HostsById find_zones(std::span<const SeedView> survey) {
   return differ ? zones : HostsById{};
 }
 
-// Nodes that have loaded dumps keep their slots, so the dumps must not overlap or leave a shard without
-// slots.
+// Checks the seeds that loaded keys at startup. Each keeps the slots of its keys, so no two may have keys in
+// the same slot, and at least one slot must remain for each other shard.
 std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const ClusterSpec& spec) {
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
   SlotBitmap used;

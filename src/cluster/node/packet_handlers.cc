@@ -8,8 +8,9 @@ namespace skein::member {
 
 namespace {
 
-// A PONG may be a broadcast, which carries no placement. A PING without one is from a program that does not
-// fail back, or from a Skein node that has just started.
+// Records the sender's availability zone and failback mode. A PING without them turns the sender's failback
+// off, because the sender does not support failback or has just started. A PONG without them does not,
+// because broadcast PONGs always omit these fields.
 void learn_placement(NodeHealth& sender, const Packet& heartbeat) {
   if (heartbeat.placement) {
     sender.failback = heartbeat.placement->failback;
@@ -50,7 +51,8 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
-    // Skein's broadcasts carry neither a shard ID nor an identity.
+    // Update the sender's shard ID and identity, unless the packet is a Skein broadcast, which carries
+    // neither.
     if (!arrival.packet.marked || !arrival.packet.shard.is_none()) {
       health(arrival.sender).shard = arrival.packet.shard;
       rows.set_identity(arrival.sender, arrival.packet.identity);
@@ -125,7 +127,8 @@ bool Member::on_outbound_reply(Arrival& arrival) {
   const Node& node = topology_.node(arrival.link_node);
   if (node.in_handshake()) return discovery.finish_handshake(arrival);
   if (node.id == arrival.packet.sender) return true;
-  // If the node is known only from gossip and a different node answers at its address, remove it.
+  // If the node is known only from gossip and a different node answers at its address, remove the gossiped
+  // node.
   if (health(arrival.link_node).hearsay) {
     removal.remove_node(arrival.link_node);
     return false;

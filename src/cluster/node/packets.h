@@ -35,7 +35,8 @@ class Packets final : public Part {
     kVerifiedHeartbeat,  // The heartbeat is from a known node that has completed its handshake.
     kAfterPacket         // Every packet ends here, even if a handler has stopped an earlier stage.
   };
-  // A MessageType selects packets from verified nodes that are not heartbeats.
+  // Selects when a handler runs: at a Stage, or for each packet of a MessageType that a verified node sends.
+  // Heartbeats trigger only stages.
   using Trigger = std::variant<Stage, MessageType>;
 
   Packets(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}

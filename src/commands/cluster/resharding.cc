@@ -66,7 +66,8 @@ void reply_after_advancing(Call& call, const Result<void>& result) {
   result ? call.reply.ok() : call.reply.error(result.error().message());
 }
 
-// CLUSTER MIGRATESLOTS CHECK <target> <slots> is internal, and is sent for a dry run.
+// CLUSTER MIGRATESLOTS CHECK <target> <slots> is an internal command. A dry run of CLUSTER REBALANCE or DRAIN
+// uses it to check whether this node could migrate the slots.
 void check_step(Call& call) {
   if (call.size() != 5) return call.reply.error(errors::kSyntax);
   const auto target = NodeId::parse(call.arg(3));

@@ -6,14 +6,15 @@ namespace skein {
 
 bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_script) {
   const bool ends_term = next.term != state_.term;
-  // A script that is running has not propagated its writes yet. The old term stays in force until it has, so
-  // that its client is disconnected too.
+  // Postpone a change of term (a failover) while a script is running. The script has not propagated its
+  // writes yet, so drop_all() would miss its client, which must be disconnected too.
   if (ends_term && state_.is_on && in_script) return false;
   if (ends_term && state_.is_on) drop_all();
 
   const CommitState before = std::exchange(state_, next);
   if (next.is_on != before.is_on || next.lacks_replicas != before.lacks_replicas) on_mode_changed();
-  // The offsets can start over when this primary restores its data from a replica.
+  // Forget the tracked key changes while this primary restores its data from a replica, because replication
+  // offsets can then start over.
   if (next.is_on && is_replicating) keys_.clear();
   next.is_on ? keys_.commit(next.offset.value_or(kNothingCommitted)) : release(kAllOffsets);
   return ends_term || next.offset.has_value() != before.offset.has_value();
@@ -22,7 +23,7 @@ bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_
 void CommitMachine::settle(const ClusterNode& node, MonoTime now, bool allows_reads_when_down,
                            bool in_script) {
   if (!state_.is_on) return;
-  // A running script keeps the routing that it started with.
+  // Do not change which commands are refused in the middle of a script.
   if (!in_script) {
     refuses_keys_ = node.state() != ClusterState::kOk && !allows_reads_when_down;
     has_no_data_ = node.is_holding_back() && !state_.offset;

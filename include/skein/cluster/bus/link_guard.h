@@ -1,11 +1,12 @@
 // Authenticates the packets of one cluster bus link with the cluster secret. Does no I/O.
 //
 // Each side sends one challenge with a nonce. The other side then signs every packet with an HMAC over both
-// nonces, its role, the packet's sequence number and its bytes. Packets therefore cannot be forged, replayed,
-// omitted or reordered, and no clock is needed. docs/internals/encryption.md describes the format.
+// nonces, which side opened the link, the packet's sequence number and its bytes. Packets therefore cannot be
+// forged, replayed, omitted or reordered, and no clock is needed. docs/internals/encryption.md describes the
+// format.
 //
-// A peer is challenged only if it has shown that it supports challenges, or would be rejected anyway. Traffic
-// to other peers is unchanged.
+// A peer is challenged only if it has shown that it supports challenges, or if its unsigned packets would be
+// rejected anyway. Traffic to other peers is unchanged.
 #pragma once
 
 #include <array>
@@ -124,7 +125,8 @@ class LinkGuard {
   Nonce own_nonce_;
   std::optional<Nonce> peers_nonce_;
   Challenge challenge_ = Challenge::kNone;
-  bool is_dropping_ = false;  // Unsigned packets are discarded, as our challenge announces.
+  // Whether this node discards unsigned packets. Its challenge tells the peer to resend them.
+  bool is_dropping_ = false;
   bool is_proven_ = false;
   std::optional<bool> peer_is_skein_;
   bool has_offered_ = false;

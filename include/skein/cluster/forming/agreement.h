@@ -1,10 +1,10 @@
-// Runs Paxos (base/paxos.h) over surveys of the seeds, so that empty nodes agree on one cluster layout
-// despite crashes and competing planners.
+// Lets empty nodes agree on one cluster layout (a plan), despite crashes and competing proposals. It runs
+// Paxos (base/paxos.h), and reads the votes from the seed nodes' latest replies (the survey).
 //
 // A planner (proposer) first asks the seeds to promise to reject older ballots, then asks them to accept a
 // plan. Once a majority has accepted a plan, every later ballot proposes that plan (see plan_for in
-// survey.h). An unreachable planner and one started by an operator therefore cannot create two clusters. A
-// node must save a changed FormingState before it sends it.
+// survey.h). So if an operator starts a second planner while the first is unreachable, the two cannot create
+// different clusters. A node must save a changed FormingState before it sends it.
 #pragma once
 
 #include <span>
@@ -23,7 +23,7 @@ class Planner {
     kWait,
     kAsk,        // question() has changed. This node must apply it locally before sending it.
     kPreempted,  // Another planner has a higher ballot, so this attempt has ended.
-    kAgreed      // The seeds have accepted the plan in question().
+    kAgreed      // The seeds have accepted the cluster layout in question().
   };
 
   // Starts or advances a Paxos round. Requires that check_survey returned kPlan. Each phase needs the

@@ -33,7 +33,8 @@ struct PlanNode {
   friend bool operator==(const PlanNode&, const PlanNode&) = default;
 };
 
-// Names the host or availability zone of the nodes for which the address does not identify it.
+// Maps a node to the name of its host or availability zone. For a node that is not listed, its address serves
+// as the host name.
 using HostsById = std::map<NodeId, std::string>;
 
 struct Plan {
@@ -60,7 +61,8 @@ struct Plan {
                                const HostsById& hosts = {});
 
 // Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
-// every primary has `replicas` live replicas. A replica moves only if its current primary has more than that.
+// every primary has `replicas` live replicas. A replica moves only if its current primary has more than
+// `replicas`.
 [[nodiscard]] NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas);
 
 }  // namespace skein::forming

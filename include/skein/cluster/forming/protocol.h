@@ -19,14 +19,16 @@ using Vote = paxos::Vote<NodeId, Plan>;
 
 enum class Stage : std::uint8_t {
   kNone,
-  kPlanned,  // The seeds have agreed on a plan, and this node is applying it.
+  kPlanned,  // The seeds have agreed on a cluster layout, and this node is applying it.
   kJoining,  // This node is joining an existing cluster whose nodes do not know it yet.
   kSpare     // This node has no slots and will replicate a primary that needs a replica.
 };
 
 struct FormingState {
   Stage stage = Stage::kNone;
-  Vote vote;  // In stage kPlanned, it has no ballots and its value is the agreed plan.
+  // This node's Paxos state. In stage kPlanned, the ballots are empty and the value is the agreed cluster
+  // layout.
+  Vote vote;
   friend bool operator==(const FormingState&, const FormingState&) = default;
 
   [[nodiscard]] const Plan& plan() const { return vote.value; }
@@ -36,7 +38,8 @@ struct Question {
   NodeId asker;
   Ballot ballot;  // Empty if the sender only asks for status.
   Plan plan;      // Empty in a Paxos prepare request, set in an accept request.
-  // The sender is applying an agreed plan, so the receiver should query its seeds now.
+  // The sender is applying an agreed cluster layout, so the receiver should query its seeds now to learn that
+  // layout.
   bool has_agreed_plan = false;
   bool from_member = false;  // The sender is in a cluster and queries its seeds to find unreachable nodes.
   // The sender is a primary that is shutting down with the only copy of its data.
@@ -64,7 +67,8 @@ struct Answer {
   // The IP addresses of the sender's machine, sent while it is in no cluster. They keep the receiver from
   // mistaking the machine's other addresses for unresponsive nodes.
   std::vector<std::string> machine_ips{};
-  // The slots of the keys that a new node has loaded at startup. A plan must leave them with that node.
+  // The slots of the keys that a new node has loaded at startup. The new cluster's layout must assign these
+  // slots to that node.
   SlotBitmap key_slots{};
   std::uint64_t zone = 0;  // A nonzero hash of the sender's availability-zone, if it has one.
   friend bool operator==(const Answer&, const Answer&) = default;

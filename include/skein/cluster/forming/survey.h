@@ -27,14 +27,15 @@ struct SeedView {
   std::string lookup_error{};      // Set instead of `ip` if the DNS lookup has not succeeded.
 };
 
-// How many seeds must answer before a plan is made.
+// How many seeds must answer before a cluster layout is proposed.
 enum class Quorum : std::uint8_t { kAll, kMajority };
 
 struct LocalNode {
   const NodeId& id;
   const ClusterSpec& wish;
   Quorum quorum = Quorum::kAll;
-  // Set by CLUSTER BOOTSTRAP: this node plans even if another seed has a lower ID or different settings.
+  // Set by CLUSTER BOOTSTRAP: this node proposes a cluster layout even if another seed has a lower ID or
+  // different settings.
   bool is_manual = false;
   std::span<const std::string> own_names{};  // Host names known to refer only to this machine.
 };
@@ -67,15 +68,16 @@ struct SurveyFinding {
   std::size_t member = 0;  // For kJoin, the survey index of the seed to send MEET to.
 };
 
-// The fix for a node whose keys keep it out of a cluster.
+// The advice to the operator when a node cannot join or form a cluster because it already has keys.
 inline constexpr std::string_view kRestoreAdvice =
     "move the RDB files into one directory, restart these nodes without data, and load the files with "
     "skein-server --restore HOST:PORT DIRECTORY";
 
 [[nodiscard]] SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us);
 
-// Returns the plan to propose for the seeds that answer, after a kPlan verdict. If seeds have already
-// accepted plans, the one with the highest ballot is reused, because other nodes may be applying it.
+// Returns the cluster layout to propose for the seeds that answer. Requires that check_survey returned kPlan.
+// If seeds have already accepted layouts, the one with the highest Paxos ballot is reused, because other
+// nodes may be applying it.
 [[nodiscard]] Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish);
 
 }  // namespace skein::forming

@@ -8,11 +8,13 @@
 
 namespace skein {
 
-// A host is an availability zone if every live member has one and they are not all the same. Otherwise it is
-// an address, so that one machine does not count as two hosts while zones are being configured.
+// Nodes are grouped by availability zone if every live node has a zone and there are at least two zones.
+// Otherwise all nodes are grouped by IP address, so that one machine does not count as two hosts while zones
+// are being configured.
 class HostNames {
  public:
-  // Both tables must outlive this object and the names that it returns, unchanged.
+  // `topology` and `health` must stay alive and unchanged while this object, or a name that it has returned,
+  // is in use.
   HostNames(const Topology& topology, const HealthTable& health);
 
   [[nodiscard]] std::string_view of(NodeIndex index) const;

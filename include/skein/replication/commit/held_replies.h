@@ -30,13 +30,13 @@ inline constexpr ReplOffset kPendingOffset{INT64_MAX};
 // Committing this offset releases every hold, including those with a pending offset.
 inline constexpr ReplOffset kAllOffsets = kPendingOffset;
 
-// Summarizes the holds of one client, so that the request path can test them without a lookup.
+// Records what one client's replies are waiting for, so that the request path need not search the queues.
 class HoldState {
  public:
   // Returns true if the client's output must not be sent now.
   [[nodiscard]] bool is_held() const { return bits_ != 0; }
-  // Returns true if the client must not execute further commands. Such a hold protects a guarantee, so the
-  // output must be discarded if the wait is abandoned.
+  // Returns true if the client must not execute further commands. If such a wait is abandoned, the client's
+  // output must be discarded, because it could acknowledge a write that is later lost.
   [[nodiscard]] bool is_blocked() const {
     return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet))) != 0;
   }
@@ -93,11 +93,13 @@ class HeldReplies {
     if (!has_lease()) hold(Commit::kLease, client, {}, {});
   }
 
-  // Ends the holds up to offset `committed` and returns them, oldest first. Their clients need a lease check.
+  // Ends the holds up to offset `committed` and returns them, oldest first. The caller must pass each of
+  // their clients to `check_lease` before sending its replies.
   [[nodiscard]] Holds release(Commit commit, ReplOffset committed) {
     return take(commit, [&](const Hold& one) { return one.offset <= committed; });
   }
-  // Like `release`, but ends the holds that started at or before `since`. A pending hold does not time out.
+  // Like `release`, but ends the holds that started at or before `since`. A hold that has no offset yet does
+  // not time out.
   [[nodiscard]] Holds expire(Commit commit, MonoTime since) {
     return take(commit, [&](const Hold& one) { return one.offset != kPendingOffset && one.since <= since; });
   }

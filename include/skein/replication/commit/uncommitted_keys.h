@@ -1,4 +1,5 @@
-// Tracks the keys that have uncommitted changes, so that a reply which shows one of them can be held.
+// Tracks the keys whose last change is not committed yet, for example because an in-sync replica has not
+// acknowledged it. A reply that reveals such a key can then be held until the commit.
 //
 // A fixed table maps each hash bucket to the replication offset of its last change. Any number of commits can
 // therefore be in progress, and a commit takes constant time. An unchanged key that shares a bucket with a
@@ -20,10 +21,11 @@ class UncommittedKeys {
   void clear();
   // Records a change to the key with this hash. The table must be enabled.
   void add(std::uint64_t hash) { mark(hash % kBuckets); }
-  // Declares that the stream up to `end` contains all changes so far. A key changes before its command is
-  // propagated, so no commit covers a change until this function has been called.
+  // Assigns the replication offset `end` to all changes recorded since the last call. A key changes before
+  // its command is propagated, so `add` cannot know the offset. A change stays uncommitted at least until it
+  // has an offset.
   void assign_offset(ReplOffset end);
-  // With a negative offset, every key counts as uncommitted.
+  // Treats all changes up to `offset` as committed. With a negative offset, every key counts as uncommitted.
   void commit(ReplOffset offset) { committed_ = offset; }
 
   [[nodiscard]] bool empty() const { return pending_.empty() && latest_ <= committed_; }

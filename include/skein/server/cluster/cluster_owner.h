@@ -21,9 +21,11 @@ class ClusterOwner {
   // Called when this node must replicate a different primary or stop replicating; see replication_source().
   // The call is made in order with the cluster state machine's other effects.
   virtual void on_source_changed() = 0;
-  // Called after each input while synchronous replication is in use, before the router is updated.
+  // Called after each input to the cluster state machine while synchronous replication is in use, before the
+  // router is updated.
   virtual void on_sync_input() = 0;
-  // Called after each input, when its effects have been performed.
+  // Called after each input to the cluster state machine (a packet, tick or command), once the resulting
+  // effects have been performed.
   virtual void after_input() = 0;
 
   // Returns the replication offset and sync state to put in outgoing packets. Called for every tick and

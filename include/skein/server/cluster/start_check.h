@@ -1,4 +1,5 @@
-// The checks of ClusterRunner::start() that are safe to run beside a running node.
+// The startup checks of ClusterRunner::start() that change nothing, and so can be made while the node is
+// already running.
 #pragma once
 
 #include <skein/base/result.h>

@@ -72,8 +72,8 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
   uses_.mf_state.end_failover();
   if (primary != self().primary) {
     successor == Successor::kHeir ? data_age_.on_heir(primary_dead_for(now), now) : data_age_.on_lost();
-    // Cancel any election, because votes still in transit are for replacing the previous primary. With them
-    // this node would take the slots of its new primary, which is up and whose data it does not have.
+    // Cancel any election, because votes still in transit are for replacing the previous primary. With those
+    // votes this node would take the slots of its new primary, which is up and whose data it does not have.
     uses_.elections.end_election();
   }
   promoted_ = {};
@@ -105,9 +105,9 @@ nanoseconds Roles::primary_dead_for(MonoTime now) const {
   return now - health_.at(primary).failed_at;
 }
 
-// Returns the replica that recently took over this shard, or kNoNode. It does not claim slots that the shard
-// gave away just before the failover, so this node may lose its last slot to another shard. This node must
-// still replicate from the successor, not from that slot's new owner.
+// Returns the replica that recently took over this shard, or kNoNode. That successor does not claim slots
+// that the shard gave away just before the failover, so this node may lose its last slot to another shard.
+// This node must still replicate from the successor, not from that slot's new owner.
 NodeIndex Roles::find_successor() const {
   const bool is_one = !promoted_.index.is_none() && topology_.node(promoted_.index).is_primary() &&
                       topology_.node(promoted_.index).slot_count > 0;

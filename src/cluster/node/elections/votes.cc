@@ -20,8 +20,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   tell_of_missing_slots(arrival);
   report_tied_owners(ask, primary, arrival.now.mono);
-  // During a manual failover, the replica may already have won without this node knowing, and be casting this
-  // shard's vote itself.
+  // This primary may have been replaced if its lease has expired or a manual failover is running. Its replica
+  // may then have won unnoticed, and be casting this shard's vote itself.
   const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.mf_state.is_yielding();
   const insync::Record* record =
       primary.is_none() ? nullptr : uses_.records.record_of(topology_.node(primary).id);
@@ -38,7 +38,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
   tell_vote(verdict, ask, facts, arrival.now);
   if (!is_grant(verdict)) return;
   if (verdict == VoteVerdict::kGrant) uses_.epochs.give_vote(primary, arrival.sender, arrival.now.mono);
-  // A forced vote is not tracked as open, because the operator or the primary itself asked for that failover.
+  // Remember the vote until the election's result is known. A forced vote is exempt, because the operator or
+  // the primary itself asked for that failover.
   if (!ask.forced && uses_.open_votes.open({primary, arrival.sender}, arrival.now.mono)) save_first();
   // The vote is dropped if it cannot be sent within the node timeout, because the candidate has given up by
   // then.
@@ -62,7 +63,9 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
     uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
 }
 
-// A voter that missed the election does not know who won, but a primary still recognizes its own replica.
+// Sends the candidate an UPDATE about each other primary that owns some of the requested slots in the same
+// config epoch. The UPDATE says whether this node knows that the owner was elected. It is sent even if the
+// winner is unknown here, because a primary can still recognize its own former replica.
 void Votes::report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTime now) {
   if (!settings_.mark_packets || !health(ask.candidate).marks_packets) return;
   const NodeIndex winner = find_tie_winner(ask, primary, voter_, topology_);

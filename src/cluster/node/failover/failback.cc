@@ -18,8 +18,9 @@ namespace skein::member {
 namespace {
 
 constexpr std::uint64_t kTicksPerFailbackCheck = 5;
-// How long the cluster must have been stable. The longer time keeps roles off a host that is flapping; a node
-// that was restarted on purpose waits only until the others have heard that it is ready.
+// How long the cluster must have been stable before a failback. After a planned restart, the delay only lets
+// the other nodes hear that this one is ready. Otherwise it is longer, to keep primaries off a host that
+// keeps failing.
 constexpr milliseconds kStableAfterRestart{2000};
 constexpr milliseconds kStableAfterFailure{60'000};
 // A replica that lags for this long postpones its failback, so that other replicas can go first.
@@ -31,7 +32,8 @@ void Failback::apply_zone() {
   health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
 }
 
-// Redis does not tell a returning node that it was marked FAIL, so a handover to Redis is final.
+// Only a handover to a Skein node is recorded for a later failback. Redis would not tell this node on its
+// return whether it had been marked FAIL, which must cancel the failback.
 void Failback::remember_handover(MonoTime now) {
   const NodeId& successor = uses_.mf_state.successor();
   if (successor.is_none()) return;
@@ -63,8 +65,9 @@ void Failback::review_handover(Now now) {
     followed_at_ = now.mono;
     return;
   }
-  // This node follows another primary now. If the successor still has slots, this node has changed shards.
-  // If it became a replica without going down, an operator has moved the role.
+  // This node no longer replicates from the node that it handed over to. Cancel the failback if that node
+  // still has slots (this node has changed shards), or became a replica without going down (an operator moved
+  // the role). If that node went down, fail back from the new primary instead.
   const Node& node = topology_.node(successor);
   const bool went_down = !links(successor).can_send() || links(successor).out_lost > followed_at_;
   if (node.is_voter() || (node.is_replica() && !went_down)) return forget_handover();
@@ -85,7 +88,8 @@ bool Failback::is_in_sync() const {
          !data_.lacks_writes;
 }
 
-// A node that has long been FAIL and owns no slots does not count, or it would prevent failback for good.
+// Returns whether the topology is unchanged since the last call, all primaries are reachable and no slot is
+// being moved. Failed nodes without slots are ignored, because they could prevent failback forever.
 bool Failback::is_cluster_stable() {
   bool is_stable = std::exchange(stable_revision_, topology_.revision()) == topology_.revision() &&
                    shared_.state == ClusterState::kOk && topology_.census().suspected == 0 &&
@@ -146,7 +150,8 @@ Failback::State Failback::advance(Now now) {
   const NodeIndex primary = self().primary;
   if (now.mono < due || health(primary).ping_pending() || data_.offset < health(primary).offset) {
     if (now.mono > due + kLongestCatchUp) return back_off("this replica lags behind its primary", now);
-    // The primary's PONG carries the offset that this replica must have reached at the next check.
+    // Ping the primary, because its PONG carries the offset that this replica must have reached at the next
+    // check.
     if (links(primary).can_send() && !health(primary).ping_pending()) uses_.heartbeats.ping(primary, now);
     return State::kWaiting;
   }

@@ -36,7 +36,8 @@ class Failback final : public Part {
   // Applies `availability-zone`. Called at startup and when the settings change.
   void apply_zone();
 
-  // The node that holds the role which this one gave up at its shutdown, or none. nodes.conf keeps it.
+  // Returns the node that holds the primary role which this node gave up when it shut down, or an empty ID.
+  // The value is saved in nodes.conf.
   [[nodiscard]] const NodeId& handed_over_to() const { return handed_over_to_; }
   void restore(const NodeId& handed_over_to) { handed_over_to_ = handed_over_to; }
   // The value of `cluster_failback_state` in INFO.

@@ -80,7 +80,8 @@ void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_da
       if (keys_.keys_in(Slot{i}) > 0) drop_unless_ours(Slot{i});
     }
   } else {
-    // Only a Skein primary would have told this node that it is importing one of the departed slots again.
+    // Also delete the keys of slots that have left this shard, but only if the old primary ran Skein. Another
+    // server could have been importing such a slot again without telling this replica.
     const NodeIndex former = topology_.find(shared_.replaced->id);
     const SlotBitmap departed = health(former).marks_packets ? uses_.owners.departed_slots() : SlotBitmap{};
     (streamed.spare() | departed).for_each([&](Slot slot) {

@@ -6,7 +6,7 @@
 
 namespace skein::member {
 
-// Only Skein nodes, which are recognized by their marked packets, understand a role check.
+// The questions go only to Skein nodes (`marks_packets`), because other servers do not understand them.
 bool RoleChecker::check_role(Now now) {
   if (!settings_.mark_packets || uses_.guard_state.is_silent() || uses_.mf_state.is_yielding()) {
     stop();

@@ -26,8 +26,8 @@ bool StateTracker::is_rejoining(MonoTime now) const {
          shared_.unchallenged_at < shared_.minority_at;
 }
 
-// A new node is excluded: it cannot have been replaced, and it needs the full startup delay to open its
-// links.
+// Always false for a node on its first start: such a node cannot have been replaced, and it needs the full
+// startup delay to open its links.
 bool StateTracker::is_unconfirmed(MonoTime now) const {
   const Census& all = topology_.census();
   const bool is_new = shared_.restarted == MonoTime{} && !shared_.has_served;
@@ -48,8 +48,9 @@ void StateTracker::refresh_state(MonoTime now) {
 ClusterState StateTracker::compute_state(MonoTime now) {
   if (uses_.guard_state.is_active() || uses_.guard.is_comparing(now) || uses_.in_sync.refuses_clients(now))
     return ClusterState::kFail;
-  // A new node that has just learned through its seeds who owns every slot has no stale view to wait out.
-  // Nodes that are joined by hand keep the delay, because scripts written for Redis rely on it.
+  // Skip the startup delay on a new node that has no slots and has just learned every slot's owner through
+  // its seeds, because its view cannot be stale. Nodes that are joined by hand keep the delay, because
+  // scripts written for Redis rely on it.
   const bool only_redirects = !settings_.wish.seeds.empty() && shared_.restarted == MonoTime{} &&
                               self().slot_count == 0 && topology_.assigned_slots() == kSlotCount;
   if (self().is_primary() && !only_redirects && shared_.state == ClusterState::kFail && is_starting(now))

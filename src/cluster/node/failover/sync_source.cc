@@ -11,8 +11,9 @@
 
 namespace skein::member {
 
-// A new term ends the link (rule 9), but only once its primary owns the slots. Until then the old link is
-// harmless, because this replica has acknowledged nothing in the new term.
+// Returns the token for the replication link to `source`. A failover changes the token, which makes this
+// replica reconnect (rule 9). The old token is kept until the new primary owns the slots. That is safe,
+// because this replica has acknowledged nothing to the new primary yet.
 SyncToken SyncSource::token_for(const NodeId& source) const {
   const insync::Record* record = uses_.records.record();
   if (record == nullptr) return {};

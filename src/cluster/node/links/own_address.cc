@@ -79,7 +79,7 @@ void OwnAddress::learn_own_ip(const Arrival& arrival) {
     if (meets || arrival.sender_is_settled) set_own_ip(ip);
     return;
   }
-  // A node on several networks keeps its current address as long as some peer is connected to it there.
+  // A node on several networks keeps its current address as long as some peer is connected to that address.
   if (!arrival.sender_is_settled || (is_loopback(ip) && !is_loopback(own))) return;
   bool is_reached = false;
   each_other([&](NodeIndex index) {

@@ -102,15 +102,16 @@ bool FailureDetector::is_overdue(MonoTime ping_sent, MonoTime now) const {
          now - ping_sent > std::min(settings_.node_timeout / 4, kLongestAnswerTime);
 }
 
-// A firewall can block the connections that this node opens and let those of the member through. The member
-// then keeps hearing this node and never calls it failed, while this node would lose its write lease for
-// good. So an overdue ping is repeated on the member's link, and if only that one is answered, this node
-// sends on that link until its own works again (on_pong).
+// Repeats an overdue ping on the link that the peer opened. If only that ping is answered, this node sends on
+// the inbound link until its outbound link works again (see on_pong). This handles a firewall that blocks
+// only this node's outgoing connections: the peer would keep hearing this node and never mark it as failed,
+// while this node would lose its write lease permanently.
 void FailureDetector::probe_inbound_link(NodeIndex index, Now now) {
   NodeLinks& link = links(index);
   const NodeHealth& heard = health(index);
   if (link.in.is_none() || heard.hearsay || !is_overdue(heard.ping_sent, now.mono)) return;
-  // A silent member gets one probe, so that none pile up for a stopped process.
+  // Repeat the probe only if the peer has sent something since the last one, so that pings do not pile up for
+  // a stopped process.
   const bool repeats = heard.data_received > link.in_probed && is_overdue(link.in_probed, now.mono);
   if (link.in_probed >= heard.ping_sent && !repeats) return;
   link.in_probed = now.mono;

@@ -43,7 +43,8 @@ class Forgetting final : public Part {
   [[nodiscard]] bool accepts_bus_forget(NodeIndex index, MonoTime now) const;
 
   const Uses uses_;
-  bool has_deferred_ = false;  // Saves a scan of all nodes after each input.
+  // Whether any CLUSTER FORGET is deferred. If not, finish_deferred skips its scan of all nodes.
+  bool has_deferred_ = false;
 };
 
 }  // namespace skein::member

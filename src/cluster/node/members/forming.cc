@@ -24,20 +24,21 @@ namespace {
 using forming::Stage;
 using forming::SurveyVerdict;
 
-// A node without cluster-seeds queries the nodes of a proposed plan only for this long after a peer last
-// mentioned a plan, because the proposal may come from an untrusted peer.
+// A node without cluster-seeds queries the nodes of a proposed cluster layout only for this long after a peer
+// last mentioned a layout, because the proposal may come from an untrusted peer.
 constexpr seconds kProposalTtl{30};
 // A reason for not forming is logged only after this delay, so that seeds starting together cause no warning.
 constexpr seconds kLogDelay{3};
 constexpr seconds kMeetEvery{1};
-// A node waits this long after startup before it plans a cluster. If all seeds have lost their files,
-// surviving nodes, which query them every two seconds (seeds.cc), can then stop them from forming a second
-// cluster.
+// A node waits this long after startup before it proposes a new cluster. If all seeds of an existing cluster
+// have lost their files, the delay lets the surviving nodes contact the seeds before those form a second
+// cluster. Survivors query the seeds every two seconds (seeds.cc).
 constexpr milliseconds kStartupDelay{2500};
 constexpr seconds kOldClusterTtl{10};
 // A joining node assumes that it knows the whole cluster once the node count has been stable for this long.
 constexpr seconds kDiscoveryDelay{1};
-// A spare waits one node timeout for the first answer of a replica, but at most this long for a connection.
+// Before an empty node chooses a primary, it waits up to one node timeout to hear from each existing replica.
+// This limit also applies if it cannot connect to that replica.
 constexpr milliseconds kReplicaConnectTimeout{5000};
 // A new replica may switch primaries for this long, which is enough to notice that another node has picked
 // the same primary or was assigned to it.
@@ -73,12 +74,14 @@ bool Forming::is_automatic() const {
   return !settings_.wish.seeds.empty() && !was_reset_ && voter_.current_epoch == Epoch{};
 }
 
-// At startup, a node claims the slots of the keys that it has loaded.
+// Returns whether this node has never been in a cluster, and owns slots only because it claimed them for the
+// keys that it loaded at startup.
 bool Forming::has_only_dump() const {
   return is_automatic() && topology_.node_count() == 1 && self().slot_count > 0 && keys_.total_keys() > 0;
 }
 
-// A plan that was accepted before this node got its present keys could make it delete them.
+// Returns whether the cluster layout leaves this node all its current slots. A layout that was accepted
+// before this node loaded its keys may not, and applying that layout would delete keys.
 bool Forming::keeps_own_keys(const forming::Plan& plan) const {
   return plan.nodes.empty() || (topology_.slots_of(kSelf) - plan.slots_for(self().id)).empty();
 }
@@ -97,7 +100,8 @@ forming::Answer Forming::own_status() const {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
       answer.cluster = topology_.node(owner).id;
   }
-  // A new node that joined through a removed one would bring it back into the cluster by gossip.
+  // A node that was removed from its cluster reports no cluster. Otherwise a new node could join through it,
+  // and bring the removed node back by gossip.
   if (uses_.removal_check.is_removed()) answer.cluster = {};
   if (wish.seeds.empty()) return answer;
   answer.seeds = wish.seeds.size();
@@ -113,8 +117,8 @@ void Forming::save_state(forming::FormingState memory) {
   save_first();
 }
 
-// An incoming query never changes slots or epochs. This node trusts that a plan is agreed only when a seed
-// says so on a connection that this node opened.
+// An incoming query never changes slots or epochs. This node trusts that a cluster layout is agreed only when
+// a seed says so on a connection that this node opened.
 std::string Forming::answer_to(const Arrival& arrival) {
   if (arrival.packet.forming.empty()) return {};
   const auto question = forming::parse_question(arrival.packet.forming);
@@ -227,7 +231,8 @@ bool Forming::learn_plan(Now now) {
   for (const forming::SeedView& view : uses_.seeds.survey()) {
     if (!view.reply || !view.reply->answer || view.reply->answer->memory.stage != Stage::kPlanned) continue;
     const forming::Plan& plan = view.reply->answer->memory.plan();
-    // If its epoch has reached the plan's, this node has already applied the plan and was reset afterwards.
+    // Skip a cluster layout that omits this node or would delete its keys. Also skip one whose first epoch
+    // this node has reached, because the node has then already applied that layout and was reset afterwards.
     if (!plan.index_of(self().id) || voter_.current_epoch >= plan.first_epoch || !keeps_own_keys(plan))
       continue;
     adopt_plan(plan, now);
@@ -243,7 +248,7 @@ void Forming::plan(const forming::LocalNode& us, Now now) {
     case forming::Planner::Step::kAsk: {
       forming::FormingState memory = state_;
       // The ballot is saved before the request is sent, so that a restart cannot reuse it for a different
-      // plan.
+      // cluster layout.
       forming::apply_question(memory, planner_.question());
       save_state(std::move(memory));
       if (state_.vote.promised != planner_.question().ballot) planner_.stop();
@@ -261,8 +266,8 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   planner_.stop();
   if (!keeps_own_keys(plan)) return;
   const auto place = plan.index_of(self().id);
-  // If the plan does not include this node, the node only announces it, and joins once the others have
-  // applied it.
+  // Save the agreed layout even if this node is not part of it. The node then only announces the layout, and
+  // joins once the others have formed the cluster.
   save_state({.stage = Stage::kPlanned, .vote = {.value = plan}});
   if (place) uses_.epochs.assign_epoch(kSelf, {plan.first_epoch.value + *place});
   // Skip past all planned config epochs, so that no election reuses the epoch of a primary that starts late.
@@ -300,9 +305,9 @@ bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
   return is_known && !is_lacking;
 }
 
-// Returns whether the seed has applied the plan, so that it is safe to send it MEET. A node that is met too
-// early would never take its planned role, and a node that was reset may be in another cluster. A node
-// discards the plan only after it knows all primaries.
+// Returns whether the seed has applied the agreed cluster layout (the plan), so that it is safe to send it
+// MEET. A node that is met too early would never take its planned role, and a node that was reset may be in
+// another cluster. A node discards the plan only after it knows all primaries.
 bool Forming::has_adopted_plan(const forming::SeedReply& reply) const {
   if (!state_.plan().index_of(reply.id) || !reply.answer) return false;
   const forming::Answer& its = *reply.answer;
@@ -349,8 +354,8 @@ void Forming::apply_plan(Now now) {
     const NodeIndex primary = topology_.find(plan.nodes[plan.nodes[*place].shard].id);
     if (!primary.is_none() && topology_.node(primary).is_voter()) follow(primary, now.mono);
   }
-  // Every node keeps the plan until all primaries have joined, because a late primary learns its slots only
-  // from the plan.
+  // Keep the agreed cluster layout until all its primaries have joined, because a primary that starts late
+  // can learn its slots only from that layout.
   if (const std::string lacking = list_missing_primaries(); !lacking.empty()) {
     return note_obstacle(
         {{SurveyVerdict::kInProgress, "some planned primaries have not joined:" + lacking,
@@ -365,8 +370,8 @@ void Forming::apply_plan(Now now) {
            reply->current_epoch < plan.first_epoch;
   });
   if (!is_known || is_awaited) return;
-  // A planned replica also becomes a spare, free to change primaries, because another node may have filled
-  // its position if it started late.
+  // A replica enters the kSpare stage, in which it may still switch primaries. If it started late, its
+  // assigned primary may already have enough replicas.
   save_state({.stage = self().slot_count == 0 ? Stage::kSpare : Stage::kNone});
   may_choose_until_ = now.mono + kMayChooseAgain;
 }
@@ -399,7 +404,8 @@ bool Forming::knows_cluster() const {
   return shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
 }
 
-// Gossip does not name a replica's primary, so a shard seems to lack its replica until that replica answers.
+// Returns whether a recently discovered replica has yet to report which primary it follows. Gossip does not
+// carry that information, so until then its shard wrongly seems to need a replica.
 bool Forming::awaits_replica_answer(MonoTime now) const {
   bool awaits = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -412,7 +418,8 @@ bool Forming::awaits_replica_answer(MonoTime now) const {
 }
 
 bool Forming::on_replica_needed(const Arrival& arrival) {
-  // An empty primary that has replicas is being prepared as a new shard.
+  // Decline if this node has replicas of its own, because it is then being prepared as the primary of a new
+  // shard.
   const bool is_available = (state_.stage == Stage::kJoining || state_.stage == Stage::kSpare) &&
                             is_empty_primary() && topology_.replicas_of(kSelf).empty();
   if (!is_available) return false;

@@ -1,6 +1,6 @@
-// Forms or joins a cluster automatically. The node either agrees on a plan with its seeds and takes its role
-// in it, or joins the seeds' existing cluster and replicates a primary that needs a replica. The decision
-// logic is in cluster/forming, and seeds.h sends the queries.
+// Forms or joins a cluster automatically. The node either agrees with its seeds on a cluster layout (a plan)
+// and takes its assigned role, or joins the seeds' existing cluster and replicates a primary that needs a
+// replica. The decision logic is in cluster/forming, and seeds.h sends the queries.
 #pragma once
 
 #include <optional>
@@ -99,8 +99,8 @@ class Forming final : public Part {
 
   // Combines the arguments of CLUSTER BOOTSTRAP with the configured defaults.
   [[nodiscard]] Result<forming::ClusterSpec> spec_of(const BootstrapRequest& order) const;
-  // Returns true if the pending CLUSTER BOOTSTRAP should now plan or join. Completes dry runs and failed
-  // requests.
+  // Returns true if the pending CLUSTER BOOTSTRAP should now form or join a cluster. Completes dry runs and
+  // failed requests.
   bool check_request(const forming::SurveyFinding& finding, Now now);
   void complete(Result<std::string> outcome, MonoTime now);
 
@@ -109,7 +109,7 @@ class Forming final : public Part {
   forming::Planner planner_;
   std::optional<Request> request_;
   bool was_reset_ = false;
-  MonoTime plan_seen_{};  // When a peer last proposed or announced a plan.
+  MonoTime plan_seen_{};  // When a peer last proposed or announced a cluster layout.
   MonoTime retry_at_{};   // The end of the backoff after losing a ballot or looking for a primary.
   MonoTime met_{};        // When this node last sent MEET.
   // When a node of an existing cluster (`seeker_`) last queried this node to find unreachable peers.

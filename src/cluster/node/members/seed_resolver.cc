@@ -37,7 +37,7 @@ void SeedResolver::refresh(seconds interval, MonoTime now) {
 bool SeedResolver::on_resolved(ResolvedName result) {
   const auto found = lookups_.find(result.name);
   if (found == lookups_.end()) return false;
-  // An IPv6 address with a scope cannot be passed on to other nodes.
+  // Drop IPv6 addresses with a scope, because they cannot be passed on to other nodes.
   std::erase_if(result.ips, [](const std::string& ip) { return !is_ip_address(ip); });
   if (result.ips.size() > kMaxSeedAddresses) result.ips.resize(kMaxSeedAddresses);
   if (result.ips.empty() && result.error.empty()) result.error = "no usable address";
@@ -70,9 +70,9 @@ std::span<const std::string> SeedResolver::ips_of(const ServerAddress& seed) con
   return result ? std::span(result->ips) : std::span<const std::string>();
 }
 
-// Debian resolves a machine's own name to 127.0.1.1. Nodes of one machine that met at that address would pass
-// it on to other machines and to clients. Returns the address to use instead, or an empty string if all seeds
-// are on loopback or this node listens nowhere else.
+// Returns the address to use for a seed name that resolves to loopback, as a machine's own name does on
+// Debian (127.0.1.1). Nodes that met at a loopback address would advertise it to other machines and to
+// clients. Returns an empty string if all seeds are on loopback or this node listens nowhere else.
 std::string SeedResolver::choose_loopback_replacement() const {
   const auto is_on_loopback = [&](const ServerAddress& seed) {
     return std::ranges::all_of(ips_of(seed), forming::is_loopback_ip);

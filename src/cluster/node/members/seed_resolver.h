@@ -18,7 +18,8 @@ class SeedResolver final : public Part {
 
   // Replaces the seed list and discards all DNS results.
   void reset(std::vector<ServerAddress> seeds);
-  // Starts a lookup for each name whose last one has ended and began at least `interval` ago.
+  // Starts a DNS lookup for each seed name, unless the previous lookup is still running or began less than
+  // `interval` ago.
   void refresh(seconds interval, MonoTime now);
   // These two return true if `addresses` may have changed.
   bool on_resolved(ResolvedName result);

@@ -24,9 +24,11 @@ constexpr std::ptrdiff_t kMaxQueries = 16;
 // The timeout is long because a seed may have to fsync nodes.conf before it replies.
 constexpr seconds kQueryTimeout{10};
 // Links stay open between queries, because a TLS handshake per seed and second can use up the CPU of a busy
-// host. With more addresses than this, the links would crowd out a seed's other unknown peers.
+// host. With more seed addresses than this, links are closed after each query instead, because a seed accepts
+// only a limited number of links from unknown peers.
 constexpr std::size_t kMaxKeptLinks = 64;
-// If a query on a new link was slow, the next link is opened only after this multiple of its duration.
+// Connections to a seed are spaced by this multiple of the time that the last one took to connect and answer,
+// so that a slow seed gets fewer of them.
 constexpr int kReconnectBackoffFactor = 3;
 
 }  // namespace
@@ -154,7 +156,8 @@ void Seeds::end(Query& query, std::optional<forming::SeedReply> reply) {
   const bool is_same_node = identity(reply) == identity(query.view.reply);
   query.view.reply = std::move(reply);
   if (!is_same_node) return rebuild_survey();
-  // Rebuilding after every answer would copy each seed's plan, which is slow with hundreds of seeds.
+  // Update only this seed's entry. Rebuilding the whole list would copy the cluster layout in every seed's
+  // reply, which is slow with hundreds of seeds.
   for (forming::SeedView& view : survey_) {
     if (view.seed == query.view.seed && view.ip == query.view.ip) view.reply = query.view.reply;
   }
@@ -177,7 +180,8 @@ void Seeds::on_link_down(LinkId link) {
   Query* const seed = find_query(link);
   if (seed == nullptr) return;
   if (!seed->is_link_kept) return end(*seed, std::nullopt);
-  // A seed closes the link of an unknown peer after the node timeout, so this does not show that it is down.
+  // Keep the seed's last reply, and retry any pending query. A seed closes links from unknown peers after the
+  // node timeout, so a closed link does not mean that the seed is down.
   seed->is_due = seed->is_due || seed->is_pending;
   close_link(*seed);
 }

@@ -1,8 +1,8 @@
 // Queries every address of every seed over a bus link of its own, and stores the replies.
 //
-// A node that is in no cluster queries them for forming.h. A cluster member queries them only while some
-// nodes are unreachable, and uses the replies only to update the addresses of known nodes. This class never
-// sends MEET.
+// A node that is in no cluster queries the seeds in order to form or join one (forming.h). A cluster member
+// queries the seeds only while some nodes are unreachable, and uses the replies only to update the addresses
+// of known nodes. This class never sends MEET.
 #pragma once
 
 #include <vector>
@@ -50,7 +50,7 @@ class Seeds final : public Part {
     std::size_t seed = 0;  // The index of this address's seed in seeds().
     LinkId link{};
     MonoTime begun{};
-    MonoTime reconnect_at{};  // An unchanged question opens no new link before this time.
+    MonoTime reconnect_at{};  // No new link is opened before this time, unless `is_due` is set.
     bool is_due = true;       // If set, the query is sent without waiting for the retry interval.
     bool has_ended = false;
     bool is_pending = false;    // The query has begun and has no reply yet.

@@ -15,13 +15,15 @@ namespace skein::member {
 
 namespace {
 
-// The search ends this long after its start, after a spare last agreed, or after a missing replica has
-// appeared. A joining node waits up to three seconds for seeds that do not answer.
+// The search for a replica times out after this long. The timer restarts when an empty node agrees to
+// replicate or a missing replica appears. It must exceed the three seconds that a joining node waits for
+// unresponsive seeds.
 constexpr seconds kSpareSearchTimeout{5};
-// A joining node queries its seeds once a second.
+// How long to wait for a joining node after its last query. Such a node queries its seeds once a second.
 constexpr seconds kJoinerTimeout{2};
 constexpr seconds kSpareReplyTimeout{2};
-// A node that has just started answers clients before its first query has reached its seeds.
+// The search lasts at least this long, because a new node may already look ready to the operator before its
+// first query has reached its seeds.
 constexpr milliseconds kFirstQueryDelay{500};
 // Nodes that stop within this time of each other are assumed to have been stopped together.
 constexpr seconds kJointStopWindow{1};
@@ -64,16 +66,18 @@ std::vector<NodeIndex> SpareSearch::shard_peers() const {
 
 bool SpareSearch::expects_replacement(MonoTime now) const {
   const std::vector<NodeIndex> peers = shard_peers();
-  // A replica that is loading its files answers on the bus long before it can connect.
+  // A replica that is still loading its files does not count as started: it answers on the bus long before it
+  // can replicate.
   const auto has_started = [&](NodeIndex peer) {
     return is_reachable(peer, now) && health_.at(peer).offset != DataStatus::kUnknownOffset;
   };
   return !peers.empty() && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
 }
 
-// A node is not told why it is being stopped. A rolling update leaves the other shards mostly complete, so
-// the whole cluster is assumed to be stopping if one of them is gone or most are down to their last node.
-// Shards are counted instead of nodes, because nodes that were replaced long ago may still be listed.
+// Guesses whether the whole cluster is being stopped, rather than only this node. A rolling update leaves the
+// other shards mostly complete, so the whole cluster is assumed to be stopping if another shard is entirely
+// down or most are down to their last node. Shards are counted instead of nodes, because nodes that were
+// replaced long ago may still be listed.
 bool SpareSearch::is_cluster_stopping(MonoTime now) const {
   std::size_t shards = 0;
   std::size_t reduced = 0;
@@ -89,7 +93,8 @@ bool SpareSearch::is_cluster_stopping(MonoTime now) const {
     is_one_gone = is_one_gone || running == 0;
   });
   if (shards > 0) return is_one_gone || 2 * reduced > shards;
-  // In a cluster of one shard, only the timing tells the two cases apart.
+  // With no other shard to look at, assume that the cluster is stopping if another node of this shard went
+  // down at about the same time.
   const MonoTime begun = search_ ? search_->begun : now;
   return std::ranges::any_of(shard_peers(),
                              [&](NodeIndex peer) { return begun - links(peer).out_lost < kJointStopWindow; });
@@ -120,7 +125,8 @@ bool SpareSearch::expects_replica(MonoTime now) const {
 
 void SpareSearch::on_tick(Now now) {
   if (!search_) return;
-  // A host that has vanished looks reachable until a ping to it is overdue.
+  // Ping the shard's other nodes, because a host that has vanished looks reachable until a ping to it is
+  // overdue.
   for (const NodeIndex peer : shard_peers()) {
     if (links(peer).out_is_up && !health(peer).ping_pending()) uses_.heartbeats.ping(peer, now);
   }
@@ -158,7 +164,8 @@ void SpareSearch::on_heartbeat(const Arrival& arrival) {
   if (std::exchange(search_->has_agreed, true)) return;
   log(EventLevel::kNotice, fmt::format("The spare {} will replicate this node and then take over its slots",
                                        name_node(topology_.node(arrival.sender))));
-  // The spare needs the votes of the other primaries, which may not have heard of it yet.
+  // Introduce the future replica to the other primaries. It will need their votes, and they may not have
+  // heard of it yet.
   each_other([&](NodeIndex index) {
     if (topology_.node(index).is_voter() && links(index).out_is_up)
       uses_.heartbeats.send_gossip(MessageType::kPong, index, std::array{arrival.sender}, arrival.now);

@@ -1,8 +1,9 @@
 // Finds a replica for a primary that is shutting down with the only copy of its data.
 //
-// The primary asks the nodes without slots, one at a time, to replicate it. Only a spare agrees (forming.h).
-// The full sync and the handover that follow are the ordinary ones. If the shard has lost its replicas,
-// the search continues until a replacement starts, unless the whole cluster is being stopped.
+// The primary asks the nodes without slots, one at a time, to replicate it. Only a spare, which is an empty
+// node that joined through its seeds, agrees (forming.h). The full sync and the handover that follow are the
+// ordinary ones. If the shard has lost its replicas, the search continues until a replacement starts, unless
+// the whole cluster is being stopped.
 #pragma once
 
 #include <optional>
@@ -30,8 +31,9 @@ class SpareSearch final : public Part {
   // Handles heartbeats from both cluster members and unknown peers.
   void on_heartbeat(const Arrival& arrival);
 
-  // Whether a replica may connect soon: a node that is joining, one that may be a spare, a replica of this
-  // node that is reachable on the bus, or the replacement of one that is not. Also valid before `start`.
+  // Returns whether a replica may connect soon. That is so if a node is joining, an empty node may agree to
+  // replicate, an existing replica is reachable on the bus, or a stopped replica is expected to be replaced.
+  // May be called before `start`.
   [[nodiscard]] bool expects_replica(MonoTime now) const;
   // Whether a search is running and has to wait for a node to start.
   [[nodiscard]] bool awaits_replacement(MonoTime now) const { return search_ && expects_replacement(now); }

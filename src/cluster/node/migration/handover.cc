@@ -22,10 +22,11 @@ namespace skein::member {
 
 namespace {
 
-// The source waits this long after the grant before it asks, because its question aborts an import.
+// After granting the slots, the source waits this long before it asks the target for the outcome, because the
+// target aborts if the question arrives before the grant.
 constexpr seconds kOutcomeDelay{1};
-// The marks are replicated again this often while a replica reports other ones. A replica that restarts can
-// have the marks in its AOF's offset but not in its nodes.conf.
+// The primary resends the migration state at these intervals while a replica reports a different state. A
+// restarted replica may resume the replication stream after a state change that it never saved in nodes.conf.
 constexpr seconds kRepeatDuringJob{1};
 constexpr seconds kRepeatWhenIdle{10};
 
@@ -53,8 +54,10 @@ NodeIndex Handover::find_unconfirmed_replica() const {
   return found;
 }
 
-// Without synchronous replication, a replica that lags for a node timeout counts as failed once the handover
-// can no longer be undone. The slots would otherwise be unavailable for as long as it lags.
+// Returns whether the migration state would survive a failover, because this primary and every replica that
+// could be promoted have saved it. Without synchronous replication, a handover that can no longer be undone
+// waits at most one node timeout for the replicas. A lagging replica could otherwise keep the slots
+// unavailable indefinitely.
 bool Handover::passes_barrier(MonoTime now) const {
   const MarkStore& store = uses_.store;
   if (!may_write_ || !is_acting_primary(now)) return false;
@@ -107,7 +110,8 @@ void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now
       if (!has_link) end("the primary that ran the job has restarted or was replaced", now);
       return;
   }
-  // `access_` is recomputed whenever the slot map changes, so this comparison finds the slots that returned.
+  // Remove from `leftovers` the slots that this shard owns or imports again. `access_.to_delete` already
+  // excludes those slots.
   update_access(now);
   if (access_.to_delete == store.marks().leftovers) return;
   MigrationMarks marks = store.marks();
@@ -175,10 +179,11 @@ void Handover::continue_as_source(Now now) {
   const MarkStore& store = uses_.store;
   if (may_undo_) return;
   const bool has_released = store.marks().phase == MigrationPhase::kReleased;
-  // Rule 6: the keys stay until the target has taken the slots.
+  // Give up the slots and their keys only when the target reports that it has taken the slots (rule 6).
   if (!has_released && store.reports().phase == MigrationPhase::kTaken) return release(now);
   if (has_released) uses_.owners.move_slots(store.marks().slots, kSelf, store.other_primary());
-  // Rule 5: no timeout ends a grant.
+  // Wait until the target has ended the job, an operator has chosen the owner, or the target's shard is gone.
+  // There is no timeout, because both shards could then serve the slots (rule 5).
   const bool is_over =
       store.reports().phase == MigrationPhase::kNone || store.operators_choice() || is_other_shard_gone();
   if (!is_over) return;
@@ -204,14 +209,16 @@ void Handover::release(Now now) {
 void Handover::continue_as_target(Now now) {
   const MarkStore& store = uses_.store;
   const MarkStore::Reports& reports = store.reports();
-  // A restart may have lost keys. No client has used this copy, and the source still has its own.
+  // Abort if this node restarted before it claimed the slots, because it may have lost imported keys.
+  // Aborting is safe: no client has used this copy, and the source still has all keys.
   if (store.is_unclaimed() && !may_undo_) return end("this node restarted during the handover", now);
   if (may_undo_ && (!is_granted_ || (!is_durable_ && now.mono - changed_at_ > undo_limit())))
     return end(describe_wait(), now);
-  // Rule 3: the claim waits for the barrier.
+  // Do not claim the slots until this node and its replicas have saved the migration state (rule 3).
   if (!is_durable_) return;
 
-  // A successor may have aborted the job while this node was out of touch, so the source is asked first.
+  // Let the source's latest answer decide whether the slots are still granted. While this node was
+  // unreachable, a promoted replica may have aborted the migration.
   if (reports.fresh_phase)
     is_granted_ =
         reports.fresh_phase == MigrationPhase::kGranted || reports.fresh_phase == MigrationPhase::kReleased;
@@ -225,17 +232,20 @@ void Handover::continue_as_target(Now now) {
       if (!is_over || !topology_.owner(slot).is_none()) missing.reset(slot);
     });
   }
-  // Rule 9: slots that a claim from the source's shard has taken back are claimed again.
+  // Claim the migrated slots that this node does not own, including any that a failover in the source's shard
+  // has taken back (rule 9).
   if (!missing.empty() && !claim(missing, now)) return;
-  // Rule 8: the mark stays until the source has released the slots.
+  // Keep the migration open until the source has released the slots (rule 8).
   if (!is_over) return;
   const bool has_slots = unowned_slots() != store.marks().slots;
-  // Rule 10: no delayed claim of the source may be newer than this node's.
+  // Before finishing, raise this node's config epoch above the source's, so that a delayed packet from the
+  // source cannot take the slots back (rule 10).
   if (has_slots && self().config_epoch <= reports.epoch && !claim({}, now)) return;
   end(has_slots ? "" : "the source kept the slots", now);
 }
 
-// Returns false if the new epoch must wait for the voters.
+// Takes the slots under a new config epoch and announces them. Returns false, and takes nothing, if more
+// nodes must learn the current epoch first.
 bool Handover::claim(const SlotBitmap& slots, Now now) {
   if (!uses_.epochs.prepare_unvoted_epoch()) return false;
   may_undo_ = false;
@@ -260,7 +270,8 @@ void Handover::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) 
     };
     if (std::ranges::none_of(topology_.replicas_of(kSelf), differs)) return;
   }
-  // A replica with empty marks does not report them.
+  // If the migration state is empty, discard the replicas' earlier reports. Replicas do not report an empty
+  // state, so the old reports would never be replaced.
   if (store.marks().shard.is_none()) store.forget_confirmations();
   steps.push_back({.kind = MigrationStep::Kind::kReplicateMarks, .text = encode(store.marks())});
   replicated_revision_ = store.revision();
@@ -279,7 +290,8 @@ void Handover::publish(std::vector<MigrationStep>& steps, Now now) {
   if (may_write_ && self().is_primary()) replicate_marks(steps, now.mono);
   if (!store.has_job() && !store.has_questions()) return;
 
-  // Rules 2, 3, 4 and 7: the other shard learns a phase only after the barrier.
+  // Report a migration phase to the other shard only after this node and its replicas have saved it (rules 2,
+  // 3, 4 and 7).
   const MigrationPhase phase = store.marks().phase;
   const bool is_unclaimed = phase == MigrationPhase::kTaken && !unowned_slots().empty();
   const bool is_announced = is_durable_ && !may_undo_ && !is_unclaimed;
@@ -289,7 +301,8 @@ void Handover::publish(std::vector<MigrationStep>& steps, Now now) {
   const bool has_news = store.announce(is_announced ? std::optional(phase) : std::nullopt, asks);
   const bool is_due = now.mono >= pings_at_;
   if (is_due) pings_at_ = now.mono + kClusterTick;
-  // Repeated pings would pile up on the link to a node that does not answer.
+  // Repeat a ping only if the previous one was answered, so that pings do not pile up for an unresponsive
+  // node.
   const auto may_repeat = [&](NodeIndex to) {
     return is_due && !to.is_none() && !health_.at(to).ping_pending();
   };

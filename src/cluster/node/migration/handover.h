@@ -1,6 +1,6 @@
-// Moves the ownership of a job's slots with a two-phase commit that the target decides. All progress is
-// recorded in the marks, so a promoted or restarted primary continues with the same code. The rule numbers in
-// comments refer to docs/internals/slot-migration.md.
+// Moves the ownership of migrated slots with a two-phase commit that the target decides. All progress is
+// recorded in the saved and replicated migration state (the marks), so a promoted or restarted primary
+// continues with the same code. The rule numbers in comments refer to docs/internals/slot-migration.md.
 #pragma once
 
 #include <skein/cluster/node/migration/migrator.h>
@@ -37,24 +37,26 @@ class Handover final : public Part {
   };
   Handover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Checks the barrier, and continues a handover as far as possible. `has_link` says whether the job of the
-  // marks still uses its link.
+  // Checks whether the replicas have saved the migration state, and advances the handover as far as possible.
+  // `has_link` is true while the job in that state still uses its connection to the other primary.
   void update(const MigrationOwnerStatus& status, bool has_link, Now now);
-  // Replicates changed marks, and sends questions and answers. Called after `update` and any change of marks.
+  // Sends a changed migration state to the replicas, and exchanges the job's phase with the other shard.
+  // Called after `update` and after any change of that state.
   void publish(std::vector<MigrationStep>& steps, Now now);
 
-  // Returns whether the marks may be changed now.
+  // Returns whether the migration state may be changed now.
   [[nodiscard]] bool may_write() const { return may_write_; }
-  // Returns whether the marks have passed the barrier, so that they survive a failover.
+  // Returns whether this primary and its replicas have saved the migration state, so that it survives a
+  // failover.
   [[nodiscard]] bool is_durable() const { return is_durable_; }
-  // Returns what the barrier is waiting for.
+  // Returns a human-readable reason why is_durable() is still false.
   [[nodiscard]] std::string describe_wait() const;
   // Returns how long a handover may wait before it is undone, if that is still possible.
   [[nodiscard]] nanoseconds undo_limit() const;
   // Returns why the last job ended without moving its slots, or an empty string if it moved them.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
-  // These require `may_write`.
+  // The functions that change the migration state require may_write() to be true.
   void begin(const MigrationJob& job, MonoTime now);
   void set_phase(MigrationPhase phase, const ShardId& other_shard, MonoTime now);
 
@@ -87,19 +89,21 @@ class Handover final : public Part {
   bool was_primary_ = false;
   bool may_write_ = false;
   bool is_durable_ = false;
-  // This process has marked `granted` or `taken`, and has not told the other shard yet.
+  // The handover can still be undone: this process has entered the phase kGranted or kTaken, but has not told
+  // the other shard yet.
   bool may_undo_ = false;
   // The source has granted the slots, and this node has been the acting primary ever since it learned that.
   bool is_granted_ = false;
   bool is_draining_ = false;
   std::string failure_;
 
-  MonoTime changed_at_{};  // When the marks last changed, or this node became a primary.
+  MonoTime changed_at_{};  // When the migration state last changed, or this node became a primary.
   MonoTime asks_at_{};
   MonoTime pings_at_{};
   std::uint64_t replicated_revision_ = 0;
   MonoTime replicated_at_{};
-  std::optional<ReplOffset> marks_offset_;  // The stream contains the current marks before this offset.
+  // A replica that has reached this replication offset has received the current migration state.
+  std::optional<ReplOffset> marks_offset_;
   std::uint64_t marks_barrier_ = 0;
   std::uint64_t claim_barrier_ = 0;
 

@@ -46,7 +46,8 @@ namespace {
 using Step = MigrationStep::Kind;
 
 constexpr seconds kMaxWritePause{1};
-// Before the pause, a job waits this long for the replicas and the AOF of either end.
+// Before the source pauses writes, a migration waits at most this long for the replicas and the AOF of either
+// primary to catch up.
 constexpr seconds kMaxCatchUp{60};
 // The log and DOCTOR report a waiting job when it has been in one state for this long.
 constexpr seconds kReportWaitAfter{3};
@@ -140,7 +141,8 @@ std::optional<Slot> MigrationJobs::find_leaving_slot(Slot from) const {
   for (const ShownSlot& open : uses_.moves.shown_slots()) {
     if (!open.arrives) consider(open.slot);
   }
-  // The deletion of an exported slot's keys can reach a replica before the new owner's claim does.
+  // Include slots that the primary has just released, because the deletion of their keys can reach this
+  // replica before it learns of the new owner.
   if (marks().phase == MigrationPhase::kReleased) marks().slots.for_each(consider);
   return found;
 }
@@ -205,7 +207,8 @@ Result<void> MigrationJobs::start_import(const NodeId& source, const JobId& job,
                      : "ERR " + describe_stray_keys(*slot));
   }
   if (yields) {
-    // The export's target may have seen its name already.
+    // Give the postponed export a new ID, because its target may have seen the old ID and would reject a
+    // second use.
     job_->id = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{});
     requeue("this node is importing slots", now);
   }
@@ -253,7 +256,8 @@ void MigrationJobs::on_link_failed(std::string reason, Now now) {
 void MigrationJobs::set_draining(bool is_draining) { uses_.handover.set_draining(is_draining); }
 
 void MigrationJobs::follow_marks(std::string_view text) {
-  // A replica that has just been promoted can still be applying its predecessor's stream.
+  // Accept the state even if this node is a primary, because a replica that has just been promoted can still
+  // be applying the old primary's stream.
   if (auto marks = parse_migration_marks(text)) return uses_.store.set(std::move(*marks));
   log(EventLevel::kWarning, "Ignoring invalid slot migration state from this node's primary");
 }
@@ -314,7 +318,8 @@ std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& st
   Handover& handover = uses_.handover;
   if (job_ && has_link()) {
     std::string obstacle = find_obstacle(*job_);
-    // Rule 4: a source that asks for the outcome has given up on the link.
+    // Abort the import if the source asks for the outcome before its grant of the slots has arrived, because
+    // the source has then given up on the connection (rule 4).
     if (!job_->is_export && job_->state < State::kGranting && marks().job == job_->id &&
         uses_.store.reports().is_asked)
       obstacle = "the source's grant did not arrive in time";
@@ -353,7 +358,8 @@ void MigrationJobs::start_next(Now now) {
   }
 }
 
-// Lists a handover that this node has inherited from its predecessor or from before a restart.
+// Creates a job for an unfinished handover that began on the previous primary or before a restart, so that
+// CLUSTER GETSLOTMIGRATIONS lists it.
 void MigrationJobs::adopt_marks(Now now) {
   if (std::ranges::find(finished_, marks().job, &MigrationJob::id) != finished_.end()) return;
   const bool is_export = marks().phase != MigrationPhase::kTaken;
@@ -384,7 +390,7 @@ void MigrationJobs::continue_export(MigrationJob& job, const MigrationOwnerStatu
     enter(job, State::kCopying, now);
     steps_.push_back({.kind = Step::kCopy});
   } else if (job.state == State::kCopied && handover.is_durable() && status.is_caught_up) {
-    // Rule 1: no write may follow the message kPaused.
+    // Pause writes first, because the target takes kPaused to mean that it has received every write (rule 1).
     steps_.push_back({.kind = Step::kPauseWrites});
     send(LinkMessage::kPaused);
     enter(job, State::kPaused, now);
@@ -392,7 +398,7 @@ void MigrationJobs::continue_export(MigrationJob& job, const MigrationOwnerStatu
     handover.set_phase(MigrationPhase::kGranted, other_shard_, now.mono);
     steps_.push_back({.kind = Step::kResumeWrites});
   } else if (job.state == State::kGranting && handover.is_durable()) {
-    // Rule 2: the grant waits for the barrier.
+    // The replicas have saved the phase kGranted, so the target may now be told to take the slots (rule 2).
     send(LinkMessage::kGrant);
     handover.on_grant_sent(now.mono);
     enter(job, State::kSettling, now);
@@ -403,7 +409,8 @@ void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatu
   Handover& handover = uses_.handover;
   const bool is_fsynced = !status.fsynced || *status.fsynced >= must_be_fsynced_;
   const nanoseconds waited = now.mono - entered_at_;
-  // The first wait must end before the source takes the silence for a dead link.
+  // Fail the import if it has waited too long. The limit in kAccepted is halved, so that it expires before
+  // the source, which has had no reply yet, assumes that the connection is dead.
   if ((job.state == State::kAccepted && waited > kMaxCatchUp / 2) ||
       (job.state == State::kCopied && waited > kMaxCatchUp) ||
       (job.state == State::kGranting && waited > handover.undo_limit()))
@@ -414,7 +421,8 @@ void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatu
   if (job.state == State::kAccepted && std::exchange(is_state_new_, false)) {
     handover.begin(job, now.mono);
   } else if (job.state == State::kAccepted && handover.is_durable()) {
-    // Without this barrier, a crash could leave imported keys that no mark accounts for.
+    // Accept keys only after this node and its replicas have saved the migration state. Otherwise a crash
+    // could leave imported keys that no node knows to delete.
     enter(job, State::kCopying, now);
     send(LinkMessage::kAccept);
   } else if (job.state == State::kCopied && std::exchange(is_state_new_, false)) {

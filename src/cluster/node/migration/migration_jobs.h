@@ -1,5 +1,6 @@
 // Runs the jobs of atomic slot migration, one at a time: it validates and queues them, and drives the
-// protocol on the link up to the grant. Handover (handover.h) does the rest.
+// protocol between the two primaries until the source allows the target to take the slots. Handover
+// (handover.h) does the rest.
 #pragma once
 
 #include <deque>

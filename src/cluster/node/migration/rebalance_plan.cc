@@ -66,7 +66,8 @@ std::vector<RebalancePlan::Move> match_shares(const Topology& topology, std::vec
   return moves;
 }
 
-// Adds the primaries of the new shards to `shares`.
+// Groups the empty `nodes` into new shards. Adds their primaries to `shares`, and their replicas and any
+// unused nodes to `plan`.
 void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> nodes, std::size_t replicas,
                       std::span<const std::string> hosts, RebalancePlan& plan,
                       std::vector<SlotShare>& shares) {
@@ -76,7 +77,8 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
   for (const forming::PlanNode& node : nodes) {
     if (!hosts.empty()) hosts_by_id[node.id] = hosts[topology.find(node.id).value];
   }
-  // The spares come from the hosts with the most empty nodes, so that the new shards can span hosts.
+  // If some nodes must stay unused, take them from the hosts with the most empty nodes, so that the new
+  // shards can span hosts.
   const auto neighbors = [&](const forming::PlanNode& node) {
     return hosts.empty() ? 0 : std::ranges::count_if(nodes, [&](const forming::PlanNode& other) {
       return hosts_by_id.at(other.id) == hosts_by_id.at(node.id);
@@ -99,8 +101,8 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
   }
 }
 
-// Warns of each shard that gets slots and has all its nodes on one host. The plan does not swap replicas,
-// because that would leave an existing shard without a synced replica for a while.
+// Warns of each shard that gets slots and has all its nodes on one host. CLUSTER REBALANCE does not itself
+// swap replicas, because that would leave an existing shard without a synced replica for a while.
 void warn_of_shared_hosts(const Topology& topology, std::span<const std::string> hosts, RebalancePlan& plan) {
   std::set<std::string_view> distinct(hosts.begin(), hosts.end());
   distinct.erase("");

@@ -26,7 +26,7 @@ constexpr milliseconds kReportInterval{500};
 // A replica that has not described its data within this time is assumed not to support the extension. It is
 // sent CLUSTER FAILOVER over a client connection instead.
 constexpr milliseconds kReportTimeout{2000};
-// The pause between offers is long enough for the replica to recognize the next offer as a new one
+// The pause between failover offers is long enough for the replica to recognize the next offer as a new one
 // (rules/takeover.cc). The jitter keeps the offers of several primaries from colliding repeatedly.
 constexpr milliseconds kOfferPause{1200};
 constexpr std::uint64_t kOfferJitterMs = 1500;
@@ -43,7 +43,8 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   uses_.guard_state.learn_loss(arrival);
   if (!held || held->is_lost || topology_.node(arrival.sender).primary != kSelf) return;
   if (!uses_.guard_state.is_active() && !uses_.guard_state.has_position()) return;
-  // Only an answer compares the two datasets. A replica's PING can still react to this node's previous run.
+  // While this node is still comparing datasets, use only PONGs, which answer its question. A replica's PING
+  // may be a reaction to what this node sent before it restarted.
   if (!uses_.guard_state.is_active() && arrival.packet.type != MessageType::kPong) return;
   Report& report = report_of(sender);
   report.held = held;
@@ -66,7 +67,8 @@ bool RestartGuard::lacks_writes_of(const std::optional<DataPosition>& position,
   return position && other && served_ids_.has_writes_after(position->history, other->history, other->offset);
 }
 
-// Leaves out the replicas that missed an earlier restart, if another one has the writes made since.
+// Returns `known` without the replicas that lack the writes made after an earlier restart of this primary,
+// provided that another replica has those writes.
 std::vector<FormerReplica> RestartGuard::without_diverged(std::span<const FormerReplica> known) const {
   const auto position_of = [&](const FormerReplica& replica) {
     const auto report = std::ranges::find(reports_, topology_.node(replica.index).id, &Report::replica);
@@ -99,8 +101,8 @@ void RestartGuard::ask_replicas(Now now) {
   }
 }
 
-// Schedules the next offer after one has failed. If the replica requested votes and lost, that does not count
-// as a refusal, because it may win next time.
+// Schedules the next failover offer after one has failed. If the replica requested votes and lost, that does
+// not count as a refusal, because it may win next time.
 void RestartGuard::note_refusal(Now now) {
   if (offered_to_.is_none()) return;
   Report& report = report_of(offered_to_);
@@ -152,7 +154,8 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
   if (uses_.mf_state.is_yielding()) return;
   note_refusal(now);
   if (now.mono < next_offer_ || !lease_.is_good(now.mono)) return;
-  // A replica that has appeared since the comparison may have more than those that answered.
+  // Wait for replicas that have yet to answer or finish loading, because they may have newer data than those
+  // that have answered.
   if (uses_.guard_state.has_old_data() ? waits_for_answers(now.mono) : waits_for_load(now.mono)) return;
   const std::vector<FormerReplica> candidates = without_diverged(known);
   const FormerReplica* best = choose_heir(candidates);
@@ -160,7 +163,8 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
   const bool reported = best->held.has_value();
   if (!reported && now.mono - rejoined_at_ < kReportTimeout) return;
   // If the candidate loaded its data from disk, wait for replicas that are still starting: theirs may be
-  // newer. With stale data, `known` has only those that have answered.
+  // newer. If this node restarted from an old save, `known` lists only replicas that have answered, so look
+  // for the others in the topology.
   const bool misses_replica =
       uses_.guard_state.has_old_data() &&
       std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
@@ -178,7 +182,9 @@ void RestartGuard::offer_failover(std::span<const FormerReplica> known, Now now)
         now);
   }
   if (!best->may_stand) {
-    // Redis and older Skein replicas refuse a full sync while the link to their primary is down.
+    // This replica cannot be promoted, so copy its data instead, but only if it has described that data.
+    // Redis and older Skein replicas do not, and they refuse a full sync while the link to their primary is
+    // down.
     if (reported) copy_from(*best, now);
     return;
   }

@@ -1,7 +1,7 @@
-// Protects the replicas of a primary that crashed and restarted from an old save. If it returns before it is
-// marked FAIL, they would full-sync from it and lose every write since that save. So the primary sends its
-// replication position in its pings and refuses clients until the replicas have answered. If any has newer
-// data, it asks the most up-to-date one to take over (failover_offers.cc).
+// Protects the replicas of a primary that crashed and restarted from an old save. If the primary returns
+// before it is marked FAIL, the replicas would full-sync from it and lose every write since that save. So the
+// primary sends its replication position in its pings and refuses clients until the replicas have answered.
+// If a replica has newer data, the primary asks the most up-to-date one to take over (failover_offers.cc).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -72,7 +72,8 @@ bool RestartGuard::waits_for_load(MonoTime now) const {
     if (!report.held || index.is_none() || topology_.node(index).primary != kSelf ||
         now - health_.at(index).data_received > settings_.node_timeout)
       continue;
-    // A replica that kept running is preferred to any file.
+    // Do not wait if a replica kept running with its data in memory, because that data is preferred to any
+    // file.
     if (report.held->is_whole && report.held->is_current) return false;
     if (report.held->is_whole) most_keys = std::max(most_keys, report.held->keys);
     if (report.held->is_loading) loading_keys = std::max(loading_keys.value_or(0), report.held->keys);
@@ -81,8 +82,9 @@ bool RestartGuard::waits_for_load(MonoTime now) const {
                           now - compared_at_ < CautiousStart::longest_wait(settings_.node_timeout));
 }
 
-// A replica that is known to be running gets longer than kAnswerLimit, because a slow disk or a stall at
-// either end can delay the question or the answer. That ends when it is silent for a node timeout, or when it
+// Returns whether to keep waiting for replicas to report if they have newer data. A replica that is known to
+// be running gets longer than kAnswerLimit, because a slow disk or a stall at either end can delay the
+// question or the answer. The longer wait ends when the replica is silent for a node timeout, or when it
 // answers a later ping without describing its data, as older versions do.
 bool RestartGuard::waits_for_answers(MonoTime now) const {
   const MonoTime limit = compared_at_ + kAnswerLimit;
@@ -142,7 +144,8 @@ bool RestartGuard::has_missed_replica() const {
          });
 }
 
-// Once the list exists, it must have every later ID, or a replica that is up to date would count as diverged.
+// Records this primary's replication IDs, from the first time that it serves clients without having heard
+// from every replica. No later ID may be left out, or an up-to-date replica would count as diverged.
 void RestartGuard::update_served_ids() {
   const bool serves = shared_.state == ClusterState::kOk;
   if (served_ids_.entries().empty() && !(serves && has_missed_replica())) return;
@@ -171,7 +174,8 @@ void RestartGuard::on_old_data(Now now) {
           "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
           name_node(topology_.node(replica))),
       now);
-  // Only replicas that were heard since this time are candidates, so it must include all the answers.
+  // Backdate the restart guard to the start of the comparison. Only replicas heard since the guard began can
+  // be asked to take over, and those that have already answered must qualify.
   uses_.guard_state.start().begin({}, compared_at_);
   uses_.guard_state.start().speak_again();
   offered_to_ = {};

@@ -63,9 +63,9 @@ void Owners::forget_taken_from(const Arrival& arrival) {
   std::erase_if(taken_, [&](const Taken& taken) { return taken.from == sender && !claimed.has(taken.slot); });
 }
 
-// Returns whether SETSLOT NODE gave this node the slot and the claim comes from the previous owner, or its
-// promoted replica, which has not learned of that. All of the slot's keys are then on this node, even if the
-// claim has a newer epoch.
+// Returns whether `claim` is outdated because SETSLOT NODE gave the slot to this node, and the claimant (the
+// previous owner or its promoted replica) has not learned of the move. All of the slot's keys are then on
+// this node, even if the claim has a newer epoch.
 bool Owners::is_from_former_owner(const Claim& claim, Slot slot) const {
   const auto is = [&](NodeIndex index, const NodeId& id) {
     return !index.is_none() && topology_.node(index).id == id;

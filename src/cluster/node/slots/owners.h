@@ -19,9 +19,9 @@ class Owners final : public Editor {
 
   void move_slot(Slot slot, NodeIndex to);
   void move_all_slots(NodeIndex from, NodeIndex to);
-  // Moves those of the migrated slots that `from` owns.
+  // Calls move_migrated_slot for each slot in `slots` that `from` owns.
   void move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to);
-  // Logs the move as part of an atomic slot migration.
+  // Like move_slot, but logs the move as part of an atomic slot migration.
   void move_migrated_slot(Slot slot, NodeIndex to);
   void set_migrating(Slot slot, NodeIndex to);    // kNoNode clears the migrating state.
   void set_importing(Slot slot, NodeIndex from);  // kNoNode clears the importing state.
@@ -34,8 +34,8 @@ class Owners final : public Editor {
 
   // Records that SETSLOT NODE gave this node a slot whose previous owner, `from`, may not know that yet.
   void note_taken(Slot slot, const NodeId& from) { taken_.push_back({slot, from}); }
-  // Drops the `note_taken` records for slots that the sender no longer claims, since it now knows that they
-  // moved.
+  // Drops the `note_taken` records for slots that the sender no longer claims, because the sender has
+  // evidently learned of the move.
   void forget_taken_from(const Arrival& arrival);
   void forget_all_taken() { taken_.clear(); }
   [[nodiscard]] bool is_from_former_owner(const Claim& claim, Slot slot) const;

@@ -18,16 +18,18 @@ void Epochs::restore(const SavedState& saved) {
     if (!primary.is_none() && !candidate.is_none() && voter_.last_vote_for(primary) == nullptr)
       edited_voter_.last_votes.push_back({primary, candidate, vote.epoch, MonoTime{}});
   }
-  // If this primary has the newest epoch and took it without a vote, assume after a restart that its replicas
-  // have not seen it. Assume the same if it has not been sure of its role since before that epoch.
+  // After a restart, assume that the replicas have not seen this primary's config epoch in two cases: the
+  // epoch is the cluster's newest and was taken without a vote, or this node was last sure of being the
+  // primary in an earlier epoch.
   const Epoch own = self().config_epoch;
   const bool was_voted_for = voter_.last_vote_epoch >= own;
   const bool is_newest = own == voter_.current_epoch && own.value > 0 && !was_voted_for;
   if (self().is_primary() && (is_newest || saved.sure_epoch.value_or(own) < own)) note_own_epoch();
 }
 
-// A tie is possible until the winner takes a later epoch, or the old primary and its replicas have all
-// rejoined.
+// Returns the votes to keep in nodes.conf. They show who was elected if a candidate and its old primary claim
+// slots in the same config epoch. Such a tie is possible until the winner takes a later epoch, or the old
+// primary and its replicas have all rejoined.
 std::vector<SavedVote> Epochs::votes_to_save() const {
   std::vector<SavedVote> votes;
   for (const Voter::Vote& vote : voter_.last_votes) {
@@ -80,7 +82,8 @@ void Epochs::assign_epoch(NodeIndex index, Epoch epoch) {
 
 void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
   if (!must_leave_epoch(topology_, other, others_epoch)) return;
-  // A primary that may have been replaced must not win its slots back by a new epoch.
+  // Leave the collision unresolved if this primary may have been replaced, because a new epoch would take the
+  // slots back from its successor.
   if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
   if (could_overtake_election()) return;
   take_unvoted_epoch();
@@ -104,10 +107,11 @@ void Epochs::take_unvoted_epoch() {
   save_first();
 }
 
-// The lease outlasts the start of a partition. If only the minority knows the current epoch, the next one is
-// above the epoch in which the majority will elect a replica, and this node would win its slots back when the
-// partition heals. Once all replicas or half of the voters know the current epoch, the election at least
-// ties.
+// Returns whether taking a new epoch now could override a failover on the other side of a partition. The
+// write lease does not rule this out, because it stays valid for a while after a partition begins. If only
+// the minority side knows the current epoch, this node's new epoch would exceed the one in which the majority
+// elects a replica, and this node would win its slots back when the partition heals. Once all replicas or
+// half of the voters know the current epoch, the election's epoch is at least as high as this node's.
 bool Epochs::could_overtake_election() const {
   if (lease_.verdict() != LeaseVerdict::kHeld) return false;
   bool has_unaware_replica = false;
@@ -126,7 +130,8 @@ bool Epochs::prepare_unvoted_epoch() {
   return false;
 }
 
-// Remembers an epoch taken without a vote, because a replica that has not seen it may run an election in it.
+// Remembers an epoch taken without a vote, because an uninformed replica may run an election in the same
+// epoch.
 void Epochs::note_own_epoch() {
   unheard_epoch_ = self().config_epoch;
   lease_.set_unheard_epoch(unheard_epoch_);
@@ -162,8 +167,8 @@ void Epochs::begin_confirmation(std::uint64_t gap, MonoTime now) {
 
 void Epochs::take_won_epoch(Epoch epoch) {
   set_config_epoch_of(kSelf, epoch);
-  // Mark this node's vote as used in the epoch that it won. Otherwise both it and the old primary, which does
-  // not know of the failover yet, could vote, and a second candidate could win the same epoch.
+  // Mark this node's vote as used in the epoch that it won. Otherwise both this node and the old primary,
+  // which does not know of the failover yet, could vote, and a second candidate could win the same epoch.
   edited_voter_.spend(epoch);
 }
 

@@ -21,8 +21,8 @@ class Epochs final : public Editor {
 
   void learn_current_epoch(Epoch epoch);
   void learn_config_epoch(const Arrival& arrival);
-  // Sets a node's config epoch for a command or an UPDATE packet, and raises the current epoch to at least
-  // that.
+  // Sets a node's config epoch for a command or an UPDATE packet, and raises the current epoch if it is
+  // lower.
   void assign_epoch(NodeIndex index, Epoch epoch);
 
   // These three give this node a new config epoch without an election. The first resolves an epoch collision.

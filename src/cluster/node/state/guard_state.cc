@@ -76,19 +76,20 @@ bool GuardState::predates_last_sync(const ReplicationId& id) const {
 // Builds this replica's answer to a restarted primary that asks whether the replica has newer data.
 // Replication IDs alone cannot tell, because only one previous ID is kept and several promotions may have
 // followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
-// replicating until the primary went down, or if it had the loaded ID itself before its last sync.
+// replicating until the primary went down, or if the primary has loaded a replication ID that the replica
+// used before its last sync.
 std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
   const auto& place = arrival.packet.data_position;
   if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
   if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
   HeldData held = own_held_data();
   const milliseconds silence = data_age_.at(shared_.last_tick);
-  // If this node has not synced since the primary's promotion, their offsets beyond that point count
-  // different writes.
+  // If this replica has not synced since its primary was promoted, the two nodes' offsets beyond the
+  // promotion refer to different writes and cannot be compared.
   const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
   const bool has_diverged = promoted_at && place->offset >= *promoted_at;
-  // A replica that has restarted does not know that point, and may have synced from the previous primary
-  // since.
+  // A restarted replica does not know the offset of the promotion, so it checks instead whether its last sync
+  // was from a different primary.
   const bool has_other_source = !promoted_at && !synced_primary_.is_none() &&
                                 synced_primary_ != arrival.packet.sender &&
                                 data_.primary_silence == milliseconds::max();

@@ -48,8 +48,10 @@ class GuardState final : public Part {
   std::optional<DataPosition> position_;
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
-  std::vector<ReplicationId> known_ids_;  // The newest IDs that this node's data has had since it started.
-  ReplicationId synced_id_;               // The ID with which it was last in sync with a primary.
+  // The latest replication IDs that this node's data has had since it started.
+  std::vector<ReplicationId> known_ids_;
+  // The replication ID when this node was last in sync with a primary.
+  ReplicationId synced_id_;
   NodeId synced_primary_;
 };
 

@@ -78,7 +78,8 @@ bool MarkStore::is_up_to_date(const NodeId& replica) const {
   return !has_job() || index.is_none() || !may_keep_marks(index) || !has_other_marks(index);
 }
 
-// Once the job has ended, a promoted replica goes by its slot map alone, so that map must be current.
+// After the slots are released or the migration has ended, the replica must also agree on who owns the slots,
+// because it would rely only on its slot map if it were promoted.
 bool MarkStore::is_confirmed_by(NodeIndex replica) const {
   if (has_other_marks(replica)) return false;
   if (digest_ == 0 || (has_job() && marks_.phase != MigrationPhase::kReleased)) return true;
@@ -102,7 +103,8 @@ void MarkStore::renew_nonce() {
   reports_.fresh_phase.reset();
 }
 
-// The primary of a listed node is included, because it may have joined the shard after the job began.
+// The result also has the current primary of each node in `marks_.peers`, because that primary may have
+// joined the other shard after the migration began.
 std::vector<NodeIndex> MarkStore::find_peers() const {
   std::vector<NodeIndex> peers;
   const auto add = [&](NodeIndex index) {
@@ -117,8 +119,9 @@ std::vector<NodeIndex> MarkStore::find_peers() const {
   return peers;
 }
 
-// Only a primary that descends from the shard may say that it has no such job. A replica that missed all
-// marks has no shard ID, but knows whom it has replaced.
+// Returns this node's phase of the migration in `question`, or nullopt if it cannot answer yet. Only the
+// primary of the shard that was asked may answer kNone (no such job). A promoted replica that never received
+// the migration state has no shard ID, so it checks whether it replaced the primary that the question names.
 std::optional<MigrationPhase> MarkStore::answer_to(const MigrationMessage::Question& question,
                                                    MonoTime now) const {
   const bool is_successor = shared_.replaced && shared_.replaced->id == question.primary;
@@ -142,7 +145,8 @@ std::string MarkStore::message_for(NodeIndex to, MonoTime now) const {
   if (to.is_none() || (digest_ == 0 && questions_.empty()) || health_.at(to).migrates_slots != true)
     return {};
   MigrationMessage message;
-  // A promoted replica would take a peer that it does not know for one that an operator has removed.
+  // A replica confirms a running migration only once it knows the other shard's primary. If it were promoted
+  // without knowing that node, it would assume that an operator had removed the node.
   const auto knows_peer = [&] {
     const NodeIndex peer = topology_.find(marks_.peers.front());
     return !peer.is_none() && !health_.at(peer).hearsay;
@@ -189,8 +193,8 @@ void MarkStore::on_heartbeat(const Arrival& arrival) {
   if (answer->nonce == nonce_) reports_.fresh_phase = answer->phase;
 }
 
-// Packets can overtake each other, so an earlier phase never replaces a later one. `taken` is kept even
-// after `none`, because the source must still release the slots.
+// Records the migration phase that the other shard reports. Packets can be reordered, so an earlier phase
+// never replaces a later one. kNone replaces kTaken only after this node, the source, has released the slots.
 void MarkStore::learn_phase(MigrationPhase phase, const Arrival& arrival) {
   reports_.epoch = std::max(reports_.epoch, arrival.packet.config_epoch);
   const bool has_released = marks_.phase == MigrationPhase::kReleased;

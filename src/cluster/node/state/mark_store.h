@@ -1,5 +1,5 @@
-// Keeps this node's migration marks, and what heartbeats have reported about the marks of other nodes.
-// Handover (handover.h) decides how the marks change.
+// Stores this node's slot migration state (its marks), and what heartbeats have reported about the migration
+// state of other nodes. Handover (handover.h) decides how the state changes.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@ namespace skein::member {
 
 class MarkStore final : public Part {
  public:
-  // Holds the other shard's reports on the current job.
+  // Holds the other shard's reports on the current slot migration.
   struct Reports {
     std::optional<MigrationPhase> phase;
     NodeId sender;  // The node that reported `phase`.
@@ -37,15 +37,15 @@ class MarkStore final : public Part {
   [[nodiscard]] NodeIndex other_primary() const;
 
   void restore(const SavedState& saved);
-  // Replaces the marks, and holds later packets until they are saved.
+  // Replaces the migration state. Later bus packets are held until the new state is in nodes.conf.
   void set(MigrationMarks marks);
-  // This flag is saved, but not replicated. It says that this node wrote the phase `taken`, and that no node
-  // of the shard has claimed the slots since.
+  // Records whether this node has entered the phase kTaken while no node of its shard has claimed the slots
+  // yet. The flag is saved in nodes.conf, but not replicated.
   void set_unclaimed(bool is_unclaimed);
   [[nodiscard]] bool is_unclaimed() const { return is_unclaimed_; }
 
-  // Refuses CLUSTER SETSLOT for a slot of the job. If the handover is overdue, SETSLOT NODE is accepted and
-  // recorded as the operator's decision.
+  // Refuses CLUSTER SETSLOT for a slot that is being migrated atomically. If the handover is overdue, SETSLOT
+  // NODE is accepted and recorded as the operator's decision.
   Result<void> on_set_slot(Slot slot, NodeIndex new_owner);
   [[nodiscard]] const std::optional<NodeId>& operators_choice() const { return operators_choice_; }
   void set_overdue(bool is_overdue) { is_overdue_ = is_overdue; }
@@ -54,24 +54,26 @@ class MarkStore final : public Part {
 
   // Returns false if the replica has shown that it does not support migration.
   [[nodiscard]] bool may_keep_marks(NodeIndex replica) const;
-  // Returns whether the replica has saved the current marks, and agrees on who owns a finished job's slots.
+  // Returns whether the replica has saved the current migration state, and agrees on who owns a finished
+  // job's slots.
   [[nodiscard]] bool is_confirmed_by(NodeIndex replica) const;
   [[nodiscard]] bool has_other_marks(NodeIndex replica) const;
-  // Returns false if the replica may lack the marks of a running job.
+  // Returns false if the replica may lack the current state of a running slot migration.
   [[nodiscard]] bool is_up_to_date(const NodeId& replica) const;
   void forget_confirmations() { replicas_.clear(); }
-  // Keeps this replica from confirming its marks to its primary.
+  // While `withholds` is true, this replica does not tell its primary that it has saved the migration state.
   void withhold_confirmation(bool withholds) { withholds_confirmation_ = withholds; }
 
   // Sets the phase that heartbeats report to the other shard, and whether they ask for that shard's phase.
   // Returns true if either has changed.
   bool announce(std::optional<MigrationPhase> phase, bool asks);
-  // Discards the freshness of earlier answers.
+  // Clears `fresh_phase`, so that only the answer to a question sent after this call can set it again.
   void renew_nonce();
   [[nodiscard]] const Reports& reports() const { return reports_; }
   // Returns the nodes of the other shard that this node knows.
   [[nodiscard]] std::vector<NodeIndex> find_peers() const;
-  // Returns the nodes whose question has an answer that was not sent yet, and forgets old questions.
+  // Returns the nodes that have asked for this node's migration phase and are due a new answer. Drops
+  // questions that are more than a second old.
   std::vector<NodeIndex> take_unanswered(MonoTime now);
   [[nodiscard]] bool has_questions() const { return !questions_.empty(); }
 

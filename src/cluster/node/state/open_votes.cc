@@ -40,7 +40,8 @@ void OpenVotes::close_decided() {
   });
 }
 
-// CLUSTER FORGET closes a vote, because with it the operator asserts that the node is not serving clients.
+// Drops the votes that involve a removed node. With CLUSTER FORGET, the operator asserts that the node is not
+// serving clients.
 void OpenVotes::forget(NodeIndex node) {
   close_if([&](const Given& given) { return given.vote.primary == node || given.vote.candidate == node; });
 }
@@ -75,8 +76,9 @@ void OpenVotes::on_answer(const Arrival& pong) {
   }
   lease_.on_doubts(pong.responder(), doubts.is_unsure, each_once(std::move(named)));
   if (doubts.is_unsure) return;
-  // Close the votes to replace the responder if it has answered a later ping. It is either sure that it is
-  // still the primary, or runs a server that cannot report otherwise.
+  // Drop the votes that were cast to replace the responder, if it has answered a ping sent after the vote. At
+  // this point the responder is either sure that it is still the primary, or runs a server that cannot report
+  // otherwise.
   close_if([&](const Given& given) {
     return given.vote.primary == pong.responder() && lease_.answered(pong.responder()) > given.at;
   });

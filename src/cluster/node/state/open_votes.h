@@ -24,7 +24,8 @@ class OpenVotes final : public Part {
 
   [[nodiscard]] Doubts doubts_for(NodeIndex to, MonoTime now) const;
   void on_answer(const Arrival& pong);  // Handles a PONG that answers one of this node's pings.
-  // Logs once that an open vote is blocking writes. Called after the lease is updated.
+  // Logs once that a failover vote with an unknown result is blocking writes. Called after the lease is
+  // updated.
   void log_wait(Now now);
 
  private:

@@ -7,8 +7,8 @@ namespace skein::member {
 
 namespace {
 
-// The record of a shard that no node belongs to any more is kept, in case a stale node returns with an older
-// one. The oldest are dropped beyond this many.
+// At most this many records are kept for shards that no longer have any nodes; the oldest is dropped first.
+// They are kept in case a stale node returns with an older record of such a shard.
 constexpr std::size_t kMaxUnusedRecords = 16;
 
 bool is_at_least(const insync::RecordId& known, const insync::RecordId& record) {
@@ -117,7 +117,8 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
   if (!is_in_use()) renew_incarnation();
   const NodeId& id = arrival.packet.sender;
   const insync::PeerStatus& status = message->status;
-  // A node takes a new incarnation when it changes shards, so this message was overtaken by later ones.
+  // Ignore a delayed message from before the sender joined its current shard. Had the sender left that shard
+  // since, it would report a different incarnation than the shard's record lists.
   if (const insync::Record* known = record_of(id);
       known != nullptr && known->id.shard != status.own.shard && known->has({id, status.incarnation}))
     return;
@@ -130,7 +131,9 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
   sender.vote = std::move(message->vote);
   sender.is_unsupported = false;
   sender.asked_at.reset();
-  // Another incarnation could also be an earlier one, unless the sender knows the record that lists it.
+  // An in-sync member that reports a different incarnation than the shard record lists has restarted.
+  // Conclude this only if the sender knows that record, because otherwise the message could be a delayed one
+  // from an earlier incarnation.
   if (const insync::Member* listed = is_on() ? own_->record.find(id) : nullptr;
       listed != nullptr && listed->incarnation != status.incarnation && knows_record(id) &&
       !has_restarted(*listed))
@@ -154,7 +157,8 @@ std::vector<NodeId> ShardRecords::take_answerable() {
   return answerable;
 }
 
-// A node that supports the extension includes it in the answer to every ping that had it.
+// Detects peers that do not support synchronous replication. A peer that does would include the heartbeat
+// extension in its answer to every ping that carried the extension.
 void ShardRecords::on_answer(const Arrival& arrival) {
   if (!is_in_use() || !arrival.sender_is_settled || !arrival.packet.sync.empty()) return;
   Peer& sender = peer(arrival.packet.sender);
@@ -165,7 +169,8 @@ void ShardRecords::on_answer(const Arrival& arrival) {
   learn_shard(arrival, 0);
 }
 
-// A replica leaves a shard, and with it the in-sync set, only on a current report from its primary.
+// Records the sender's shard. If the sender is this node's primary, this node joins that shard too. Changing
+// shards takes a replica out of the in-sync set, so an outdated heartbeat must not cause the change.
 void ShardRecords::learn_shard(const Arrival& arrival, insync::ShardId shard) {
   set_shard_of(arrival.packet.sender, shard);
   if (arrival.sender == self().primary && arrival.packet.replica_of.is_none() &&
@@ -220,7 +225,7 @@ void ShardRecords::update() {
     join_shard_of_primary();
 }
 
-// A soft reset keeps the node ID, so the node must also keep its promises as an acceptor.
+// A soft reset keeps the node ID, so the node must also keep its promises as a Paxos acceptor.
 void ShardRecords::on_reset(bool is_hard) {
   join_shard(0);
   saved_.shard_of.clear();
@@ -255,8 +260,9 @@ void ShardRecords::learn(const insync::Record& record) {
     own_ = find(shard_of(self().id));
   }
   if (record.id <= state->record.id) return;
-  // A restart may forget a record, except that the node must remember that the shard is synchronous, and
-  // must not replicate from the primary of an earlier term again.
+  // Most shard records can be saved lazily. Two facts must survive a restart, and so are saved before any
+  // packet is sent: that a shard has turned synchronous replication on, and that this node's shard has a new
+  // primary. Otherwise this node could replicate from a replaced primary again.
   const bool starts = record.is_on && (!state->record.is_on || record.id.number == 0);
   starts || (state == own_ && record.term != state->record.term) ? save_before_sending() : save_lazily();
   *state = {record, {}};
@@ -286,14 +292,16 @@ void ShardRecords::vote_on_own_request() {
   if (request_) vote(own_->record.id, *request_);
 }
 
-// Declining a request never affects safety. It keeps a replica that alone has lost contact with its primary
-// from causing a failover.
+// Handles a Paxos request as an acceptor. An unforced prepare request is ignored while this node can reach
+// the shard's primary, so that one replica that has lost contact cannot cause a failover. Ignoring a request
+// is always safe.
 void ShardRecords::vote(const insync::RecordId& base, const insync::Request& request) {
   insync::ShardState* state = find(base.shard);
   if (state == nullptr || state->record.id != base || !state->record.has_acceptor(self().id)) return;
   if (!request.is_forced && !request.value && !is_unreachable(state->record.primary().node)) return;
   if (!state->vote.apply(request.ballot, request.value)) return;
-  // Only the vote waits for the save. A barrier would also stop the heartbeats of a node whose disk is full.
+  // Withhold only the vote until nodes.conf is saved. Holding all packets, as save_first() does, would stop
+  // the heartbeats of a node whose disk is full.
   save_lazily();
   unsaved_votes_[base.shard] = outbox_.next_save();
 }

@@ -1,6 +1,6 @@
-// This node's knowledge for synchronous replication: the newest record of every shard, its own votes as an
-// acceptor, and what each peer last reported. It reads and writes the heartbeat extension, and starts nothing
-// by itself.
+// Stores this node's state for synchronous replication: each shard's newest record (its primary and in-sync
+// set), this node's Paxos votes, and what each peer last reported. This class reads and writes the heartbeat
+// extension, but never proposes a change.
 #pragma once
 
 #include <map>
@@ -21,9 +21,10 @@ class ShardRecords final : public Part {
   struct Peer {
     std::optional<insync::PeerStatus> status;
     std::optional<insync::Vote> vote;
-    bool is_unsupported = false;       // The peer is a Redis or an older Skein.
-    bool was_told_enabled = false;     // The setting, as last sent to the peer.
-    std::optional<MonoTime> asked_at;  // When the first message since the peer's last one was sent.
+    bool is_unsupported = false;    // The peer is a Redis or an older Skein.
+    bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
+    // When this node sent the oldest message that the peer has not answered.
+    std::optional<MonoTime> asked_at;
     MonoTime pinged_at{};
   };
 
@@ -31,20 +32,24 @@ class ShardRecords final : public Part {
 
   void restore(const insync::SavedRecords& saved);
   [[nodiscard]] const insync::SavedRecords& saved() const { return saved_; }
-  // Returns whether every new term and series is in nodes.conf.
+  // Returns whether nodes.conf has every change that must survive a restart, such as a new primary for this
+  // shard.
   [[nodiscard]] bool is_saved() const { return outbox_.is_saved(barrier_); }
   // Returns whether this node's vote for the given node's shard is in nodes.conf, and so may be reported.
   [[nodiscard]] bool is_vote_saved(const NodeId& node) const;
-  // Returns the proposers whose requests could not be answered until the save that has just completed.
+  // Returns the proposers that can now be answered, because this node's vote has been saved. Each is returned
+  // once.
   [[nodiscard]] std::vector<NodeId> take_answerable();
-  // Returns false while neither this node nor any peer has used the feature, which then costs nothing.
+  // Returns false while neither this node nor any peer has used synchronous replication. Heartbeats then omit
+  // the extension.
   [[nodiscard]] bool is_in_use() const { return incarnation_ != 0; }
-  // Grows with every record that this node learns.
+  // Returns a counter that increases whenever this node learns a newer record of any shard.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
   // Returns the extension for a heartbeat to a Skein node, or an empty string. `to` may be none.
   [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now);
-  // Must be called before the heartbeat is answered, so that the answer reflects it.
+  // Reads the heartbeat's synchronous replication extension. Call this before sending the PONG, so that the
+  // PONG reflects what was received.
   void on_heartbeat(const Arrival& arrival);
   void on_answer(const Arrival& arrival);
   void on_reset(bool is_hard);
@@ -52,7 +57,8 @@ class ShardRecords final : public Part {
   void update();
   void drop_unknown_nodes();
 
-  // Returns the record of this node's shard, even if it turns synchronous replication off.
+  // Returns the record of this node's shard, even if that record turns synchronous replication off. Returns
+  // null if there is none.
   [[nodiscard]] const insync::Record* newest() const { return own_ == nullptr ? nullptr : &own_->record; }
   // These two return null unless synchronous replication is on in the shard.
   [[nodiscard]] const insync::Record* record() const { return is_on() ? newest() : nullptr; }
@@ -62,9 +68,10 @@ class ShardRecords final : public Part {
 
   [[nodiscard]] insync::Member me() const { return {self().id, incarnation_}; }
   [[nodiscard]] bool is_member() const { return is_on() && own_->record.has(me()); }
-  // Returns whether the record names this node as primary. The node may not own the slots yet.
+  // Returns whether the shard record names this node as primary. The node may not own the slots yet.
   [[nodiscard]] bool leads() const { return is_on() && own_->record.primary() == me(); }
-  // A fenced node has the primary role on the bus but not in the record, and acknowledges nothing (rule 6).
+  // Returns whether this node is fenced: it is a primary on the cluster bus, but the shard record names
+  // another node or an earlier run of this one. A fenced node acknowledges no writes (rule 6).
   [[nodiscard]] bool is_fenced() const { return is_on() && self().is_primary() && !leads(); }
   // Returns whether this replica may run an election for the slots of the node that it follows.
   [[nodiscard]] bool may_claim_slots() const { return leads() && data_.is_whole && follows_own_shard(); }
@@ -76,7 +83,8 @@ class ShardRecords final : public Part {
   [[nodiscard]] const Peer& peer(const NodeId& node) const;
   // Returns whether the node has reported the record of this node's shard, or a newer one.
   [[nodiscard]] bool knows_record(const NodeId& node) const;
-  // Returns whether a member of this shard's record has confirmed that its listed incarnation has ended.
+  // Returns whether a member of this shard's in-sync set is known to have restarted or discarded its data
+  // since it was added.
   [[nodiscard]] bool has_restarted(const insync::Member& member) const;
   // Returns whether the node is marked FAIL, refuses connections or is unknown.
   [[nodiscard]] bool is_down(const NodeId& node) const;
@@ -95,20 +103,21 @@ class ShardRecords final : public Part {
   [[nodiscard]] bool has_abandoned_data() const { return saved_.lineage.is_abandoned(replication_ids()); }
   // Returns whether this node has changed shards and still has the data of the former one.
   [[nodiscard]] bool has_foreign_data() const { return has_foreign_data_; }
-  // Where the files that a restarted primary has loaded end.
+  // Returns the replication ID and offset of the data that this primary loaded from disk at startup.
   [[nodiscard]] const std::optional<DataPosition>& loaded_position() const { return loaded_position_; }
   void set_loaded_position(const std::optional<DataPosition>& position) { loaded_position_ = position; }
 
-  // Adopts a chosen record if it is newer than the known one.
+  // Stores an agreed shard record if it is newer than the one that this node has for that shard.
   void learn(const insync::Record& record);
-  // Starts a series of records with this node as the only member, without consensus.
+  // Creates a shard record without consensus, with this node as the primary and the only in-sync member.
   void begin_series(bool is_on);
-  // Gives up any membership (rule 7).
+  // Takes a new incarnation, so that this node no longer counts as a member of any in-sync set (rule 7).
   void renew_incarnation() { incarnation_ = random_number(); }
   void join_shard_of_primary();
   [[nodiscard]] std::uint64_t random_number() { return random_.next() | 1; }
 
-  // The request goes out with every heartbeat to an acceptor, until it is cleared or the record changes.
+  // Sets the Paxos request to send in every heartbeat to an acceptor, until the request is cleared or the
+  // shard record changes.
   void set_request(const std::optional<insync::Request>& request) { request_ = request; }
   void vote_on_own_request();
   [[nodiscard]] const std::optional<insync::Candidacy>& candidacy() const { return candidacy_; }

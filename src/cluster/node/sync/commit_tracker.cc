@@ -6,7 +6,7 @@ namespace skein::insync {
 
 namespace {
 
-// A member whose link has closed gets this long to reconnect.
+// An in-sync replica whose link has closed gets this long to reconnect.
 constexpr milliseconds kReconnectGrace{200};
 // update() is called at every tick. After a longer gap the primary itself was stalled, so the time is not
 // counted against its replicas.

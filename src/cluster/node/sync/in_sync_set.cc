@@ -9,7 +9,7 @@ namespace skein::member {
 namespace {
 
 constexpr milliseconds kMaxMemberLag{2000};
-// The delay before a slow replica may rejoin starts over once the replica has kept up for this long.
+// A slow replica's backoff for rejoining the in-sync set is reset once the replica has kept up for this long.
 constexpr seconds kPenaltyLifetime{60};
 
 bool contains_member(const std::vector<insync::Member>& members, const insync::Member& member) {
@@ -45,7 +45,8 @@ bool InSyncSet::is_connected(const NodeId& replica) const {
   return status && tracker_.is_connected(status->incarnation);
 }
 
-// If no replica is in sync, one that is connected joins the set while the writers are paused.
+// With synchronous replication, a manual failover needs an in-sync replica. If there is none, any connected
+// replica is allowed, because it will join the in-sync set while writes are paused.
 bool InSyncSet::may_hand_over_to(const NodeId& replica) const {
   if (!uses_.records.is_on()) return true;
   if (!is_serving() || !is_connected(replica)) return false;
@@ -87,15 +88,17 @@ NodeIndex InSyncSet::find_unsupported_node() const {
   return found;
 }
 
-// The lease shows that no replica has been elected in this node's place.
+// Returns whether this primary should turn synchronous replication on. It must hold the write lease, which
+// proves that no replica has been elected in its place.
 bool InSyncSet::should_start(MonoTime now) const {
   return settings_.sync_replication && settings_.mark_packets && self().is_primary() && data_.is_whole &&
          shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
          (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
 }
 
-// The guarantee starts with the second record of a series. By then no replica can be elected in ignorance of
-// the first, because the reachable replicas and a majority of the voters have saved it.
+// Returns whether the reachable replicas and a majority of the voters have saved the shard record that turns
+// synchronous replication on. From then on, no election can ignore the in-sync set. Only then is the second
+// record proposed, with which the protection of acknowledged writes begins.
 bool InSyncSet::is_first_record_known(MonoTime now) const {
   const ShardRecords& records = uses_.records;
   std::size_t voters = 0;
@@ -119,7 +122,8 @@ void InSyncSet::update(Now now) {
   follow_record(now.mono);
   if (!records.leads()) return;
 
-  // Reachability changes without a new revision, so the acceptors are also chosen again once a second.
+  // Choose the Paxos acceptors again when the topology or a shard record has changed. Also do so once a
+  // second, because a change in reachability does not show in either revision.
   const std::uint64_t stamp = topology_.revision() + records.revision() + shared_.ticks / 10;
   if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_)
     acceptors_ = uses_.proposals.choose_acceptors(2);
@@ -140,7 +144,8 @@ void InSyncSet::follow_record(MonoTime now) {
   const insync::Record* record = uses_.records.record();
   if (record != nullptr && std::exchange(seen_record_, record->id) != record->id) proposed_.clear();
   if (is_serving()) served_at_ = now;
-  // A fenced primary keeps its last commit offset.
+  // Restart commit tracking when the term changes. A primary that the shard record has replaced (a fenced
+  // one) keeps its last commit offset, so that it can still serve committed keys.
   const insync::Term term = record != nullptr && is_serving() ? record->term : 0;
   if (uses_.records.is_fenced() || std::exchange(tracked_term_, term) == term) return;
   tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);
@@ -150,8 +155,9 @@ void InSyncSet::follow_record(MonoTime now) {
   uses_.records.set_loaded_position(std::nullopt);
 }
 
-// Under constant load a replica is never fully caught up. So commits start to wait for it once its lag is
-// small, and it is proposed when it has reached the commit offset.
+// Finds the replicas that can join the in-sync set. Under constant load a replica never catches up fully, so
+// it joins in two steps. Once its lag is small, commits start to wait for it. Once it has reached the commit
+// offset, it is proposed as a member.
 void InSyncSet::find_joiners(MonoTime now) {
   const ShardRecords& records = uses_.records;
   const insync::Record& record = *records.record();
@@ -179,7 +185,8 @@ void InSyncSet::find_joiners(MonoTime now) {
   });
 }
 
-// A slow replica stalls the writers each time before it is removed, so it is added again less and less often.
+// Extends the backoff before a lagging replica may rejoin the in-sync set, because writes stall each time
+// that the replica falls behind.
 void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
   if (problem_of(member) != Problem::kLagging) return;
   Penalty& penalty = penalties_[member.node];
@@ -189,17 +196,21 @@ void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
 
 insync::Record InSyncSet::choose_next_record() const {
   insync::Record next = *uses_.records.record();
-  // Only a primary that owns the slots and has committed what it inherited may stop fencing its predecessor.
+  // Even if sync-replication was turned off, keep it on until this node owns the slots and has committed the
+  // data that it had at its promotion. Until then, the shard record must keep the previous primary from
+  // acknowledging writes.
   next.is_on = settings_.sync_replication || !is_serving() || !tracker_.committed();
   for (const insync::Member& member : joining_) {
     if (!acceptors_ || !tracker_.has_committed_data(member.incarnation)) continue;
-    // A replica that has restarted can have the data but not the slot migration marks that came with it.
+    // Do not add a replica that lacks the current slot migration state. A restarted replica can have all the
+    // data without that state.
     if (!uses_.marks.is_up_to_date(member.node)) continue;
     std::erase_if(next.members, [&](const insync::Member& old) { return old.node == member.node; });
     next.members.push_back(member);
   }
-  // Writes that were admitted with min-sync-replicas must not commit with fewer. Nothing commits without the
-  // members that are kept, so they stay eligible for promotion.
+  // Remove unhealthy replicas, but keep at least min-sync-replicas once writes have been accepted, because
+  // those writes must not commit with fewer copies. Commits still wait for an unhealthy replica that is kept,
+  // so promoting it remains safe.
   const std::size_t minimum =
       has_admitted_writes_ && settings_.sync_replication ? settings_.min_sync_replicas : 0;
   for (std::size_t i = next.members.size() - 1; i > 0; --i) {
@@ -218,7 +229,8 @@ insync::Record InSyncSet::choose_next_record() const {
 void InSyncSet::propose_changes(Now now) {
   const insync::Record& record = *uses_.records.record();
   insync::Record next = choose_next_record();
-  // An earlier proposal may be half accepted, so its number is decided even if nothing needs to change.
+  // If an earlier proposal is undecided, propose again even if nothing needs to change, because some
+  // acceptors may have accepted that proposal and its outcome must be settled.
   const bool is_due = record.id.number == 0 && next.is_on
                           ? is_first_record_known(now.mono)
                           : next != record || uses_.proposals.undecided_since();

@@ -1,5 +1,5 @@
-// The primary's side of synchronous replication: turns it on and off, adds and removes members, and gives the
-// server its commit offset.
+// The primary's side of synchronous replication: turns the feature on and off, maintains the in-sync set (the
+// replicas that every write waits for), and gives the server its commit offset.
 #pragma once
 
 #include <skein/base/backoff.h>
@@ -24,21 +24,23 @@ class InSyncSet final : public Part {
 
   InSyncSet(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Called after each input.
+  // Proposes any change that the in-sync set needs. Called after each input to the cluster state machine.
   void update(Now now);
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
                                    MonoTime now);
 
-  // A primary that has just lost the role in the record keeps serving committed keys until it hears of the
-  // election, so that clients see no error in a manual failover. Any other fenced primary refuses clients.
+  // Returns whether this primary must refuse clients because the shard record no longer names it as the
+  // primary. If it was serving until just now, it briefly keeps serving committed keys while its successor is
+  // elected, so that clients see no error in a manual failover.
   [[nodiscard]] bool refuses_clients(MonoTime now) const;
-  // Returns whether this primary is fenced or cannot reach its acceptors, so that TAKEOVER applies to it.
+  // Returns whether this primary refuses clients, or cannot get a quorum to change the shard record. CLUSTER
+  // FAILOVER TAKEOVER is then allowed on this node, although it is not a replica.
   [[nodiscard]] bool is_stuck(MonoTime now) const {
     return refuses_clients(now) || uses_.proposals.is_stalled(now);
   }
-  // With min-sync-replicas, a new primary takes no write until its members have answered. It can therefore
-  // still
-  // drop a dead one, commit what it has inherited and serve reads.
+  // Returns whether writes must wait. They do if the shard record does not name this primary. With
+  // min-sync-replicas, they also wait until a new primary has committed its existing data. Having accepted no
+  // write, that primary may still remove a dead replica from the in-sync set, and then serve reads.
   [[nodiscard]] bool blocks_writes() const {
     return uses_.records.is_on() && self().is_primary() &&
            (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
@@ -53,7 +55,8 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_connected(const NodeId& replica) const;
   [[nodiscard]] std::size_t count_replicas_in_sync() const;
   [[nodiscard]] bool lacks_replicas() const;
-  // Returns a reachable voter or replica that keeps this primary from starting, or none.
+  // Returns a live voter, or replica of this node, that is not known to support synchronous replication and
+  // so prevents turning it on. Returns kNoNode if there is none.
   [[nodiscard]] NodeIndex find_unsupported_node() const;
 
  private:
@@ -74,18 +77,20 @@ class InSyncSet final : public Part {
 
   const Uses uses_;
   insync::CommitTracker tracker_;
-  insync::Term tracked_term_ = 0;  // Zero unless this node has served since it last became a primary.
+  // The term that `tracker_` belongs to. Zero unless this node has served since it last became a primary.
+  insync::Term tracked_term_ = 0;
   insync::RecordId seen_record_;
-  // Commits wait for these replicas as well as for the members (rule 5). A joiner may be given up. A replica
-  // that was proposed may not, until the next record is chosen.
+  // Replicas that are about to enter the in-sync set. Commits already wait for them (rule 5). A replica can
+  // be dropped from `joining_` at any time, but stays in `proposed_` until the next shard record is chosen.
   std::vector<insync::Member> joining_;
   std::vector<insync::Member> proposed_;
   std::vector<insync::Incarnation> awaited_;
   std::map<NodeId, Penalty> penalties_;
-  std::optional<std::vector<NodeId>> acceptors_;  // For a record with several members.
+  // The Paxos acceptors to use if the in-sync set includes a replica. Unset if too few are reachable.
+  std::optional<std::vector<NodeId>> acceptors_;
   std::uint64_t acceptors_stamp_ = 0;
   MonoTime served_at_{};
-  bool has_admitted_writes_ = false;  // In the tracked term.
+  bool has_admitted_writes_ = false;  // Whether this primary has allowed writes during `tracked_term_`.
 };
 
 }  // namespace skein::member

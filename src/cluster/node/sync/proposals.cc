@@ -23,13 +23,13 @@ constexpr std::uint64_t kMaxRetrySteps = 20;
 void Proposals::propose(insync::Record next, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
   highest_round_ = std::max(highest_round_, records.own_vote().promised.round);
-  // A removal is always prepared, which shows that this node can receive. A primary that can only send would
-  // otherwise remove the replica that has to replace it.
+  // A proposal that removes a member never skips the Paxos prepare phase, which proves that this node can
+  // receive packets. A primary that can only send could otherwise remove the replica that has to replace it.
   const bool keeps_members =
       std::ranges::all_of(records.record()->members,
                           [&](const insync::Member& member) { return next.has(member); });
-  // Round 0 is reserved for the first attempt of the record's primary. It needs no prepare phase, because
-  // nothing can have been accepted in a lower ballot.
+  // Round 0 is reserved for the first attempt of the shard's primary. That attempt needs no prepare phase,
+  // because nothing can have been accepted in a lower ballot.
   const bool skips_prepare = records.leads() && keeps_members && !since_ && highest_round_ == 0;
   const insync::Ballot ballot{skips_prepare ? 0 : ++highest_round_, records.me().incarnation};
   since_ = since_.value_or(now.mono);
@@ -99,7 +99,8 @@ void Proposals::count_votes(Now now) {
   }
 }
 
-// The replicas of other shards do not act on this shard's record, so regular heartbeats are enough for them.
+// Returns whether the node lacks this shard's newest record and should be sent it immediately. Replicas of
+// other shards do not act on the record, so regular heartbeats are enough for them.
 bool Proposals::needs_record(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const ShardRecords& records = uses_.records;
@@ -145,8 +146,9 @@ void Proposals::ping(NodeIndex index, Now now) {
   uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
 }
 
-// The acceptors are the primaries, so a record can change whenever the cluster could hold an election. A
-// record with one member needs no arbiter, because no other node may succeed that member without its consent.
+// The Paxos acceptors are the cluster's primaries, so a shard record can change whenever the cluster could
+// hold an election. If this node is the only in-sync member, it is also the only acceptor, because no other
+// node may replace it without its consent.
 std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t members) const {
   const ShardRecords& records = uses_.records;
   insync::Record next{.members = {records.me()}, .acceptors = {self().id}};
@@ -155,16 +157,18 @@ std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t membe
   std::vector<NodeIndex> candidates;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_voter() || !records.is_supported(node.id)) return;
-    // During a failover the record names the new primary before that node owns the slots. If the record's
-    // primary is unreachable, the record may be outdated, so the owner of the slots is taken.
+    // Prefer the primary that the other shard's record names, because during a failover the record changes
+    // before the slots move. If that node is unreachable, the record may be outdated, so use the owner of the
+    // slots.
     const insync::Record* record = records.record_of(node.id);
     const NodeIndex primary = record == nullptr || records.is_unreachable(record->primary().node)
                                   ? index
                                   : topology_.find(record->primary().node);
     if (record != records.record() && primary != kSelf) candidates.push_back(primary);
   });
-  // A large cluster has more primaries than acceptors. They are spread over hosts, changed as little as
-  // possible, and otherwise differ from shard to shard.
+  // If there are more primaries than kMaxAcceptors, prefer reachable ones, then those on the least used
+  // hosts, then the current acceptors. Ties go to the IDs that follow this node's, so that shards choose
+  // different acceptors.
   const HostNames hosts(topology_, health_);
   std::map<std::string_view, int> per_host{{hosts.of(kSelf), 1}};
   const auto cost = [&](NodeIndex index) {

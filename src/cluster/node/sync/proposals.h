@@ -1,5 +1,5 @@
-// Runs this node's proposal for its shard's next record over the bus, and pings the peers that need news
-// sooner than the regular heartbeats would bring it.
+// Runs Paxos over the cluster bus to change this shard's record (its primary and in-sync set). Also pings the
+// peers that must learn of a change before the next regular heartbeat.
 #pragma once
 
 #include "links/heartbeats.h"
@@ -17,21 +17,23 @@ class Proposals final : public Part {
 
   // Returns whether a proposal can start: none is running, and the delay after a failed one has passed.
   [[nodiscard]] bool is_ready(MonoTime now) const { return !proposer_ && now >= retry_at_; }
-  // Returns when this node first proposed a successor to the current record, if it has.
+  // Returns when this node first proposed a change to the current shard record, or nullopt if it has not.
   [[nodiscard]] std::optional<MonoTime> undecided_since() const { return since_; }
   [[nodiscard]] bool is_stalled(MonoTime now) const {
     return proposer_ && since_ && now - *since_ >= seconds{1};
   }
   [[nodiscard]] bool is_forced() const { return proposer_ && is_forced_; }
-  // Requires is_ready(). The record that is chosen may differ from `next`.
+  // Proposes `next` as the shard's next record. Requires is_ready(). Paxos may choose a competing proposal
+  // instead.
   void propose(insync::Record next, bool is_forced, Now now);
   void withdraw();
-  // Counts the votes that have arrived, and announces a record that is chosen. Called after each input.
+  // Counts the votes that have arrived, and announces the new shard record once it is chosen. Called after
+  // each input.
   void update(Now now);
   void on_tick(Now now);
 
-  // Returns the acceptors for a record with this node as primary and `members` members, or nullopt if too few
-  // of them are reachable.
+  // Returns the Paxos acceptors for a shard record with this node as primary and an in-sync set of `members`
+  // nodes. Returns nullopt if too few acceptors are reachable for a quorum.
   [[nodiscard]] std::optional<std::vector<NodeId>> choose_acceptors(std::size_t members) const;
   // Pings the other nodes of the shard, at most once per tick.
   void ping_shard(Now now);

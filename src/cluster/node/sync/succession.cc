@@ -12,18 +12,22 @@ namespace skein::member {
 
 namespace {
 
-// Any member is a safe choice, but if the most advanced one wins, the others need no full sync. So a member
-// waits this long for the others' offsets, and then for each that is ahead of it.
+// Any in-sync replica can be promoted safely, but if the one with the highest offset wins, the others need no
+// full sync. So a replica waits up to kMemberOffsetWait to learn the others' offsets, plus kMemberRankDelay
+// for each replica that ranks above it.
 constexpr milliseconds kMemberOffsetWait{200};
 constexpr milliseconds kMemberRankDelay{500};
-// After all members have restarted, the shard waits this long for its other nodes, which may have more.
+// After all members of the in-sync set have restarted, the shard waits this long to hear from its other
+// nodes, which may have newer data.
 constexpr milliseconds kNonMemberWait{2000};
-// Slot claims normally settle the roles. The record overrides them only after this time.
+// If this node's role disagrees with the shard record for this long, align_roles corrects the mismatch. The
+// slot claims in heartbeats normally do so sooner.
 constexpr milliseconds kAlignmentDelay{2000};
 
 }  // namespace
 
-// CLUSTER FORGET is the operator's statement that a node and its data are gone.
+// Returns whether the node was removed with CLUSTER FORGET, by which the operator declares that the node and
+// its data are gone.
 bool Succession::is_forgotten(const NodeId& node, MonoTime now) const {
   return topology_.find(node).is_none() && (uses_.bans.has(node, now) || forgotten_.contains(node));
 }
@@ -105,7 +109,8 @@ std::optional<Succession::Candidate> Succession::candidate(const NodeId& node) c
 insync::Candidacy Succession::own_candidacy(MonoTime now) {
   const ShardRecords& records = uses_.records;
   const insync::Record& record = *records.record();
-  // A replica that was moved here may still have another shard's keys.
+  // Count only keys in this shard's slots, because a replica that has changed shards may still have the other
+  // shard's keys.
   if (const std::pair stamp(topology_.revision(), keys_.total_keys());
       std::exchange(keys_stamp_, stamp) != stamp) {
     const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
@@ -113,7 +118,8 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
     topology_.slots_of(owner).for_each(
         [&](Slot slot) { has_shard_keys_ = has_shard_keys_ || keys_.keys_in(slot) > 0; });
   }
-  // Expiring keys advance a restarted primary's offset, so it reports where its files ended.
+  // A restarted primary reports the offset that it loaded from disk, because expiring keys have advanced its
+  // current offset without adding data.
   const auto& loaded = records.loaded_position();
   const ReplOffset offset = loaded ? loaded->offset : data_.offset;
   insync::Candidacy own{.offset = offset > DataStatus::kUnknownOffset ? offset : ReplOffset{},
@@ -168,8 +174,9 @@ Succession::Action Succession::choose_among_members(Now now) {
   return Action::kWait;
 }
 
-// Every member had all acknowledged writes when it stopped. If the files of one still have them, so does
-// every comparable dataset with at least that offset.
+// Chooses the node with the newest data as primary after all in-sync members have restarted. Each member had
+// all acknowledged writes when it stopped. If any member's files still have those writes, so does every
+// dataset with the same history and at least the same offset.
 Succession::Action Succession::choose_after_restarts(Now now) {
   const ShardRecords& records = uses_.records;
   Candidate best{records.me(), *records.candidacy()};
@@ -195,8 +202,8 @@ Succession::Action Succession::choose_after_restarts(Now now) {
     is_loading = is_loading || (counts && other->data.is_loading);
     if (counts && merit(*other) > merit(best)) best = *other;
   });
-  // Serving an empty dataset would erase a replica that returns, so that is put off as the restart guard
-  // does.
+  // If no node has reported any data, wait longer for the missing nodes. A replica that returned later would
+  // full-sync from the empty primary and lose its data.
   const milliseconds wait =
       best.data.has_data ? kNonMemberWait : CautiousStart::longest_wait(settings_.node_timeout);
   if (!unheard.is_none() && (now.mono - *recovering_since_ < wait || (is_loading && !best.data.has_data))) {
@@ -209,7 +216,9 @@ Succession::Action Succession::choose_after_restarts(Now now) {
   return Action::kWait;
 }
 
-// The copy is complete because nothing can commit under a record whose primary has restarted.
+// Makes this restarted primary sync from `source`, if that node cannot be promoted itself. The copy cannot
+// miss a later write, because the shard commits nothing between its primary's restart and the choice of a new
+// primary.
 void Succession::copy_from(const Candidate& source, Now now) {
   const ShardRecords& records = uses_.records;
   if (source.data.can_be_elected || source.data.is_loading || !self().is_primary() || data_.is_loading ||
@@ -224,8 +233,9 @@ void Succession::copy_from(const Candidate& source, Now now) {
       now);
 }
 
-// A primary that is only unreachable stays a member until the new one removes it. If this proposal is left
-// half accepted and chosen much later, that primary can therefore take the role back.
+// Proposes a shard record with this node as primary. An old primary that is merely unreachable stays in the
+// in-sync set until the new primary removes it. The old primary can therefore take its role back if this
+// proposal is interrupted and only chosen much later.
 void Succession::propose_self(Action action, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
   insync::Record next = *records.record();
@@ -257,7 +267,8 @@ void Succession::align_roles(Now now) {
     uses_.elections.end_election();
     uses_.elections.run_election(now);
   }
-  // A former primary can be left with slots that its successor had not heard of, or with none.
+  // If this primary was replaced, find the successor that it should replicate. Slot claims alone may not
+  // demote this node, because it may own slots that the successor never heard of, or no slots at all.
   NodeIndex successor = kNoNode;
   if (records.is_on() && self().is_primary() && (records.is_fenced() || !self().is_voter()) &&
       !uses_.mf_state.is_yielding()) {
@@ -265,7 +276,7 @@ void Succession::align_roles(Now now) {
       const Node& node = topology_.node(index);
       if (!node.is_primary() || !records.is_in_shard(node.id)) return;
       const bool leads = node.id == records.record()->primary().node;
-      // If the shard has given all its slots away, only the record shows who the primary is.
+      // If the shard has given all its slots away, only the shard record shows who the primary is.
       if (self().is_voter() ? leads && node.is_voter() : node.is_voter() || (leads && successor.is_none()))
         successor = index;
     });

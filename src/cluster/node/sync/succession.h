@@ -1,6 +1,6 @@
-// Decides when this node proposes itself as its shard's primary: in an automatic or manual failover as a
-// member (rule 6), or after all members have restarted (rule 10). It also brings the roles on the bus into
-// line with the record.
+// Decides when this node proposes itself as its shard's primary under synchronous replication: in a failover
+// if it is in the in-sync set (rule 6), or after all members of that set have restarted (rule 10). Also
+// corrects this node's role if it disagrees with the agreed shard record.
 #pragma once
 
 #include <set>
@@ -30,19 +30,23 @@ class Succession final : public Part {
   };
   Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Called after each input.
+  // Starts or withdraws this node's proposal to become the primary. Called after each input to the cluster
+  // state machine.
   void update(Now now);
 
-  // Returns since when the record's primary has been down or restarted, if it is.
+  // Returns when this node noticed that the shard's primary is down or has restarted, or nullopt if the
+  // primary is working.
   [[nodiscard]] std::optional<MonoTime> vacant_since() const { return vacant_since_; }
-  // If the node with the best data cannot be elected, the restarted owner of the slots copies from it.
+  // Returns the node from which this restarted primary is restoring its data, if any. That happens if the
+  // node with the newest data cannot be promoted.
   [[nodiscard]] const std::optional<insync::Member>& copy_source() const { return copy_source_; }
   [[nodiscard]] bool gives_data_to_primary() const;
   // Returns whether this node may serve a replication link that has this token (rule 8).
   [[nodiscard]] bool accepts(const SyncToken& token) const;
   // Returns whether the member may still have every acknowledged write in memory.
   [[nodiscard]] bool may_be_intact(const insync::Member& member, MonoTime now) const;
-  // Returns the node whose data the shard is waiting for after all members have restarted, or none.
+  // Returns the node whose data the shard is waiting for after all in-sync members have restarted, or an
+  // empty ID.
   [[nodiscard]] const NodeId& awaited_node() const { return awaited_; }
 
  private:
@@ -70,11 +74,13 @@ class Succession final : public Part {
   std::optional<MonoTime> misaligned_since_;
   std::optional<insync::Member> copy_source_;
   NodeId awaited_;
-  std::set<NodeId> forgotten_;  // The ban that follows CLUSTER FORGET can end before the vacancy does.
+  // In-sync members that were removed with CLUSTER FORGET. They are remembered here because their ban can
+  // expire before the shard has a new primary.
+  std::set<NodeId> forgotten_;
   bool was_claiming_ = false;
   bool has_shard_keys_ = false;
   std::optional<std::pair<std::uint64_t, std::uint64_t>>
-      keys_stamp_;  // What `has_shard_keys_` was derived from.
+      keys_stamp_;  // The topology revision and key count when `has_shard_keys_` was last computed.
 };
 
 }  // namespace skein::member

@@ -55,7 +55,8 @@ std::string SyncReport::names(const std::vector<NodeId>& nodes) const {
                                        : text;
 }
 
-// A node reports the receiver's shard in every heartbeat, unless it does not know the receiver.
+// Returns whether this replica's primary no longer knows it. The primary's heartbeats would otherwise name
+// this replica's shard.
 bool SyncReport::is_forgotten_by_primary() const {
   const ShardRecords& records = uses_.records;
   if (!records.follows_own_shard()) return false;
@@ -63,7 +64,8 @@ bool SyncReport::is_forgotten_by_primary() const {
   return primary.status && primary.status->yours.shard == 0;
 }
 
-// Only the primary knows why a reachable replica is not a member.
+// Returns the replica's state for INFO and DOCTOR. Only the primary can tell whether a replica outside the
+// in-sync set is lagging or still syncing; other nodes report "out-of-sync".
 std::string_view SyncReport::state_of(const NodeId& replica) const {
   const ShardRecords& records = uses_.records;
   if (replica == self().id && is_forgotten_by_primary()) return "forgotten";

@@ -21,7 +21,7 @@ class SyncReport final : public Part {
 
   [[nodiscard]] SyncInfo info() const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
-  // Logs how the shard's record has changed. Called after each input.
+  // Logs changes to the shard's primary and in-sync set. Called after each input.
   void log_record(Now now);
   // Logs each finding once, when it has lasted for some seconds. Called once a second.
   void log_findings(Now now);
@@ -42,7 +42,7 @@ class SyncReport final : public Part {
 
   const Uses uses_;
   insync::Record logged_;
-  std::map<std::string, int> seconds_found_;  // By the name of the finding.
+  std::map<std::string, int> seconds_found_;  // How many seconds each finding has lasted, by its name.
 };
 
 }  // namespace skein::member

@@ -24,7 +24,8 @@ constexpr seconds kRefusalLasts{10};
 constexpr std::size_t kCheckedPieces = 64;
 
 // Returns the address for the version probe. Only the connection's source IP is probed, never one that the
-// replica announces. If it announces a different IP, its port belongs to that IP and there is no probe.
+// replica announces. Returns nullopt if the replica announces a different IP, because its announced port is
+// then valid only at that IP.
 std::optional<asio::ip::tcp::endpoint> probe_address(const Session& session) {
   asio::error_code error;
   const auto address = asio::ip::make_address(real_ip_of(session), error);
@@ -217,7 +218,7 @@ Result<void> Replicas::judge_oldest_peer() const {
 }
 
 // Applies a configuration change. CONFIG SET oldest-peer always clears the value detected from replicas, so
-// it is restored here unless the setting was raised.
+// that value is restored here unless the setting was raised.
 void Replicas::apply_settings() {
   const Settings& settings = parts_.config.settings();
   const bool is_raised = settings.oldest_peer() < note_.age();
@@ -229,7 +230,8 @@ void Replicas::apply_settings() {
   for (const auto& follower : followers_) {
     if (!follower->is_presumed || follower->audience.age <= presumed_age()) continue;
     follower->audience.age = presumed_age();
-    // The check can restart here, because it has only been fed complete commands.
+    // Restart the scan for unsupported commands with the new version. This is safe because the old scan
+    // stopped at a command boundary.
     if (follower->check && follower->check->unknown().empty()) follower->check.emplace(follower->audience);
   }
   refresh_oldest();

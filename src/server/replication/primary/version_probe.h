@@ -1,7 +1,7 @@
 // Connects to a replica's port and detects its Redis version (see skein/replication/peer_verdict.h).
 //
 // The probe sends no password and no bytes that the replica chose. Unless it is destroyed first, it reports
-// the result from the event loop within a second. The callback may destroy it.
+// the result from the event loop within a second. The callback may destroy the probe.
 #pragma once
 
 #include <array>
@@ -24,8 +24,8 @@ class VersionProbe final : public RespClient::Owner {
   VersionProbe(const asio::any_io_executor& executor, const asio::ip::tcp::endpoint& address,
                const DialWay& way, Done done)
       : client_(std::make_shared<RespClient>(executor, this)), done_(std::move(done)) {
-    // The timeout is short because the replica is waiting for its sync. It is known to be up, so a timeout
-    // usually means a firewall.
+    // The timeout is short because the replica is waiting for its sync. The replica is known to be up, so a
+    // timeout usually means a firewall.
     client_->set_timeout(seconds{1});
     client_->send(encode_version_probe());
     client_->connect(address.address().to_string(), address.port(), way);

@@ -1,9 +1,10 @@
-// The interface between the state machine of atomic slot migration and its owner, which has the data and the
-// connection between the two primaries (the link). See docs/internals/slot-migration.md.
+// The interface between the state machine of atomic slot migration and its owner (the server or the
+// simulator), which has the data and the connection between the two primaries (the link). See
+// docs/internals/slot-migration.md.
 //
-// The inputs only record what has happened. After any of them, and after every other input to the
-// ClusterNode, the owner calls ClusterNode::advance_migration until it returns no steps. Each time, the owner
-// applies `slot_access` first and then performs the steps in order.
+// The methods of SlotMigrator only record what has happened. After calling any of them, and after every other
+// input to the ClusterNode, the owner calls ClusterNode::advance_migration until it returns no steps. Each
+// time, the owner applies `slot_access` first and then performs the steps in order.
 #pragma once
 
 #include <cstdint>
@@ -28,10 +29,10 @@ struct MigrationRequest {
 // The control messages on the link, in the order in which they are sent.
 enum class LinkMessage : std::uint8_t {
   kBusy,    // The target's reply to ESTABLISH if the source should retry later.
-  kAccept,  // The target's reply to ESTABLISH otherwise.
+  kAccept,  // The target's reply to ESTABLISH if it accepts the migration.
   kSnapshotEnd,
-  kRequestPause,  // It carries the target's shard ID.
-  kPaused,        // It carries the source's shard ID.
+  kRequestPause,  // The target is ready for the source to pause writes. Carries the target's shard ID.
+  kPaused,        // The source has paused writes. Carries the source's shard ID.
   kRequestFailover,
   kGrant
 };
@@ -56,22 +57,27 @@ struct MigrationStep {
 struct MigrationOwnerStatus {
   // The node has loaded its data, follows no primary, and may append to its replication stream now.
   bool may_write = false;
-  ReplOffset end;                     // The end of the replication stream.
-  std::optional<ReplOffset> fsynced;  // It is unset if there is no AOF.
-  bool is_caught_up = false;          // So few writes are queued for the link that writers can be paused.
+  ReplOffset end;  // The end of the replication stream.
+  // The replication offset up to which the AOF is fsynced. Unset if there is no AOF.
+  std::optional<ReplOffset> fsynced;
+  bool is_caught_up = false;  // So few writes are queued for the link that writers can be paused.
   std::size_t max_finished_jobs = 1000;
   bool is_saving_import =
-      false;  // This replica must not confirm its marks until it has saved the imported keys.
-  std::string_view link_wait{};  // Why the link is waiting, if it is. It must be a string literal.
+      // This replica is still saving the imported keys, so it must not yet confirm the migration state to its
+      // primary.
+      false;
+  // Why the transfer between the two primaries is waiting, or empty. The text must be a string literal.
+  std::string_view link_wait{};
 };
 
-// How a job affects access to the keys.
+// How a slot migration restricts access to this node's keys.
 struct SlotAccess {
-  // Clients must not see the keys of these slots, which must neither expire nor be evicted.
+  // The keys of these slots must be invisible to clients, and must neither expire nor be evicted.
   SlotBitmap hidden;
-  SlotBitmap to_delete;     // The hidden slots whose keys this primary must delete.
-  SlotBitmap blocked;       // Commands for these slots wait for the outcome of the handover.
-  bool is_overdue = false;  // Those commands get CLUSTERDOWN instead.
+  SlotBitmap to_delete;  // The hidden slots whose keys this primary must delete.
+  SlotBitmap blocked;    // Commands for these slots wait for the outcome of the handover.
+  // The handover has stalled, so commands for `blocked` slots get CLUSTERDOWN instead of waiting.
+  bool is_overdue = false;
   std::uint64_t revision = 0;
 };
 
@@ -86,7 +92,7 @@ struct MigrationJob {
     kPauseRequested,  // Only the target has this state.
     kPaused,
     kGranting,
-    kSettling,  // The link has no further use, and the marks decide the outcome.
+    kSettling,  // The transfer is over, and the shards settle the slots' owner over the cluster bus.
     kSucceeded,
     kFailed,
     kCancelled
@@ -110,33 +116,36 @@ class SlotMigrator {
  public:
   virtual ~SlotMigrator() = default;
 
-  // The messages of these three functions' errors are complete error replies.
-  // Queues one job for each request, or none, and returns their IDs.
+  // Queues one migration job for each request and returns the job IDs. If any request is invalid, nothing is
+  // queued. An error from this function or the next two can be sent to the client as it is.
   virtual Result<std::vector<JobId>> start_exports(std::span<const MigrationRequest> requests, Now now) = 0;
   virtual Result<void> cancel_exports(Now now) = 0;
-  // Handles ESTABLISH. An error that starts with TRYAGAIN is the message kBusy.
+  // Handles the source's CLUSTER SYNCSLOTS ESTABLISH. An error that starts with TRYAGAIN tells the source to
+  // retry later (LinkMessage::kBusy).
   virtual Result<void> start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
                                     Now now) = 0;
 
   // Returns the reasons why this node could not run its end of the job now.
   [[nodiscard]] virtual std::vector<std::string> check_job(const MigrationJob& job) const = 0;
-  // Returns the first slot from `from` on that this shard owns, but whose keys may partly have left this
-  // node.
+  // Returns the lowest slot at or after `from` that this shard still owns, although a migration may already
+  // have removed some of its keys from this node.
   [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
 
   // `detail` is the sender's shard ID or, for kBusy, the reason.
   virtual void on_link_message(LinkMessage message, std::string_view detail, Now now) = 0;
-  // Reports that the link has broken or that the copy is invalid. After the grant this does not end the job.
+  // Reports that the connection between the primaries has broken, or that the copied data is invalid. This
+  // fails the job, unless the source has already allowed the target to take the slots.
   virtual void on_link_failed(std::string reason, Now now) = 0;
   // Keeps this node a primary when it has given its last slot away, as CLUSTER DRAIN needs.
   virtual void set_draining(bool is_draining) = 0;
 
-  // Replaces a replica's marks with those from its primary's stream or full sync.
+  // Replaces this replica's migration state with `text`, which came in its primary's replication stream or
+  // full sync.
   virtual void follow_marks(std::string_view text) = 0;
   [[nodiscard]] virtual const MigrationMarks& marks() const = 0;
 
-  // Returns false if no job is running or queued. The owner then need not call advance_migration when only
-  // its status has changed.
+  // Returns false if no job is running or queued. The server then need not call advance_migration when only
+  // its MigrationOwnerStatus has changed.
   [[nodiscard]] virtual bool is_busy() const = 0;
   [[nodiscard]] virtual const SlotAccess& slot_access() const = 0;
   [[nodiscard]] virtual const MigrationJob* current_job() const = 0;

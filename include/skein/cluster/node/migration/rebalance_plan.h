@@ -29,12 +29,13 @@ struct RebalancePlan {
   std::vector<std::string> warnings;
 
   [[nodiscard]] std::size_t slot_count() const;
-  // Returns one line for each step and warning. `topology` must be the one that was planned for.
+  // Returns one line for each step and warning. `topology` must be the one from which this plan was computed.
   [[nodiscard]] std::string describe(const Topology& topology) const;
 };
 
 // Groups empty nodes into shards with up to `replicas` replicas, and evens out the slots of all primaries but
-// the excluded ones. `hosts` is ClusterNode::host_names(). The messages of errors are complete error replies.
+// the excluded ones. `hosts` is ClusterNode::host_names(). An error's message can be sent to the client as it
+// is.
 [[nodiscard]] Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
                                                    std::size_t replicas,
                                                    std::span<const std::string> hosts = {});

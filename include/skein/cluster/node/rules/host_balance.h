@@ -13,7 +13,7 @@
 
 namespace skein {
 
-// A replica that is ready to take over: its shard's primary role would move between these hosts.
+// A possible failover: promoting `replica` would move its shard's primary from host `from` to host `to`.
 struct RoleMove {
   NodeId replica;
   std::string_view from;
@@ -28,8 +28,9 @@ using PrimariesByHost = std::map<std::string_view, std::size_t>;
 //
 // A move improves the balance if its source host has at least two primaries more than its target. If no
 // single move does, a chain may: with 2, 1 and 0 primaries, the second host gives one to the third and then
-// gets one from the first. The result is the last move of a shortest chain from the fullest host that has
-// one. That move either improves the balance or shortens the chain, so roles cannot oscillate.
+// gets one from the first. The result is the last move of a shortest chain that starts at a host with as many
+// primaries as possible. That move either improves the balance or shortens the chain, so roles cannot
+// oscillate.
 [[nodiscard]] std::optional<NodeId> choose_failback(const PrimariesByHost& primaries,
                                                     std::span<const RoleMove> moves);
 

@@ -1,5 +1,5 @@
-// The role check lets a primary that may have been replaced find out by asking the other nodes, instead of
-// waiting for a timeout. It does no I/O: the caller sends the questions and delivers the answers.
+// In a role check, a primary asks the other nodes whether a failover has replaced it, instead of waiting for
+// a timeout. It does no I/O: the caller sends the questions and delivers the answers.
 //
 // The check has two phases. First, a majority of the voters must answer that they know of no successor. Then
 // every replica must answer that it still replicates from this node and is not running an election. Any other

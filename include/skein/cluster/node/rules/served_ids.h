@@ -1,6 +1,7 @@
-// The replication IDs that a primary has had since it first gave up waiting for a replica after a restart.
-// Offsets alone would make that replica look newer after the next restart, although it lacks the writes in
-// between. nodes.conf keeps the list until the node becomes a replica.
+// The replication IDs that a primary has used since it restarted and resumed service without hearing from one
+// of its replicas. That replica lacks the writes made since, but may still have the higher offset. After
+// another restart, this list keeps the primary from mistaking that replica's data for newer. nodes.conf keeps
+// the list until the node becomes a replica.
 #pragma once
 
 #include <algorithm>
@@ -19,13 +20,15 @@ class ServedIds {
   static constexpr std::size_t kMaxEntries = 8;
   struct Entry {
     ReplicationId id;
-    // The stream has no writes under this ID up to here. Unset if the node never served under it.
+    // No client write was made under this replication ID up to this offset. Unset if the node never served
+    // clients under this ID.
     std::optional<ReplOffset> idle_until{};
   };
 
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }  // Oldest first.
 
-  // Returns whether the ID is new.
+  // Appends the entry, dropping the oldest one if the list is full. Returns false if the ID is empty or
+  // already listed.
   bool add(const Entry& entry) {
     if (entry.id.is_none() || std::ranges::find(entries_, entry.id, &Entry::id) != entries_.end())
       return false;
@@ -34,8 +37,9 @@ class ServedIds {
     return true;
   }
 
-  // Advances `idle_until` past replication PINGs. Anything beyond the saved offset counts as a write, so a
-  // crash cannot hide one. Returns whether the list has changed.
+  // Advances the `idle_until` of `id` to `offset`, as long as the stream has carried no client writes under
+  // that ID. Everything after the saved offset is assumed to be a write, so a crash cannot hide a write.
+  // Returns whether the list has changed.
   bool on_serving(const ReplicationId& id, ReplOffset offset, ReplOffset last_write) {
     const auto run = std::ranges::find(entries_, id, &Entry::id);
     if (run == entries_.end() || (run->idle_until && last_write > *run->idle_until)) return false;

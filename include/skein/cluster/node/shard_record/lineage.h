@@ -17,11 +17,12 @@ struct Lineage {
   static constexpr std::size_t kMaxIds = 16;
   using Ids = std::span<const ReplicationId>;
 
-  std::vector<ReplicationId> current;    // IDs that lead to the shard's data.
+  std::vector<ReplicationId> current;    // IDs in the history of the shard's present data.
   std::vector<ReplicationId> abandoned;  // IDs of data that was replaced.
 
-  // `ids` are all known IDs of the data in memory. `is_confirmed` means that this is the shard's data,
-  // because the node serves it or has synced it. Returns whether anything has changed.
+  // Updates both lists. `ids` are all known replication IDs of the data in memory. `is_confirmed` means that
+  // this is the shard's data, because the node serves it or has synced it. Returns whether anything has
+  // changed.
   bool update(Ids ids, bool is_confirmed);
   [[nodiscard]] bool is_abandoned(Ids ids) const {
     return std::ranges::find_first_of(ids, abandoned) != ids.end();

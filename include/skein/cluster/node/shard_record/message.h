@@ -1,5 +1,6 @@
-// The heartbeat extension of synchronous replication, and the text forms of it and of the saved records.
-// A message describes its sender's state, so a lost message is made up for by the next one.
+// The heartbeat extension for synchronous replication, and the text encodings of this extension and of the
+// shard records in nodes.conf. Each message describes its sender's whole state, so the next message makes up
+// for a lost one.
 #pragma once
 
 #include <optional>
@@ -16,11 +17,14 @@ struct Candidacy {
   ReplOffset offset;
   bool has_data = false;
   bool is_loading = false;
-  // The node is a member or a former member, or its data is known to be a prefix of the last primary's.
+  // Whether `offset` can be compared with those of other candidates: the node is or was in the in-sync set,
+  // or its data is known to be a prefix of the last primary's.
   bool is_comparable = false;
   bool can_be_elected = false;  // The node owns the shard's slots, or may run an election for them.
-  bool is_recovering = false;   // The node has heard that all members have restarted and loaded their files.
-  std::optional<DataPosition> loaded_position;  // Where the files of a restarted primary end.
+  // The node has heard that all members of the in-sync set have restarted and loaded their files.
+  bool is_recovering = false;
+  // On a restarted primary, the replication ID and offset of the data that it loaded from disk.
+  std::optional<DataPosition> loaded_position;
 
   friend bool operator==(const Candidacy&, const Candidacy&) = default;
 };
@@ -40,18 +44,19 @@ struct PeerStatus {
 struct Request {
   Ballot ballot;
   std::optional<Record> value;
-  bool is_forced = false;  // Acceptors take part even if they can reach the record's primary.
+  bool is_forced = false;  // If set, acceptors vote even if they can still reach the shard's primary.
 
   friend bool operator==(const Request&, const Request&) = default;
 };
 
 struct Message {
   PeerStatus status;
-  // The records that the status names, each sent only if the receiver is not known to have it.
+  // The shard records identified by `status.own` and `status.yours`. Each is omitted if the receiver is known
+  // to have it.
   std::optional<Record> own_record;
   std::optional<Record> your_record;
-  std::optional<Request> request;  // For the record after `status.own`.
-  std::optional<Vote> vote;        // For the record after `status.yours`.
+  std::optional<Request> request;  // The sender's proposal for the next record of its own shard.
+  std::optional<Vote> vote;        // The sender's vote on the next record of the receiver's shard.
 
   friend bool operator==(const Message&, const Message&) = default;
 };

@@ -1,5 +1,6 @@
-// The shard record of synchronous replication, which names a shard's primary and its in-sync set, and the
-// state that an acceptor keeps for it. docs/internals/sync-replication.md has the rules that comments cite.
+// The shard record of synchronous replication names a shard's primary and its in-sync set (the nodes that
+// have every acknowledged write). This file also defines the state that a Paxos acceptor keeps for a record.
+// Rule numbers refer to docs/internals/sync-replication.md.
 #pragma once
 
 #include <algorithm>
@@ -23,9 +24,9 @@ using Incarnation = std::uint64_t;
 inline constexpr std::size_t kMaxAcceptors = 9;
 inline constexpr std::size_t kMaxMembers = 64;
 
-// Identifies a record. Of two records of one shard, the greater is the newer. A series begins without
-// consensus, when the setting is turned on or at a TAKEOVER; the later records of a series are chosen by
-// Paxos.
+// Identifies a version of a shard's record; within a shard, a greater ID is newer. Records form series. One
+// node creates the first record of a series without consensus, when sync-replication is turned on or on
+// CLUSTER FAILOVER TAKEOVER. The later records are chosen by Paxos.
 struct RecordId {
   ShardId shard = 0;
   std::uint64_t epoch = 0;   // The config epoch in which the series began.
@@ -36,7 +37,8 @@ struct RecordId {
   friend auto operator<=>(const RecordId&, const RecordId&) = default;
 };
 
-// One copy of a shard's data. A node that restarts or discards its data is a different member afterwards.
+// A member of the in-sync set. A node that restarts or discards its data takes a new random `incarnation`,
+// and so no longer counts as the same member.
 struct Member {
   NodeId node;
   Incarnation incarnation = 0;
@@ -63,7 +65,8 @@ struct Record {
   [[nodiscard]] bool has_acceptor(const NodeId& node) const {
     return std::ranges::find(acceptors, node) != acceptors.end();
   }
-  // Returns whether the acceptors for which `agrees(NodeId)` is true are a quorum (rule 12).
+  // Returns whether the acceptors for which `agrees(NodeId)` is true are a quorum: a majority, or exactly
+  // half including the shard's primary (rule 12).
   template <typename Agrees>
   [[nodiscard]] bool is_quorum(Agrees&& agrees) const {
     const auto votes = 2 * static_cast<std::size_t>(std::ranges::count_if(acceptors, agrees));
@@ -74,9 +77,10 @@ struct Record {
   friend bool operator==(const Record&, const Record&) = default;
 };
 
-// A ballot contains the proposer's incarnation, so a restarted proposer cannot reuse one.
+// A ballot contains the proposer's incarnation, which changes on restart, so a restarted proposer cannot
+// reuse a ballot.
 using Ballot = paxos::Ballot<Incarnation>;
-// An acceptor's Paxos state for the record that follows the newest one it knows.
+// What a Paxos acceptor has promised and accepted for a shard's next record.
 using Vote = paxos::Vote<Incarnation, std::optional<Record>>;
 
 struct ShardState {

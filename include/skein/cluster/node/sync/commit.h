@@ -12,7 +12,7 @@
 
 namespace skein {
 
-// What a primary knows about one replication link that has a token.
+// A replica's progress on one synchronous replication link, as seen by the primary.
 struct ReplicaAck {
   SyncToken token;
   // The last offset acknowledged on this link. It is unset until the replica has finished its sync.
@@ -20,16 +20,17 @@ struct ReplicaAck {
 };
 
 struct CommitState {
-  // Replies must wait for `offset`. This is false on a replica.
+  // Whether replies are held until their writes are committed. Always false on a replica.
   bool is_on = false;
-  // When the term changes, the outcome of held replies is unknown, so their clients must be disconnected.
-  // If `is_on` becomes false within a term, held replies are released instead.
+  // The term changes with each failover. Uncommitted writes may then be lost, so clients with held replies
+  // must be disconnected. If `is_on` becomes false within a term, held replies are released instead.
   std::uint64_t term = 0;
-  // Every member of the in-sync set has the stream up to this offset. It is unset while the data that a new
-  // primary has inherited is not committed; all keys count as uncommitted then.
+  // The commit offset: every member of the in-sync set has the replication stream up to here. On a new
+  // primary it is unset until all members have the data that the primary had when it was promoted. Until
+  // then, all keys count as uncommitted.
   std::optional<ReplOffset> offset;
-  // Fewer than min-sync-replicas are in sync. Writes and reads of uncommitted keys get NOREPLICAS. This can
-  // be true while `is_on` is false.
+  // Fewer than min-sync-replicas are in sync. All writes, and reads of keys whose last change the replicas
+  // have not acknowledged, get NOREPLICAS. This can be true while `is_on` is false.
   bool lacks_replicas = false;
 };
 
@@ -37,12 +38,12 @@ struct CommitState {
 struct SyncInfo {
   enum class State : std::uint8_t {
     kOff,
-    kPending,  // The setting is on, but the guarantee does not hold yet.
-    kPartial,  // The guarantee holds for this shard, but some nodes of the cluster do not have the setting.
+    kPending,  // sync-replication is set, but a failover can still lose acknowledged writes.
+    kPartial,  // This shard is protected, but some nodes of the cluster have sync-replication off.
     kOn,
     kNoPrimary  // The shard is failing over, or waits for a member that has its data.
   };
-  // A node of the shard. The primary comes first.
+  // A node of the shard. `nodes` lists the primary first.
   struct Node {
     NodeId id;
     std::string address;
@@ -53,7 +54,7 @@ struct SyncInfo {
   State state = State::kOff;
   std::uint64_t record_number = 0;
   std::size_t replicas_in_sync = 0;
-  std::size_t unready_nodes = 0;   // Nodes that have the setting off or do not support it.
+  std::size_t unready_nodes = 0;   // Nodes that have sync-replication off or do not support it.
   bool awaits_membership = false;  // This node is a replica that is not in its shard's in-sync set.
   std::vector<Node> nodes;
 };

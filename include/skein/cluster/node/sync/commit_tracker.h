@@ -1,5 +1,5 @@
-// Computes a primary's commit offset from its replicas' acknowledgements, and measures their lag. One object
-// serves one term. This code does no I/O.
+// Computes a primary's commit offset from its replicas' acknowledgements, and measures their lag. A new
+// tracker is created each time that the node becomes the primary. This code does no I/O.
 #pragma once
 
 #include <optional>
@@ -14,26 +14,30 @@ namespace skein::insync {
 
 class CommitTracker {
  public:
-  // Only links whose token has this source count (rule 9).
+  // Acknowledgements count only if their link's token has this `source`, which excludes links from before a
+  // failover (rule 9).
   explicit CommitTracker(std::uint64_t source = 0) : source_(source) {}
 
   // Sets the replicas that every commit waits for.
   void set_awaited(std::span<const Incarnation> awaited, MonoTime now);
-  // `end` is the end of the primary's stream. In the first call it is the end of the inherited data.
+  // Recomputes the commit offset and each replica's lag. `end` is the primary's replication offset. Its value
+  // in the first call marks the end of the inherited data, which the node had when it became the primary.
   void update(std::span<const ReplicaAck> links, ReplOffset end, MonoTime now);
 
-  // Returns nullopt until the inherited data is committed (rule 2).
+  // Returns the commit offset, or nullopt until the awaited replicas have all the data that this node had
+  // when it became the primary (rule 2).
   [[nodiscard]] std::optional<ReplOffset> committed() const { return committed_; }
   [[nodiscard]] bool is_all_committed() const { return committed_ == end_; }
 
   // Returns whether the replica has a link on which it has finished its sync.
   [[nodiscard]] bool is_connected(Incarnation replica) const;
-  // Returns whether the replica has left a write unacknowledged for longer than `limit`, or for a moment
-  // after its link has closed.
+  // Returns whether the replica has left a write unacknowledged for longer than `limit`. A shorter limit
+  // applies if the replica's link has closed.
   [[nodiscard]] bool is_overdue(Incarnation replica, nanoseconds limit) const;
   // Returns whether the replica currently acknowledges writes within `limit`.
   [[nodiscard]] bool keeps_up(Incarnation replica, nanoseconds limit) const;
-  // Returns whether the replica has everything that is committed or inherited (rule 4).
+  // Returns whether the replica has all committed writes, and all the data that this node had when it became
+  // the primary (rule 4).
   [[nodiscard]] bool has_committed_data(Incarnation replica) const;
 
  private:

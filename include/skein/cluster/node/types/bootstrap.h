@@ -12,7 +12,7 @@ namespace skein {
 
 // The command's arguments. `seeds`, `shards` and `replicas` default to the configured values.
 struct BootstrapRequest {
-  bool commits = false;      // If false, the plan is shown but not applied.
+  bool commits = false;      // If false, the cluster layout is shown but not applied.
   bool by_majority = false;  // If true, only a majority of the seeds has to answer.
   std::vector<ServerAddress> seeds{};
   std::optional<std::size_t> shards{};

@@ -13,7 +13,7 @@
 
 namespace skein {
 
-// Jobs and shards have random IDs in the form of a node ID.
+// Migration jobs and shards have random IDs in the form of a node ID.
 using JobId = NodeId;
 using ShardId = NodeId;
 
@@ -27,12 +27,13 @@ enum class MigrationPhase : std::uint8_t {
   kImporting,
   kImported,  // The snapshot is complete, and later writes are still arriving.
   kTaken,
-  // This is only an answer on the bus: the node does not belong to the shard in question.
+  // Never stored. A node sends this answer on the bus if it does not belong to the shard that it was asked
+  // about.
   kOtherShard
 };
 
-// A primary sends its marks to its replicas in the replication stream, and every node saves them in
-// nodes.conf. They describe the shard's latest job.
+// The state of a shard's latest slot migration job, called its marks. A primary sends the marks to its
+// replicas in the replication stream, and every node saves them in nodes.conf.
 struct MigrationMarks {
   // Identifies this shard across failovers. It is empty until the shard's first job.
   ShardId shard;
@@ -41,24 +42,26 @@ struct MigrationMarks {
   SlotBitmap slots;
   ShardId other_shard;
   std::vector<NodeId> peers;  // The nodes of the other shard, with its primary first.
-  // Any keys of these slots are garbage from earlier jobs. A slot stays listed until it returns, because a
-  // restart from an old file can bring the keys back.
+  // Slots in which any local keys are left over from earlier migrations and must be deleted. A slot stays
+  // listed until this shard owns or imports it again, because a restart from an old file can bring the keys
+  // back.
   SlotBitmap leftovers;
   friend bool operator==(const MigrationMarks&, const MigrationMarks&) = default;
 };
 
-// Marks without a shard ID are encoded as an empty string. The text contains no spaces.
+// Encodes the migration state as text without spaces. The text is empty if `marks.shard` is not set.
 [[nodiscard]] std::string encode(const MigrationMarks& marks);
 [[nodiscard]] std::optional<MigrationMarks> parse_migration_marks(std::string_view text);
 
 // The content of the heartbeat extension kMigration.
 struct MigrationMessage {
-  // Asks for the receiver's phase of a job, and gives the sender's.
+  // Asks which phase a migration job has reached at the receiver, and reports the sender's own phase.
   struct Question {
     JobId job;
-    ShardId shard;                        // The receiver's shard.
-    NodeId primary;                       // That shard's primary when the job began.
-    std::optional<MigrationPhase> phase;  // It is unset until the phase can survive a failover.
+    ShardId shard;   // The receiver's shard.
+    NodeId primary;  // That shard's primary when the job began.
+    // The sender's phase. Unset until the sender and its replicas have saved that phase.
+    std::optional<MigrationPhase> phase;
     std::uint64_t nonce = 0;
     friend bool operator==(const Question&, const Question&) = default;
   };
@@ -69,7 +72,8 @@ struct MigrationMessage {
     friend bool operator==(const Answer&, const Answer&) = default;
   };
 
-  std::uint64_t digest = 0;  // A replica sends its primary the checksum of the marks that it has saved.
+  // A replica sends its primary the checksum of the MigrationMarks that it has saved.
+  std::uint64_t digest = 0;
   std::optional<Question> question;
   std::optional<Answer> answer;
   friend bool operator==(const MigrationMessage&, const MigrationMessage&) = default;
