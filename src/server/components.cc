@@ -11,7 +11,8 @@
 
 namespace skein {
 
-// The log takes a burst of this many lines about refused logins or refused commands, and then one a second.
+// Log messages about refused logins or commands are limited to a burst of this many, and then to one per
+// second.
 constexpr int kAuditBurst = 10;
 
 Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEvents& process_events,

@@ -83,8 +83,8 @@ struct Components final : private ClosingListener {
   [[nodiscard]] Result<void> add_sentinel();
   // Closes all ports and connections and stops the event loop, without saving.
   void stop_serving();
-  // Recomputes the derived gate causes. It runs after changes of the AOF, replication, the cluster, the
-  // settings and pauses, and periodically because replica lag grows with time.
+  // Recomputes which commands must be refused or blocked. It runs after a change to the AOF, replication, the
+  // cluster, the settings or a pause, and also periodically, because replica lag grows with time.
   void refresh_gates();
 
   Log& log;
@@ -199,7 +199,8 @@ struct Components final : private ClosingListener {
                      gatekeeper, settings_effects, *actions, replication, snapshots, append_only, migrations,
                      scripts}};
   ForkedDebugging debug_forks{{loop, log, sessions}};
-  // The destructor of `long_call` aborts a running script, which still refers to the members above.
+  // `long_call` must be destroyed before the members above, because its destructor aborts a running script
+  // that still uses them.
   LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
                       loading, replication, stopping}};
   ProcessReport process_report{{process, facts, gates, long_call, sentinels, cron, status, stopping}};

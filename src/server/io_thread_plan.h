@@ -18,13 +18,13 @@ struct IoThreadPlan {
   [[nodiscard]] std::size_t workers() const { return static_cast<std::size_t>(threads - 1); }
   // Returns the number of file descriptors that the workers need.
   [[nodiscard]] std::uint32_t descriptors() const;
-  // Returns a line for the log, or nothing with the default setting.
+  // Returns a log message about the number of threads, or an empty string if io-threads is 1.
   [[nodiscard]] std::string describe() const;
 };
 
 // Caps io-threads at the available cores, because further threads would only compete with the main thread.
 // For tests, SKEIN_TEST_IO_THREADS overrides both the setting and the cap, and SKEIN_TEST_IO_RING_BYTES sets
-// the size of the rings.
+// the size of the ring buffers between the main thread and the I/O threads.
 [[nodiscard]] IoThreadPlan plan_io_threads(const Settings& settings);
 
 }  // namespace skein

@@ -31,7 +31,8 @@ struct ScratchNode final : ProcessEvents {
 };
 
 Result<std::shared_ptr<ScratchNode>> make_scratch_node(const LoadedConfig& config, bool cluster_mode) {
-  // The limits of the server that wrote the AOF are usually unknown.
+  // Use generous values for `databases` and `proto-max-bulk-len`, because the settings of the server that
+  // wrote the AOF are usually unknown.
   constexpr int kMinDatabases = 1024;
   const int databases = cluster_mode ? 1 : std::max<int>(config.config->databases, kMinDatabases);
   LoadedConfig own;
@@ -59,8 +60,8 @@ Result<ReplayedAof> replay_in_scratch_node(const std::vector<std::string>& paths
     if (!report) return report.error();
     return ReplayedAof{{*owner, &node.keyspace}, std::move(*report)};
   };
-  // An AOF does not say whether a cluster node wrote it. Only commands that delete whole slots need that
-  // mode.
+  // An AOF does not say whether a cluster node wrote it. Try standalone mode first, and retry in cluster mode
+  // if a command requires it, as commands that delete whole slots do.
   auto replayed = replay(false);
   if (replayed || replayed.error().message().find("needs cluster-enabled") == std::string::npos)
     return replayed;

@@ -1,4 +1,5 @@
-// Runs the steps of a start that can fail, without their effects. Startup and the offline tools use them.
+// Checks whether the server could start with a configuration, without starting it. Both startup and the
+// offline tools use these checks.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
-// A node inside the --restore process, into which an AOF is replayed. It opens no port and writes no file.
-// The commands cannot be sent to the target instead: keys would expire between them, and one command can
-// name keys in several slots.
+// Replays an AOF into a temporary node inside the --restore process. The node opens no port and writes no
+// file. Sending the AOF's commands directly to the destination server would not work, because keys would
+// expire between commands, and one command can name keys in several slots.
 #pragma once
 
 #include <functional>
@@ -17,11 +17,13 @@ class Keyspace;
 struct LoadedConfig;
 
 struct ReplayedAof {
-  std::shared_ptr<const Keyspace> keyspace;  // This keeps the node alive.
+  // The replayed data. This pointer also keeps the temporary node alive.
+  std::shared_ptr<const Keyspace> keyspace;
   ReplayReport report;
 };
 
-// Only `databases` and `rename-command` are taken from `config`.
+// Replays the AOF files in `paths` and returns the resulting keyspace. Only `databases` and `rename-command`
+// are taken from `config`.
 [[nodiscard]] Result<ReplayedAof> replay_in_scratch_node(
     const std::vector<std::string>& paths, const LoadedConfig& config, bool before_last_flush,
     const std::function<void(std::uint64_t more_bytes)>& progress);

@@ -27,7 +27,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
  public:
   void log(EventLevel level, std::string_view text) override {
     switch (level) {
-      // These levels are rate limited because unknown peers on the bus port can trigger them.
+      // Debug and verbose messages are rate limited, because unknown peers on the bus port can trigger them.
       case EventLevel::kDebug:
       case EventLevel::kVerbose:
         node_->log.rate_limited(kBusDetails, log_level(level), text, kBusBurst);
@@ -50,8 +50,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       const auto moved = node_->role.cluster().router().take_moved_slots();
       if (!moved.empty()) node_->channels.on_slots_moved(moved);
       for (const Slot slot : moved) node_->stats.traffic.reset_slot(slot);
-      // Retry the clients that are blocked on keys. They get a redirection if their slot has moved, or an
-      // error if the cluster is down.
+      // Retry the clients that are blocked on keys. Each client gets a redirection if its slot has moved, or
+      // an error if the cluster is down.
       const bool must_retry = !left.empty() || node_->role.cluster().node().state() != ClusterState::kOk;
       if (must_retry && node_->waiting.has(SuspendReason::kKeys))
         node_->turns.resume_later(SuspendReason::kKeys);
@@ -65,7 +65,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void after_input() override {
     node_->slot_migrations.advance();
-    // From now on, the primary decides which keys a replica has.
+    // A replica that has synced holds its primary's current keys, so the keys that it loaded at startup no
+    // longer need a backup copy before they are deleted.
     if (node_->replication.follows_primary() && node_->replication.is_link_up())
       node_->loaded_keys.release_all();
   }
@@ -89,8 +90,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .has_diverged = node_->replication.has_diverged(),
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
-    // A replica can have data but no replication offset, while it loads or if its RDB file had none. It
-    // reports a special offset so that a primary that has lost its data does not consider this replica empty.
+    // A replica can have data but no replication offset, during loading or if its RDB file had no offset.
+    // Report kUnknownOffset in that case, so that a primary that has lost its data does not consider this
+    // replica empty.
     const bool has_offset = facts.offset != ReplOffset{} || facts.primary_link_up;
     if (node_->role.is_replica() &&
         (node_->loading.shuts_gate() ||

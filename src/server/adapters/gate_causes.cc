@@ -1,6 +1,6 @@
-// Derives the gate causes that combine the role, the settings and the AOF status. It also applies the side
-// effects of the role and of pauses: whether expired keys are deleted, the role letter in the log, and the
-// OOM score.
+// Closes and opens the gates (checks that refuse or block commands) that depend on the role, the settings and
+// the AOF status. This file also applies the side effects of the role and of pauses: whether expired keys are
+// deleted, the role letter in the log, and the OOM score.
 #include "components.h"
 
 namespace skein {
@@ -30,8 +30,9 @@ void Components::update_role_causes() {
   const bool redirects = replica && !config->cluster_enabled && !primary.host.empty();
   facts.primary_address = redirects ? primary.host + ':' + std::to_string(primary.port) : "";
   gates.set(GateCause::kBeingPromoted, role.is_being_promoted());
-  // While the restart guard is active, the node's slots are down. cluster-allow-reads-when-down would still
-  // allow reads of data that the node has lost, so reply with LOADING.
+  // Reply with LOADING while the restart guard suspects that this primary lost data in a restart. The node's
+  // slots count as down, but cluster-allow-reads-when-down would still let clients read the incomplete
+  // dataset.
   gates.set(GateCause::kHoldingBack, role.is_in_cluster() && role.cluster().node().is_holding_back() &&
                                          config->cluster_allow_reads_when_down);
   gates.set(GateCause::kReadOnlyReplica, replica && config->replica_read_only);

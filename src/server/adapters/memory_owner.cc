@@ -7,8 +7,8 @@ namespace {
 
 class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
  public:
-  // A replica must accept whatever its primary sends, and no key may change while writes are paused. Whenever
-  // this returns false, commands are not refused with OOM either.
+  // Forbids eviction during loading, while writes are blocked, and on a replica with
+  // replica-ignore-maxmemory. While eviction is forbidden, commands are not refused with OOM either.
   [[nodiscard]] bool may_evict() const override {
     constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy;
     if (node_->loading.is_loading() || node_->gates.shuts(kWritersWait)) return false;

@@ -38,7 +38,7 @@ class NodeTurn final : public Adapter<Turn> {
     if (node_->slot_migrations.is_busy()) [[unlikely]]
       node_->slot_migrations.advance();
     node_->wait_clock.follow();
-    // The replication stream or an expiry may have changed a key that a client is blocked on.
+    // Serve the blocked clients whose keys have been changed by the replication stream or by expiry.
     if (!is_held() && node_->waiting.keys().has_ready()) [[unlikely]]
       asio::post(node_->loop, [this] { node_->turns.serve_waiting(); });
     if (!node_->keyspace.context().owed.discarded.empty()) [[unlikely]]

@@ -20,7 +20,8 @@ void Components::add_periodic_tasks() {
   cron.add(kDuringScript, [this](MonoTime now) { turns.check_limits(now); });
 
   cron.add(kEverySecond, [this](MonoTime) { tick_clock.refine(); });
-  // The slow log and latency thresholds are kept in CPU ticks, so they must follow the new calibration.
+  // Recompute the slow log and latency thresholds, because they are stored in CPU ticks and the previous task
+  // has recalibrated the tick rate.
   cron.add(kEverySecond, [this](MonoTime) { apply_limits(); });
   cron.add(kEverySecond, [this](MonoTime) { log.log_suppressed(); });
   cron.add(kEverySecond, [this](MonoTime now) { certificates.on_cron(now); });

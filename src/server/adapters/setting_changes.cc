@@ -6,7 +6,8 @@ namespace skein {
 void Components::apply_limits() {
   const Settings& settings = config.settings();
   facts.ticks_per_micro = tick_clock.per_micro();
-  // A threshold that is longer than the tick counter can tell is never met.
+  // Converts a threshold to CPU ticks. A value that would overflow becomes UINT64_MAX, which no command
+  // reaches.
   const auto ticks_of = [&](double micros) {
     const double ticks = micros * facts.ticks_per_micro;
     return ticks < 0x1p63 ? static_cast<std::uint64_t>(ticks) : UINT64_MAX;
@@ -61,7 +62,8 @@ void Components::on_settings_applied(const SettingsChange& change) {
   refresh_gates();
   if (role.is_in_cluster()) role.cluster().apply_settings();
   replication.apply_settings();
-  // A replica that has become writable must leave the in-sync set before it takes a write.
+  // Notify the cluster state machine at once if this replica has become writable. Under synchronous
+  // replication, the replica must leave the in-sync set before it accepts a client's write.
   if (role.is_in_cluster() && replication.has_diverged()) role.cluster().tell_data();
   memory_limit.apply_settings(dispatcher.is_nesting());
   events.on_settings_changed(config.settings());

@@ -63,8 +63,8 @@ Result<LockFile> AofDirectory::lock() const {
   if (*lock) return std::move(**lock);
   const auto text = read_text(path);
   const std::string holder = text ? parse_lock_holder(*text) : "";
-  // The advice is to replace the lock file with a copy and not to delete it, because it records whether the
-  // AOF is outdated and which RDB file belongs to this server.
+  // The error advises replacing the lock file with a copy instead of deleting it, because the lock file also
+  // records whether the AOF is outdated and which RDB file belongs to this server.
   return Error(
       fmt::format("{0}: another server has locked this AOF{1}. Give each server its own `dir`, "
                   "`appenddirname` or `appendfilename`. Only if that server's machine is off and a file "

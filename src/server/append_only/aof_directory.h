@@ -28,8 +28,8 @@ class AofDirectory {
   [[nodiscard]] Result<std::optional<append_only::Manifest>> read() const;
   // Replaces the manifest atomically and fsyncs it.
   Result<void> write(const append_only::Manifest& manifest) const;
-  // Returns a manifest that lists no files. It is written before the first files are created, so that after a
-  // crash they are not mistaken for an AOF that has lost its manifest.
+  // Returns a manifest that lists no files. Callers write it before creating the first AOF files, so that
+  // files left by a crash are not mistaken for an AOF that has lost its manifest.
   [[nodiscard]] append_only::Manifest empty_manifest() const { return append_only::Manifest(name_); }
 
   [[nodiscard]] const std::string& path() const { return path_; }  // The path ends with '/'.

@@ -157,8 +157,9 @@ void AofLoader::resume() {
   });
 }
 
-// Returns true if all later files are empty, so that a crash could have truncated the current one. A base
-// file that other files follow never qualifies, because it was complete before they were listed.
+// Returns true if all files after the current one are empty, so that a crash could have truncated the current
+// file. Returns false for a base file that has incremental files, because a base file is complete before the
+// manifest lists it.
 bool AofLoader::is_last() const {
   if (next_ == 0 && has_base_ && files_.size() > 1) return false;
   return std::all_of(files_.begin() + static_cast<std::ptrdiff_t>(next_) + 1, files_.end(),
@@ -179,7 +180,9 @@ Error AofLoader::refuse_file(const File& file, std::string_view why) const {
 
 namespace {
 
-// In cluster mode the bytes after the last checksum record are those of the replication stream (incr_file.h).
+// Returns the replication ID and offset at the end of the file, by adding the number of bytes after the last
+// checksum record to that record's offset. The result is exact in cluster mode (see
+// IncrFile::keep_offset_exact).
 std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader) {
   const auto& seal = reader.last_record();
   const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
@@ -194,8 +197,8 @@ Result<void> AofLoader::end_file() {
   const File& file = files_[next_];
   const append_only::AofParser& reader = replay_->file().reader();
   const std::uint64_t whole = replay_->file().valid_until();
-  // If keys were skipped, a failed command is fatal. For example, a RENAME of a skipped key fails, and the
-  // value that it had overwritten would reappear.
+  // A failed command is fatal if unsupported keys were skipped in the base file. For example, a RENAME of a
+  // skipped key fails, which would leave the destination key with its old value.
   if (replay_->errors() > 0 && !is_whole_) {
     return Error(fmt::format("{} may need keys that were skipped in the base file: {}. {}", file.path,
                              replay_->first_error(), kUnsupportedAdvice));
@@ -207,7 +210,8 @@ Result<void> AofLoader::end_file() {
   if (whole < file.size && (is_last() || !replay_->file().ends_blank())) {
     if (replay_->file().is_damaged())
       return refuse_file(file, fmt::format("at offset {}: the data from there on is corrupt", whole));
-    // If an edit removed an EXEC, truncating at the MULTI would also discard unrelated later commands.
+    // Refuse to truncate a hand-edited file at an unfinished MULTI. If the edit removed the EXEC, truncating
+    // would also discard unrelated later commands.
     if (reader.edits().are_new() && replay_->file().offset() > whole) {
       return Error(fmt::format(
           "{} was edited, and the MULTI at offset {} has no EXEC: add an EXEC or remove the MULTI", file.path,
@@ -253,8 +257,8 @@ Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
         ". To truncate it at that offset, set 'aof-load-truncated yes' or run 'skein-check-aof --fix {}'",
         manifest_));
   }
-  // A single partial command is not worth saving. But an edited length prefix can make later commands look
-  // like part of it, so the removed bytes are saved if they seem to contain other commands.
+  // Save the truncated bytes in a .torn file only if they seem to contain more than one command. For example,
+  // a hand-edited length prefix can make all later commands look like one incomplete command.
   const auto reader = FileReader::open(file.path);
   if (!reader) return reader.error();
   const bool has_others = find_in_file(*reader, whole, file.size, "\r\n*").has_value();

@@ -38,8 +38,8 @@ class AofLoader {
     // certain.
     RdbFacts facts;
     std::string secret{};  // This is the token in the last file's checksum records, if it has any.
-    // If the AOF was edited, the caller must append this line to the last file. It records that the
-    // replication ID stored there is no longer valid.
+    // If the AOF was edited by hand, the caller must append this line to the last AOF file. The line declares
+    // that the replication ID stored in that file is no longer valid.
     std::string edit_line{};
     bool is_whole = true;  // This is false if rdb-skip-unsupported skipped part of the base file.
   };

@@ -24,8 +24,9 @@ class AofLock {
   [[nodiscard]] Result<void> take(const AofDirectory& folder);
   void release();
 
-  // Registers the RDB file that the lock file records as belonging to this server. If there is no record, it
-  // registers the existing RDB file, which an older version may have written.
+  // Marks the RDB file that the lock file identifies as this server's own, so that a save may overwrite it.
+  // If the lock file has no record, the existing RDB file is marked, because an older version may have
+  // written it.
   void adopt_rdb();
   // Records the most recently saved RDB file in the lock file.
   void record_rdb();
@@ -40,12 +41,13 @@ class AofLock {
   // Returns true if the AOF is outdated and the RDB file contains the new dataset or a later one.
   [[nodiscard]] bool rdb_has_data() const;
 
-  // Preserves the files under other names, unless such a copy already exists.
+  // Keeps a backup of the AOF files in `manifest` under other names, unless such a backup already exists.
   void preserve_once(const append_only::Manifest& manifest);
   // Returns true if an attempt to preserve the files has failed, usually because the disk is full.
   [[nodiscard]] bool preserve_failed() const { return unpreserved_.has_value(); }
-  // Retries a failed attempt to preserve the files, just before `next` replaces their manifest. If it fails
-  // again, the files are removed from the history entries of `next`, so that they are not deleted.
+  // Retries a failed `preserve_once`, just before the manifest `next` replaces the old one. If the retry
+  // fails too, the old AOF files are dropped from the history entries of `next`, so that cleanup does not
+  // delete them.
   void retry_preserve(append_only::Manifest& next);
   // Returns the path prefixes of the preserved copies that still exist, oldest first.
   [[nodiscard]] std::vector<std::string> kept() const;

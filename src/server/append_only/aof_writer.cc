@@ -44,15 +44,17 @@ void AofWriter::begin(Source from, std::unique_ptr<IncrFile> file, bool waits_fo
   owner_.on_fsynced(reported_fsync_);
 }
 
-// A cluster's primary that restarts compares the offset of its AOF with the last write of its replicas.
+// Makes `file` the current incremental file. In cluster mode the file must record exact replication offsets,
+// because a restarted primary compares its AOF's offset with its replicas' to detect lost writes.
 void AofWriter::use_file(std::unique_ptr<IncrFile> file) {
   file_ = std::move(file);
   size_ = file_->size();
   if (parts_.settings.cluster_enabled) file_->keep_offset_exact();
 }
 
-// A replica that has just synced does not know where the last write before its starting offset was. If the
-// AOF ended before that offset, the replica would seem to be ahead, though only pings lie between the two.
+// In cluster mode, writes the current offset to the AOF if a replica has started replicating beyond the AOF's
+// last recorded offset. Pings advance the offset but are not written to the AOF. Without this record, a
+// restarted primary would wrongly conclude that the replica has writes that the AOF lacks.
 void AofWriter::record_replica_start() {
   const auto recorded = file_->end_offset();
   if (!parts_.settings.cluster_enabled || !recorded ||
@@ -85,9 +87,10 @@ void AofWriter::on_base_written() {
   clear_error();
   update_gate();
   last_sync_ = {};  // This makes the next periodic fsync due immediately.
-  // After a write error, some data may still be unwritten, and its clients may still be waiting.
+  // Write any data that an earlier write error left unwritten, because clients may still be waiting for it.
   if (!is_always() && !is_busy() && stream_->behind() > 0) write_now();
-  // Writes made during the rewrite may already be fsynced, and no later event would report them as committed.
+  // Report the committed offset now. Writes made during the rewrite may already be fsynced, and no later
+  // event would report them.
   if (error_.empty() && (!is_always() || synced_ == written_)) report_commit();
 }
 
@@ -338,8 +341,9 @@ void AofWriter::on_slow_sync() {
   parts_.turns.on_committed(Commit::kDurable, acks_.acked());
 }
 
-// Discards the unwritten data if the file is abandoned, and abandons it if too much data is buffered. A
-// primary refuses writes during an AOF error, but a replica keeps receiving them and needs this limit.
+// Abandons the AOF file if more than kMaxBuffered bytes are unwritten, and discards the unwritten data of an
+// abandoned file. A replica needs this limit because it keeps receiving writes during an AOF error, whereas a
+// primary refuses writes.
 void AofWriter::discard_unwritten() {
   if (!abandoned_ && stream_->behind() > kMaxBuffered) abandon_file(Error(error_));
   if (!abandoned_) return;

@@ -79,8 +79,8 @@ class AofWriter final : public CommitSource {
   [[nodiscard]] Result<void> wait_for_disk(seconds timeout);
   // Returns true if a background job is blocked on an unresponsive disk. This object must outlive the job.
   [[nodiscard]] bool is_stuck() const;
-  // Calls `act` as soon as no background job is running, which may be immediately, so that it can flush
-  // without waiting for one. Only one callback is stored, and `end` cancels it.
+  // Calls `act` as soon as no background write or fsync is running, which may be immediately. `act` can then
+  // call `flush` without waiting for a background thread. Only one callback is stored, and `end` cancels it.
   void when_idle(std::function<void()> act);
   // Switches to a new incremental file. A background thread fsyncs the current file and then calls `make`. If
   // `make` fails, the current file stays in use. `done` receives the result.
@@ -104,8 +104,8 @@ class AofWriter final : public CommitSource {
   [[nodiscard]] CommitProgress progress() const override;
   [[nodiscard]] ReplOffset end_of_stream() const;
 
-  // Returns true if reads of uncommitted keys must be refused, as they are after a write error under
-  // `always`.
+  // Returns true if reads must be refused for keys whose latest change is not yet fsynced. This is the case
+  // during a write error with `appendfsync always`.
   [[nodiscard]] bool refuses_dirty_reads() const;
 
   // Returns the current write error, or an empty string if the AOF is writable.
@@ -179,7 +179,9 @@ class AofWriter final : public CommitSource {
   ReplOffset begins_at_;                  // The current file starts at this stream offset.
   ReplOffset written_;
   ReplOffset synced_;
-  ReplOffset base_end_;  // A base is fsynced under every policy, so WAITAOF counts the writes up to here.
+  // The stream offset at which the base file ends. WAITAOF counts all earlier writes as durable, because a
+  // base file is fsynced under every `appendfsync` policy.
+  ReplOffset base_end_;
   std::optional<ReplOffset> reported_fsync_;
   ReplOffset
       committed_;  // Data up to this offset is fsynced under `always`, and written under other policies.

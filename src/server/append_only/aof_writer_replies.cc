@@ -12,9 +12,10 @@ bool AofWriter::ignores_errors() const {
   return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
 }
 
-// Returns whether replies are sent after a write error although the AOF lacks their data. Without `always`
-// they are, because a primary refuses new writes, so little data is at risk, and its clients would otherwise
-// hang. A replica that ignores disk errors also sends them, because its primary has the data.
+// Returns whether writes that have already run are acknowledged even though a write error has kept them out
+// of the AOF. With `everysec` and `no` they are acknowledged: a primary refuses new writes, so little data is
+// at risk, and the clients would otherwise hang. A replica that ignores disk errors does the same, because
+// its primary has the data.
 bool AofWriter::acks_unwritten() const { return !is_always() || ignores_errors(); }
 
 // During a write error, returns the offset up to which clients may have seen the stream's writes.
@@ -58,7 +59,8 @@ void AofWriter::check_timeouts(MonoTime now) {
 
 void AofWriter::apply_settings() {
   if (!is_on()) return;
-  // Writes that one policy has acknowledged stay acknowledged under another.
+  // If the previous `appendfsync` policy was not `always`, record all written data as acknowledged, because
+  // clients did not have to wait for its fsync.
   if (!std::exchange(was_always_, is_always())) acks_.acknowledge(written_);
   update_gate();
   report_commit();
@@ -70,18 +72,21 @@ void AofWriter::apply_settings() {
 CommitProgress AofWriter::progress() const {
   const ReplOffset committed = std::max(committed_, acks_.acked());
   if (error_.empty()) return {.committed = committed, .end = end_of_stream()};
-  // While writes are refused, only Pub/Sub messages and expiry extend the stream. Replies do not wait for
-  // those.
+  // Report the stream as ending where the error began. Writes have been refused since then, so the rest of
+  // the stream has only Pub/Sub messages and expirations, for which replies need not wait.
   return {.committed = ignores_errors() ? kAllOffsets : committed, .end = last_write_, .is_failing = true};
 }
 
-// Registers with the reply gate only while replies must wait, so that requests pay nothing at other times.
+// Decides whether replies must currently wait for the AOF. The writer is registered with ReplyGate, which
+// holds the replies, only during that time, so that requests have no overhead otherwise.
 void AofWriter::update_gate() {
   const bool always = is_on() && is_always();
   const bool waits_for_job = error_.empty() && write_ != nullptr && !slow_sync_.allows_early_ack(waiting());
   holds_replies_ = is_on() && (waits_for_base_ ? always && !error_.empty() : always || waits_for_job);
   parts_.turns.gate().set_source(Commit::kDurable, holds_replies_ ? this : nullptr);
-  // Expiry is not tracked, because an expired key is gone after a restart even if the AOF lacks its deletion.
+  // With `always`, track the keys whose changes are not yet fsynced, so that replies that show them wait too.
+  // Expirations are left out, because an expired key is gone after a restart even if the AOF lacks its
+  // deletion.
   parts_.turns.gate().keys(Commit::kDurable).set_tracking(always, KeyEvents::kAll & ~kEventsByTime);
 }
 

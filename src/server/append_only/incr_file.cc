@@ -15,7 +15,7 @@ namespace {
 // Returns true if these bytes could fill a sector with zeros, which is how a sector lost in a power failure
 // looks.
 bool has_zero_run(std::string_view bytes) {
-  // If a sector spans two buffers, one of them has at least this many of its bytes.
+  // The threshold is half a 512-byte sector, because a sector's zeros may be split between two buffers.
   constexpr std::size_t kRun = 256;
   for (std::size_t at = kRun - 1; at < bytes.size(); at += kRun) {
     if (bytes[at] != 0) continue;

@@ -35,9 +35,9 @@ class IncrFile {
   // Appends a final record saying that the file is fully fsynced, which the caller must have ensured. Any
   // damage found later is then treated as corruption and not as a torn write.
   Result<void> close(const Position& end);
-  // Makes every later write add a checksum record if its length differs from the stream range that it covers,
-  // as when pings are skipped. After a crash, the last record and the number of bytes after it then give the
-  // exact replication offset.
+  // Makes `write` add a checksum record whenever the bytes written differ in number from the advance of the
+  // replication offset, for example because pings were left out. After a crash, the exact replication offset
+  // is then the last record's offset plus the number of bytes that follow the record.
   void keep_offset_exact() { keeps_offset_exact_ = true; }
   // Returns the stream offset at the end of the last write, or nullopt before the first.
   [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }

@@ -25,7 +25,9 @@ class ReadOnlyLoader {
       if (!file) return file.error();
       parts_.push_back({.path = path, .end = file->size()});
     }
-    // A crash can truncate only the last file with data, and not a base file that other files follow.
+    // Ignore empty files at the end, so that the last file with data may end in a command that a crash
+    // truncated. Keep at least two files, because a crash cannot truncate a base file that has an incremental
+    // file.
     while (parts_.size() > 2 && parts_.back().end == 0) parts_.pop_back();
     if (auto loaded = load_snapshot(parts_.front()); !loaded) return loaded.error();
     if (request_.before_last_flush) {
@@ -61,8 +63,8 @@ class ReadOnlyLoader {
     return {};
   }
 
-  // Removes the last flush and everything after it from `parts_`. A transaction with that flush is removed
-  // whole.
+  // Shortens `parts_` so that the replay stops just before the last FLUSHALL or FLUSHDB. If that command is
+  // inside a transaction, the replay stops before the MULTI.
   Result<void> stop_at_last_flush() {
     std::optional<std::size_t> flush_part;
     std::uint64_t flush_offset = 0;
@@ -85,7 +87,7 @@ class ReadOnlyLoader {
         if (!stepped) return stepped.error().within(parts_[i].path);
         at_end = *stepped;
       }
-      // Damage after the flush matters too, because it may hide a later one.
+      // Fail even if the corruption comes after the flush that was found, because it may hide a later flush.
       if (is_corrupt(parts_[i], *file)) return corrupt_at(file->valid_until()).within(parts_[i].path);
       note_truncation(parts_[i], *file);
     }
@@ -112,8 +114,8 @@ class ReadOnlyLoader {
     return ends_early(part, file) && (file.is_damaged() || lost_exec_in_edit || &part != &parts_.back());
   }
 
-  // A crash, an interrupted copy and a corrupt length all look alike, and the last two lose acknowledged
-  // writes.
+  // Reports an incomplete last command as possible data loss. The cause may be a harmless crash, but an
+  // interrupted file copy or a corrupt length prefix looks the same and loses acknowledged writes.
   void note_truncation(const Part& part, const CommandFile& file) {
     if (ends_early(part, file))
       report_.losses.push_back(fmt::format(

@@ -142,14 +142,15 @@ void Batches::refuse_input(Client& client) {
   parts_.gate.after_request(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
-  // This reply will be held until its data is committed. The value may change by then, so it must be copied.
+  // Copy the values that a zero-copy reply points to if the reply must wait for the AOF or the replicas,
+  // because those values may change during the wait.
   if (client.turn.shows_uncommitted != 0) {
     if (output.has_loans()) output.copy_loans();
     return;
   }
   const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
-  // Repeating the same read-only command cannot invalidate a zero-copy reply, just as the later keys of an
-  // MGET cannot. The flush can therefore wait.
+  // Postpone sending if the client's next request is the same read-only command. Like a further key of an
+  // MGET, that request cannot invalidate the values that the zero-copy replies point to.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
   // Zero-copy replies do not accumulate if the client has a hard output buffer limit, as they count against
@@ -195,7 +196,8 @@ void Batches::run_batch() {
     run(batch_[i], i);
   }
   batch_.finish();
-  // The lease may have expired during the batch. Writes executed before that still need a lease check.
+  // Use the state of the write lease from before the batch too. If the lease expired during the batch, the
+  // writes that had already run still need a lease check before they are acknowledged.
   finish_batch(could_write || parts_.gate.may_write());
 }
 

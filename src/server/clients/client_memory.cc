@@ -73,13 +73,15 @@ void ClientMemory::on_grown(Client& client, std::size_t bytes) {
   held_ += bytes;
   grown_ += bytes;
   if (is_evictable(client) || client.life == Client::Life::kClosed) none_evictable_ = false;
-  // A short reply is normally sent before the check at the end of the iteration, and should evict no client.
+  // Enforce the limit here only for large output. A short reply is normally sent before the check at the end
+  // of the event loop iteration, and should not cause an eviction.
   if (client.session.output().size() + bytes > kSmallClient) enforce();
 }
 
-// jemalloc keeps freed pages resident for several seconds, and does not split a long run of them for a small
-// block. So new replies take fresh pages while those of an evicted client are still resident. This returns
-// the free pages to the kernel when they and the clients' buffers together exceed the limit.
+// Returns the allocator's free pages to the kernel when those pages plus the clients' buffers exceed the
+// limit. jemalloc keeps freed pages resident for several seconds, and does not split a large free range for a
+// small allocation. Without a purge, new replies would take fresh pages while an evicted client's pages are
+// still resident.
 void ClientMemory::purge_if_due() {
   const std::size_t step = growth_between_checks(limit_);
   if (grown_ < step || held_ < step) return;
@@ -102,7 +104,8 @@ void ClientMemory::enforce() {
   if (!is_limited()) return;
   purge_if_due();
   if (held_ <= limit_ || none_evictable_) return;
-  // The running total includes estimates, and replies that have been sent since.
+  // Recount before evicting, because the running total includes estimates and replies that have already been
+  // sent.
   count_all();
   if (held_ <= limit_) return;
   std::vector<Client*> candidates;

@@ -17,7 +17,8 @@ namespace skein {
 
 namespace {
 
-// This limits active-defrag-max-scan-fields, because Redis's default of 1,000 would overrun a slice.
+// The upper limit for active-defrag-max-scan-fields. With Redis's default of 1,000, one step would take
+// longer than a time slice.
 constexpr std::uint64_t kMaxPartsPerStep = 64;
 
 }  // namespace
@@ -41,7 +42,8 @@ bool should_suggest_defrag(const Settings& settings, const Fragmentation& memory
          memory.wasted >= settings.active_defrag_ignore_bytes;
 }
 
-// With a child process, every page that is touched would be copied. The loader holds pointers to entries.
+// Defragmentation pauses during loading, because the loader holds pointers to entries. It also pauses while a
+// child process runs, because moving allocations would cause copy-on-write.
 bool ActiveDefrag::must_pause() const { return parts_.loading.is_loading() || parts_.snapshots.has_child(); }
 
 void ActiveDefrag::measure(MonoTime now) {
@@ -64,7 +66,8 @@ void ActiveDefrag::on_cron(MonoTime now) {
   if (must_pause()) return;
   if (effort_ == 0 && now >= backoff_.retry_at()) start_pass(false, now);
   if (effort_ == 0) return;
-  // As in Redis, the effort does not fall with the fragmentation during a pass.
+  // As in Redis, raise the CPU percentage if fragmentation grows during a pass, but do not lower it as
+  // fragmentation falls.
   effort_ = std::min(std::max(effort_, choose_defrag_effort(parts_.config.settings(), memory_, true)),
                      parts_.config->active_defrag_cycle_max);
   if (!slices_.is_scheduled()) slices_.schedule({}, 1);

@@ -26,9 +26,9 @@ struct Fragmentation {
   [[nodiscard]] std::uint64_t percent() const { return allocated == 0 ? 0 : 100 * wasted / allocated; }
 };
 
-// Returns the percentage of the main thread's time that a pass should use, or 0 if none is needed.
-// active-defrag-ignore-bytes only keeps defragmentation from starting, so it is ignored if the last pass has
-// just freed memory (`continues`).
+// Returns the percentage of the main thread's time that a defragmentation pass should use, or 0 if no pass is
+// needed. `continues` means that defragmentation is already under way, in which case
+// active-defrag-ignore-bytes does not apply.
 [[nodiscard]] int choose_defrag_effort(const Settings& settings, const Fragmentation& memory, bool continues);
 // Returns whether DOCTOR should suggest activedefrag.
 [[nodiscard]] bool should_suggest_defrag(const Settings& settings, const Fragmentation& memory);
@@ -52,7 +52,7 @@ class ActiveDefrag {
 
   void on_cron(MonoTime now);
 
-  // Returns the last measurement, which is also taken while activedefrag is off.
+  // Returns the latest measurement. Fragmentation is measured even while activedefrag is off.
   [[nodiscard]] const Fragmentation& fragmentation() const { return memory_; }
   [[nodiscard]] DefragFigures figures() const;
   void reset_statistics();
@@ -68,11 +68,12 @@ class ActiveDefrag {
   Parts parts_;
   Defragmenter defragmenter_;
   SliceTimer slices_;
-  Backoff backoff_{seconds{1}, seconds{64}};  // It delays the next pass after one that freed little.
+  // Delays the next pass if the previous pass freed little memory.
+  Backoff backoff_{seconds{1}, seconds{64}};
   Fragmentation memory_;
   MonoTime measured_at_{};
   int effort_ = 0;                    // The CPU percentage of the current pass, or 0 if there is none.
-  std::uint64_t wasted_at_most_ = 0;  // The highest measurement during the current pass.
+  std::uint64_t wasted_at_most_ = 0;  // The peak of `memory_.wasted` during the current pass.
   MonoTime pass_started_at_{};
   nanoseconds finished_passes_time_{};
 };

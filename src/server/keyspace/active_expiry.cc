@@ -71,7 +71,8 @@ bool ActiveExpiry::step(Database& db) {
   const bool had_fields = db.expire_some_fields();
   if (db.expiring() == 0) return had_fields;
   if (cycle_.scanned == 0) cycle_.rounds_before = db.expiry_rounds();
-  // The first wrap of the cursor may have ended only a partial round, so the scan stops at the second.
+  // Stop when the scan cursor has wrapped around twice. One wrap does not prove that every key was visited,
+  // because the scan may have begun in the middle of the table.
   if (db.expiry_rounds() > cycle_.rounds_before + 1) return had_fields;
   const ExpireEffort effort(parts_.config->active_expire_effort);
   const std::chrono::duration<double> period(1.0 / cycle_.hz);

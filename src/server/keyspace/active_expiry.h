@@ -39,7 +39,8 @@ class ActiveExpiry {
   // Starts a cycle and runs its first slice. `hz` is how often this is called per second. Returns false if
   // expired keys may not be deleted now.
   bool sweep(int hz);
-  // Runs the next slice of the current cycle, and schedules the one after it. Returns whether there is one.
+  // Runs one time slice of the current expire cycle. If work remains, schedules another slice and returns
+  // true.
   bool run_slice();
 
   [[nodiscard]] microseconds time_spent() const { return time_spent_; }
@@ -55,7 +56,7 @@ class ActiveExpiry {
     int hz = 0;
     int databases_left = 0;
     microseconds took{};
-    // These describe the scan of the current database.
+    // The number of buckets scanned in the current database, and its expiry_rounds() when the scan began.
     std::size_t scanned = 0;
     std::uint64_t rounds_before = 0;
   };

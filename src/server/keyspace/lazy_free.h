@@ -41,7 +41,8 @@ class LazyFree {
   std::uint64_t pending_ = 0;
   std::uint64_t freed_ = 0;
   std::uint64_t flushes_pending_ = 0;
-  // Counts the bytes of the values queued for the background thread, which subtracts them after freeing.
+  // The total size of the values queued for the background thread. That thread decreases the counter after
+  // freeing them.
   std::shared_ptr<std::atomic<std::size_t>> being_freed_ = std::make_shared<std::atomic<std::size_t>>(0);
 };
 

@@ -83,7 +83,8 @@ bool ReplicaExpiry::expire_next() {
     Database& db = keyspace_.db((ttl.db + i) % keyspace_.count());
     if (stored_deadline(db, ttl.key, ttl.of_fields) != deadline) continue;
     const KeyRef key = db.ref(ttl.key);
-    // The lookup below would delete the whole key, whose own TTL may be the primary's.
+    // Skip the expired fields if the key itself has expired. The lookup below would delete the whole key,
+    // although the key's TTL may have come from the primary.
     if (ttl.of_fields && db.peek(key)->expired_at(context.now)) break;
     const bool before = std::exchange(context.rules.delete_expired, true);
     (void)db.find(key, Use::kCheck);

@@ -24,9 +24,11 @@ class ReplicaExpiry final : public KeyListener {
   ReplicaExpiry& operator=(const ReplicaExpiry&) = delete;
   ~ReplicaExpiry() override;
 
-  // Must be called before the next command runs when the role or replica-read-only has changed.
+  // Starts or stops tracking TTLs. Call it after the role or replica-read-only has changed, before the next
+  // command runs.
   void set_role(bool is_replica, bool is_writable);
-  // Handles the earliest TTL that has passed. Returns false if there is none.
+  // Expires the tracked key or hash fields with the earliest deadline. Returns false if no deadline has
+  // passed.
   bool expire_next();
 
   void on_changed(const KeyChange& change) override;

@@ -21,10 +21,12 @@ class SliceTimer {
   SliceTimer(asio::io_context& loop, Turn& turn, std::function<void()> slice)
       : timer_(loop), turn_(turn), slice_(std::move(slice)) {}
 
-  // Schedules the next slice so that slices take `share` of the time, if the last one took `took`. The slice
-  // runs as an event loop iteration of its own. It is dropped if a script has paused at that time.
+  // Schedules the next slice, with a delay that limits the work to the fraction `share` of the thread's time.
+  // `took` is the duration of the previous slice. Each slice runs as its own event loop iteration, and is
+  // skipped if a slow script is in progress.
   void schedule(microseconds took, double share) {
-    // A slice can take longer because the process was not running, which is no reason to pause for longer.
+    // Cap the measured duration, so that a slice during which the process was descheduled does not cause a
+    // long delay.
     const microseconds worked = std::min(took, 4 * kSlice);
     timer_.expires_after(std::chrono::duration_cast<nanoseconds>(worked * (1 / share - 1)));
     is_scheduled_ = true;

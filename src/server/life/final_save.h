@@ -47,7 +47,8 @@ class FinalSave {
   [[nodiscard]] bool relies_on_rdb(const ShutdownRequest& request) const;
   // Schedules a background save, in case the process is killed before it gets to `save`.
   void save_in_advance();
-  // Returns true, once, when the file that made `save` fail has been written or is no longer wanted.
+  // Returns true if the cause of the last failed `save` is gone, because the file has since been written or
+  // is no longer required. Each recovery is reported only once.
   [[nodiscard]] bool take_recovery();
 
  private:

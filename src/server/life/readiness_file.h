@@ -18,7 +18,7 @@ class ReadinessFile {
  public:
   ~ReadinessFile();
 
-  // Call at most once. Until it has succeeded, `publish` does nothing.
+  // Creates the memory file. Call it at most once. `publish` does nothing until the file exists.
   [[nodiscard]] Result<void> create();
   // Writes the state and increments the counter, without making a system call.
   void publish(Readiness readiness);

@@ -46,9 +46,10 @@ void ReplicaWait::begin() {
                   without));
 }
 
-// A replacement may take minutes to start, so the node accepts writes until one connects. There are two
-// exceptions. After a failed handover, the replica may still win its election. And a supervisor may kill the
-// process during the wait, so a node that has only snapshots saves now and accepts nothing after that.
+// A replacement replica may take minutes to start, so the node accepts writes until one connects. Writes stay
+// paused in two cases. The first is after a failed handover, because the chosen replica may still win its
+// election. The second is on a node that persists only to an RDB file: such a node saves now, because a
+// supervisor may kill the process during the wait.
 void ReplicaWait::update() {
   const Ending& ending = parts_.stopping.ending;
   if (!ending.has_expected_replica() || parts_.stopping.is_final) return;

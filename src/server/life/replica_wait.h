@@ -28,7 +28,7 @@ class ReplicaWait {
   };
   explicit ReplicaWait(Parts parts) : parts_(parts) {}
 
-  // From now on, a replica is in sync only if it has acknowledged all writes so far.
+  // Records the current replication offset as the offset that a replica must acknowledge to count as in sync.
   void require_current_offset();
   [[nodiscard]] ShutdownReplicas replicas() const;
   [[nodiscard]] milliseconds timeout() const;
@@ -37,9 +37,10 @@ class ReplicaWait {
   void begin();
   // Pauses or resumes writes while the node waits for a replacement of its last replica.
   void update();
-  // Must be called before the final save, even if there was no wait.
+  // Pauses writes and logs the replicas that still lag. Call it before the final save, even if the shutdown
+  // did not wait for replicas.
   void finish(const ShutdownRequest& request);
-  // Resumes writes.
+  // Ends the wait and resumes writes after a cancelled shutdown.
   void cancel();
 
  private:

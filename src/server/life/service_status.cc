@@ -20,7 +20,8 @@ namespace skein {
 
 namespace {
 
-// A primary that this replica cannot replicate from may still be serving, behind a firewall for example.
+// Returns whether this replica's primary is reachable on the cluster bus. A primary can be serving clients
+// even though the replication link is down, for example because of a firewall.
 bool is_primary_up_on_bus(const ClusterNode* node) {
   if (node == nullptr || node->topology().self().primary.is_none()) return false;
   const Node& primary = node->topology().node(node->topology().self().primary);
@@ -72,7 +73,8 @@ void ServiceStatus::refresh() {
   if (parts_.process.supervised != "systemd" || parts_.stopping.is_final ||
       parts_.stopping.ending.is_under_way())
     return;
-  // A refused shutdown has replaced the status line with its error.
+  // A failed final save replaces the status line with its error. Resend the normal line once the error is
+  // resolved.
   if (parts_.final_save.take_recovery()) last_sent_ = {};
   const std::string_view now = state();
   if (std::exchange(last_sent_, now) != now)

@@ -36,7 +36,8 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
   const EndingFacts facts = ending_facts();
   if (request.failover && facts.can_hand_over && facts.timeout.count() == 0)
     parts_.log.warning("The shutdown cannot wait for a failover, because shutdown-timeout is 0.");
-  // Refuse at once if no replica can take over, so that writes are not paused for nothing.
+  // If no replica can take over, check the SAFE option now, so that writes are not paused for a shutdown that
+  // will be refused.
   if (!facts.can_hand_over && !facts.expects_replica) {
     if (auto safe = check_safe(request); !safe) return safe;
   }
@@ -110,7 +111,7 @@ void Shutdown::on_handover_done(const Result<void>& outcome) {
     parts_.log.warning("Shutting down without a handover to a replica: " + outcome.error().message());
     return take_step_later(parts_.stopping.ending.on_not_handed_over(ending_facts(), read_boot_clock()));
   }
-  // The paused writers get their replies before the node exits.
+  // Resume the clients whose writes were paused, and defer the exit so that they get their replies first.
   parts_.turns.resume_later(SuspendReason::kPaused);
   asio::post(parts_.loop, [this] {
     asio::post(parts_.loop, [this] {

@@ -40,7 +40,7 @@ class Shutdown {
   void update();
 
  private:
-  // Returns an error if SAFE forbids the shutdown now.
+  // Returns an error if the request has SAFE without FORCE and this primary still owns slots.
   [[nodiscard]] Result<void> check_safe(const ShutdownRequest& request);
   [[nodiscard]] EndingFacts ending_facts() const;
   [[nodiscard]] Result<void> take_step(Ending::Step step);

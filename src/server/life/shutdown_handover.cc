@@ -27,8 +27,8 @@ void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
   const bool is_up = node.state() == ClusterState::kOk;
   const bool has_replica = parts_.wait.replicas().any_can_catch_up();
   facts.can_hand_over = is_up && has_replica;
-  // A failover in another shard takes the cluster down for a moment, which must not end a wait that has
-  // begun.
+  // If the node is already waiting for a replica, keep waiting even while the cluster is down, because a
+  // failover in another shard takes the cluster down briefly.
   facts.expects_replica = (is_up || parts_.stopping.ending.has_expected_replica()) && !has_replica &&
                           node.expects_replica(read_boot_clock());
 }
@@ -88,13 +88,15 @@ void HandoverInCluster::on_handed_over() {
   parts_.role.cluster().fall_silent(true);
   parts_.log.notice("A replica owns the slots of this node now. Continuing the shutdown.");
   parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
-  // This pause is set if the node waited for its replicas before the handover.
+  // Also end the shutdown's own write pause, which is active if the node waited for its replicas before the
+  // handover.
   parts_.wait.pause_writes(false);
   on_done({});
 }
 
 void HandoverInCluster::on_not_handed_over(std::string_view why) {
-  // Writes are not paused while a cluster node chooses its successor.
+  // Update the offset that the replicas must reach, because the node accepted writes while it was choosing a
+  // replica to promote.
   parts_.wait.require_current_offset();
   on_done(Error(std::string(why)));
 }
@@ -116,7 +118,8 @@ void HandoverInCluster::cancel() {
   parts_.role_changes.follow_cluster();
 }
 
-// If the write fence is armed, this node has already requested a failover and may have been replaced.
+// Does not allow a second failover request while the write fence is armed, which means that this node has
+// already requested a failover and may have been replaced.
 void HandoverViaSentinel::fill(EndingFacts& facts, bool /*is_requested*/) const {
   const bool may_ask = parts_.config->sentinel_handover_on_shutdown &&
                        !parts_.replication.follows_primary() && !parts_.sentinels.write_fence().is_armed();
@@ -156,8 +159,8 @@ void HandoverViaSentinel::on_sentinel_answered(const Result<sentinel::Address>& 
   parts_.log.notice(fmt::format("The Sentinel reports {}:{} as the new primary. Continuing the shutdown.",
                                 promoted->host, promoted->port));
   parts_.stopping.new_primary = *promoted;
-  // Usually this node is still a primary here. Writes then stay paused until it exits, and the clients ask a
-  // Sentinel for the new primary.
+  // Unblock the paused clients only if this node has already been demoted. Usually it is still a primary, so
+  // writes stay paused until it exits, and the clients then ask a Sentinel for the new primary.
   if (parts_.replication.follows_primary()) parts_.wait.pause_writes(false);
   on_done({});
 }
@@ -176,7 +179,8 @@ void HandoverViaSentinel::cancel() {
   parts_.role_changes.apply_write_fence();
 }
 
-// A Sentinel that has received the request may be promoting a replica, which would miss any further writes.
+// The shutdown cannot be aborted once a Sentinel may have accepted the failover request, because the promoted
+// replica would miss any further writes.
 bool HandoverViaSentinel::may_abort() const {
   return !is_announced_ || !parts_.sentinels.write_fence().is_armed();
 }

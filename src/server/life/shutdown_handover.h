@@ -24,7 +24,8 @@ class ShutdownHandover {
  public:
   virtual ~ShutdownHandover() = default;
 
-  // Sets the fields that say whether a handover is possible. `is_requested` is the FAILOVER option.
+  // Sets the fields of `facts` that say whether a handover is possible. `is_requested` is true for SHUTDOWN
+  // FAILOVER.
   virtual void fill(EndingFacts& facts, bool is_requested) const = 0;
   virtual void begin() = 0;
   // Stops the current attempt, if there is one. The shutdown continues.

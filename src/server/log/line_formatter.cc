@@ -48,7 +48,7 @@ std::string format_time(spdlog::log_clock::time_point time, LogTimestampFormat f
                      offset_minutes / 60, offset_minutes % 60);
 }
 
-// JSON and logfmt escape these two characters in the same way.
+// Escapes double quotes and backslashes, which JSON and logfmt treat in the same way.
 std::string escape_message(std::string_view text) {
   std::string escaped;
   for (const char c : text) {

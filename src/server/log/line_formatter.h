@@ -9,7 +9,8 @@
 
 namespace skein {
 
-// The formatter reads `style` for each line. Messages must be valid UTF-8 without control characters.
+// Creates a formatter that rereads `style` for each line, so that changes apply immediately. Messages must be
+// valid UTF-8 without control characters.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> make_line_formatter(std::shared_ptr<const LogStyle> style);
 
 }  // namespace skein

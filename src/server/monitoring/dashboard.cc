@@ -31,8 +31,9 @@ std::string dump(const DashboardJson& json) {
   return json.dump(-1, ' ', false, DashboardJson::error_handler_t::replace);
 }
 
-// Adds a member that is already JSON text. Summaries are never parsed into trees, which would take longer and
-// could be nested deeply enough to overflow the stack.
+// Serializes `object` with an extra member `name`, whose value `json` is already serialized. This avoids
+// building a tree from another node's summary, which is slower and could overflow the stack if the JSON is
+// deeply nested.
 std::string dump_with(const DashboardJson& object, std::string_view name, std::string_view json) {
   std::string text = dump(object);
   text.pop_back();

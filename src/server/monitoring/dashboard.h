@@ -28,7 +28,8 @@ class Dashboard {
   };
   explicit Dashboard(Parts parts);
 
-  // Returns /status.json, and asks the other nodes for the next one.
+  // Returns the body of /status.json, using the cached summaries of the other nodes. Also requests fresh
+  // summaries for a later call.
   [[nodiscard]] std::string status();
   // Returns the reply to CLUSTER SUMMARY.
   [[nodiscard]] std::string own_summary() const;

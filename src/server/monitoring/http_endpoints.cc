@@ -62,7 +62,9 @@ HttpResponse ask_for_password() {
 
 }  // namespace
 
-// A web page can point its own name at this server, but its requests then carry that name.
+// Returns whether the Host header is an IP address or one of this server's names. This check prevents DNS
+// rebinding: an attacker can point a domain at this server, but the browser then sends that domain as the
+// Host.
 bool HttpEndpoints::is_own_host(std::string_view host) const {
   const Settings& settings = parts_.services.config.settings();
   if (host.ends_with('.')) host.remove_suffix(1);

@@ -1,4 +1,4 @@
-// Decides who may read what on metrics-port, and answers each path.
+// Authorizes the HTTP requests on metrics-port, and serves the metrics, the health probes and the dashboard.
 #pragma once
 
 #include <optional>
@@ -29,7 +29,8 @@ class HttpEndpoints {
 
  private:
   [[nodiscard]] bool is_own_host(std::string_view host) const;
-  // Returns the refusal, unless the request's user has logged in and may run `command`, if one is given.
+  // Authenticates the request and, unless `command` is empty, checks that the ACL user may run `command`.
+  // Returns the HTTP error response, or nullopt if access is allowed.
   [[nodiscard]] std::optional<HttpResponse> authorize(const HttpRequest& request, const HttpPeer& peer,
                                                       std::span<const std::string_view> command);
   [[nodiscard]] std::string metrics() const;

@@ -28,7 +28,7 @@ std::optional<HttpRequest::Credentials> parse_basic_authorization(std::string_vi
   const std::vector<unsigned char> encoded(header.begin(), header.end());
   std::vector<unsigned char> decoded(encoded.size());
   const int size = EVP_DecodeBlock(decoded.data(), encoded.data(), static_cast<int>(encoded.size()));
-  // OpenSSL decodes each padding character as a zero byte.
+  // Count the Base64 padding so that it can be removed, because OpenSSL decodes each '=' as a zero byte.
   const auto padding = static_cast<int>(std::ranges::count(header, '='));
   if (size < padding) return std::nullopt;
   const std::string text(decoded.begin(), decoded.begin() + (size - padding));

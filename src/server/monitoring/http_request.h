@@ -20,14 +20,13 @@ struct HttpRequest {
   // The other fields are set only if the request is complete.
   Status status = Status::kIncomplete;
   std::string method;
-  std::string path;  // Without the query.
-  std::string
-      host;  // Without the port and the brackets of an IPv6 address. It is empty if the header is missing.
+  std::string path;  // The request path, without the query string.
+  std::string host;  // The Host header without its port or IPv6 brackets, or empty if the header is missing.
   bool has_body = false;
   std::optional<Credentials> credentials;  // From Basic authentication.
 };
 
-// `bytes` is everything that has arrived on the connection so far.
+// Parses the request line and headers. `bytes` must contain everything received on the connection so far.
 [[nodiscard]] HttpRequest parse_http_request(std::string_view bytes);
 
 }  // namespace skein

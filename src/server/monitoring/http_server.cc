@@ -14,12 +14,13 @@ namespace skein {
 
 namespace {
 
-// At this limit a new connection replaces the oldest, so idle ones cannot keep a probe out.
+// At this limit, a new connection replaces the oldest one, so that idle connections cannot lock out a health
+// probe.
 constexpr std::size_t kMaxHttpConnections = 64;
 constexpr seconds kRequestTimeout{5};
 constexpr seconds kResponseTimeout{10};
-// Closing a socket with unread input resets it, and the client could lose the refusal. So input is discarded
-// for this long first.
+// After refusing a request, the server reads and discards input for this long. Closing a socket with unread
+// input would reset the connection, and the client could lose the error response.
 constexpr seconds kDiscardTime{1};
 
 // These headers keep pages of other origins from reading or framing a response, and keep the dashboard from
@@ -53,7 +54,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     server_.connections_.remove(shared_from_this());
   }
 
-  // The server is being destroyed, so no callback may use it any more.
+  // Closes the socket when the HttpServer is destroyed, so that pending callbacks no longer access the
+  // server.
   void abandon() { stream_.close(); }
 
  private:
@@ -147,7 +149,8 @@ Result<void> HttpServer::listen() {
 }
 
 void HttpServer::accept(Accepted accepted) {
-  // Handshakes share a queue with the client port, whose limit applies to the whole queue.
+  // This limit is far above kMaxHttpConnections because it applies to the whole queue of TLS handshakes,
+  // which is shared with the client port.
   constexpr std::size_t kMaxWaitingHandshakes = 4096;
   HttpPeer peer{std::move(accepted.address), accepted.local};
   if (!parts_.settings.metrics_tls) return serve(std::move(accepted.stream), std::move(peer));

@@ -28,7 +28,7 @@ struct HttpResponse {
   std::string_view status = "200 OK";
   std::string body{};
   std::string_view content_type = "text/plain; charset=utf-8";
-  std::string_view extra_header{};  // A whole line, with its CRLF.
+  std::string_view extra_header{};  // An optional header line, including its CRLF.
 };
 
 class HttpServer {

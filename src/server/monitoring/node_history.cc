@@ -18,7 +18,7 @@ void NodeHistory::sample(MonoTime now) {
   sampled_at_ = now;
   const std::uint64_t before = std::exchange(calls_, stats_.total_calls());
   if (now == last) return;
-  // CONFIG RESETSTAT lowers the counter.
+  // If the counter has decreased, CONFIG RESETSTAT has reset it, so count from zero.
   const auto calls = static_cast<double>(calls_ >= before ? calls_ - before : calls_);
   const double rate = calls / std::chrono::duration<double>(now - last).count();
   if (samples_.size() == kMaxSamples) samples_.pop_front();

@@ -27,13 +27,15 @@ class NodeHistory {
   };
   struct Failover {
     UnixMillis at;
-    std::string primary;  // The addresses of the promoted replica and of its former primary.
+    // The address of the promoted replica. `former` is the address of the primary that it replaced.
+    std::string primary;
     std::string former;
   };
 
   explicit NodeHistory(const CommandStats& stats) : stats_(stats) {}
 
-  // These may be called at any rate.
+  // `sample` records the load at most once per kSampleInterval, and `watch_roles` records any new failovers.
+  // Both may be called at any rate.
   void sample(MonoTime now);
   void watch_roles(const Topology& topology);
 
@@ -47,7 +49,7 @@ class NodeHistory {
   std::uint64_t calls_ = 0;
   std::deque<Sample> samples_;
   std::uint64_t revision_ = 0;
-  std::map<NodeId, std::string> primary_of_;  // By replica.
+  std::map<NodeId, std::string> primary_of_;  // Maps each replica's ID to its primary's address.
   std::deque<Failover> failovers_;
 };
 

@@ -47,7 +47,8 @@ void PeerSummaries::refresh(const ClusterNode& node, MonoTime now) {
   refreshed_at_ = now;
   std::erase_if(peers_, [&](const auto& entry) { return topology.find(entry.first).is_none(); });
   topology.for_each_node([&](NodeIndex index, const Node& other) {
-    // The password is sent only to members that have answered on the cluster bus.
+    // Skip nodes that have not answered on the cluster bus, because the request would send them the
+    // masterauth password.
     if (index == kSelf || other.in_handshake() || node.is_hearsay(index) || !other.address.is_known()) return;
     Peer& peer = peers_[other.id];
     const nanoseconds waited = peer.asked_at ? now - *peer.asked_at : nanoseconds::max();

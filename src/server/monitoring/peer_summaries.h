@@ -29,7 +29,8 @@ class PeerSummaries {
 
   PeerSummaries(asio::io_context& loop, const Settings& settings) : loop_(loop), settings_(settings) {}
 
-  // Returns how often each node is asked, which keeps the total below 50 requests per second.
+  // Returns the interval between requests to one node. It grows with the cluster, to limit the total to 50
+  // requests per second.
   [[nodiscard]] static milliseconds interval_for(std::size_t nodes);
 
   // Sends the requests that are due. Their replies are available to later calls of `find`.

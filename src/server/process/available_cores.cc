@@ -13,7 +13,8 @@ namespace skein {
 
 namespace {
 
-// A cgroup without a quota has "max" in v2 and -1 in v1.
+// Returns the CPU quota of one cgroup in cores, rounded up. Returns nullopt if the quota is unlimited, which
+// is "max" in cgroup v2 and -1 in v1.
 std::optional<int> quota_in(const std::filesystem::path& directory) {
   std::int64_t quota = 0;
   std::int64_t period = 0;
@@ -34,7 +35,8 @@ std::optional<int> cgroup_cpu_quota(const std::filesystem::path& root) {
                                            std::getline(groups, controllers, ':') &&
                                            std::getline(groups, group);) {
     if (!controllers.empty() && ("," + controllers + ",").find(",cpu,") == std::string::npos) continue;
-    // In a container, the mount may start at the process's own cgroup, so that only the last path exists.
+    // Check the cgroup and each ancestor up to the root of the mount. In a container, the process's own
+    // cgroup may be mounted as the root, and the longer paths then do not exist.
     for (auto path = std::filesystem::path(group).relative_path();; path = path.parent_path()) {
       if (const auto quota = quota_in(root / "sys/fs/cgroup" / controllers / path))
         lowest = std::min(*quota, lowest.value_or(INT_MAX));

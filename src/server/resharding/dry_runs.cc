@@ -14,9 +14,10 @@ namespace skein {
 
 namespace {
 
-// Each dry run can hold a connection to every node.
+// Concurrent dry runs are limited, because each can hold a connection to every node.
 constexpr std::size_t kMaxDryRuns = 8;
-// The check of a plan waits twice as long, because its requests wait for the checks of steps.
+// The request timeout for checking one step. Checking a whole plan uses twice this timeout, because the nodes
+// that it asks must first finish their own step checks.
 constexpr seconds kStepCheckTimeout{5};
 
 // Returns true if the node has the command and permits it, but has rejected its arguments.
@@ -62,7 +63,8 @@ Result<void> DryRuns::check_plan(Session& client, const RebalancePlan& plan, boo
     if (move.source != self) probe_permission(run, move.source, {"CLUSTER", "GETSLOTMIGRATIONS"});
     delegate_step(run, move.source, move.target, move.slots);
   }
-  // Every node must save the new owners. Errors are ignored, because the real run makes no such request.
+  // Check that every node can write nodes.conf, where it must save the new slot owners. Error replies to this
+  // check are ignored, because the real run does not send this request.
   parts_.check.check_member(run.reports[self]);
   topology.for_each_node([&](NodeIndex index, const Node& member) {
     if (index == kSelf || member.in_handshake() || member.has_failed()) return;
@@ -89,11 +91,13 @@ void DryRuns::delegate_step(Run& run, const NodeId& actor, const NodeId& target,
   ask(run, actor, {"CLUSTER", "MIGRATESLOTS", "CHECK", target.str(), format_slot_ranges(slots)},
       [this, &run, actor, target, slots](const Reply& reply) {
         if (reply.kind != Reply::Kind::kError) return run.reports[target].merge(reply);
-        // The real run does not send MIGRATESLOTS to a new replica, so it needs no permission there.
+        // Only warn if the node is too old for CHECK, or if a future replica replies NOPERM. The real run
+        // does not send MIGRATESLOTS to a future replica, so that permission is not needed.
         const bool is_harmless =
             rejects_arguments(reply) || (slots.empty() && reply.text.starts_with("NOPERM"));
         is_harmless ? report_unchecked(run, actor) : report_error(run, actor, reply);
-        // Nodes normally share their masteruser, so this node can still find the target's problems.
+        // `actor` could not check the target, so check it from this node. The result is normally the same,
+        // because nodes share their masteruser.
         probe_target(run, actor, target, slots, {});
       });
 }
@@ -103,7 +107,8 @@ void DryRuns::check_own_step(Run& run, const NodeId& target, const SlotBitmap& s
   SlotSizes sizes;
   if (slots.empty()) {
     parts_.check.check_new_replica(report);
-    // The real run waits for two nodes that have just joined to learn of each other.
+    // An unknown target is not a problem, because the real run waits for newly joined nodes to discover each
+    // other.
     if (node().topology().find(target).is_none()) return;
   } else {
     sizes = parts_.check.check_source(target, slots, report);
@@ -127,8 +132,8 @@ void DryRuns::probe_target(Run& run, const NodeId& actor, const NodeId& target, 
       });
 }
 
-// A command that changes something is sent with an invalid argument. Unlike ACL DRYRUN, this needs no
-// permission that the real run does not need.
+// Tests whether the node `id` permits `command` by sending it. If the command would change anything, the
+// caller must give it an invalid argument. ACL DRYRUN is not used, because it would need an extra permission.
 void DryRuns::probe_permission(Run& run, const NodeId& id, const std::vector<std::string>& command) {
   ask(run, id, command, [this, &run, id](const Reply& reply) {
     if (reply.kind == Reply::Kind::kError && !rejects_arguments(reply)) report_error(run, id, reply);
@@ -173,7 +178,8 @@ void DryRuns::poll_later() {
   timer_.expires_after(milliseconds{5});
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (cancelled) return;
-    // Answering can disconnect a client, which changes `runs_`.
+    // Move a finished run out of `runs_` before replying, because the reply can disconnect a client and so
+    // modify `runs_`.
     std::list<Run> finished;
     const auto found = parts_.turn.is_held() ? runs_.end() : std::ranges::find_if(runs_, settle);
     if (found != runs_.end()) finished.splice(finished.end(), runs_, found);

@@ -1,6 +1,6 @@
-// Answers CLUSTER REBALANCE DRYRUN and CLUSTER DRAIN DRYRUN, and the CHECK requests that they cause. A dry
-// run makes each connection of the real run from the node that would make it, so it finds wrong passwords,
-// missing permissions and unreachable ports. See docs/internals/slot-migration.md.
+// Implements CLUSTER REBALANCE DRYRUN and CLUSTER DRAIN DRYRUN, and the CHECK requests that they send to
+// other nodes. A dry run opens the same node-to-node connections as the real run would, so it finds wrong
+// passwords, missing permissions and unreachable ports. See docs/internals/slot-migration.md.
 #pragma once
 
 #include <deque>
@@ -29,10 +29,12 @@ class DryRuns {
   };
   explicit DryRuns(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  // If one of these two functions succeeds, the caller must suspend the client, which gets its reply later.
-  // The messages of errors are complete error replies.
+  // Starts checking every step of `plan`. If this function or `check_step` succeeds, the caller must block
+  // the client, which gets its reply when the check ends. On failure, the error message is a complete error
+  // reply.
   Result<void> check_plan(Session& client, const RebalancePlan& plan, bool is_other_run_active);
-  // Checks that this node can move `slots` to `target` or, if there are none, become its replica.
+  // Starts checking that this node can move `slots` to `target`. If `slots` is empty, checks instead that
+  // this node can become a replica of `target`.
   Result<void> check_step(Session& client, const NodeId& target, const SlotBitmap& slots);
   void on_closed(const Session& client);
 
@@ -45,7 +47,7 @@ class DryRuns {
   };
   struct Run {
     Session* client = nullptr;
-    std::string plan;  // It is empty for `check_step`.
+    std::string plan;  // The plan as text, or empty if `check_step` started this run.
     std::map<NodeId, Connection> connections;
     std::map<NodeId, CheckReport> reports;
   };
@@ -62,10 +64,12 @@ class DryRuns {
   void report_error(Run& run, const NodeId& id, const Reply& error) const;
   void report_unchecked(Run& run, const NodeId& id) const;
 
-  // A failed connection or a timeout arrives as an error reply.
+  // Sends `command` to the node `id`. A connection failure or a timeout is passed to `on_reply` as an error
+  // reply.
   void ask(Run& run, const NodeId& id, const std::vector<std::string>& command, OnReply on_reply);
   void poll_later();
-  // Fails the requests of broken and silent connections. Returns true if no request is pending.
+  // Delivers an error reply for each request whose connection has failed or timed out. Returns true if no
+  // request is still pending.
   [[nodiscard]] static bool settle(Run& run);
   void answer(Run& run) const;
 

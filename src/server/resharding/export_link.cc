@@ -16,9 +16,11 @@ namespace skein {
 
 namespace {
 
-// No more than this is handed to the socket at a time. The rest waits in the child's pipe or in the buffer.
+// The link stops queueing data on the socket while this many bytes are unsent. Further data waits in the
+// snapshot child's pipe or in the write buffer.
 constexpr std::size_t kSendWindow = std::size_t{256} << 10;
-// A snapshot that the target has not read for this long gives way to a save or a full sync.
+// The migration fails if the target has not read the snapshot for this long while a save or a full sync is
+// waiting to fork.
 constexpr seconds kStalledSnapshot{10};
 
 }  // namespace
@@ -136,9 +138,10 @@ void ExportLink::on_snapshot_end(const Result<void>& outcome) {
   flush();
 }
 
-// The handover waits until the target's file has everything that this node's RDB file has. So if this node
-// saves newer writes while the target is saving, the target must save again. Save points are deferred during
-// that repetition, because the two nodes could otherwise take turns forever.
+// Asks the target to save the imported keys. The slots are handed over only when the target's disk has all of
+// their data that is in this node's RDB file. If this node saves newer writes in the meantime, the target
+// must therefore save again. This node defers its automatic saves during the repeated request, because the
+// two nodes could otherwise alternate saves forever.
 void ExportLink::request_save_if_needed(MonoTime now) {
   if (stage_ != Stage::kStreaming || !can_target_save_ || has_sent_paused_) return;
   const std::uint64_t saves = parts_.snapshots.completed_saves();
@@ -167,15 +170,17 @@ void ExportLink::on_target_saved(std::string_view file) {
   parts_.listener.on_link_drained();
 }
 
-// A command's keys are all in one slot, but a script's commands need not be, so each effect is filtered.
-// MULTI and EXEC are not needed, because the target shows nothing before the handover.
+// Buffers a propagated write for the target if its key is in a migrating slot. Commands are filtered one by
+// one, because a script can write to several slots. MULTI and EXEC are dropped, because the target hides the
+// keys from clients until it owns the slots.
 void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   const Command* const command = parts_.commands.resolve_original(arguments);
   found_.clear();
   if (command == nullptr || !find_keys(*command, arguments, found_) || found_.empty()) return;
   if (!slots_.has(slot_of_key(arguments[found_.front().position]))) return;
-  // Keys expire and are evicted again while the source waits to grant. The target does that itself from then
-  // on. Any other late write is passed on, so that the target rejects it and the job fails.
+  // Drop deletions after PAUSED has been sent. They come from expiry and eviction, which resume before the
+  // handover is granted, and the target will expire and evict keys itself. Any other write after PAUSED is
+  // forwarded, so that the target rejects it and the migration fails.
   if (has_sent_paused_ && (command->name == "del" || command->name == "unlink" || command->name == "hdel"))
     return;
   has_unsaved_writes_ = true;
@@ -219,7 +224,8 @@ void ExportLink::poll(MonoTime now, bool may_fork) {
     parts_.snapshots.may_fork() ? start_snapshot() : parts_.snapshots.end_stalled_child();
   if (stage_ == Stage::kClosed) return;
   if (now - heard_at_ > parts_.settings.repl_timeout) return fail("the target was silent for repl-timeout");
-  // During the snapshot, its data shows the target that this node is alive.
+  // Send a periodic ACK as a keepalive. None is needed during the snapshot, whose data shows the target that
+  // this node is alive.
   if (now - acked_at_ >= link_messages::kAckInterval && stage_ != Stage::kEstablishing &&
       stage_ != Stage::kSnapshot) {
     acked_at_ = now;

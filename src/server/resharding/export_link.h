@@ -1,5 +1,5 @@
-// The source's end of a migration link. It sends a snapshot of the slots from a child process, and then the
-// writes to those slots that have been buffered since the fork.
+// The source node's end of a slot migration's connection. It sends a snapshot of the slots from a child
+// process, and then the writes to those slots that have been buffered since the fork.
 #pragma once
 
 #include <memory>
@@ -32,16 +32,18 @@ class ExportLink final : private EffectTap {
     Replication& replication;
     link_messages::Listener& listener;
   };
-  // Connects to the job's target, which must be a known node, and sends ESTABLISH.
+  // Connects to the migration's target, which must be a known node, and sends CLUSTER SYNCSLOTS ESTABLISH.
   ExportLink(Parts parts, const MigrationJob& job);
   ~ExportLink() override { close(); }
   ExportLink(const ExportLink&) = delete;
   ExportLink& operator=(const ExportLink&) = delete;
 
-  // Takes the snapshot in a later `poll`, as soon as no other child process is running.
+  // Requests the snapshot of the slots. A later `poll` starts it, as soon as no other child process is
+  // running.
   void request_copy() { stage_ = Stage::kWaitingForFork; }
   void send(LinkMessage message, const ShardId& shard);
-  // Sends what is buffered, and checks the timeout and the buffer limit. It forks only if `may_fork` is set.
+  // Sends the buffered writes, and checks the timeout and the buffer limit. Starts a requested snapshot only
+  // if `may_fork` is set.
   void poll(MonoTime now, bool may_fork);
   // Disconnects, and ends the child process. The listener is not called afterwards.
   void close();
@@ -80,10 +82,15 @@ class ExportLink final : private EffectTap {
   Stage stage_ = Stage::kEstablishing;
   bool has_sent_paused_ = false;
   bool can_target_save_ = false;
-  bool has_unsaved_writes_ = true;               // The slots have changed since the last request to save.
-  std::optional<MonoTime> save_requested_at_;    // It is set until the target answers.
-  std::optional<nanoseconds> target_save_time_;  // How long the last request took.
-  std::uint64_t own_saves_ = 0;  // The target's file is at least as new as this many saves of this node.
+  // True if the slots have been written to since the target was last asked to save.
+  bool has_unsaved_writes_ = true;
+  // When the target was asked to save the keys, or nullopt if no such request is pending.
+  std::optional<MonoTime> save_requested_at_;
+  // How long the target took to answer the last request to save.
+  std::optional<nanoseconds> target_save_time_;
+  // The number of this node's completed RDB saves whose data is covered by the last save requested from the
+  // target.
+  std::uint64_t own_saves_ = 0;
   std::unique_ptr<NodeClient> client_;
   ReplicationLog writes_{0};
   ReplicationLog::Reader unsent_ = writes_.read_from(writes_.end());
@@ -93,7 +100,7 @@ class ExportLink final : private EffectTap {
   MonoTime written_at_;
   MonoTime acked_at_;
   MonoTime above_soft_limit_since_{};
-  // The child's outcome can arrive after this object is gone.
+  // Lets the snapshot's completion callback detect that this object has been destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -93,14 +93,16 @@ void ImportLink::run_control(std::span<const std::string_view> arguments) {
 }
 
 void ImportLink::on_note(std::string_view note, std::string_view value) {
-  // A job that cannot fit must not evict this node's keys before it fails.
+  // Allow eviction only if the announced size of the import can fit in maxmemory. Otherwise the import would
+  // evict this node's keys and then fail anyway.
   if (note == link_messages::kSize) may_evict_ = parts_.memory.fits(parse_uint64(value).value_or(0));
   if (note != link_messages::kSave) return;
-  // The handover itself waits for the AOF.
+  // With an AOF, confirm the save immediately, because the slot handover waits for an AOF fsync anyway.
   if (parts_.settings.appendonly) return report_saved(link_messages::kInAof);
   parts_.saver.request([this](const Result<void>& saved) {
     if (saved) return report_saved(link_messages::kInRdb);
-    // A node whose persistence is turned off need not have a writable disk.
+    // Tolerate the failed save if persistence is turned off, because such a node need not have a writable
+    // disk.
     if (parts_.settings.save.empty()) return report_saved(link_messages::kInNoFile);
     parts_.listener.on_link_failed("the target could not save its RDB file: " + saved.error().message());
   });
@@ -111,7 +113,8 @@ void ImportLink::report_saved(std::string_view file) {
   push(note);
 }
 
-// FUNCTION LOAD fails, and so ends the job, if this node has a different library with the same name.
+// Loads a function library from the source, unless this node already has an identical one. If a different
+// library has the same name, FUNCTION LOAD fails and so does the migration.
 void ImportLink::import_library(std::string_view code) {
   const std::vector<std::string> known = parts_.keyspace.libraries().texts();
   if (std::ranges::find(known, code) != known.end()) return;
@@ -136,8 +139,9 @@ bool ImportLink::is_write_to_slots(const Prepared& request) {
 
 std::size_t ImportLink::memory_margin(const Settings& settings) { return settings.maxmemory / 32; }
 
-// Eviction runs between batches of requests, as it does for any client. It skips the imported keys, so the
-// import must stop when no other key can be evicted.
+// Returns whether `bytes` more can be imported within maxmemory, counting the memory that eviction can free
+// between batches of requests. Eviction skips the keys being imported, so the import must stop when no other
+// key can be evicted.
 bool ImportLink::has_memory_for(std::size_t bytes) {
   constexpr std::size_t kBytesPerCheck = std::size_t{16} << 10;
   if (parts_.memory.has_free(bytes + memory_margin(parts_.settings))) return true;
@@ -158,7 +162,8 @@ void ImportLink::apply(const Prepared& request) {
         "the keys do not fit into the target's maxmemory, and its maxmemory-policy cannot evict enough. Raise "
         "maxmemory there");
   }
-  // The source decides when a key expires, as a primary does for its replica.
+  // Disable expiry while applying the command, because the source decides when a key expires, as a primary
+  // does for its replica.
   bool& deletes_expired = parts_.keyspace.context().rules.delete_expired;
   const bool before = std::exchange(deletes_expired, false);
   parts_.dispatcher.apply(applier_, request);

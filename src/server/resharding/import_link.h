@@ -1,5 +1,6 @@
-// The target's end of a migration link. It takes over the client that sent ESTABLISH, applies its commands
-// as a replica would, and passes them on to this node's replicas and AOF. They get no replies.
+// The target node's end of a slot migration's connection. It takes over the client that sent CLUSTER
+// SYNCSLOTS ESTABLISH, applies the source's commands without replying, as a replica would, and propagates
+// them to this node's replicas and AOF.
 #pragma once
 
 #include <vector>
@@ -32,19 +33,21 @@ class ImportLink final : private Peer {
   };
   ImportLink(Parts parts, Session& client, const SlotBitmap& slots, MonoTime now);
 
-  // Returns how much of maxmemory an import leaves free if it may not evict, for the growth of hash tables.
+  // Returns the number of bytes below maxmemory that an import must leave free if it cannot evict keys. The
+  // margin allows hash tables to grow.
   [[nodiscard]] static std::size_t memory_margin(const Settings& settings);
 
   [[nodiscard]] Session& client() const { return client_; }
-  // Runs one request of the source. Returns false if the client has been suspended instead.
+  // Executes one request from the source node. If the import must wait, blocks the source's connection
+  // instead and returns false.
   bool run_or_delay(std::span<const std::string_view> arguments);
   // Returns why the import is waiting, or an empty string.
   [[nodiscard]] std::string_view describe_wait() const;
   void send(LinkMessage message, const ShardId& shard);
-  // Sends ACK, and checks the timeout.
+  // Sends a keepalive ACK when one is due, and fails the link if the source has been silent for repl-timeout.
   void poll(MonoTime now);
-  // Must be called before the link is destroyed. Sends the reason, if there is one. The source then closes
-  // the connection.
+  // Stops the import, and sends `reason` to the source as an error unless it is empty. The source then closes
+  // the connection. Call this function before destroying the link.
   void end(std::string_view reason);
 
  private:
@@ -58,7 +61,8 @@ class ImportLink final : private Peer {
   void apply(const Prepared& request);
   void push(std::span<const std::string_view> words);
 
-  // `applier_` has no connection.
+  // These Peer functions do nothing, because `applier_`, the session that executes the imported commands, has
+  // no socket.
   void close(bool /*after_replies*/) override {}
   [[nodiscard]] InputFigures input_figures() const override { return {}; }
   void wake() override {}
@@ -71,7 +75,7 @@ class ImportLink final : private Peer {
   bool is_accepted_ = false;
   bool takes_data_ = false;
   bool may_evict_ = true;
-  std::size_t unchecked_bytes_ = 0;  // Imported since the last search for evictable keys.
+  std::size_t unchecked_bytes_ = 0;  // The bytes imported since the last check that evictable keys remain.
   MonoTime acked_at_;
 };
 

@@ -11,7 +11,8 @@ void ImportSaver::request(Done done) {
   poll_later();
 }
 
-// The timer also keeps the fork out of the command that made the request.
+// Schedules `poll` on a timer. Even the first poll is deferred, so that the server does not fork in the
+// middle of the command that requested the save.
 void ImportSaver::poll_later() {
   timer_.expires_after(milliseconds{2});
   timer_.async_wait([this, request = std::weak_ptr(request_)](const asio::error_code& cancelled) {
@@ -20,11 +21,11 @@ void ImportSaver::poll_later() {
 }
 
 void ImportSaver::poll() {
-  // A full sync is replacing the dataset, and with it the keys that were to be saved.
+  // Fail the request if a full sync is replacing the dataset, including the keys that were to be saved.
   if (parts_.loading.is_loading()) return finish(Error("the dataset is being replaced"));
   if (fsync_if_behind(request_->offset)) return poll_later();
   if (parts_.replication.replicas().fsynced()) return finish({});
-  // A save that is already running does not count, because it lacks the latest keys.
+  // Wait until a new save can start. A save that is already running lacks the latest keys.
   if (!parts_.snapshots.may_fork()) {
     parts_.snapshots.end_stalled_child();
     return poll_later();
@@ -46,10 +47,10 @@ bool ImportSaver::fsync_if_behind(ReplOffset offset) {
   return true;
 }
 
-// This save covers the keys for which no source has waited: those that were moved key by key, came from an
-// older version, or were written while this node was saving.
+// This save covers imported keys that were not saved before their slots were handed over: keys moved with
+// MIGRATE, keys from a source with an older version, and keys written during this node's previous save.
 void ImportSaver::save_after_imports(bool is_importing, bool is_primary) {
-  // The save waits this long for the next import.
+  // Save only when no import has run for this long, so that a series of imports causes a single save.
   constexpr seconds kImportPause{1};
   if (is_importing) {
     last_import_at_ = read_boot_clock();

@@ -39,7 +39,8 @@ class ImportSaver {
   // Calls `done` from the event loop when all writes so far are on disk, or the save has failed. Cancels the
   // previous request.
   void request(Done done);
-  // A save that has begun continues, but `done` is not called.
+  // Cancels the pending request, so that its callback is never called. A save that has already begun
+  // continues.
   void cancel() { request_.reset(); }
   [[nodiscard]] bool is_pending() const { return request_ != nullptr; }
   // Starts an fsync and returns true if there is an AOF and it is not yet fsynced up to `offset`.
@@ -59,8 +60,10 @@ class ImportSaver {
 
   Parts parts_;
   asio::steady_timer timer_;
-  std::optional<MonoTime> last_import_at_;  // It is reset when the save after that import is requested.
-  std::shared_ptr<Request> request_;  // Callbacks hold weak pointers, which expire when it is cancelled.
+  // When an import was last seen running, or nullopt once `save_after_imports` has handled its end.
+  std::optional<MonoTime> last_import_at_;
+  // The pending request. Callbacks hold weak pointers to it, so that they do nothing after a cancellation.
+  std::shared_ptr<Request> request_;
 };
 
 }  // namespace skein

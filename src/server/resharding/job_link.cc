@@ -26,7 +26,8 @@ void JobLink::accept(Session& session, const SlotBitmap& slots) {
 }
 
 void JobLink::send(LinkMessage message, const ShardId& shard) {
-  // After the grant the target has the keys, and the slots of an accepted import were empty.
+  // The keys that were loaded into these slots at startup no longer need a backup copy. When the source
+  // grants the handover, the target has the keys. When the target accepts an import, its slots are empty.
   if (message == LinkMessage::kGrant || message == LinkMessage::kAccept)
     parts_.loaded.release(migrator().marks().slots);
   if (export_ != nullptr) export_->send(message, shard);
@@ -40,8 +41,8 @@ void JobLink::close(std::string_view reason) {
              [exported = std::exchange(export_, nullptr), imported = std::exchange(import_, nullptr)] {});
 }
 
-// After its job has ended, a link's input is discarded until the source closes it. Closing it here could
-// reset the connection before the source has read the reason.
+// After a migration has ended, requests on its connection are discarded until the source disconnects. Closing
+// the socket here could reset the connection before the source has read the error message.
 bool JobLink::run_import(Session& session, std::span<const std::string_view> arguments) {
   return import_ == nullptr || &import_->client() != &session || import_->run_or_delay(arguments);
 }
@@ -56,7 +57,8 @@ void JobLink::on_link_failed(std::string reason) {
   parts_.advance();
 }
 
-// A key listener must not act, so the job's steps wait for the end of the iteration.
+// Fails the migration when database 0 is flushed. `advance` is left to the end of the event loop iteration,
+// because the migration's steps must not run inside a keyspace callback.
 void JobLink::on_flushed(int db) {
   if (db <= 0) migrator().on_link_failed("the data was flushed during the migration", read_clocks());
 }

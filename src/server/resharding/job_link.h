@@ -1,4 +1,5 @@
-// Owns this node's end of the current job's link, and reports its events to the SlotMigrator.
+// Owns this node's end of the connection between the source and the target of the current slot migration, and
+// reports the connection's events to the SlotMigrator.
 #pragma once
 
 #include <skein/keyspace/key_events.h>
@@ -20,14 +21,15 @@ class JobLink final : public link_messages::Listener, private KeyListener {
     LoadedKeys& loaded;
     std::function<std::shared_ptr<ExportLink>(const MigrationJob&)> make_export;
     std::function<std::shared_ptr<ImportLink>(Session&, const SlotBitmap&)> make_import;
-    std::function<void()> advance;  // It runs the SlotMigrator after an event.
+    std::function<void()> advance;  // Called after a link event, to run the SlotMigrator.
   };
   explicit JobLink(Parts parts) : parts_(std::move(parts)) {}
   ~JobLink() override { parts_.key_events.stop(*this); }
   JobLink(const JobLink&) = delete;
   JobLink& operator=(const JobLink&) = delete;
 
-  // These return null unless this node has that end of a link.
+  // `exporting` returns null unless this node is the source of a migration, and `importing` unless it is the
+  // target.
   [[nodiscard]] ExportLink* exporting() const { return export_.get(); }
   [[nodiscard]] ImportLink* importing() const { return import_.get(); }
 
@@ -35,10 +37,11 @@ class JobLink final : public link_messages::Listener, private KeyListener {
   void accept(Session& session, const SlotBitmap& slots);
   void send(LinkMessage message, const ShardId& shard);
   void close(std::string_view reason);
-  // Implements NodeFacts::run_import.
+  // Executes a request that arrived on an import connection. Returns false if the request has been blocked
+  // instead.
   bool run_import(Session& session, std::span<const std::string_view> arguments);
 
-  // Returns the memory that holds writes for the target.
+  // Returns the size in bytes of the writes that are buffered for the target.
   [[nodiscard]] std::size_t buffered() const { return export_ != nullptr ? export_->buffered() : 0; }
   [[nodiscard]] std::string_view describe_wait() const;
   [[nodiscard]] SlotMigrationActions::LinkFigures figures() const;
@@ -53,7 +56,8 @@ class JobLink final : public link_messages::Listener, private KeyListener {
   void on_flushed(int db) override;
 
   Parts parts_;
-  // Closed links are shared with a posted handler, because they may be closed from their own callbacks.
+  // These are shared pointers so that `close` can defer their destruction to the event loop, because a link
+  // may be closed from inside its own callback.
   std::shared_ptr<ExportLink> export_;
   std::shared_ptr<ImportLink> import_;
 };

@@ -14,7 +14,8 @@ void LeftoverKeys::update(const SlotAccess& access, bool is_new, bool may_delete
     parts_.keyspace.context().hidden = HiddenSlots(std::move(hidden));
   }
   if (is_new || is_deleting_ != may_delete) {
-    // The keys stay hidden until their copy has been kept, which the next call tries again.
+    // Before deleting keys that were loaded at startup, write a backup copy. If writing fails, the keys stay
+    // hidden and the next call retries.
     is_deleting_ = may_delete && parts_.loaded.keep(access.to_delete);
     slots_.clear();
     cursor_ = 0;

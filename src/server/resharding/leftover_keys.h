@@ -1,5 +1,6 @@
-// Hides the keys that a slot migration is importing or has left behind. On a primary, it deletes the latter
-// in short slices.
+// Hides two kinds of keys from clients: keys that a slot migration is still importing, and leftover keys in
+// slots that this shard does not own after a migration. A primary also deletes the leftover keys, in short
+// time slices.
 #pragma once
 
 #include <vector>
@@ -28,7 +29,8 @@ class LeftoverKeys {
   explicit LeftoverKeys(Parts parts)
       : parts_(parts), slices_(parts.loop, parts.turn, [this] { run_slice(); }) {}
 
-  // Starts, continues or stops the deletion. `is_new` says that `access` has changed since the last call.
+  // Updates the hidden slots, and starts, continues or stops deleting leftover keys. `is_new` means that
+  // `access` has changed since the last call.
   void update(const SlotAccess& access, bool is_new, bool may_delete);
 
  private:
@@ -36,7 +38,7 @@ class LeftoverKeys {
 
   Parts parts_;
   SliceTimer slices_;
-  std::vector<Slot> slots_;  // Those that still have keys. The last one is being emptied.
+  std::vector<Slot> slots_;  // The slots that still have keys to delete. They are emptied from last to first.
   std::uint64_t cursor_ = 0;
   bool is_deleting_ = false;
 };

@@ -17,18 +17,20 @@ namespace skein::link_messages {
 // Both ends send this once a second, so that a dead link is noticed.
 inline constexpr std::string_view kAck = "ACK";
 inline constexpr seconds kAckInterval{1};
-// An ACK can carry one of these notes, which older versions ignore.
-inline constexpr std::string_view kSize = "SIZE";  // The source's estimate of the keys' memory follows.
-inline constexpr std::string_view kCanSave = "CAN-SAVE";  // The target will answer kSave.
-inline constexpr std::string_view kSave = "SAVE";    // The source asks the target to put the keys on disk.
-inline constexpr std::string_view kSaved = "SAVED";  // The target's answer. One of the next three follows.
+// An ACK can have SIZE, CAN-SAVE, SAVE or SAVED as an extra argument, which older versions ignore.
+// SIZE is followed by the source's estimate of the keys' memory usage in bytes.
+inline constexpr std::string_view kSize = "SIZE";
+inline constexpr std::string_view kCanSave = "CAN-SAVE";  // The target announces that it supports SAVE.
+inline constexpr std::string_view kSave = "SAVE";  // The source asks the target to put the keys on disk.
+// The target's answer to SAVE. It is followed by AOF, RDB or NONE, which says where the keys are stored.
+inline constexpr std::string_view kSaved = "SAVED";
 inline constexpr std::string_view kInAof = "AOF";
 inline constexpr std::string_view kInRdb = "RDB";
 inline constexpr std::string_view kInNoFile = "NONE";
-// The source sends each of its function libraries with this, before the snapshot.
+// Before the snapshot, the source sends one LIBRARY message for each of its function libraries.
 inline constexpr std::string_view kLibrary = "LIBRARY";
 
-// Both ends give this reason for their wait between kSave and kSaved.
+// The status text that both nodes report while the target has not yet answered SAVE.
 inline constexpr std::string_view kWaitsForSave = "the target has not saved the keys yet";
 
 inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
@@ -44,7 +46,7 @@ inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
   return found == kNames.end() ? std::nullopt : std::optional(found->first);
 }
 
-// Returns the whole command. Requires a message that has a name.
+// Returns the CLUSTER SYNCSLOTS command for `message`, which must be listed in kNames.
 [[nodiscard]] inline std::vector<std::string_view> command_for(LinkMessage message, const ShardId& shard) {
   std::vector<std::string_view> words{"CLUSTER", "SYNCSLOTS"};
   for (const auto& [known, name] : kNames) {
@@ -54,7 +56,8 @@ inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
   return words;
 }
 
-// Receives what happens on a link. A link may be destroyed from the event loop only, not inside these calls.
+// Receives the events of a migration link. A callback must not destroy the link directly, but must defer the
+// destruction to the event loop.
 class Listener {
  public:
   virtual ~Listener() = default;

@@ -18,7 +18,8 @@ void LoadedKeys::on_loaded(const std::string& rdb_path) {
   }
   has_loaded_any_ = !unkept_.empty();
   if (!rdb_path.empty()) rdb_ = FileStamp::of(rdb_path);
-  // A replica does not know when its primary will delete the leftovers, so every node keeps its copy now.
+  // Back up any keys that a slot migration left behind now, because a replica cannot know when its primary
+  // will delete them. If the write fails, a replica buffers the copy in memory.
   const SlotMigrator& migrator = parts_.role.cluster().node().migrator();
   const SlotBitmap leftovers = migrator.slot_access().hidden & migrator.marks().leftovers;
   if (!keep(leftovers) && parts_.role.is_replica()) buffer(leftovers);
@@ -80,8 +81,9 @@ void LoadedKeys::write_buffered() {
   while (!buffered_.empty() && write(buffered_.front())) buffered_.pop_front();
 }
 
-// One copy covers all slots that a claim has taken. The deletion cannot wait if the copy fails, because
-// clients would see the stale keys on the replicas, or here if the slot returned.
+// Writes one copy for all slots that this node has lost, not only for `slot`. If the write fails, the copy is
+// buffered in memory and the deletion proceeds. Otherwise clients would see the stale keys on the replicas,
+// or on this node if it regained the slot.
 void LoadedKeys::before_slot_is_emptied(Slot slot) {
   if (!unkept_.has(slot)) return;
   const Topology& topology = parts_.role.cluster().node().topology();
@@ -89,7 +91,8 @@ void LoadedKeys::before_slot_is_emptied(Slot slot) {
   for (const OpenSlot& open : topology.importing()) lost.reset(open.slot);
   lost.set(slot);
   if (keep(lost)) return;
-  // Hidden keys can wait in the keyspace, where they also survive a restart.
+  // Do not buffer the slots that are hidden from clients. Their keys can stay in the keyspace, where they
+  // also survive a restart.
   lost = lost - parts_.role.cluster().node().migrator().slot_access().hidden;
   lost.set(slot);
   buffer(lost);

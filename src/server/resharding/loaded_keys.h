@@ -1,5 +1,6 @@
-// Keeps a copy of the keys that this node loaded at startup, before it deletes them because another shard
-// owns their slots. That shard may have lost them, or the file may be a backup from before the slots moved.
+// Writes a backup copy of keys that this node loaded at startup and is about to delete because another shard
+// owns their slots. The keys may exist nowhere else: the other shard may have lost them, or the loaded file
+// may be a backup from before the slots moved.
 #pragma once
 
 #include <deque>
@@ -30,25 +31,30 @@ class LoadedKeys {
   };
   explicit LoadedKeys(Parts parts) : parts_(parts) {}
 
-  // Records the slots that have keys now. `rdb_path` is empty if they came from the AOF.
+  // Records which slots have keys after loading. `rdb_path` is the loaded RDB file, or empty if the AOF was
+  // loaded.
   void on_loaded(const std::string& rdb_path);
   // Returns whether a restart would bring back some of this node's keys.
   [[nodiscard]] bool has_data_on_disk() const;
-  // Must be called before the cluster deletes the keys of a slot that it has lost.
+  // Backs up the loaded keys of a slot that this node no longer owns. Call it before deleting the slot's
+  // keys.
   void before_slot_is_emptied(Slot slot);
   // Records that these slots need no copy, because another node is known to have their current keys.
   void release(const SlotBitmap& slots);
   void release_all() { unkept_ = {}; }
-  // Keeps a copy of the loaded keys of these slots, and logs it. Returns false if that has failed, or if it
-  // is too early for a retry. The caller must then hide the keys and call again.
+  // Writes a backup copy of the loaded keys in `slots`, and logs the copy's path. Returns false if the write
+  // fails or the backoff after a failure has not elapsed. The caller must then hide the keys instead of
+  // deleting them, and call again later.
   bool keep(const SlotBitmap& slots);
 
-  // Writes the copies that wait in memory. The cron retries that with backoff.
+  // Writes the backup copies that are buffered in memory to disk. After a failure, `on_cron` retries with
+  // backoff.
   void write_buffered();
   void on_cron(MonoTime now) {
     if (now >= backoff_.retry_at()) write_buffered();
   }
-  // Returns whether an exit would lose a copy that waits in memory.
+  // Returns true if some deleted keys exist only in a copy that is buffered in memory, so that exiting would
+  // lose them.
   [[nodiscard]] bool has_only_copy() const { return !buffered_.empty() && !is_rdb_unchanged(); }
   // Returns why a copy is still unwritten, or an empty string.
   [[nodiscard]] std::string error() const {
@@ -60,21 +66,24 @@ class LoadedKeys {
     std::vector<Slot> slots;
     std::size_t keys = 0;
     std::string description;
-    std::vector<std::string> encoded;  // It is empty while the keys are in the keyspace.
+    // The serialized keys of a buffered copy. Empty if the keys are still in the keyspace.
+    std::vector<std::string> encoded;
   };
 
   [[nodiscard]] Copy plan_copy(const SlotBitmap& slots) const;
   [[nodiscard]] bool is_rdb_unchanged() const;
   bool write(const Copy& copy);
-  // Encodes the copy in memory, for keys whose deletion cannot wait for the disk.
+  // Serializes the loaded keys in `slots` into memory, so that they can be deleted before their copy is on
+  // disk.
   void buffer(const SlotBitmap& slots);
 
   Parts parts_;
   SlotBitmap unkept_;
   std::optional<FileStamp> rdb_;
   bool has_loaded_any_ = false;
-  std::deque<Copy> buffered_;  // No slot is buffered twice, which limits the memory.
-  SlotBitmap failed_;          // The last call of `keep` failed for these slots.
+  // The copies that are not on disk yet. Their size is bounded, because no slot is buffered twice.
+  std::deque<Copy> buffered_;
+  SlotBitmap failed_;  // The last call of `keep` failed for these slots.
   std::string error_;
   Backoff backoff_{seconds{1}, seconds{5}};
 };

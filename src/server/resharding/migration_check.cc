@@ -96,7 +96,8 @@ Result<void> MigrationCheck::check_nodes_file() const {
                              path, cause));
   };
   if (lacks_disk_space(path, kMinFreeBytes)) return failure("the disk is full");
-  // A file that cannot be replaced is overwritten in place.
+  // Either a writable directory or a writable file is enough, because nodes.conf is overwritten in place if
+  // it cannot be replaced.
   if (const auto creatable = check_creatable(path); !creatable && !check_writable(path))
     return failure(creatable.error().message());
   if (!parts_.role.cluster().is_saved()) return failure("see its log");
@@ -106,7 +107,8 @@ Result<void> MigrationCheck::check_nodes_file() const {
 void MigrationCheck::check_member(CheckReport& report) const {
   const auto disk = check_nodes_file();
   if (disk) return;
-  // A run continues without a replica, once that replica has been marked FAIL.
+  // On a replica this error is only a warning, because the migration continues once the replica has been
+  // marked FAIL.
   const std::string text = "This node " + disk.error().message();
   parts_.role.is_replica() ? add_warning(text, report) : add_problem(text, report);
 }
@@ -117,7 +119,8 @@ void MigrationCheck::check_replicas(CheckReport& report) const {
     return !topology.node(replica).has_failed();
   });
   if (parts_.replication.replicas().count() >= static_cast<std::size_t>(replicas)) return;
-  // With synchronous replication, a job waits only for the in-sync set, which drops such a replica.
+  // With synchronous replication, a disconnected replica is only a warning. The migration waits only for the
+  // in-sync set, from which that replica will be removed.
   const std::string_view text =
       "A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica";
   parts_.settings.sync_replication ? add_warning(text, report) : add_problem(text, report);
@@ -160,7 +163,8 @@ void MigrationCheck::check_target(const NodeId& source, const SlotBitmap& slots,
   if (!settings.appendonly && !settings.save.empty() &&
       (!parts_.snapshots.persistence_facts().last_background_ok || ::access(settings.dir.c_str(), W_OK) != 0))
     add_problem("This node cannot save its RDB file. Check its log and its dir, and run BGSAVE", report);
-  // Keys usually take less space on disk than in memory, so the run may still succeed.
+  // Low disk space is only a warning, because `sizes` measures memory and keys usually take less space on
+  // disk.
   if ((settings.appendonly || !settings.save.empty()) && lacks_disk_space(settings.dir, sizes.total))
     add_warning("The imported keys may not fit on this node's disk. Free disk space", report);
 }
@@ -182,7 +186,8 @@ void MigrationCheck::check_memory(const SlotSizes& sizes, CheckReport& report) c
     report.needed_bytes = sizes.without_ttl;
     report.available_bytes = available + own.total - std::min(own.total, own.without_ttl);
   }
-  // Imported keys can be evicted only after their job has ended.
+  // The largest job (a batch of slots that move together) must fit in memory, because imported keys cannot be
+  // evicted until their job has ended.
   if (!parts_.memory.fits(sizes.largest_job)) {
     add_problem(fmt::format("One job needs about {:.1f} MiB, which eviction cannot free. Raise maxmemory",
                             to_mebibytes(sizes.largest_job)),

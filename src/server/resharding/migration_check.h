@@ -1,4 +1,4 @@
-// Finds out whether this node could take its part in a slot migration. Nothing is changed. DryRuns
+// Checks whether this node could take part in a slot migration, without changing anything. DryRuns
 // (dry_runs.h) collects the reports of all nodes.
 #pragma once
 
@@ -25,21 +25,25 @@ class Snapshots;
 struct Reply;
 struct Settings;
 
-// Holds what one target and its sources have reported.
+// Holds the dry-run findings for one target node and for the nodes that would send it slots.
 struct CheckReport {
-  std::set<std::string> problems;  // Each of these would make the run fail.
+  std::set<std::string> problems;  // Findings that would make the real migration fail.
   std::set<std::string> warnings;
   // Maps "library <name>" and "function <name>" to the checksums of the libraries that use this name.
   std::map<std::string, std::set<std::string>> names;
-  std::uint64_t needed_bytes = 0;                // The imported keys that the target cannot evict.
-  std::optional<std::uint64_t> available_bytes;  // It is unset if there is no limit on those keys.
+  // The size of the imported keys that the target's maxmemory-policy cannot evict.
+  std::uint64_t needed_bytes = 0;
+  // The target's memory available for `needed_bytes`, or nullopt if no limit applies.
+  std::optional<std::uint64_t> available_bytes;
   bool source_has_aof = false;
   bool target_lacks_aof = false;
 
-  // The wire format is a list of names and values, in which a name can repeat. Unknown names are ignored.
+  // `write` encodes this report as a reply, and `merge` adds another node's reply to this report. The reply
+  // is an array of alternating names and values. Names can repeat, and unknown names are ignored.
   void write(ReplyWriter& reply) const;
   void merge(const Reply& reply);
-  // Adds the problems and warnings that follow from all reports together.
+  // Adds the findings that need the merged reports of the target and its sources: conflicting libraries, too
+  // little memory and a missing AOF.
   void conclude(const std::string& target_name);
 };
 
@@ -64,8 +68,9 @@ class MigrationCheck {
   void check_new_replica(CheckReport& report) const;
   // Checks what a migration needs from every node of the cluster.
   void check_member(CheckReport& report) const;
-  // Returns an error if nodes.conf could not be saved now. A job must not start then, because a node is
-  // silent on the cluster bus until it has saved a change, and would be marked FAIL. The text has no subject.
+  // Returns an error if nodes.conf cannot be saved now. A migration must not start in that state, because a
+  // node is silent on the cluster bus until it has saved a change, and would be marked FAIL. The message
+  // starts with "cannot save", so the caller must prefix the node's name.
   [[nodiscard]] Result<void> check_nodes_file() const;
 
  private:

@@ -34,15 +34,16 @@ class MigrationGate {
     if (parts_.waiting.has(reason)) parts_.turns.resume_later(reason);
   }
 
-  // Suspends the client of an import link and returns true if its request must wait.
+  // If the import must wait for lagging replicas, a pause or a slow script, blocks `request` on the source's
+  // connection `link` and returns true.
   bool delay_import(Session& link, const Prepared& request) {
     if (request.command == nullptr || request.command->spec->group == Group::kCluster || !must_delay_import())
       return false;
     parts_.waiting.admit(link, SuspendReason::kImport, *request.command, request.arguments);
     return true;
   }
-  // Measures the lag of the replicas, and resumes a delayed import if possible. Returns true if it still
-  // waits.
+  // Measures the lag of the replicas, and resumes a blocked import if possible. Returns true if the import is
+  // still blocked.
   bool poll_import() {
     do_replicas_lag_ = false;
     parts_.replication.replicas().for_each_session([this](const ReplicaSession& replica) {
@@ -55,7 +56,8 @@ class MigrationGate {
   [[nodiscard]] bool do_replicas_lag() const { return do_replicas_lag_; }
 
  private:
-  // An import waits while a replica is this far behind, so that it does not force a full sync.
+  // An import waits while a replica lags by more than this many bytes, so that the imported data does not
+  // force the replica into a full sync.
   static constexpr std::size_t kMaxReplicaLag = std::size_t{16} << 20;
 
   [[nodiscard]] bool must_delay_import() const {

@@ -26,7 +26,7 @@ class NodeClient final : private RespClient::Owner {
     std::function<void(const std::string& reason)> on_failed;
     std::function<void()> on_written = [] {};
     milliseconds timeout{0};  // See RespClient::set_timeout.
-    // The default leaves room for a full CLUSTER GETSLOTMIGRATIONS.
+    // The default is large enough for the longest reply to CLUSTER GETSLOTMIGRATIONS.
     std::size_t max_reply_bytes = std::size_t{16} << 20;
     std::size_t max_reply_elements = max_reply_bytes / 16;
   };

@@ -21,7 +21,8 @@ namespace {
 constexpr seconds kCommandTimeout{10};
 constexpr seconds kPairingTimeout{30};
 constexpr milliseconds kWatchInterval{10};
-// The source is asked for the job's state this often, and at once when the slots have changed owner.
+// The source node is polled for the state of its migration at this interval, and immediately when the slots
+// have changed owner.
 constexpr milliseconds kStatusInterval{250};
 
 void split_into_jobs(const RebalancePlan::Move& move, std::deque<RebalancePlan::Move>& jobs) {
@@ -143,7 +144,7 @@ void Rebalancer::pair_next() {
   }
   ask(replica, {"CLUSTER", "REPLICATE", primary.str()}, [this, deadline](const Reply& reply) {
     if (reply.kind != Reply::Kind::kError) return await_pairing(deadline);
-    // Two nodes that have just joined may not know each other yet.
+    // Retry after "Unknown node", because two nodes that have just joined may not know each other yet.
     if (is_unknown_node(reply) && pairing_retries_++ < kPairingTimeout / kStatusInterval)
       return after(kStatusInterval, [this] { next_step(); });
     finish(State::kFailed, message_ + " failed: " + explain_peer_error(reply.text));
@@ -212,7 +213,8 @@ void Rebalancer::await_job(MonoTime ask_at) {
   });
 }
 
-// The state is empty if the source no longer lists the job.
+// Handles the state that the source node reports for the current migration. `state` is empty if the source no
+// longer lists the migration.
 void Rebalancer::on_job_state(std::string_view state, std::string_view message) {
   const RebalancePlan::Move& job = jobs_.front();
   const MonoTime now = read_boot_clock();
@@ -226,7 +228,8 @@ void Rebalancer::on_job_state(std::string_view state, std::string_view message) 
                     : await_job(now + kStatusInterval);
   }
   if (!has_moved(job)) {
-    // The target's claim may not have reached this node yet.
+    // Keep polling for up to kCommandTimeout, because the target's announcement that it owns the slots may
+    // not have reached this node yet.
     if (job_ended_at_ == MonoTime{}) job_ended_at_ = now;
     return now - job_ended_at_ < kCommandTimeout
                ? await_job(now + kStatusInterval)
@@ -262,8 +265,9 @@ void Rebalancer::remove_shard() {
   forget_next();
 }
 
-// A replica that was not in sync knows nothing of the last job, and follows the slots' new owner as in Redis.
-// It is not removed, because that shard may depend on it by now.
+// Returns a message about the replicas that moved to another shard during the drain. A replica that was out
+// of sync does not learn of the last migration, and follows the slots' new owner as in Redis. Such a replica
+// is not removed from the cluster, because its new shard may already depend on it.
 std::string Rebalancer::describe_departed_replicas() const {
   const Topology& topology = node().topology();
   std::string text;
@@ -322,7 +326,8 @@ void Rebalancer::answer(const Reply& reply) {
   std::exchange(on_reply_, nullptr)(reply);
 }
 
-// Cancelling a timer does not stop a handler that is already queued, so the generation is checked too.
+// Runs `action` after `delay`, replacing any pending action. The generation check is needed because
+// cancelling a timer does not stop a handler that is already queued.
 void Rebalancer::after(nanoseconds delay, std::function<void()> action) {
   timer_.expires_after(delay);
   timer_.async_wait([this, generation = ++timer_generation_,

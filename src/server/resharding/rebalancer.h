@@ -1,6 +1,6 @@
 // Carries out the plan of CLUSTER REBALANCE or CLUSTER DRAIN, by sending one command at a time to the nodes.
-// Nothing is saved: if this node stops, the current job settles by itself and the operator repeats the
-// command.
+// Slots move in batches, called jobs. The plan is not persisted: if this node stops, the current job
+// completes or fails on its own, and the operator must repeat the command.
 #pragma once
 
 #include <deque>
@@ -31,9 +31,10 @@ class Rebalancer {
   };
   explicit Rebalancer(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  // See SlotMigrationActions::start_rebalance.
+  // Starts a rebalance or drain, and returns the plan as text. An empty text means that a dry run has
+  // started, and the caller must block `client` until the dry run replies.
   Result<std::string> start(const RebalanceRequest& request, Session& client);
-  // The current job is allowed to finish.
+  // Stops the rebalance or drain once the slot migration in progress has finished.
   Result<void> stop();
   [[nodiscard]] RebalanceStatus status() const;
 
@@ -68,18 +69,20 @@ class Rebalancer {
   std::uint64_t timer_generation_ = 0;
   State state_ = State::kNone;
   std::string message_;
-  std::string job_wait_;  // Why the current job is waiting, if it is.
+  std::string job_wait_;  // Why the current slot migration is waiting, or empty if it is not.
   bool is_drain_ = false;
   std::deque<RebalancePlan::Pairing> pairings_;
   std::deque<RebalancePlan::Move> jobs_;
-  std::vector<NodeId> expected_owners_;  // By slot, as of the last finished job.
+  // The owner that each slot should have after the migrations completed so far, indexed by slot.
+  std::vector<NodeId> expected_owners_;
   std::size_t slots_moved_ = 0;
   std::size_t slots_total_ = 0;
   MonoTime moves_began_at_{};
   MonoTime last_move_at_{};
-  MonoTime job_ended_at_{};  // When the source first reported the end of the current job.
+  MonoTime job_ended_at_{};  // When the source node first reported that the current slot migration had ended.
   int pairing_retries_ = 0;
-  std::deque<std::pair<NodeId, NodeId>> removals_;  // A member, and the node that it must forget.
+  // The CLUSTER FORGET commands still to send, as pairs of the recipient and the node to forget.
+  std::deque<std::pair<NodeId, NodeId>> removals_;
   std::string failed_removals_;
   std::string removed_names_;
   std::vector<NodeId> first_replicas_;  // This node's replicas when the run started.

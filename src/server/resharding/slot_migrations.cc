@@ -46,7 +46,8 @@ void SlotMigrations::run_machine() {
   is_busy_ = migrator().is_busy() || migrator().slot_access().revision != access_revision_;
 }
 
-// A running script keeps the view of the slots that it started with.
+// Applies the migration's current sets of blocked and hidden slots. Does nothing while a script is running,
+// so that the keys visible to the script do not change.
 void SlotMigrations::apply_access() {
   if (parts_.turn.is_held()) return;
   const SlotAccess& access = migrator().slot_access();
@@ -55,7 +56,8 @@ void SlotMigrations::apply_access() {
     parts_.role.cluster().router().set_blocked(access.blocked, access.is_overdue);
     parts_.gate.resume(SuspendReason::kSlotHandover);
   }
-  // A restarted primary must not change its data while the restart guard compares it with the replicas'.
+  // Do not delete leftover keys while a restarted primary is still comparing its data with its replicas' data
+  // to detect lost writes.
   const bool may_delete = may_write() && !parts_.role.cluster().node().refuses_replicas();
   parts_.leftovers.update(access, is_new, may_delete);
 }
@@ -100,7 +102,8 @@ void SlotMigrations::wake_after(milliseconds delay) {
 }
 
 void SlotMigrations::accept_link(Session& session) {
-  // This closes the link of an export that has given way to the import.
+  // Perform the state machine's pending steps before accepting the new link. If this import has displaced an
+  // export, those steps close the export's link.
   const SlotBitmap slots = migrator().current_job()->slots;
   MigrationOwnerStatus waiting = status();
   waiting.may_write = false;
@@ -117,9 +120,11 @@ void SlotMigrations::on_closed(const Session& session) {
   wake_after({});
 }
 
-// The effects, such as saving nodes.conf, wait for the end of the iteration.
+// Applies the migration state that this replica has received from its primary. The resulting cluster effects,
+// such as saving nodes.conf, run at the end of the event loop iteration.
 void SlotMigrations::follow_marks(std::string_view text) {
-  // A replica with a slow disk delays a job for at most this long. Its primary would give up after a minute.
+  // A replica with a slow disk delays a migration for at most this long, which is below its primary's timeout
+  // of one minute.
   constexpr seconds kMaxReplicaSaveWait{30};
   const MigrationMarks& marks = migrator().marks();
   const auto before = std::pair(marks.job, marks.phase);
@@ -128,7 +133,8 @@ void SlotMigrations::follow_marks(std::string_view text) {
     confirms_at_ = {};
   } else if (before != std::pair(marks.job, marks.phase) && parts_.link.importing() == nullptr &&
              parts_.link.has_data_on_disk()) {
-    // This replica's files may be the only ones of its shard that survive a power cut.
+    // Save the imported keys before confirming the import, because this replica's files may be the only ones
+    // in the shard that survive a power failure.
     confirms_at_ = read_boot_clock() + kMaxReplicaSaveWait;
     parts_.saver.request([this](const Result<void>& /*logged*/) { advance(); });
   }

@@ -24,11 +24,13 @@ class SlotMigrations {
   };
   explicit SlotMigrations(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  // Must be called after each input to the cluster node, and after each event loop iteration while busy.
+  // Runs the migration state machine and performs its steps. Call it after each event that the cluster state
+  // machine handles, and after each event loop iteration while is_busy().
   void advance();
   [[nodiscard]] bool is_busy() const { return is_busy_; }
   void on_closed(const Session& session);
-  // SlotMigrationActions describes these two functions.
+  // `accept_link` makes `session` the connection of the import that has just started. `follow_marks` applies
+  // the migration state (the marks) that this replica has received from its primary.
   void accept_link(Session& session);
   void follow_marks(std::string_view text);
 
@@ -51,7 +53,8 @@ class SlotMigrations {
   bool has_new_input_ = false;
   std::uint64_t access_revision_ = 0;
   std::optional<ReplOffset> wanted_fsync_;
-  MonoTime confirms_at_{};  // This replica waits until then for its save of the imported keys.
+  // The time at which this replica confirms an import even if it has not finished saving the imported keys.
+  MonoTime confirms_at_{};
 };
 
 }  // namespace skein

@@ -7,8 +7,8 @@ namespace skein {
 
 class Database;
 
-// The size of the jobs of CLUSTER REBALANCE and CLUSTER DRAIN. It limits the memory that both shards hold at
-// once, and the work that a failed job wastes.
+// CLUSTER REBALANCE and CLUSTER DRAIN move at most this many slots in one migration job. The limit bounds the
+// data that both shards hold at once, and the work that a failed job wastes.
 inline constexpr std::size_t kSlotsPerJob = 512;
 
 // Samples a bounded number of keys. The estimate tends to be low, because it leaves out the hash tables.

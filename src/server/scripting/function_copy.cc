@@ -72,7 +72,8 @@ Result<void> FunctionCopy::install(const Reply& dump) {
   if (codes->empty()) return Error("that node no longer has any libraries");
   if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.facts.oldest_replica)))
     return Error("oldest-peer does not allow functions");
-  // The replication offset must not move during a manual failover, nor in the middle of a script.
+  // Fail this attempt during a pause, loading or a script. Installing the libraries advances the replication
+  // offset, which must not move during a manual failover or in the middle of a script.
   if (parts_.keyspace.context().rules.is_call_suspended ||
       (parts_.facts.gates & (gate::kPauseAll | gate::kPauseWrite | gate::kLoading)) != 0)
     return Error("writes are paused on this node");

@@ -1,8 +1,8 @@
-// Copies the function libraries to a new shard. redis-cli --cluster add-node does this for the nodes that it
-// adds, so a node that joins through cluster-seeds has to do it itself.
+// Copies the function libraries from another primary to a node that has joined through cluster-seeds. For
+// other new nodes, redis-cli --cluster add-node makes this copy.
 //
-// The copy is made when the first slot arrives, not when the node joins, because a spare may wait for a long
-// time and the libraries may change meanwhile.
+// The copy is made when the node gets its first slot, because a node may stay without slots for a long time
+// after joining, and the libraries may change meanwhile.
 #pragma once
 
 #include <memory>
@@ -35,8 +35,8 @@ class FunctionCopy {
   };
   explicit FunctionCopy(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  // Starts the copy if this node has just got its first slot, has no libraries, and another primary has
-  // some. A failed copy is retried for as long as the last two hold. Requires cluster mode.
+  // Starts the copy if this node has just received its first slot. The copy is attempted, and retried after a
+  // failure, only while this node has no libraries and another primary has some. Requires cluster mode.
   void on_cluster_changed();
 
  private:

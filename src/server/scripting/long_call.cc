@@ -59,8 +59,8 @@ void LongCall::run(Call& call, Handler handler) {
   reply_mark_ = call.reply.output().mark();
   changes_before_ = parts_.keyspace.context().unsaved.total();
   const bool has_ended = fiber_->run();
-  // The script propagates its own writes, so the dispatcher must not. A read-only script then has nothing to
-  // wait for before it replies.
+  // Keep the dispatcher from propagating this command, because the script propagates its own writes. A
+  // read-only script thus adds nothing to the replication stream that its reply would have to wait for.
   call.effects = nullptr;
   call.counted_errors = call_->counted_errors;
   if (has_ended) return call_.reset();
@@ -74,8 +74,8 @@ void LongCall::run(Call& call, Handler handler) {
   schedule_slice();
 }
 
-// A script must not start yielding during loading, a full sync, a failover or a shutdown, because their event
-// handlers would run without waiting for it.
+// A script must not start yielding during loading, a full sync, a failover or a shutdown, because the event
+// handlers of those operations would run in the middle of the script.
 bool LongCall::may_yield() const {
   if (!call_ || is_abandoned_) return false;
   return parts_.turn.is_held() || (!parts_.loading.is_loading() &&
@@ -171,7 +171,8 @@ void LongCall::reply_busy_if_due() {
 
 void LongCall::end() {
   Session& session = call_->session;
-  // If cluster updates were postponed during the script, another node may now own the slots that it wrote to.
+  // If cluster updates were postponed during the script, another node may now own the slots that the script
+  // wrote to. In that case the client is disconnected below without a reply.
   const bool may_be_lost =
       parts_.role.is_in_cluster() && parts_.role.cluster().has_postponed() && has_written();
   set_busy(false);
@@ -190,7 +191,8 @@ void LongCall::end() {
   parts_.turn.end();
   parts_.turns.let_go_closed();
   // Serve the clients that are blocked on keys first, because any other client could start another slow
-  // script. Their timeouts resume afterwards, so that they still get the data that was written in time.
+  // script. Resume the blocking timeouts only afterwards, so that a blocked client still gets data that was
+  // written before its timeout.
   parts_.turns.serve_waiting();
   parts_.wait_clock.go_on();
   for (const auto& again : std::exchange(postponed_, {})) again();

@@ -76,8 +76,8 @@ class LongCall final : public LongCalls {
   std::unique_ptr<Fiber> fiber_;  // The fiber is created on first use and then reused.
   std::vector<std::function<void()>> postponed_;
 
-  // The remaining members describe the command that is running.
-  // This is a copy, because the dispatcher's Call is destroyed when the script first yields.
+  // The remaining members describe the command that is running. `call_` is a copy, because the dispatcher's
+  // Call is destroyed when the script first yields.
   std::optional<Call> call_;
   Handler handler_ = nullptr;
   // These views point to the copies of the arguments that are stored for the blocked client.

@@ -14,7 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// An older marker file is ignored, because by then clients have asked the Sentinels for the new primary.
+// A marker file older than this is ignored, because by then clients have asked the Sentinels for the new
+// primary.
 constexpr seconds kMaxMarkerAge{60};
 
 }  // namespace

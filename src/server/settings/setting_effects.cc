@@ -57,9 +57,9 @@ void apply_value_rules(const EncodingSettings& settings, ValueRules& rules) {
   rules.list_compress_depth = static_cast<std::size_t>(settings.list_compress_depth);
 }
 
-// Changes the working directory to `dir`. A log file or cluster config file with a relative path follows
-// immediately, because the client may run CONFIG REWRITE and restart as soon as it gets the reply. The pid
-// file and the Unix socket stay where other programs expect them.
+// Changes the working directory to `dir`. A log file or cluster config file with a relative path switches to
+// the new directory immediately, because the client may run CONFIG REWRITE and restart the server as soon as
+// it gets the reply. The pid file and the Unix socket stay where other programs expect them.
 Result<void> SettingEffects::apply_directory() {
   if (::chdir(parts_.config->dir.c_str()) != 0) return Error(std::strerror(errno));
   std::array<char, 4096> path;
@@ -224,8 +224,8 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   if (old_text) old_text = normalize_text(std::move(*old_text));
   const auto on_disk = load_files();
   const RewritePlan plan = plan_rewrite(as_read_, on_disk ? &*on_disk : nullptr, parts_.config);
-  // While an edit of `aclfile` is pending, the files declare the users of the next start, not the running
-  // ones.
+  // Do not write the running ACL users if `aclfile` has been edited in the config file and awaits a restart,
+  // because the files on disk then define the users for the next start.
   const bool writes_users = plan.to_write->aclfile == parts_.config->aclfile;
   RewrittenConfig rewritten;
   Result<void> result;

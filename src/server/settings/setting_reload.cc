@@ -66,8 +66,8 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   as_read_.files = loaded->files;
   for (const ConfigNotice& warning : loaded->warnings)
     parts_.log.warning(warning.origin.str() + ": " + warning.text);
-  // If `aclfile` was edited, keep the current users. The loaded ones come from the new file, which ACL SAVE
-  // does not use until the restart.
+  // If the `aclfile` directive was changed, keep the current users. The users just loaded come from the new
+  // ACL file, but ACL SAVE writes to the old file until the server restarts.
   if (loaded->config->aclfile != parts_.config->aclfile) return std::move(plan.report);
   if (const std::string notice = requirepass_notice(*users, parts_.config.settings()); !notice.empty())
     parts_.log.warning(notice);

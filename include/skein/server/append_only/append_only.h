@@ -81,7 +81,8 @@ class AppendOnly final : public AppendOnlyActions {
   void on_cron(MonoTime now);
   // Performs the periodic writes and fsyncs that are due. Unlike on_cron, it does not access the dataset.
   void flush_if_due(MonoTime now);
-  // See AofWriter::start_fsync.
+  // Starts a background fsync under any `appendfsync` policy, unless a background write or fsync is already
+  // running.
   void start_fsync();
   // Returns the AOF error that causes writes to be refused, or an empty string if there is none.
   [[nodiscard]] const std::string& write_error() const;

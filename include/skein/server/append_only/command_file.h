@@ -67,7 +67,8 @@ class CommandFile {
 [[nodiscard]] std::optional<std::uint64_t> find_in_file(const FileReader& file, std::uint64_t from,
                                                         std::uint64_t until, std::string_view text);
 
-// Calls `visit` for each checksum record after offset `from`, until it returns true. Returns whether it did.
+// Calls `visit` for each checksum record after offset `from`, and stops when `visit` returns true. Returns
+// false if `visit` never returned true.
 using RecordVisitor = std::function<bool(std::uint64_t at, const append_only::ChecksumRecord&)>;
 [[nodiscard]] bool find_checksum_record(const std::string& path, std::uint64_t from, std::string_view secret,
                                         const RecordVisitor& visit);

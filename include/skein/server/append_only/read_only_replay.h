@@ -16,21 +16,22 @@ class Loading;
 struct NodeFacts;
 
 struct ReadOnlyReplay {
-  Keyspace& keyspace;  // It must be empty.
+  Keyspace& keyspace;  // The keyspace to replay into, which must be empty.
   Dispatcher& dispatcher;
   const NodeFacts& facts;
   Loading& loading;
-  std::vector<std::string> paths;  // In load order. The first file may start with an RDB snapshot.
+  // The AOF files in load order. The first file may start with an RDB snapshot.
+  std::vector<std::string> paths;
   bool before_last_flush = false;
   std::function<void(std::uint64_t more_bytes)> progress;
 };
 
 struct ReplayReport {
   std::vector<std::string> warnings;
-  std::vector<std::string> losses;  // Each describes writes of the AOF that the keyspace lacks.
+  std::vector<std::string> losses;  // Messages about writes in the AOF that could not be replayed.
 };
 
-// Nothing expires during the replay, so the keyspace may end up with expired keys.
+// Replays the AOF files into `request.keyspace`. Expiry is suspended, so the result may contain expired keys.
 [[nodiscard]] Result<ReplayReport> replay_read_only(const ReadOnlyReplay& request);
 
 }  // namespace skein

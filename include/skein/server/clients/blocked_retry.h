@@ -27,7 +27,8 @@ class BlockedRetry {
   void serve_ready_keys();
 
  private:
-  // Retries one command. Sets `may_have_written` if the lease allowed a write, and never clears it.
+  // Retries one blocked command. If the command completes while the write lease allows writes,
+  // `may_have_written` is set to true. Otherwise the flag is left unchanged.
   void retry(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
 
   Parts parts_;

@@ -14,8 +14,8 @@ class TimeBudget {
   void start(double ticks_per_micro) { ends_ = read_ticks() + static_cast<Ticks>(ticks_per_micro * kMicros); }
   // Returns whether the budget was used up when the last command finished. It does not read the clock.
   [[nodiscard]] bool is_over() const { return dispatcher_.ticks() >= ends_; }
-  // Refreshes the cached time and the lease if the budget is used up. They may be stale after a slow command,
-  // or if the process was paused.
+  // Refreshes the cached time and rechecks the write lease if the time budget is used up. Both may be stale
+  // after a slow command, or if the process was paused.
   void refresh_if_over() {
     if (is_over()) [[unlikely]]
       turn_.begin();

@@ -35,7 +35,8 @@ class ClusterOwner {
   [[nodiscard]] virtual bool continues_from(const DataPosition& place) const = 0;
   // Called just before deleting the keys of a slot that this node no longer owns.
   virtual void on_slot_lost(Slot slot) = 0;
-  // CLUSTER RESET has made this replica a primary. Deletes its keys and functions, in memory and on disk.
+  // Deletes all keys and functions, in memory and on disk. Called when CLUSTER RESET makes this replica a
+  // primary.
   virtual void discard_data() = 0;
 
   // Pauses writes for a manual failover, until `until` at the latest.

@@ -19,8 +19,8 @@ class OomScore {
   // Sets this process's OOM score. Call it whenever the role or configuration may have changed. Restores the
   // original score when oom-score-adj is turned off.
   [[nodiscard]] Result<void> apply(const Settings& settings, Role role);
-  // Sets the score of a child that has just been forked. The score is raised even with `oom-score-adj no`,
-  // because the server is always a little larger than its child and the kernel would kill it first.
+  // Sets the OOM score of a child that has just been forked. The score is raised even with `oom-score-adj
+  // no`, because the kernel would otherwise kill the parent first, which is always a little larger.
   [[nodiscard]] Result<void> apply_to_child(const Settings& settings, pid_t child) const;
 
  private:

@@ -1,7 +1,8 @@
-// Persists the version to which replicas have lowered oldest-peer, and which replica did so.
+// Persists the detected value of oldest-peer (the oldest Redis version that must be able to load this node's
+// data), and the name of the replica that required it.
 //
-// It is a separate file in `dir`, because Redis and Valkey must still be able to start with the configuration
-// file.
+// The value is stored in a separate file in `dir`, because Redis and Valkey must still be able to start with
+// the configuration file.
 #pragma once
 
 #include <string>

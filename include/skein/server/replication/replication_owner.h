@@ -57,7 +57,8 @@ class ReplicationOwner {
   // Returns the token that this replica must present to its primary. It is empty without sync-replication.
   [[nodiscard]] virtual SyncToken source_token() const = 0;
   [[nodiscard]] virtual bool accepts_token(const SyncToken& token) const = 0;
-  // Returns whether replies wait for replicas. Writes must then advance the stream even if none is connected.
+  // Returns whether synchronous replication is on. Writes must then advance the replication offset even if no
+  // replica is connected.
   [[nodiscard]] virtual bool commits_synchronously() const = 0;
 };
 

@@ -16,7 +16,8 @@ namespace skein {
 // Applies `lines`, which may be in any order, to `target`. An error names the offending line.
 [[nodiscard]] Result<void> apply_sentinel_lines(sentinel::Sentinel& target, std::vector<ForeignLine> lines);
 
-// Checks the lines, and that the state could be saved. Requires the working directory to be `dir`.
+// Checks that the `sentinel` lines are valid and that the Sentinel could save its state. Requires the working
+// directory to be `dir`.
 [[nodiscard]] Result<void> check_sentinel_start(const LoadedConfig& loaded, const std::string& config_file);
 
 }  // namespace skein

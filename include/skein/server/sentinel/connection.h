@@ -18,7 +18,7 @@ class SentinelConnection final : public std::enable_shared_from_this<SentinelCon
  public:
   struct Hooks {
     std::function<void(const Reply&)> on_reply;
-    // It is called once if the connection fails, but not after close().
+    // Called once if the connection fails, but never after close().
     std::function<void(const std::string& why)> on_closed;
   };
   // `max_elements` limits the size of a reply. The default fits SENTINEL MASTER, which has about 25 fields.
@@ -38,7 +38,8 @@ class SentinelConnection final : public std::enable_shared_from_this<SentinelCon
 
   void flush();
   void on_socket_up() override { flush(); }
-  // shared_from_this() keeps the hook alive while it runs, because it may release this connection.
+  // shared_from_this() keeps this connection alive during the call, because the hook may drop the last other
+  // reference.
   void on_socket_reply(const Reply& reply) override { shared_from_this()->hooks_.on_reply(reply); }
   void on_socket_down(const std::string& why) override { shared_from_this()->hooks_.on_closed(why); }
 

@@ -53,7 +53,8 @@ class SentinelHandover {
   const Settings& settings_;
   Log& log_;
   asio::steady_timer timer_;
-  // Identifies the current wait, so that a handler that asio queued before it was cancelled is ignored.
+  // Incremented whenever the timer is set or cancelled, so that a stale handler that asio has already queued
+  // does nothing.
   std::uint64_t timer_round_ = 0;
   sentinel::KnownSentinels watchers_;
   std::vector<sentinel::Hello> remaining_;  // The Sentinels still to ask. The first is the current one.

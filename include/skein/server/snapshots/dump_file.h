@@ -34,17 +34,17 @@ class DumpFile {
   [[nodiscard]] std::string find_dump();
   [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
   [[nodiscard]] Result<void> keep_original(const std::string& path);
-  // Lists a kept copy that the caller has made and logged.
+  // Adds `path` to kept_copies(). The caller has already created and logged this backup copy.
   void note_copy(const std::string& path);
-  // Returns the paths of the kept copies that still exist.
+  // Returns the paths of the RDB backup copies that still exist.
   [[nodiscard]] std::vector<std::string> kept_copies() const;
 
   // Returns the destination of the next save, and logs a warning if the save will replace a symbolic link.
   [[nodiscard]] DumpTarget place_of_next_dump() const;
   void note_saved(const std::string& path, std::uint64_t keys);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
-  // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. That copy is not
-  // enough, because its directory may disappear with the container.
+  // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. The mounted file
+  // must be valid too, because the copy's directory may disappear with the container.
   void repair_mounted_dump();
 
  private:
@@ -54,7 +54,7 @@ class DumpFile {
   Log& log_;
   DumpKeeper keeper_;
   std::optional<NameClaim> claim_;  // Detects another server that uses the same dbfilename.
-  std::vector<std::string> kept_;   // The paths of the known kept copies.
+  std::vector<std::string> kept_;   // The paths of the known RDB backup copies.
 };
 
 }  // namespace skein

@@ -36,8 +36,8 @@ class DumpKeeper {
   // Decides whether a full sync may overwrite the file at `path`. `keys` is the number of keys now in memory.
   [[nodiscard]] OldDump check(const std::string& path, std::uint64_t keys, const NewDataSet& by) const;
 
-  // Keeps a copy of the file if necessary. Call it just before a save overwrites the file. A child process
-  // may call it.
+  // Makes a backup copy of the file at `path` if this server neither wrote nor loaded the file. Call this
+  // function just before a save overwrites the file. It is safe to call in a child process.
   Result<void> make_room(const std::string& path) const;
 
  private:

@@ -31,7 +31,7 @@ class AofFiles {
 
   // Starts appending the replication stream to `file`, from the stream's current end.
   void write_stream(std::unique_ptr<IncrFile> file, bool waits_for_base);
-  // Blocks until the job thread has finished all submitted jobs.
+  // Blocks until the general background thread has finished all work submitted so far.
   void wait_for_jobs();
 
   // Recomputes the AOF size after the manifest has changed. The writer tracks the growing last file

@@ -17,7 +17,7 @@ namespace {
 Result<void> close_with_base(AofFiles& files, RewriteRunner& rewriting, Snapshots& snapshots) {
   // Wait for any rewrite that is installing its base file, because it would use the same file name.
   files.wait_for_jobs();
-  // The AOF directory may have been removed since the periodic check.
+  // Recreate and lock the AOF directory if it has been deleted since the last periodic check.
   if (std::error_code error; !std::filesystem::exists(files.folder().path(), error)) {
     if (auto taken = files.lock_directory(); !taken) return taken;
   }
@@ -63,7 +63,7 @@ Result<void> close_files(AofFiles& files, RewriteRunner& rewriting, Snapshots& s
 
   if (phase() == FilePhase::kOff) return {};
   files.lock().record_rdb();
-  // A full sync is being loaded, so there is no complete dataset to save.
+  // Write nothing while a full sync is being loaded, because the dataset is incomplete.
   if (phase() == FilePhase::kAwaitingData) return {};
   const seconds timeout = allow_loss ? AofJob::kTimeout : AofJob::kExitTimeout;
   if (auto waited = stream.wait_for_disk(timeout); !waited) return waited;

@@ -25,7 +25,8 @@ namespace {
 Result<void> share_file(const std::string& from, const std::string& to) {
   std::error_code failed;
   fs::remove(to, failed);
-  // Resolve symbolic links, because one would point to whatever is saved at its target later.
+  // Resolve symbolic links first. If the base file were a symbolic link, a later RDB save would change its
+  // contents.
   const fs::path file = fs::canonical(from, failed);
   if (!failed) fs::create_hard_link(file, to, failed);
   if (failed) fs::copy_file(from, to, failed);
@@ -106,9 +107,10 @@ Result<void> AofStartup::begin(const std::string& dump) {
 // Resumes appending to the AOF that the previous process wrote.
 Result<void> AofStartup::resume(Manifest next) {
   const AofDirectory& folder = files_.folder();
-  // This process holds the directory lock. If the last file is still locked from another boot, an operator
-  // must have removed the directory lock of a machine that is off. A lock from the current boot, in contrast,
-  // belongs to a running process.
+  // Start a new incremental file if the last one is locked and the manifest has a different boot ID. This
+  // process got the directory lock, so an operator must have removed the stale directory lock of a machine
+  // that is off, and the file's lock is stale too. With the same boot ID, the file's lock belongs to a
+  // running process.
   const bool is_new_boot = next.boot() != boot_id();
   const bool is_left_locked = is_new_boot && !next.increments().empty() &&
                               AppendFile::is_locked(folder.path_of(next.increments().back()));
@@ -125,11 +127,12 @@ Result<void> AofStartup::resume(Manifest next) {
   const std::string path = folder.path_of(next.increments().back());
   auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
   if (!file) return file.error();
-  // Append the line that invalidates the file's replication ID first, because rewriting the manifest removes
-  // the evidence of the edit.
+  // If the AOF was edited by hand, append the line that invalidates its replication ID. Do so before
+  // rewriting the manifest, because the rewrite removes the evidence of the edit.
   const bool was_edited = !edit_line_.empty() && file->append(std::array{std::string_view(edit_line_)});
   if (was_edited) next.set_closed_size(0);
-  // Reuse the file's secret, because a reader that searches for checksum records knows only the first one.
+  // An existing file keeps its secret (the token that identifies its checksum records), because a reader
+  // searches only for the first secret in a file.
   if (is_new || secret_.empty()) secret_ = append_only::ChecksumRecord::make_secret();
   auto increment = std::make_unique<IncrFile>(std::move(*file), secret_, parts_.replication.selected_db());
   const bool has_history = !next.history().empty() && !parts_.config->aof_disable_auto_gc;

@@ -19,9 +19,9 @@ bool LeaseWatch::may_acknowledge() const {
   return end == MonoTime::max() || read_boot_clock() < end;
 }
 
-// A held write is never acknowledged if the node loses its slots or the majority stays unreachable. Its
-// client is disconnected and can retry on another node. Commands that were blocked before they ran are
-// dispatched again.
+// If the node loses its slots or cannot reach the majority, clients whose write replies are waiting for the
+// lease are disconnected without a reply, and can retry on another node. Commands that were blocked before
+// they ran are dispatched again.
 void LeaseWatch::update_clients() {
   if (node_ == nullptr) return;
   const Topology& topology = node_->topology();
@@ -43,7 +43,8 @@ void LeaseWatch::update_clients() {
 
   if (!parts_.waiting.has(SuspendReason::kEpoch)) return;
   if (held) return parts_.turns.resume_later(SuspendReason::kEpoch);
-  // Once the cluster is down, such a command would count as a repair and run without the lease.
+  // The lease has expired, so fail the commands that are waiting to raise the config epoch. If they were
+  // retried after the cluster went down, they would count as an operator's repair and run without the lease.
   parts_.waiting.each(SuspendReason::kEpoch, [](SuspendedCall& call) {
     WaitingRoom::answer(call, [](ReplyWriter& reply) { reply.error(errors::kEpochNotRaised); });
   });

@@ -11,7 +11,9 @@
 
 namespace skein {
 
-// The deletion of a key that has just expired enters the stream only at the end of the iteration.
+// Returns the committed offset and the end of the stream. Deletions of expired keys enter the stream only at
+// the end of the event loop iteration, so pending deletions count as one extra byte to make replies wait for
+// them.
 CommitProgress SyncCommit::progress() const {
   return progress_at(parts_.stream.end() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1));
 }
@@ -30,8 +32,9 @@ void SyncCommit::on_cluster_input() {
 }
 
 void SyncCommit::on_mode_changed() {
-  // While nothing can be committed, tracking expired keys would make more and more reads fail. They expire
-  // on the replicas at the same time anyway.
+  // Track the keys whose changes the replicas have not acknowledged. While replicas are missing, leave out
+  // expirations, which would make more and more reads fail. The keys expire on the replicas at the same time
+  // anyway.
   reads_.set_tracking(is_on(), state().lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
   is_on() ? parts_.listeners.listen(reads_) : parts_.listeners.stop(reads_);
   gate_.set_source(Commit::kInSyncSet, is_on() ? this : nullptr);

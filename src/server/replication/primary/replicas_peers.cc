@@ -19,7 +19,8 @@ namespace {
 // Concurrent version probes are limited, because each uses a file descriptor that `maxclients` does not
 // count.
 constexpr std::ptrdiff_t kMaxProbes = 16;
-// A refusal is reported for this long. A refused replica that is still running retries every second.
+// A refused replica stays in the status reports for this long. If it is still running, it retries every
+// second and so remains listed.
 constexpr seconds kRefusalLasts{10};
 constexpr std::size_t kCheckedPieces = 64;
 
@@ -63,7 +64,7 @@ void Replicas::identify(Follower& follower) {
   if (follower.is_tool()) {
     follower.audience = parts_.config->rdb_audience();
   } else if (replica.is_skein) {
-    // Every version of Skein can read listpacks whose backlen fields are padded.
+    // Keep the default listpack format, with padded backlen fields, which every version of Skein can read.
     follower.audience = {.family = parts_.config->rdb_audience().family};
   } else if (replica.valkey_major) {
     follower.audience = audience_of_valkey(*replica.valkey_major, replica.valkey_minor);
@@ -71,8 +72,8 @@ void Replicas::identify(Follower& follower) {
     follower.is_presumed = true;
     follower.audience = {.age = presumed_age()};
     if (parts_.config->rdb_format == RdbFormat::kRedis88) follower.audience.backlen = BacklenForm::kMinimal;
-    // During FAILOVER this replica is our former primary. All our data came from it, so it supports that
-    // data.
+    // During FAILOVER, this replica is the former primary and the source of all our data. If the data has
+    // hash field TTLs, the replica must therefore support them, as Redis 7.4 does.
     if (follower.hands_over && newer_data().expiring_hashes != 0) follower.audience.age = PeerAge::kRedis74;
     if (ask_port(follower)) return;
   }
@@ -150,8 +151,8 @@ std::string_view Replicas::unknown_in_stream(Follower& follower) {
   return follower.check->unknown();
 }
 
-// Returns the oldest version among this replica and its sub-replicas. Sub-replicas that cannot store the
-// current data are ignored, because the Skein replica disconnects them.
+// Returns the oldest Redis version among this replica and its sub-replicas. Sub-replicas that cannot store
+// the current data are ignored, because the Skein replica that serves them disconnects them.
 PeerAge Replicas::oldest_at(const Follower& follower) const {
   if (follower.doomed || follower.is_tool() || !(follower.is_admitted || follower.hands_over))
     return PeerAge::kCurrent;
@@ -237,8 +238,8 @@ void Replicas::apply_settings() {
   refresh_oldest();
 }
 
-// Propagates oldest-peer to Skein replicas. If one is promoted, it needs the value before the older replicas
-// reconnect to it.
+// Propagates oldest-peer to Skein replicas, so that a promoted replica already has the value before the older
+// Redis replicas reconnect to it.
 void Replicas::tell_oldest_peer() {
   const PeerAge age = parts_.config->oldest_peer();
   if (told_oldest_ == age || (!has_told_oldest_ && holds_field_expiries(age))) return;

@@ -1,6 +1,6 @@
-// Starts and ends pauses, and sets the other gate causes that have side effects, such as stopping expiry.
-// server/adapters/gate_causes.cc applies those effects, and derives the causes that depend on several
-// components.
+// Pauses and resumes clients, and sets the other reasons for refusing or blocking commands (GateCause) that
+// have side effects, such as stopping expiry. server/adapters/gate_causes.cc applies the side effects, and
+// derives the causes that depend on several components.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,8 @@ class Gatekeeper final : public ClientActions {
     NodeFacts& facts;
     GateMask& gates;
     ClientTurns& turns;
-    // Must add the deletions of keys that have already expired to the replication stream.
+    // Called just before `pause_writes` starts a pause. The callback must add the pending deletions of
+    // expired keys to the replication stream.
     std::function<void()> before_write_pause;
     std::function<void()> on_changed;
   };
@@ -33,8 +34,8 @@ class Gatekeeper final : public ClientActions {
   // Starts or stops refusing writes on a primary that has asked a Sentinel to replace it.
   void set_resigned(bool on);
   [[nodiscard]] bool is_resigned() const { return is_resigned_; }
-  // Pauses or resumes writes for `cause`, which is kFailover, kManualFailover, kShutdown or kSlotHandover.
-  // While any of them is set, no key changes or expires. Except for the last, nothing is added to the
+  // Pauses or resumes writes for `cause`, which is kFailover, kManualFailover, kShutdown or kSlotHandover. No
+  // key changes or expires during a pause. Unless the cause is kSlotHandover, nothing is added to the
   // replication stream either.
   void pause_writes(GateCause cause, bool on);
   // Pauses writes for a manual failover. The pause ends at `until` unless the cluster code ends it earlier.

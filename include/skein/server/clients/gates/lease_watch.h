@@ -1,9 +1,9 @@
-// Applies a cluster primary's write lease to clients: it blocks writes and holds their replies while the
-// lease is expired.
+// Enforces a cluster primary's write lease, the period during which the primary knows that it has not been
+// replaced. While the lease is expired, new writes are blocked and the replies to executed writes are held.
 //
-// The cluster node computes when the lease ends (skein/cluster/node/rules/lease.h). This class compares
-// that time with the clock before an event loop iteration executes commands. It compares them again before
-// write replies are sent, because the process may have been paused in between.
+// The cluster node computes when the lease ends (skein/cluster/node/rules/lease.h). This class compares that
+// time with the clock before an event loop iteration executes commands, and again before write replies are
+// sent, because the process may have been paused in between.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ class LeaseWatch {
     WaitingRoom& waiting;
   };
   explicit LeaseWatch(Parts parts) : parts_(parts) {}
-  // Until this is called, the node is standalone and needs no lease.
+  // Enables the lease checks. Before this call, the node counts as standalone and needs no lease.
   void set_cluster(const ClusterNode& node) { node_ = &node; }
 
   // Blocks write commands if the lease has expired at `now`, and allows them otherwise.

@@ -1,5 +1,5 @@
-// The server's side of synchronous replication. It passes the replicas' acknowledgements to the cluster node,
-// and performs CommitMachine's actions on the clients and the gates.
+// Connects synchronous replication to the server. It passes the replicas' acknowledgements to the cluster
+// state machine, and releases replies, disconnects clients or refuses commands as CommitMachine decides.
 #pragma once
 
 #include <skein/server/clients/client_turns.h>
@@ -25,18 +25,22 @@ class SyncCommit final : private CommitSource, public CommitMachine {
     ClientTurns& turns;
     const ReplicationLog& stream;
     LeaseWatch& lease;
-    // Appends the replicas' acknowledgements, and returns whether this node replicates from another one.
+    // Appends each replica's acknowledged offset to the vector. Returns true if this node is itself a
+    // replica.
     std::function<bool(std::vector<ReplicaAck>&)> read_links;
   };
   explicit SyncCommit(Parts parts)
       : CommitMachine(parts.turns.gate().keys(Commit::kInSyncSet)), parts_(std::move(parts)) {}
   void set_cluster(ClusterNode& node) { node_ = &node; }
 
-  // Called after each input to the cluster node, possibly from within a command.
+  // Updates the commit state after the cluster state machine has handled an event. It may be called from
+  // within a command.
   void on_cluster_input();
-  // Called while is_on(), when the writes of an event loop iteration are in the replication stream.
+  // Releases the replies whose writes the replicas have acknowledged. While is_on(), call it at the end of
+  // each event loop iteration, after the iteration's writes have been added to the replication stream.
   void on_end_of_turn();
-  // Returns whether a read must get NOREPLICAS, because it would show data that cannot be committed now.
+  // Returns whether a read must get NOREPLICAS, because it would show an unacknowledged write while too few
+  // replicas are available to acknowledge that write.
   [[nodiscard]] bool refuses_read(int db, const Command& command,
                                   std::span<const std::string_view> arguments);
   [[nodiscard]] std::optional<CommitFigures> figures() const;

@@ -1,5 +1,6 @@
-// Connects UncommittedKeys to the keyspace and the command table. It records each change, and decides which
-// commands may read an uncommitted one.
+// Tracks uncommitted keys: those with a change that the AOF has not fsynced or the replicas have not
+// acknowledged. It records each keyspace change in UncommittedKeys, and determines whether a command could
+// reveal such a change.
 #pragma once
 
 #include <skein/command/call_listener.h>
@@ -14,9 +15,10 @@ class UncommittedReads final : public KeyListener, public CallListener, public U
  public:
   explicit UncommittedReads(Keyspace& keyspace) : keyspace_(keyspace) {}
 
-  // Enables or disables the table, and starts or stops listening to the given events.
+  // Starts or stops tracking changed keys. `events` selects the keyspace events that count as changes.
   void set_tracking(bool on, KeyEvents::Mask events);
-  // Calls assign_offset, unless a script that has yielded to the event loop has yet to propagate its changes.
+  // Records that the replication stream up to `end` contains all changes so far. Does nothing while a script
+  // that has written is suspended, because the script's writes are not in the stream yet.
   void on_propagated(ReplOffset end) {
     if (!keyspace_.context().rules.has_partial_writes) assign_offset(end);
   }
