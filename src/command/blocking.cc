@@ -12,7 +12,8 @@ namespace {
 // Timeouts are capped at 100 years so that the deadline cannot overflow the monotonic clock.
 constexpr milliseconds kMaxBlockTimeout = std::chrono::hours{24 * 365 * 100};
 
-// Replies with an error if the deadline would not fit in 64 bits of Unix time.
+// If the deadline would not fit in 64 bits of Unix time, replies with an error and returns true.
+// `redis-compat-version` decides whether this check is made.
 bool refuses_as_overflow(Call& call, long double millis) {
   if (!call.compat().refuses_overflowing_timeouts || millis + call.now.wall.value < 0x1p63L) return false;
   call.reply.error("ERR timeout is out of range");

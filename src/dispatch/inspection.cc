@@ -11,7 +11,7 @@ namespace skein {
 
 namespace {
 
-// Returns the size of a request in RESP, although the client may have sent it inline.
+// Returns the size in bytes of the request's RESP encoding, even if the client sent an inline command.
 std::size_t request_size(std::span<const std::string_view> arguments) {
   const auto header = [](std::size_t number) { return fmt::format_int(number).size() + 3; };
   std::size_t bytes = header(arguments.size());
@@ -33,7 +33,8 @@ void add_to_log(Slowlog& log, std::span<const std::string_view> arguments, std::
 void Dispatcher::inspect(const Call& call, Ticks took, const char* reply_mark) {
   note_long(call, took);
   Output& output = call.reply.output();
-  // The commands of a transaction count one by one, but a script counts as a whole.
+  // Record traffic for each command in a transaction, but not for EXEC itself. For a script, record the EVAL
+  // or FCALL, but not the commands that it calls.
   if (!call.is_of_script() && !call.command.traits.executes)
     note_traffic(call, took, output.bytes_since(reply_mark));
   output.update_large();

@@ -18,7 +18,8 @@ NestedCalls::NestedCalls(Dispatcher& dispatcher, Call& caller)
 NestedCalls::~NestedCalls() {
   if (effects_ != nullptr) {
     effects_->end_unit();
-    // The writes get their replication offsets only now. If there were any, record the offset for WAIT.
+    // The nested commands' writes get their replication offsets only in end_unit(). If there were writes,
+    // record the resulting offset for WAIT.
     if (effects_->position() != begins_at_) caller_.session.written = effects_->position();
   }
   --dispatcher_.depth_;

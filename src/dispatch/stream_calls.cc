@@ -20,8 +20,8 @@ bool is_caused_by_data(const FailedCall& failed) {
   };
   if (!error.starts_with("ERR")) return true;
   if (failed.command->traits.compiles) return !is_among(errors::kBadFunctionArguments);
-  // For string commands such as INCR, these errors refer to the stored value. For all others, they refer to
-  // an argument.
+  // For string commands such as INCR, "not an integer" and "not a valid float" refer to the stored value. For
+  // other commands, they refer to an argument.
   if (error == errors::kNotInteger || error == errors::kNotFloat)
     return failed.command->spec->group == Group::kString;
   return is_among(errors::kDataDependent);
@@ -55,8 +55,9 @@ std::string refuse_in_stream(const Prepared& request, std::string_view error_suf
   if (command == nullptr) return fmt::format("unknown command {}", quote(request.arguments[0].substr(0, 64)));
   if (!command->takes(request.arguments.size()))
     return fmt::format("wrong number of arguments for '{}'", command->name);
-  // Commands that are forbidden in MULTI would change the connection's mode or stop the server. Admin
-  // commands (DEBUG, CONFIG, REPLICAOF) are never propagated, and would bypass their access checks here.
+  // Reject two kinds of commands. Those that are forbidden in MULTI would change the connection's mode or
+  // stop the server. Admin commands (DEBUG, CONFIG, REPLICAOF) are never propagated, and would bypass their
+  // access checks here.
   const bool is_administrators =
       command->is(flag::kAdmin) && !command->is(flag::kWrite) && !command->traits.is_for_replicas;
   if (command->is(flag::kNoMulti) || is_administrators)
@@ -76,7 +77,8 @@ FailureVerdict classify_failure(const FailedCall& failed) {
 }
 
 std::string describe_failure(const FailedCall& failed) {
-  // Errors put user data in single quotes. Double quotes around such an error let the log redact it.
+  // Error messages put user data in single quotes. If this error has such data, wrap the whole error in
+  // double quotes, so that the log can redact it.
   const std::string error(errors::shown(failed.error, 256));
   return fmt::format("'{}' fails here: {}", failed.command->name,
                      error.find(" '") == std::string::npos ? error : quote(error));

@@ -18,7 +18,8 @@ class CallListener {
 // The registered command observers. Each one slows down every command, so they register only while needed.
 class CallListeners {
  public:
-  // Registers `listener`, at most once. It must outlive this object or unregister with stop().
+  // Registers `listener`. Registering it again adds no duplicate. The listener must outlive this object or
+  // unregister with stop().
   void listen(CallListener& listener) {
     stop(listener);
     listeners_.push_back(&listener);

@@ -22,7 +22,8 @@ class NestedCalls {
   NestedCalls& operator=(const NestedCalls&) = delete;
   ~NestedCalls();
 
-  // Runs a command and appends its reply to the outer command's reply. The arity must already be checked.
+  // Runs a command and appends its reply to the reply of the outer command (EXEC). The caller must have
+  // checked the arity.
   void run(const Command& command, std::span<const std::string_view> arguments) {
     run(command, arguments, caller_.reply, effects_);
   }
@@ -37,8 +38,8 @@ class NestedCalls {
  private:
   Dispatcher& dispatcher_;
   Call& caller_;
-  // Receives the writes to propagate. Null if they need no propagation, or came from the primary, whose
-  // stream is forwarded unchanged.
+  // Receives the writes to propagate to replicas and the AOF. It is null if no propagation is needed. That
+  // includes commands from the primary, because a replica forwards its primary's stream unchanged.
   EffectSink* effects_;
   ReplOffset begins_at_;
   Ticks began_;

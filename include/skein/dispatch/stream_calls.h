@@ -18,7 +18,8 @@ struct Prepared;
 // messages of Redis and Valkey, because separate commands transfer the migrated keys.
 [[nodiscard]] bool is_ignored_in_stream(std::span<const std::string_view> words);
 
-// Returns whether the command is XADD with IDMP or IDMPAUTO. A stream field with that name may also match.
+// Returns whether the command is XADD with the IDMP or IDMPAUTO option. The options are not parsed, so a
+// stream field named "idmp" or "idmpauto" can cause a false positive.
 [[nodiscard]] bool names_producer(const Prepared& request);
 
 // Returns why the command cannot be part of a valid replication stream or AOF, or "" if it can. An unknown

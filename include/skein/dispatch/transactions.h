@@ -20,8 +20,9 @@ class Router;
 void queue_in_transaction(Session& session, const Command& command,
                           std::span<const std::string_view> arguments);
 
-// Filters `shut`, a mask of checks that can currently reject commands. For EXEC, checks such as OOM are kept
-// only if they apply to a queued command. For other commands the mask is unchanged.
+// Returns which of the checks in `shut` apply to the command. `shut` is a mask of the checks (gate:: bits)
+// that can currently reject commands. For EXEC, a check such as OOM is kept only if it applies to a queued
+// command. For other commands, returns `shut` unchanged.
 [[nodiscard]] std::uint32_t judged_by_calls(const Session& session, const Command& command,
                                             std::uint32_t shut);
 

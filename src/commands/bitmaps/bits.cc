@@ -113,8 +113,9 @@ struct BitIndexes {
   std::int64_t unit = 8;
 };
 
-// Looks up the string and parses the range arguments. `redis-compat-version` decides which happens first.
-// Returns null after replying with an error, or with `if_missing` if the key does not exist.
+// Looks up the string and calls `parse` to read the range arguments. `redis-compat-version` decides which
+// happens first. If the key does not exist, replies with the integer `if_missing` and returns null. Also
+// returns null after an error reply.
 template <typename Parse>
 const Entry* read_with_indexes(Call& call, std::int64_t if_missing, Parse&& parse) {
   const bool parses_first = call.compat().checks_bit_ranges_of_missing_keys;

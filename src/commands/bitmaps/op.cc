@@ -73,7 +73,7 @@ void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
 }
 
 void keep_single_bits(char* into, std::size_t size, std::span<const std::string_view> sources) {
-  // Work in chunks, so that the scratch buffer of bits seen twice stays small.
+  // `twice` records the bits that are set in more than one source. Work in chunks to keep that buffer small.
   constexpr std::size_t kChunkSize = 4096;
   for (std::size_t from = 0; from < size; from += kChunkSize) {
     std::array<char, kChunkSize> twice{};
@@ -125,8 +125,8 @@ void bitop(Call& call) {
   }
   Entry::Scratch scratch;
   const std::string_view result = destination != nullptr ? destination->bytes(scratch) : std::string_view{};
-  // Propagate the Redis 8.2 operations as a SET or DEL of the result, because older replicas do not support
-  // them.
+  // Replicas older than Redis 8.2 do not support DIFF, DIFF1, ANDOR and ONE, so propagate those operations as
+  // a SET or DEL of the result.
   if (store_value(call, call.key(2), std::move(destination), KeyEvent::kSet) && *op >= BitOp::kDiff)
     size > 0 ? call.propagate({"SET", call.arg(2), result}) : call.propagate({"DEL", call.arg(2)});
   call.reply.integer(static_cast<std::int64_t>(size));

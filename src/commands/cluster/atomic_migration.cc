@@ -134,8 +134,8 @@ constexpr const CommandSpec* kMoveSteps[] = {&kConfStep, &kEstablishStep, &kFini
 
 }  // namespace
 
-// The form of CLUSTER SYNCSLOTS that a replica accepts from its primary. Subcommands that are not listed do
-// not affect the replica's keys, and are ignored (see is_ignored_in_stream).
+// The spec of CLUSTER SYNCSLOTS as a replica receives it from its primary. It omits the subcommands that do
+// not affect the replica's keys; see is_ignored_in_stream().
 constexpr CommandSpec kClusterSyncslotsInStream{
     .name = "SYNCSLOTS",
     .group = Group::kCluster,

@@ -28,7 +28,8 @@ void write_message_counts(InfoText& to, const std::array<std::uint64_t, kMessage
 
 void write_migrations(const Services& services, const Keyspace& keyspace, InfoText& to) {
   const SlotMigrator& migrator = services.cluster->migrator();
-  // Until the shard's first atomic slot migration, the reply has only the lines that Redis has.
+  // Until the shard's first atomic slot migration, CLUSTER INFO omits these fields, which Redis does not
+  // have. The Prometheus metrics always include them.
   if (to.metrics() == nullptr && migrator.marks().shard.is_none()) return;
   const MigrationJob* const job = migrator.current_job();
   to.state("cluster_slot_migration", job != nullptr ? job->state_name() : "none",

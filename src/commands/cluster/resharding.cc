@@ -1,4 +1,5 @@
-// The commands of atomic slot migration, in Valkey's syntax, and CLUSTER REBALANCE and CLUSTER DRAIN.
+// Implements CLUSTER REBALANCE, CLUSTER DRAIN and the atomic slot migration commands, such as CLUSTER
+// MIGRATESLOTS. The migration commands use Valkey's syntax.
 #include <algorithm>
 #include <cmath>
 
@@ -262,7 +263,8 @@ constexpr ArgSpec kDrainArgs[] = {
     {.name = "force", .type = ArgType::kPureToken, .token = "FORCE", .flags = arg_flag::kOptional},
     kDryRunArg};
 
-// These commands write to the replication stream, which must not happen in the middle of a transaction.
+// The resharding commands are forbidden in MULTI and in scripts, because their writes to the replication
+// stream must not appear in the middle of a transaction.
 constexpr std::uint32_t kReshardingFlags = kEditFlags | flag::kNoMulti | flag::kNoScript;
 
 }  // namespace

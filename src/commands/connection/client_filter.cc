@@ -116,7 +116,8 @@ ClientFilter::Test filter_by_letters(const FilterValue& value, std::string_view 
   };
 }
 
-// The list includes Valkey's flags for states that Skein does not have. They match no client.
+// The accepted letters include Valkey's flags for client states that Skein does not have. Those letters match
+// no client.
 ClientFilter::Test filter_by_flags(const FilterValue& value) {
   return filter_by_letters(value, "flags", "OSMPxbtRBdcuAUreTIiEN", client_flags);
 }

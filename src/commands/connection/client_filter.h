@@ -17,8 +17,9 @@ class ClientFilter {
  public:
   using Test = std::function<bool(const Session&)>;
 
-  // Parses the filters from argument 2 on. Replies with an error and returns nothing if they are invalid.
-  // The result refers to the call's arguments. `skips_self` is the default of SKIPME.
+  // Parses the filters from argument 2 on. If they are invalid, replies with an error and returns nullopt.
+  // The result holds views of the call's arguments, so it must not outlive them. `skips_self` is the default
+  // of SKIPME.
   [[nodiscard]] static std::optional<ClientFilter> parse(Call& call, bool skips_self);
   [[nodiscard]] static bool is_filter_name(std::string_view word);
 

@@ -77,8 +77,9 @@ bool overlap(std::string_view one, std::string_view other) {
   return one.starts_with(other) || other.starts_with(one);
 }
 
-// Returns the index of the first prefix in `wanted` that overlaps another new or existing prefix, or
-// wanted.size() if none does. The prefixes are sorted to avoid comparing every pair.
+// Two prefixes overlap if one starts with the other. Returns the index of the first prefix in `wanted` that
+// overlaps another prefix in `wanted` or `before`, or wanted.size() if none does. The function sorts the
+// prefixes to avoid comparing every pair.
 std::size_t find_overlap(std::span<const std::string> wanted, std::span<const std::string> before) {
   std::vector<std::pair<std::string_view, std::size_t>> all;  // Each prefix with its index in `wanted`.
   all.reserve(wanted.size() + before.size());

@@ -67,7 +67,8 @@ void debug_listpack(Call& call) {
 }
 
 void debug_packed_threshold(Call& call) {
-  // The argument must be a memory size below 4 GB. It is validated for compatibility, but has no effect.
+  // For compatibility with Redis, check that the argument is a memory size below 4 GB. The value has no
+  // effect.
   const std::string_view text = call.arg(2);
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {

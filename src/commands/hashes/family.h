@@ -16,15 +16,15 @@ namespace skein {
 
 using FieldNames = std::span<const std::string_view>;
 
-// Looks up the hash for reading. Returns null after calling `missing` if the key does not exist, or after
-// replying with WRONGTYPE.
+// Looks up the hash for reading. If the key does not exist, calls `missing` to write the reply. If the key
+// has another type, replies with WRONGTYPE. Returns null in both cases.
 template <typename Missing>
 [[nodiscard]] const Entry* read_hash(Call& call, Missing&& missing) {
   return read_typed(call, call.key(1), ValueType::kHash, std::forward<Missing>(missing));
 }
 
-// Calls `change(HashEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
-// returns false if the key has another type.
+// Modifies the hash through `change(HashEditor&)`, which returns the number of changes it made. If the key
+// has another type, replies with WRONGTYPE and returns false.
 template <typename Change>
 bool edit_hash(Call& call, KeyEvent event, Change&& change) {
   return edit_typed<HashEditor>(call, call.key(1), ValueType::kHash, event, std::forward<Change>(change));

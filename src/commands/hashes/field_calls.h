@@ -31,8 +31,8 @@ inline constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument"
 inline constexpr std::string_view kTooFewFields = "ERR wrong number of arguments";
 [[nodiscard]] std::string unknown_argument(std::string_view word);
 
-// Replies with `error`, or with WRONGTYPE if the key is not a hash, because that error takes precedence.
-// Always returns nullopt, for the caller to return.
+// If the key exists and is not a hash, replies with WRONGTYPE, which takes precedence. Otherwise replies with
+// `error`. Always returns nullopt, for the caller to return.
 std::nullopt_t refuse_field_call(Call& call, std::string_view error);
 
 // Parses "key FIELDS numfields field..." and returns the fields. Replies with an error and returns nullopt if

@@ -38,7 +38,7 @@ class FieldOptionsReader {
     const bool is_time = is("ex") || is("px") || is("exat") || is("pxat");
     if (is_time || is(sets_ ? "keepttl" : "persist")) {
       // A Valkey primary accepts a repeated expiry option, and propagates "PX 1 PX 2" as "PX 1 PXAT <time>".
-      // Accept that from a primary, and use the last one.
+      // So if the command comes from a primary, allow the repetition and use the last option.
       if ((options.expiry || options.has_persist_or_keepttl) && call_.origin != CallOrigin::kPrimary) {
         return fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
                            sets_ ? "KEEPTTL" : "PERSIST");
@@ -201,8 +201,8 @@ void hsetex(Call& call) {
   bool is_met = false;
   KeptExpiries kept;
   const bool done = edit_fields(call, KeyEvent::kHset, options.args, 2, [&](HashEditor& hash) -> std::size_t {
-    // A replica skips the conditions, which its primary has already checked. It could get a different result,
-    // because it still sees expired fields.
+    // A replica does not evaluate conditions such as FNX, because its primary has already done so. The
+    // replica still sees expired fields, so it could get a different result.
     is_met = call.origin == CallOrigin::kPrimary || meets_conditions(hash, options);
     if (!is_met) return 0;
     if (options.has_persist_or_keepttl) {

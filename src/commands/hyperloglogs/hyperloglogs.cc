@@ -35,8 +35,9 @@ Entry* assign_bytes(std::string_view key, Entry* before, std::string_view bytes)
 
 bool is_dense(const Entry* entry) { return entry != nullptr && !hll::is_sparse(hll_bytes(*entry)); }
 
-// Adds elements to a sparse HyperLogLog. Returns the number of register updates, or nullopt if the value is
-// corrupt. Updates are made in `bytes`; if it is empty, `before` is copied into it at the first update.
+// Adds elements to the sparse HyperLogLog `before`, and leaves the updated value in `bytes`. If `bytes` is
+// empty, `before` is copied into it when the first register changes. Returns the number of register updates,
+// or nullopt if the value is corrupt.
 std::optional<std::size_t> add_to_sparse(std::string_view before, std::span<const std::string_view> elements,
                                          std::size_t sparse_bytes, std::string& bytes) {
   std::size_t changes = 0;

@@ -16,17 +16,20 @@ struct ClusterCursor {
   std::uint64_t fingerprint = 0;  // Identifies the hash function for which `position` is valid.
   Slot slot{};
   std::uint64_t position = 0;
-  // For a migrating slot, the fingerprint of the source node once its keys have been scanned. Otherwise 0.
+  // If the slot is migrating and the scan has finished on the source node, this is that node's fingerprint.
+  // Otherwise it is 0.
   std::uint64_t scanned_source = 0;
 
-  // Also accepts Valkey's cursors, whose fingerprint then counts as 0.
+  // Parses a cursor, and returns nullopt if it is invalid. A cursor from Valkey is accepted with a
+  // fingerprint of 0.
   [[nodiscard]] static std::optional<ClusterCursor> parse(std::string_view text);
   [[nodiscard]] std::string text() const;
-  // The result is never 0, and does not reveal the seed.
+  // Derives a cursor's fingerprint from the node's hash seed. The result is never 0, and does not reveal the
+  // seed.
   [[nodiscard]] static std::uint64_t fingerprint_of(std::uint64_t hash_seed);
 };
 
-// Returns the slot of all keys that match a glob pattern, if the pattern determines it.
+// If all keys that match the glob pattern must be in one slot, returns that slot. Otherwise returns nullopt.
 [[nodiscard]] std::optional<Slot> slot_of_pattern(std::string_view pattern);
 
 }  // namespace skein

@@ -33,7 +33,8 @@ struct SortOptions {
   std::optional<std::string_view> by;  // The BY pattern, if it contains a "*".
   bool keeps_order = false;            // True if the BY pattern has no "*", which skips sorting.
   std::vector<std::string_view> gets;
-  // True if there is a GET, or a BY with a "*", even one that a later BY overrides.
+  // True if the command has a GET option, or a BY pattern that contains "*". A BY counts even if a later BY
+  // overrides it.
   bool has_patterns = false;
   bool is_descending = false;
   bool alpha = false;
@@ -297,7 +298,7 @@ void reply_sorted(Call& call, const SortOptions& options, const std::vector<Sort
 // hexadecimal floats, and any replica would read expired hash fields that have not been deleted yet.
 bool must_propagate_result(const Call& call, const SortOptions& options, const SortElements& elements) {
   if (call.effects == nullptr) return false;
-  // Ties keep the order of the set's hash table, which differs between servers.
+  // Members with equal sort keys stay in the order of the set's hash table, which differs between servers.
   if (elements.is_set && options.alpha && options.by) return true;
   return elements.has_odd_weights || (options.has_patterns && (call.keyspace.context().rules.cluster_mode ||
                                                                call.db().expiring_hashes() > 0));
@@ -389,7 +390,8 @@ bool find_sort_keys(std::span<const std::string_view> arguments, std::vector<Fou
 
 void sort(Call& call) { sort(call, true); }
 
-// BY and GET patterns also access keys. They refer to the second key spec, which marks those keys as unknown.
+// BY and GET patterns access keys that cannot be determined from the arguments. These argument specs
+// therefore point to SORT's second key spec, which has the type "unknown".
 constexpr ArgSpec kByPattern{.name = "pattern", .type = ArgType::kPattern, .token = "BY", .key_spec = 1};
 constexpr ArgSpec kGetPattern{.name = "pattern", .type = ArgType::kPattern, .token = "GET", .key_spec = 1};
 constexpr ArgSpec kSortOffsetCount[] = {int_arg("offset"), int_arg("count")};

@@ -15,15 +15,15 @@ namespace skein {
 
 using ListEnd = List::End;
 
-// Looks up the list for reading. Returns null after calling `missing` if the key does not exist, or after
-// replying with WRONGTYPE.
+// Looks up the list for reading. If the key does not exist, calls `missing` to write the reply. If the key
+// has another type, replies with WRONGTYPE. Returns null in both cases.
 template <typename Missing>
 [[nodiscard]] const Entry* read_list(Call& call, Missing&& missing) {
   return read_typed(call, call.key(1), ValueType::kList, std::forward<Missing>(missing));
 }
 
-// Calls `change(ListEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
-// returns false if the key has another type.
+// Modifies the list through `change(ListEditor&)`, which returns the number of changes it made. If the key
+// has another type, replies with WRONGTYPE and returns false.
 template <typename Change>
 bool edit_list(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<ListEditor>(call, key, ValueType::kList, event, std::forward<Change>(change));

@@ -13,8 +13,8 @@ struct MoveEnds {
   ListEnd to;
 };
 
-// Moves one element and replies with it. The source must be a list, and the destination must be a list or not
-// exist.
+// Moves one element and replies with it. The caller must have checked that the source is a list, and that the
+// destination is a list or does not exist.
 void move_element(Call& call, const MoveEnds& ends) {
   const KeyRef source = call.key(1);
   const KeyRef target = call.key(2);

@@ -15,7 +15,7 @@ std::optional<ListEnd> read_end(Call& call, std::size_t position) {
 
 namespace {
 
-// Pops `count` elements and adds each to the reply. The list must have at least that many.
+// Pops `count` elements and adds each to the reply. The caller must ensure that the list has that many.
 void pop_elements(Call& call, ListEditor& list, ListEnd end, std::size_t count) {
   const bool from_tail = end == ListEnd::kTail;
   const std::size_t size = list.size();

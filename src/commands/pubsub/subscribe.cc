@@ -46,8 +46,9 @@ void add_subscriptions(Call& call, std::string_view type, ChannelKind kind) {
   }
 }
 
-// Unsubscribes from the given channels or, without arguments, from all of this kind. The client gets a
-// confirmation even if it had no subscriptions.
+// Unsubscribes the client from the channels in the arguments. Without arguments, removes all its
+// subscriptions of `kind` (channel, pattern or shard channel). The client gets a confirmation even if it had
+// no subscriptions.
 void remove_subscriptions(Call& call, std::string_view type, ChannelKind kind) {
   Confirmations confirmations(call, type, kind);
   const auto one = [&](std::string_view name) {
@@ -92,8 +93,8 @@ void publish(Call& call) {
   const std::size_t receivers = services_of(call).channels.publish(call.arg(1), call.arg(2));
   const bool is_hello = call.arg(1) == wire_words::kHelloChannel && call.origin != CallOrigin::kPrimary;
   if (is_hello) services_of(call).process.on_sentinel_hello(call.arg(2));
-  // Sentinel hello messages are accepted while writes are paused, but are not replicated then, because the
-  // replication offset must not advance. Sentinels also send them directly to replicas.
+  // While writes are paused, the replication offset must not advance, so a Sentinel hello message is
+  // delivered only locally. Replicas still get hello messages directly from the Sentinels.
   if (!is_hello || (call.node.facts.gates & gate::kPauseWrite) == 0) forward_message(call, false);
   call.reply.integer(static_cast<std::int64_t>(receivers));
 }

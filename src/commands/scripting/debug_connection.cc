@@ -15,8 +15,8 @@ std::optional<std::vector<std::string>> DebugConnection::read() {
   return request;
 }
 
-// Waits for the next debugger command in SYNC mode. It must yield to the event loop before the first read,
-// because the EVAL itself is still in the input buffer until then.
+// Waits for the next debugger command under SCRIPT DEBUG SYNC. The loop yields to the event loop before its
+// first read, because until then the input buffer still holds the EVAL being debugged.
 std::optional<std::vector<std::string>> DebugConnection::read_from_session() {
   constexpr std::size_t kMaxPendingOutput = 1024 * 1024;
   while (supervisor_.yield_and_wait()) {

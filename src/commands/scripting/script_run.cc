@@ -89,14 +89,16 @@ class ScriptCallExecutor final : public ScriptCalls {
   }
 
  private:
-  // Scripts from the primary or the AOF use the original command names, regardless of rename-command.
+  // Looks up a command that the script calls. If the script came from the primary or the AOF, the lookup
+  // ignores rename-command and uses the built-in names.
   [[nodiscard]] const Command* find_command(ScriptArguments words) const {
     return call_.origin == CallOrigin::kPrimary ? services_.commands.resolve_original(words)
                                                 : services_.commands.resolve(words);
   }
 
-  // Returns whether scripts may not run `command`. A forked debugging session also may not migrate keys.
-  // DEBUG SET-DISABLE-DENY-SCRIPTS permits the admin commands that are allowed in MULTI.
+  // Returns whether scripts are forbidden to run `command`, which normally means that it has the noscript
+  // flag. In a forked debugging session, MIGRATE is forbidden too. Outside such a session, DEBUG
+  // SET-DISABLE-DENY-SCRIPTS permits the admin commands that are allowed in MULTI.
   [[nodiscard]] bool is_forbidden(const Command& command) const {
     if (services_.is_copy) return command.is(flag::kNoScript) || command.traits.moves_slot;
     return command.is(flag::kNoScript) && !(services_.scripts.allows_administration &&
@@ -208,8 +210,8 @@ void run_script(Call& call, ScriptSupervisor& supervisor, const ScriptToRun& scr
                           .gates = supervisor.gates};
   if (const std::string refusal = refuse_script(state, call.node.facts.file_trouble); !refusal.empty())
     return call.reply.error(refusal);
-  // Yield to the event loop if it is due, so that a series of short scripts cannot starve it. The result can
-  // be ignored, because a script that must abort does so at its first check.
+  // Give the supervisor a chance to yield, so that a series of short scripts cannot starve the event loop.
+  // The returned reason to abort can be ignored here, because the running script calls interruption() again.
   (void)supervisor.interruption();
   Output output;
   output.set_bound(call.node.settings.lua_memory_limit);

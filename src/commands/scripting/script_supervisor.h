@@ -14,8 +14,8 @@ namespace skein {
 
 class DebugPipe;
 
-// Runs the handler `work` so that it can yield to the event loop, if there is one. The command itself is not
-// propagated, so `work` must propagate its own writes.
+// Runs the command handler `work`. If there is an event loop, `work` can yield to it. Automatic propagation
+// of the command is turned off, so `work` must propagate its own writes.
 inline void run_long(Call& call, Handler work) {
   call.effects = nullptr;
   LongCalls* const long_calls = services_of(call).long_calls;

@@ -16,8 +16,8 @@ namespace skein {
 void disconnect_revoked_clients(Call& call) {
   Services& services = services_of(call);
   for (Session* session : services.access.refresh_sessions(services.sessions)) {
-    // The calling client is disconnected only after its reply is sent. Unsubscribe it now, so that it gets no
-    // Pub/Sub messages until then.
+    // If the calling client is itself being disconnected, its connection stays open until the reply is sent.
+    // Unsubscribe it now, so that it gets no Pub/Sub messages in the meantime.
     const bool is_caller = session == &call.session;
     if (is_caller) services.channels.forget(*session);
     services.clients.close_session(*session, is_caller);

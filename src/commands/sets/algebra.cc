@@ -54,8 +54,8 @@ void put_largest_first(std::vector<SetLookup>& sets) {
                    [](const SetLookup& a, const SetLookup& b) { return a.size() > b.size(); });
 }
 
-// Tests membership in an intset for ascending numbers. Each lookup is an exponential search from the previous
-// position.
+// Tests membership in an intset. The caller must look up numbers in ascending order, because each lookup is
+// an exponential search from the previous position.
 class IntsetCursor {
  public:
   explicit IntsetCursor(packed::Intset set) : set_(set), count_(set.count()) {}
@@ -84,8 +84,9 @@ class IntsetCursor {
   std::size_t at_ = 0;  // All elements before this index are smaller than the last number looked up.
 };
 
-// The fast path for intsets. Calls `visit` for each member of the intersection (if `others_have`) or the
-// difference, until it returns false. Returns false without doing anything if a source is not an intset.
+// The fast path for intersecting or subtracting intsets. If `others_have` is true, calls `visit` for each
+// member of the intersection, and otherwise for each member of the difference. Stops when `visit` returns
+// false. If a source is not an intset, does nothing and returns false.
 template <typename Take>
 bool filter_intsets(const SetSources& sources, bool others_have, Take&& visit) {
   std::vector<IntsetCursor> others;

@@ -1,5 +1,5 @@
-// The commands of Redis 8 that delete or release entries with regard to consumer groups: XDELEX, XACKDEL and
-// XNACK.
+// Implements Redis 8's XDELEX, XACKDEL and XNACK. The first two delete stream entries, with options for
+// entries that consumer groups still reference. XNACK releases pending entries for other consumers to claim.
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/session/waiting_room.h>
@@ -205,7 +205,8 @@ void xnack(Call& call) {
     const bool exists = at->stream().has(id);
     if (!is_pending && !(request->force && exists)) continue;
     ++released;
-    // A deleted entry cannot be delivered again, and an XCLAIM for it would make replicas drop it.
+    // If the entry was deleted from the stream, leave its PEL record unchanged. The entry cannot be delivered
+    // again, and propagating an XCLAIM would remove it from the replicas' PEL.
     if (!exists && call.origin != CallOrigin::kPrimary) continue;
     if (!is_pending) group.add_pending({.id = id, .consumer = &group.placeholder(), .deliveries = 0});
     PendingEntry& entry = *group.find_pending(id);
@@ -216,7 +217,7 @@ void xnack(Call& call) {
     call.db().count_changes(1);
   }
   claims.finish();
-  // Clients that are blocked in XREADGROUP CLAIM may take the entries now.
+  // Wake the clients that are blocked in XREADGROUP CLAIM, because they can now claim the released entries.
   call.node.waiting.keys().on_changed({call.session.db, call.key(1), KeyEvent::kRecounted});
   call.reply.integer(released);
 }

@@ -42,7 +42,8 @@ std::size_t default_trim_limit(const ValueRules& rules) {
 
 class TrimOptionParser {
  public:
-  // `add` is null for XTRIM.
+  // The parser stores the trimming options in `trim`, and XADD's other options in `add`. For XTRIM, `add` is
+  // null.
   TrimOptionParser(Call& call, TrimOptions& trim, XaddOptions* add) : call_(call), trim_(trim), add_(add) {}
 
   // Parses the options. Returns the index of XADD's ID argument, or the argument count if there is none.
@@ -145,8 +146,8 @@ class TrimOptionParser {
       refuse("ERR syntax error, XTRIM must be called with a trimming strategy");
       return false;
     }
-    // Ignore LIMIT in commands from the primary or the AOF, so that the same entries are trimmed as
-    // originally.
+    // If the command comes from the primary or the AOF, ignore LIMIT. The command must trim the same entries
+    // as when it was first executed.
     if (call_.origin == CallOrigin::kPrimary) return true;
     if (limit_ && !trim_.trim.whole_nodes) {
       refuse("ERR syntax error, LIMIT cannot be used without the special ~ option");

@@ -38,7 +38,8 @@ struct GroupLookup {
 [[nodiscard]] std::optional<GroupLookup> require_group(Call& call, std::size_t key, std::size_t group,
                                                        Use use = Use::kRead);
 
-// Returns the entry's delivery count plus one. It saturates at INT64_MAX, which XNACK FATAL sets.
+// Returns the entry's delivery count plus one. If the count is INT64_MAX, as after XNACK FATAL, returns it
+// unchanged.
 [[nodiscard]] inline std::uint64_t one_more_delivery(const PendingEntry& entry) {
   return entry.deliveries + (entry.deliveries == INT64_MAX ? 0 : 1);
 }
@@ -51,8 +52,8 @@ struct GroupLookup {
 StreamConsumer& touch_consumer(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
                                bool& is_new);
 
-// Called when a read or claim returns no entries. Creates the consumer or updates its seen-time, if the Redis
-// version in `redis-compat-version` does so.
+// Called when a read or claim returns no entries. Some Redis versions still create the consumer or update its
+// seen-time in that case. This function does so if `redis-compat-version` selects such a version.
 void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
                          std::string_view name);
 

@@ -83,7 +83,8 @@ std::optional<XreadOptions> read_xread_options(Call& call, bool is_group) {
   return options;
 }
 
-// Returns whether the command was blocked, and now reads only the stream that woke it.
+// Returns whether the command is being retried after blocking and must read only the stream that woke it.
+// With some values of `redis-compat-version`, a retried command reads all its streams instead.
 bool serves_ready_key(const Call& call) {
   return call.ready_key != nullptr && !call.compat().blocked_read_restarts;
 }
@@ -178,7 +179,7 @@ struct StreamReply {
   struct Part {
     StreamId id;
     std::optional<Stream::Entry> entry;
-    // For CLAIM: the idle time and the number of deliveries before this one.
+    // XREADGROUP CLAIM also reports each entry's idle time and its number of earlier deliveries.
     std::int64_t idle = 0;
     std::uint64_t deliveries = 0;
   };

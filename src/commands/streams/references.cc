@@ -63,8 +63,9 @@ EntryRemoval::Outcome EntryRemoval::erase(StreamId id) {
 }
 
 void EntryRemoval::trim(const Stream::Trim& trim) {
-  // Use the plain trim where it gives the same result. An approximate trim with DELREF or ACKED differs even
-  // without groups, because it also removes entries from the listpack node in which it stops.
+  // With KEEPREF, or for an exact trim of a stream without consumer groups, Stream::trim() is sufficient. An
+  // approximate (~) trim with DELREF or ACKED always needs the loop below, because it also removes entries
+  // from the listpack node in which it stops.
   if (references_ == References::kKeep || (stream_.groups().empty() && !trim.whole_nodes)) {
     trimmed_ = stream_.trim(trim);
     return;
@@ -96,8 +97,9 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
     from = next_of(last).value_or(kLastStreamId);
   }
   stream_.trim({.length = stream_.size() - trimmed_});
-  // Redis 8 does not advance max-deleted-entry-id when it trims, so restore the value when replicating from
-  // it. A Skein primary does advance it, to match its replicas, which receive an XDEL.
+  // Erasing entries advances max-deleted-entry-id, but a trim in Redis 8 does not. So if this trim came from
+  // a Redis primary, restore the old value. A Skein primary keeps the new value to match its replicas, which
+  // receive these deletions as XDEL.
   const StreamId max_deleted = stream_.max_deleted_id();
   for (const StreamId id : deleted_) stream_.erase(id);
   if (call_.origin == CallOrigin::kPrimary) stream_.set_max_deleted_id(max_deleted);

@@ -26,17 +26,18 @@ inline constexpr ArgSpec kReferencesArg = optional(since("8.2.0", one_of("condit
 // Parses KEEPREF, DELREF or ACKED, and returns nullopt for any other argument.
 [[nodiscard]] std::optional<References> references_at(const Call& call, std::size_t position);
 
-// Deletes and acknowledges entries of the stream at the call's first key, and records the changes. Redis 7.0
-// has none of these options, so the changes are propagated as XACK, XTRIM and XDEL.
+// Deletes and acknowledges entries of the stream at the call's first key, as KEEPREF, DELREF or ACKED
+// requires. Redis 7.0 lacks those options, so propagate() sends the changes as XACK, XTRIM and XDEL.
 class EntryRemoval {
  public:
   EntryRemoval(Call& call, Stream& stream, References references)
       : call_(call), stream_(stream), references_(references) {}
 
-  // The values are those in the replies of XDELEX and XACKDEL.
+  // The result of deleting one entry. XDELEX and XACKDEL reply with these numbers.
   enum class Outcome : std::int8_t { kMissing = -1, kDeleted = 1, kStillReferenced = 2 };
   Outcome erase(StreamId id);
-  // Returns false if the entry was not pending. `name` must stay valid until `propagate`.
+  // Removes the entry from the group's PEL, and returns false if it was not pending. `name` is the group's
+  // name, and must stay valid until propagate() is called.
   bool acknowledge(std::string_view name, StreamGroup& group, StreamId id);
   void trim(const Stream::Trim& trim);
 

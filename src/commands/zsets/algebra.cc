@@ -32,8 +32,8 @@ class ZsetSource {
     if (entry_ == nullptr) return 0;
     return is_set() ? SetView(*entry_).size() : ZsetView(*entry_).size();
   }
-  // Calls `visit` with each member and its weighted score, replacing NaN with 0. To match Redis, score() does
-  // not replace NaN, and leaves it to the aggregation.
+  // Calls `visit` with each member and its weighted score. A weighted score of NaN becomes 0. In contrast,
+  // score() returns NaN unchanged, so that aggregation gives the same result as in Redis.
   template <typename Visit>
   void each(Visit&& visit) const {
     each_while([&](std::string_view member, double score) {

@@ -15,15 +15,15 @@ namespace skein {
 [[nodiscard]] SpecList zset_pop_commands();
 [[nodiscard]] SpecList zset_algebra_commands();
 
-// Looks up the sorted set for reading. Returns null after calling `missing` if the key does not exist, or
-// after replying with WRONGTYPE.
+// Looks up the sorted set for reading. If the key does not exist, calls `missing` to write the reply. If the
+// key has another type, replies with WRONGTYPE. Returns null in both cases.
 template <typename Missing>
 [[nodiscard]] const Entry* read_zset(Call& call, const KeyRef& key, Missing&& missing) {
   return read_typed(call, key, ValueType::kZset, std::forward<Missing>(missing));
 }
 
-// Calls `change(ZsetEditor&)`, which returns the number of changes it made. Replies with WRONGTYPE and
-// returns false if the key has another type.
+// Modifies the sorted set through `change(ZsetEditor&)`, which returns the number of changes it made. If the
+// key has another type, replies with WRONGTYPE and returns false.
 template <typename Change>
 bool edit_zset(Call& call, const KeyRef& key, KeyEvent event, Change&& change) {
   return edit_typed<ZsetEditor>(call, key, ValueType::kZset, event, std::forward<Change>(change));

@@ -14,7 +14,8 @@ KeyEvent zset_pop_event(ZsetEnd end) {
   return end == ZsetEnd::kMin ? KeyEvent::kZpopmin : KeyEvent::kZpopmax;
 }
 
-// Pops `count` members and calls `visit(member, score)` for each. The set must have at least that many.
+// Pops `count` members and calls `visit(member, score)` for each. The caller must ensure that the set has
+// that many.
 template <typename Visit>
 void pop_members(ZsetEditor& set, ZsetEnd end, std::size_t count, Visit&& visit) {
   const bool from_last = end == ZsetEnd::kMax;

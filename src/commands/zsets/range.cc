@@ -64,8 +64,8 @@ std::optional<ZrangeOptions> read_zrange_options(Call& call, std::size_t first, 
   return options;
 }
 
-// Applies LIMIT to `range`, counting from the end for a reverse range. As in Redis, a rank range accepts
-// LIMIT only with a count of -1, and ignores it.
+// Applies LIMIT to `range`, counting from the end for a reverse range. As in Redis, LIMIT is ignored for a
+// range by rank, where the option parser accepts only a count of -1.
 RankRange apply_limit(const RankRange& range, const ZrangeOptions& options) {
   if (options.by == RangeBy::kRank) return range;
   if (options.offset < 0 || static_cast<std::size_t>(options.offset) >= range.count) return {};
@@ -91,9 +91,9 @@ void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const 
   if (from != nullptr) {
     const ZsetView set(*from);
     const RankRange range = apply_limit(bounds.find(set, options.backwards), options);
-    // Skip the listpack encoding if a rank range is too large for it. Redis does the same, which is visible
-    // because a listpack turns the score -0 into 0. Also avoid filling a long listpack, where each insert
-    // takes linear time.
+    // Build the result without a listpack in two cases. The first is a range by rank that exceeds the
+    // listpack limit, as in Redis. Clients could see the difference, because a listpack turns the score -0
+    // into 0. The second is a listpack that would be long, because each insert takes linear time.
     constexpr std::size_t kLongListpack = 1024;
     const std::size_t max_packed = call.db().value_rules().zset_entries;
     const bool are_too_many = options.by == RangeBy::kRank && range.count > max_packed;

@@ -22,8 +22,9 @@ namespace skein {
   return call.ready_key == nullptr || *call.ready_key == key;
 }
 
-// Returns the key's entry, or null if the key is missing. If the type is wrong, replies with WRONGTYPE and
-// returns nullopt, except that an already blocked command gets null and stays blocked.
+// Looks up a key for a blocking command, and returns null if it is missing. If the key has the wrong type,
+// replies with WRONGTYPE and returns nullopt. If the command is already blocked, a key of the wrong type
+// counts as missing instead.
 [[nodiscard]] std::optional<const Entry*> find_wanted(Call& call, const KeyRef& key, ValueType type);
 
 // Finds the first existing key among the arguments [first, end) and calls `take(KeyRef)`, which writes the
@@ -45,8 +46,8 @@ template <typename Take>
 // Only a command sent directly by a client can block, not one in a transaction or script.
 [[nodiscard]] inline bool may_wait(const Call& call) { return call.origin == CallOrigin::kClient; }
 
-// Blocks the client on `keys`, and replies with a null array on timeout. If the command cannot block, sends
-// that reply immediately and returns null.
+// Blocks the client on `keys`. If the deadline `until` passes, the client gets a null array. If the command
+// cannot block (see may_wait), replies with a null array immediately and returns null.
 SuspendedCall* wait_for_keys(Call& call, ValueType type, std::span<const std::string_view> keys,
                              MonoTime until, KeyLoss loss = KeyLoss::kKeepsWaiting);
 

@@ -1,6 +1,6 @@
-// Handles float arguments that Redis 7.0 accepts but later versions reject, even from a primary or an AOF:
-// hexadecimal, empty, with leading whitespace or with a NUL byte. They are rewritten in plain decimal before
-// the command is propagated.
+// Rewrites nonstandard float arguments in plain decimal before a command is propagated. Redis 7.0 accepts
+// floats that are hexadecimal, are empty, start with whitespace or contain a NUL byte. Later versions reject
+// them, even from a primary or an AOF.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,8 @@ namespace skein {
 
 class NonstandardFloats {
  public:
-  // Marks the argument for rewriting if its format is nonstandard. It must be a float or a score range bound.
+  // If the argument at `position` is a nonstandard float, marks it for rewriting by propagate(). The caller
+  // must have checked that the argument is a float or a score range bound.
   void note(const Call& call, std::size_t position) {
     if (call.effects != nullptr && is_nonstandard_float(call.arg(position))) [[unlikely]]
       positions_.push_back(position);

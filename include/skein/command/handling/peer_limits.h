@@ -21,8 +21,8 @@ namespace skein {
   return std::max(call.node.settings.oldest_peer(), call.node.facts.oldest_replica);
 }
 
-// Call this only before storing a TTL on a hash field. Deleting a field or removing its TTL is always
-// allowed.
+// Returns whether all peers support TTLs on hash fields, and replies with an error if they do not. Call this
+// before storing such a TTL. Deleting a field or removing its TTL needs no check.
 [[nodiscard]] inline bool may_expire_fields(Call& call) {
   if (holds_field_expiries(peer_limit(call))) return true;
   call.reply.error(errors::too_new_for_peer("hash fields that expire", name_of(peer_limit(call))));

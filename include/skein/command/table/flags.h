@@ -17,8 +17,9 @@ inline constexpr std::size_t kMaxCommands = 512;
 class NodeView;
 struct Call;
 using Handler = void (*)(Call&);
-// Returns the command flags (kWrite, kDenyOom, kStale) implied by the flags of the script that the command
-// would run, or nullopt if the script declares none.
+// A script can declare flags such as no-writes. This callback finds the script that a command would run, and
+// converts its flags to command flags (kWrite, kDenyOom, kStale). Returns nullopt if the script declares
+// none.
 using DeclaredFlags = std::optional<std::uint32_t> (*)(NodeView& node,
                                                        std::span<const std::string_view> arguments);
 
@@ -52,7 +53,7 @@ enum class NamedChannels : std::uint8_t { kNone, kFirst, kAll, kAllPatterns };
 
 // Internal properties of a command, which COMMAND does not report.
 struct CommandTraits {
-  // Replicas may send the command by its original name, even if rename-command has changed it (REPLCONF).
+  // Even if rename-command has renamed the command, replicas may send it by its built-in name (REPLCONF).
   bool said_by_replicas = false;
   // The command is accepted only from a primary or an AOF. Ordinary clients get an unknown command error.
   bool replication_only = false;
@@ -61,7 +62,8 @@ struct CommandTraits {
   bool is_for_replicas = false;
   // The command's first argument may be Sentinel's hello channel (PUBLISH).
   bool carries_hello = false;
-  // Later requests on the connection must not be parsed before this has run (AUTH, SELECT, HELLO...).
+  // The command changes the connection's state, so later requests must not be parsed until it has run (AUTH,
+  // SELECT, HELLO...).
   bool changes_connection = false;
   // Executed at once inside MULTI instead of being queued (EXEC, DISCARD, WATCH...).
   bool runs_in_multi = false;
@@ -93,7 +95,8 @@ struct CommandTraits {
   bool is_debug = false;
   // The name is recognized but omitted from command listings (such as POST, which detects HTTP requests).
   bool hidden = false;
-  // Unsubscribing needs no channel permission, so UNSUBSCRIBE and its variants use kNone.
+  // The arguments that the ACL checks as channels. Unsubscribing needs no channel permission, so UNSUBSCRIBE
+  // and its variants use kNone.
   NamedChannels channels = NamedChannels::kNone;
 };
 

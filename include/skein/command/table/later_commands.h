@@ -1,4 +1,4 @@
-// Commands of later versions of Redis, of Valkey and of their modules that Skein does not have.
+// Lists commands that Skein does not implement. They come from later Redis versions, Valkey or modules.
 #pragma once
 
 #include <string>

@@ -14,8 +14,8 @@ namespace skein {
 struct CommandOverlap {
   std::string_view newer;
   std::string_view older;
-  // Whether the restriction also applies to the newer command, unless the configuration names that command.
-  // Otherwise the server only logs a warning, because applications may already depend on the newer command.
+  // If true, a restriction on `older` also applies to `newer`, unless the configuration mentions `newer`
+  // itself. If false, the server only logs a warning, because applications may already depend on `newer`.
   bool inherits = false;
 };
 
@@ -49,7 +49,8 @@ inline constexpr auto kCommandOverlaps = std::to_array<CommandOverlap>({
   return name.substr(0, name.find('|'));
 }
 
-// Returns whether the lowercase name covers the newer command but not the older one.
+// Returns whether the lowercase `name` is `overlap.newer` or its container command, such as "commandlog". A
+// container does not count if `overlap.older` belongs to it too.
 [[nodiscard]] constexpr bool names_newer_command(const CommandOverlap& overlap, std::string_view name) {
   return name == overlap.newer ||
          (name == top_level_name(overlap.newer) && name != top_level_name(overlap.older));

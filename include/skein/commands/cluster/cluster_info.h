@@ -7,7 +7,7 @@ class InfoText;
 class Keyspace;
 class Services;
 
-// Requires cluster mode.
+// Writes the fields of CLUSTER INFO to `to`. The caller must ensure that cluster mode is enabled.
 void write_cluster_info(const Services& services, const Keyspace& keyspace, InfoText& to);
 
 }  // namespace skein
