@@ -13,8 +13,8 @@ namespace skein {
 
 namespace {
 
-// With 4 KiB pages, allocations of this size have pages of their own. With larger pages they share slabs, but
-// copying them would take too long.
+// Allocations of at least this size are never moved. With 4 KiB pages, they do not share slabs. With larger
+// pages they do, but copying them would take too long.
 constexpr std::size_t kLargeAllocation = 16 * 1024;
 
 }  // namespace
@@ -66,7 +66,9 @@ const SlabQuery& slab_query() {
   return kQuery;
 }
 
-// A slab may be an eighth fuller than average, because nothing would move if all slabs were equally sparse.
+// Returns whether `memory` should move out of its slab. A slab counts as sparse if it is at most an eighth
+// fuller than the average of its size class. Without that margin, nothing would move when all slabs are about
+// equally sparse.
 bool is_sparse(const void* memory, const SlabUse& use) {
   const auto offset =
       reinterpret_cast<std::uintptr_t>(memory) - reinterpret_cast<std::uintptr_t>(use.current_slab);

@@ -64,7 +64,8 @@ std::optional<bool> child_survives(RiskyCall call) {
   return child > 0 ? std::optional(survived) : std::nullopt;
 }
 
-// `kept` is sorted.
+// Uses close_range to close every descriptor from 3 up that is not in `kept`, which must be sorted. Returns
+// false on failure.
 bool close_ranges(const std::vector<int>& kept) {
   unsigned next = kFirstOwnDescriptor;
   for (const int descriptor : kept) {

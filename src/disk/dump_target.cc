@@ -165,9 +165,10 @@ std::string DumpTarget::marker_path(const std::string& target) const {
                      crc32c(0, name_));
 }
 
-// The ownership marker is an extended attribute of the data directory or, if that cannot be set, a hidden
-// file next to the link's target. It also lists the old RDB file, in case the process dies before the rename.
-// Errors are ignored, because without a marker a save safely replaces the link instead of its target.
+// Writes a marker that identifies the new RDB file as this server's. The marker is an extended attribute of
+// the data directory. If that cannot be set, it is a hidden file next to the symlink's target. The marker
+// also lists the old RDB file, in case the process dies before the rename. Errors are ignored, because
+// without a marker a save safely replaces the symlink instead of its target.
 void DumpTarget::mark_as_own(const std::string& path) const {
   const bool is_linked = kind_ == Kind::kOwnLink;
   const std::string marker = stamp_of(path) + (is_linked ? stamp_of(file_) : "");

@@ -150,8 +150,8 @@ Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis
     const auto copied = errno == EBUSY ? copy_mounted(path, copy) : system_error("rename");
     if (!copied) return copied.error().within(copy);
   }
-  // Make the copy's name durable first. Otherwise a power failure could keep the replacement but lose the
-  // copy.
+  // Fsync the directory before the caller replaces the original file. Otherwise a power failure could lose
+  // both the original and the copy.
   if (auto synced = sync_folder_of(path); !synced) return synced.error();
   limit_copies(path);
   return std::optional(copy);

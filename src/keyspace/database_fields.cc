@@ -21,8 +21,8 @@ Entry* Database::live_hash(const KeyRef& key, Table::Place& at) {
   if (may_remove) {
     const std::size_t fields = HashView(*entry).size();
     context_.counters.expired_fields += fields;
-    // HDEL gives subscribers at replicas the `hdel` event. Naming every field of a large hash would take too
-    // long, so the rest is removed with the key.
+    // Propagate an HDEL, so that subscribers on replicas get the `hdel` event. It names at most kFieldsAtOnce
+    // fields, to bound the time taken. If the hash has more, also propagate the key's deletion.
     if (context_.owed.collects_removals)
       context_.owed.removals.emplace_back(index_, "HDEL", key.bytes, hash.hidden(kFieldsAtOnce));
     if (fields > kFieldsAtOnce) owe_removal(context_.rules.removal.expired, *entry);

@@ -33,7 +33,8 @@ void Defragmenter::step_value(const Database& db, std::uint64_t max_parts) {
   const Entry* const entry = db.find_again(value.key, value.entry);
   ValueObject* const object = entry != nullptr ? entry->object() : nullptr;
   const Relocator before = relocator;
-  // Steps are counted too, because a step through an empty part of a value examines no allocation.
+  // Both steps and examined allocations count towards `max_parts`, because a step through an empty part of a
+  // value examines no allocation.
   for (std::uint64_t steps = 1; object != nullptr; ++steps) {
     value.cursor = object->defragment_step(value.cursor, relocator);
     value.has_moved = value.has_moved || relocator.hits != before.hits;

@@ -9,7 +9,8 @@
 
 namespace skein {
 
-// A larger set becomes a table whatever the directives allow, so that its listpack cannot overflow.
+// A set whose listpack would reach this size becomes a table, regardless of the set-max-listpack settings.
+// This keeps the listpack from overflowing.
 constexpr std::size_t kMaxPackedSetBytes = std::size_t{64} << 20;
 
 using packed::Listpack;

@@ -11,7 +11,8 @@ namespace skein {
 
 namespace {
 
-// Some of redis_exporter's names contradict their type, which Prometheus's linter rejects.
+// Returns the type for the metric's TYPE line. Prometheus's linter requires that counters, and only counters,
+// end in "_total". Some names taken from redis_exporter break that rule, so they are declared "untyped".
 std::string_view type_name(const Metric& metric) {
   constexpr std::array<std::string_view, 4> kNames{"gauge", "counter", "summary", "histogram"};
   if ((metric.type == Metric::Type::kCounter) != metric.name.ends_with("_total")) return "untyped";
@@ -26,7 +27,8 @@ std::string format_labels(std::initializer_list<std::pair<std::string_view, std:
     text.append(text.empty() ? "" : ",").append(name).append("=\"");
     for (const char c : value) {
       if (c == '"' || c == '\\') text += '\\';
-      // Prometheus rejects a whole page that has invalid UTF-8.
+      // Replace bytes that are not printable ASCII, because Prometheus rejects the whole page if it has
+      // invalid UTF-8.
       text += c >= ' ' && c <= '~' ? c : '_';
     }
     text += '"';
@@ -43,7 +45,7 @@ void MetricsText::add(const Metric& metric, std::string_view help, double value,
   std::string& text = families_[found->second];
   text.append(metric.name).append(suffix);
   if (!labels.empty()) text.append("{").append(labels).append("}");
-  // Negative times mean "unknown", and keep their value.
+  // Convert times to seconds. A negative time means "unknown", and is not converted.
   if (metric.unit != Metric::Unit::kAsNamed && value > 0)
     value /= metric.unit == Metric::Unit::kMilliseconds ? 1e3 : 1e6;
   constexpr double kExactIntegers = 0x1p53;

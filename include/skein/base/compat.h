@@ -18,7 +18,8 @@ namespace skein {
 enum class CompatVersion : std::uint8_t { kRedis70, kRedis74 };
 inline constexpr auto kCompatVersionWords = std::to_array<std::string_view>({"7.0", "7.4"});
 
-// Replaces the tips in one command's row of COMMAND. Cluster clients choose the target nodes by them.
+// The tips that COMMAND reports for one command instead of its default tips. Cluster clients use tips to
+// choose the nodes to which they send the command.
 struct CommandTips {
   std::string_view command;
   std::array<std::string_view, 3> tips;  // Unused entries are empty.
@@ -41,7 +42,7 @@ inline constexpr auto kTipsOfRedis74 = std::to_array<CommandTips>({
     {"scan", {"nondeterministic_output", "request_policy:special", "response_policy:special"}},
 });
 
-// Replaces the arity of one command.
+// The arity that one command has instead of its default arity.
 struct CommandArity {
   std::string_view command;
   int arity;
@@ -56,7 +57,8 @@ struct DenialTexts {
   std::string_view channel;
 };
 
-// This is a base class because clang 14 cannot call a member template of Compat itself in its initializers.
+// Provides pick(), which selects the value for the configured Redis version. It is a base class because clang
+// 14 cannot call Compat's own member templates in Compat's member initializers.
 class CompatChoice {
  public:
   explicit constexpr CompatChoice(CompatVersion selected) : selected_(selected) {}
@@ -77,7 +79,8 @@ class Compat : private CompatChoice {
  public:
   explicit constexpr Compat(CompatVersion selected) : CompatChoice(selected) {}
 
-  // The version in HELLO, INFO, LOLWUT and scripts. The number has one byte for each part.
+  // The Redis version reported by HELLO, INFO, LOLWUT and scripts. `version_number` has one byte each for the
+  // major, minor and patch version.
   Text version = pick<Text>("7.0.15", "7.4.7");
   int version_number = pick(0x07000f, 0x070407);
   std::span<const CommandTips> command_tips = pick<std::span<const CommandTips>>({}, kTipsOfRedis74);
@@ -92,7 +95,8 @@ class Compat : private CompatChoice {
   bool shows_table_memory_stats = pick(false, true);
   bool shows_default_sanitize_flag = pick(false, true);
   bool shows_listpack_lists_and_sets = pick(false, true);
-  // Whether a user's description includes command rules that changed no permission, all in lowercase.
+  // Whether an ACL user's description includes command rules that changed no permission. If so, command rules
+  // are shown in lowercase.
   bool keeps_redundant_acl_rules = pick(false, true);
 
   // The format of scores, and of the Lua numbers that a script passes to a command.
@@ -101,15 +105,15 @@ class Compat : private CompatChoice {
   DoubleFormat doubles_in_digest = pick(DoubleFormat::kSeventeenDigits, DoubleFormat::kShortWithoutIntegers);
   // Whether TIME and TTLs stand still during a script or transaction.
   bool freezes_time_in_scripts = pick(false, true);
-  // Whether client tracking covers all declared keys of a script that reads any key.
+  // Whether, once a script reads one key, client tracking covers all keys that the script declared.
   bool tracks_declared_keys = pick(true, false);
-  // The number of cached scripts that came from EVAL; 0 means that only their size is limited.
+  // The maximum number of cached scripts that came from EVAL. 0 means that only their size is limited.
   std::size_t max_eval_scripts = pick<std::size_t>(0, 500);
 
   // Whether XREADGROUP, XCLAIM and XAUTOCLAIM create or touch their consumer even if they find nothing.
   bool empty_read_touches_consumer = pick(false, true);
-  // Whether a blocked XREADGROUP that loses its key or group fails like a new call. Otherwise it has its own
-  // error texts, and XREAD and XREADGROUP return at most 1,000 entries after a wait.
+  // If true, a blocked XREADGROUP whose key or group is deleted gets the same error as a new call would. If
+  // false, it gets a special error, and a blocked XREAD or XREADGROUP returns at most 1,000 entries.
   bool blocked_read_restarts = pick(false, true);
   // Whether a group's `entries-read` is recomputed when entries since its last read were trimmed or deleted.
   bool recounts_entries_read = pick(false, true);

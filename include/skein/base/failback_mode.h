@@ -6,7 +6,7 @@
 
 namespace skein {
 
-// The numbers are sent on the cluster bus.
+// The enum's numeric values are sent on the cluster bus, so they must not change.
 enum class FailbackMode : std::uint8_t { kNo = 0, kRestart = 1, kYes = 2 };
 
 }  // namespace skein

@@ -2,8 +2,7 @@
 // I/O: its users define the messages, the quorum and the retries.
 //
 // `Id` identifies a proposer. A default-constructed `Value`, such as an empty optional, means no value. A
-// request consists of a ballot and a value: it is a prepare request without one, and an accept request with
-// one.
+// prepare request consists of a ballot and no value. An accept request consists of a ballot and a value.
 #pragma once
 
 #include <compare>
@@ -16,8 +15,8 @@
 
 namespace skein::paxos {
 
-// Identifies one attempt by one proposer, which must never use it for two values, even after a restart. The
-// default value means no ballot.
+// Identifies one attempt by one proposer. The proposer must never propose two values in the same ballot, even
+// after a restart. A default-constructed Ballot means no ballot.
 template <typename Id>
 struct Ballot {
   std::uint64_t round = 0;
@@ -33,8 +32,8 @@ struct Vote {
   Value value{};
   friend bool operator==(const Vote&, const Vote&) = default;
 
-  // Applies a request, and returns whether the vote has changed. The caller must save a changed vote before
-  // it reports that vote to any proposer, including its own.
+  // Applies a prepare or accept request, and returns whether the vote has changed. The caller must save a
+  // changed vote before reporting it to a proposer, even to the proposer on the same node.
   bool apply(const Ballot<Id>& ballot, const Value& proposed) {
     if (ballot < promised) return false;
     const bool accepts = proposed != Value{} && accepted != ballot;
@@ -45,7 +44,7 @@ struct Vote {
     return std::exchange(promised, ballot) != ballot || accepts;
   }
 
-  // Becomes a copy of `other` if that has accepted a value in a higher ballot.
+  // If `other` holds a value that was accepted in a higher ballot, replaces this vote with `other`.
   void keep_latest(const Vote& other) {
     if (other.accepted > accepted && other.value != Value{}) *this = other;
   }
@@ -72,14 +71,16 @@ class Proposer {
   [[nodiscard]] const Value& value() const { return value_; }
   [[nodiscard]] bool has_answered(const NodeId& acceptor) const { return answered_.contains(acceptor); }
 
-  // Starts the accept phase. If the promises reported accepted values, the latest replaces `wanted`, because
-  // it may have been chosen. Requires that the ballot was prepared, or that no lower ballot can exist.
+  // Starts the accept phase. If acceptors reported accepted values, the one with the highest ballot is
+  // proposed instead of `wanted`, because it may already be chosen. The caller must wait for kPrepared first,
+  // unless no lower ballot can exist.
   void propose(const Value& wanted) {
     value_ = latest_.value == Value{} ? wanted : latest_.value;
     answered_.clear();
   }
 
-  // Duplicate and outdated votes are harmless.
+  // Processes an acceptor's reply, and returns the caller's next step. Duplicate and outdated replies are
+  // harmless.
   Step on_vote(const NodeId& acceptor, const Vote<Id, Value>& vote) {
     if (has_answered(acceptor)) return Step::kWait;
     const bool is_preparing = value_ == Value{};

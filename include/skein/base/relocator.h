@@ -12,9 +12,9 @@ class Relocator {
   // experimental, so a later version may drop it.
   [[nodiscard]] static bool is_supported();
 
-  // Moves the allocation if that reduces fragmentation, and updates `memory`. `size` is what the allocation
-  // would be released with. The contents are copied bytewise. Sanitizer builds move every small allocation,
-  // so that a stale pointer is detected.
+  // If moving the allocation reduces fragmentation, copies it bytewise, updates `memory` and returns true.
+  // `size` is the size that the caller would pass to release(). Sanitizer builds move every small allocation,
+  // so that stale pointers are detected.
   template <typename T>
   bool relocate(T*& memory, std::size_t size) {
     void* const moved = move_if_sparse(memory, size);

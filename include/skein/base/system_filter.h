@@ -11,8 +11,8 @@ namespace skein {
 
 enum class RiskyCall : std::uint8_t { kChangeOwner, kSetAffinity, kCloseRange, kMemfdCreate, kIoRing };
 
-// Returns false if the system call would kill the process. An allowed call may still fail. The first query
-// for each call may fork, which is slow in a large process; the result is cached.
+// Returns false if a seccomp filter would kill the process for making this system call. An allowed system
+// call may still fail. The result is cached, because the check may fork, which is slow in a large process.
 [[nodiscard]] bool may_call(RiskyCall call);
 
 // Closes every descriptor from 3 up that is not in `keeps`, even on kernels without close_range. A forked

@@ -31,11 +31,12 @@ class DumpTarget {
   explicit DumpTarget(std::string name);
 
   [[nodiscard]] Kind kind() const { return kind_; }
-  // Return the path that a new RDB file replaces, and its directory, which is empty or ends with '/'.
+  // file() returns the path that a new RDB file replaces. directory() returns that path's directory, which is
+  // empty or ends with '/'.
   [[nodiscard]] const std::string& file() const { return file_; }
   [[nodiscard]] std::string directory() const;
 
-  // Installs `fresh` as the RDB file. It must already be fsynced, and be in directory().
+  // Installs `fresh` as the RDB file. The caller must have created `fresh` in directory() and fsynced it.
   [[nodiscard]] Result<void> put(NewFile& fresh) const;
   // Records that this server wrote the file at `path`, so that a later save may replace it through a symlink.
   // Call this before renaming the file to file().

@@ -45,9 +45,9 @@ struct KeptCopy {
 // Deletes all safety copies of `path` except the newest and the largest of the rest.
 void limit_copies(const std::string& path);
 
-// Makes a durable safety copy of `path` as a hard link, so that the file can then be replaced. Falls back to
-// renaming the file, or to copying it if it is bind-mounted. Returns the path of the copy, which may be an
-// existing one, or nullopt if the file is missing, empty or a symlink.
+// Makes a durable safety copy of `path` as a hard link, and returns the copy's path. If linking fails, the
+// file is renamed instead, or copied if it is bind-mounted. If a safety copy already links to the file, that
+// copy is reused. If the file is missing, empty or a symlink, returns nullopt.
 [[nodiscard]] Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now);
 
 }  // namespace skein

@@ -1,4 +1,4 @@
-// Checks permissions and free space without touching the file.
+// Checks whether permissions and free disk space allow writing a file, without creating or changing it.
 #pragma once
 
 #include <cstdint>

@@ -64,7 +64,7 @@ struct PendingRemoval {
   std::vector<std::string> fields;
 };
 
-// Work that the databases queue for the server. Each list is filled only if its `collects_` flag is set.
+// Work that the databases queue for the server. They add to each list only if its `collects_` flag is set.
 struct DeferredWork {
   // Deletions to propagate to replicas and the AOF.
   std::vector<PendingRemoval> removals;
@@ -79,7 +79,7 @@ struct DeferredWork {
 class UnsavedChanges {
  public:
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // Returns the number of all changes, saved or not. It never decreases.
+  // Returns the total number of changes, including saved ones. It never decreases.
   [[nodiscard]] std::uint64_t total() const { return saved_ + count_; }
   // Records a successful save. `included` is the value that count() had when the save started.
   void on_saved(std::uint64_t included) {

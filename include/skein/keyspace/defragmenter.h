@@ -1,7 +1,8 @@
 // Walks the whole keyspace in small steps, and moves allocations out of sparsely used slabs.
 //
-// The keyspace may change between steps, and a key that is moved by such a change may be skipped in that
-// pass. A step invalidates all pointers to entries and views of values, so it must not run during a command.
+// The keyspace may change between steps. If a change moves a key within its hash table, the current pass may
+// skip that key. A step invalidates all pointers to entries and views of values, so it must not run during a
+// command.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +37,7 @@ class Defragmenter {
   void reset_statistics() { statistics_ = {}; }
 
  private:
-  // A large value whose parts have not all been examined.
+  // A large value whose allocations have not all been examined yet.
   struct PendingValue {
     KeyRef key;  // Only the key's hash and slot are set, not its name.
     // The entry may have been freed, so this pointer is only compared and never dereferenced.

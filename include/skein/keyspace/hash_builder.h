@@ -17,11 +17,11 @@ class HashBuilder {
   // `rules` must outlive the builder.
   explicit HashBuilder(const ValueRules& rules) : rules_(rules) {}
 
-  // Returns false if the field was added before. It then has the new value and expiry. All calls must pass
-  // the same key.
+  // Adds a field. If the field was added before, overwrites its value and expiry and returns false. All calls
+  // must pass the same key.
   bool put(std::string_view key, std::string_view field, std::string_view value,
            std::optional<UnixMillis> expiry);
-  // Returns null if no field was added. The builder cannot be used afterwards.
+  // Returns the completed hash, or null if no field was added. The builder cannot be used afterwards.
   [[nodiscard]] OwnedEntry finish(std::string_view key);
 
  private:

@@ -198,8 +198,8 @@ class HashEditor {
   const ValueRules& rules_;
   Entry* entry_;
   std::string packed_;  // A reusable buffer for encoding listpack elements.
-  // The offset after the field whose expiry was set last, or 0. A command usually names fields in their
-  // stored order, so the next one is looked for there first.
+  // The listpack offset at which set_expiry() starts its search: just after the field that it found last, or
+  // 0 if unknown. This saves time because commands usually name fields in their stored order.
   std::size_t next_field_ = 0;
 };
 

@@ -1,6 +1,6 @@
-// The slots whose keys are stored on this node but served by another shard, because an atomic slot migration
-// is importing them or has left them behind. Clients do not see these keys, and they neither expire nor are
-// evicted. RDB and AOF files contain them.
+// The slots whose keys are stored on this node but served by another shard. Either an atomic slot migration
+// is still importing them, or one has ended and its keys are not deleted yet. Clients do not see these keys,
+// and the keys neither expire nor are evicted. RDB and AOF files contain them.
 #pragma once
 
 #include <algorithm>

@@ -84,8 +84,9 @@ class ListEditor {
 
  private:
   [[nodiscard]] List* list() const { return static_cast<List*>(entry_->object()); }
-  // Replaces `removed` (0 or 1) listpack elements at `index` with `text`. Returns false without making the
-  // edit if the value is a List, or had to be converted to one because `text` does not fit.
+  // Replaces `removed` (0 or 1) listpack elements at `index` with `text`. If `text` does not fit, converts
+  // the listpack to a List instead. Returns false if the value is now a List, which the caller must then edit
+  // itself.
   bool replace_packed_at(std::size_t index, std::size_t removed, std::string_view text);
   void unpack();
 

@@ -111,7 +111,7 @@ class SetEditor {
     return entry_ != nullptr && SetView(*entry_).has(member);
   }
 
-  // Returns false if the member already exists. `member` must not point into the set.
+  // Adds a member, or returns false if it already exists. `member` must not point into the set.
   bool put(std::string_view member);
   // Returns false if the member did not exist.
   bool erase(std::string_view member);
@@ -120,7 +120,8 @@ class SetEditor {
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
   [[nodiscard]] bool fits_packed(std::string_view member) const;
   bool put_integer(std::int64_t number);
-  // Converts an intset to a listpack, or to a table if adding `member` would exceed the listpack limits.
+  // Converts an intset to a listpack, so that the non-integer `member` can be added. If `member` would exceed
+  // the listpack limits, converts to a table instead.
   void widen(std::string_view member);
   void unpack();
 

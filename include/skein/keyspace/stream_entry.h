@@ -24,7 +24,8 @@ class StreamEditor {
 
   // Returns the current entry, which make() may have created.
   [[nodiscard]] Entry* entry() const { return entry_; }
-  // Always false, because a stream's key is not deleted with its last entry.
+  // Tells the caller whether to delete the key. It is always false, because a stream without entries still
+  // exists.
   [[nodiscard]] static constexpr bool empty() { return false; }
 
   // Returns null if the stream does not exist.

@@ -111,7 +111,7 @@ class ZsetEditor {
     return entry_ != nullptr ? ZsetView(*entry_).score(member) : std::nullopt;
   }
 
-  // `score` must not be NaN, and `member` must not point into the set.
+  // Adds a member or updates its score. `score` must not be NaN, and `member` must not point into the set.
   SortedSet::Put put(std::string_view member, double score);
   // Returns false if the member did not exist.
   bool erase(std::string_view member);

@@ -1,7 +1,7 @@
 // The errors that a well-formed write command can return because of the data that it finds.
 //
-// Replicas and the AOF loader treat any other error as a sign that they do not support the command
-// (dispatch/stream_calls.h), so every data-dependent error must be listed here.
+// Every data-dependent error must be listed here. If a replica or the AOF loader gets an unlisted error, it
+// concludes that this server does not support the command (dispatch/stream_calls.h).
 #pragma once
 
 #include <string_view>

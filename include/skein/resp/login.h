@@ -1,5 +1,5 @@
-// The part of logging in to another server that needs no socket. RespClient uses it, and so do the
-// replication and Sentinel state machines, in which AUTH is one step of a longer handshake.
+// Builds the AUTH command for logging in to another server, and interprets that server's errors. This code
+// does no I/O, so RespClient can share it with the replication and Sentinel state machines.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace skein {
 
-// The description of a failed login consists of this and the server's error.
+// The prefix of the message for a failed login. The other server's error follows it.
 inline constexpr std::string_view kAuthFailed = "AUTH failed with ";
 // Limits how much of another server's error is copied into a message.
 inline constexpr std::size_t kMaxPeerError = 512;
@@ -22,15 +22,15 @@ inline constexpr std::size_t kMaxPeerError = 512;
   return {"AUTH", user, password};
 }
 
-// A server without a password rejects AUTH but still executes commands. The second text is from before
-// Redis 6.
+// Returns whether AUTH failed only because the server has no password, in which case it still executes
+// commands. Redis before version 6 says "no password is set".
 [[nodiscard]] inline bool says_no_password_needed(std::string_view error) {
   return error.find("without any password configured") != std::string_view::npos ||
          error.find("no password is set") != std::string_view::npos;
 }
 
-// Takes an error reply or a RespClient failure from a connection that logs in as masteruser. Appends the fix
-// if the cause is a wrong or missing password or a missing permission.
+// Formats an error reply or a RespClient failure from a connection that logs in as masteruser. If the cause
+// is the password or a missing ACL permission, appends advice on how to fix it.
 [[nodiscard]] inline std::string explain_peer_error(std::string_view error) {
   const std::string text(errors::shown(error, kMaxPeerError));
   if (error.starts_with(kAuthFailed)) error.remove_prefix(kAuthFailed.size());

@@ -18,10 +18,10 @@
 
 namespace skein {
 
-// Finds the heaviest keys with the Space-Saving algorithm. When the table is full, it drops the lighter half.
-// A new key is ranked as if it already had the weight of the heaviest dropped key, so that a key which
-// becomes hot late still displaces old ones. Reported weights leave that allowance out, and are never too
-// high.
+// Finds the keys with the highest total weight (CPU time or bytes), using the Space-Saving algorithm. When
+// the table is full, the lighter half of the keys is dropped. A new key is ranked with an allowance equal to
+// the weight of the heaviest dropped key, so that it can still displace old keys. Reported weights exclude
+// the allowance, so they are never too high.
 class TopKeys {
  public:
   static constexpr std::size_t kCapacity = 2048;
@@ -87,7 +87,8 @@ class HotKeys {
         start{now.mono, cpu},
         random_(seed) {}
 
-  // Divides the cost evenly among the command's keys.
+  // Adds a command's cost to the totals. If the command is sampled, also divides the cost evenly among its
+  // keys.
   void record(std::span<const std::string_view> keys, Slot slot, const CallCost& cost);
   [[nodiscard]] bool is_active() const { return !end; }
   // Returns whether an active session has reached its DURATION.

@@ -1,5 +1,5 @@
-// Receives the fields of INFO and CLUSTER INFO. A field can name its Prometheus metric, so that one
-// declaration produces both.
+// Formats the fields of INFO and CLUSTER INFO. A field can name its Prometheus metric, so that one
+// declaration produces both the INFO line and the metric.
 #pragma once
 
 #include <algorithm>
@@ -17,10 +17,11 @@ namespace skein {
 class InfoText {
  public:
   InfoText() = default;
-  // Writes metrics instead of the text.
+  // Creates an InfoText that exports fields to `metrics` instead of formatting them as INFO lines.
   explicit InfoText(MetricsText& metrics) : metrics_(&metrics) {}
 
-  // Returns null unless metrics are being written. Sections use it for figures that need labels.
+  // Returns the Prometheus page being built, or null if this object builds an INFO reply. INFO sections use
+  // the page directly for metrics that need labels.
   [[nodiscard]] MetricsText* metrics() const { return metrics_; }
 
   void section(std::string_view title) {
@@ -57,7 +58,8 @@ class InfoText {
               std::string_view labels = {});
   // Writes a string field. Its metric is always 1, and has the string as its `state` label.
   void state(std::string_view name, std::string_view word, const Metric& metric);
-  // Writes fields for features that Skein does not have.
+  // Writes each named field with the value 0. This is for Redis's fields about features that Skein does not
+  // have.
   void zeros(std::initializer_list<std::string_view> names) {
     for (const std::string_view name : names) field(name, 0);
   }
@@ -66,7 +68,7 @@ class InfoText {
  private:
   void export_field(std::string_view name, double value, const Metric& metric, std::string_view labels = {});
 
-  // Replaces control characters and the characters in `reserved`.
+  // Appends `text`, replacing control characters and the characters in `reserved` with underscores.
   void append_escaped(std::string_view text, std::string_view reserved = {}) {
     text_.append(text);
     std::replace_if(

@@ -34,13 +34,14 @@ struct Metric {
 
 class MetricsText {
  public:
-  // `help` is used for a metric's first sample. `suffix` selects a series of a summary or histogram.
+  // Adds a sample. If it is the metric's first, also writes a HELP line with `help`. `suffix`, such as
+  // "_sum", is appended to the name of a summary or histogram.
   void add(const Metric& metric, std::string_view help, double value, std::string_view labels = {},
            std::string_view suffix = {});
   [[nodiscard]] std::string text() const;
 
  private:
-  // The format requires the samples of one metric to be adjacent.
+  // The text of each metric, kept separately because Prometheus requires a metric's samples to be adjacent.
   std::vector<std::string> families_;
   std::unordered_map<std::string_view, std::size_t> family_of_;
 };

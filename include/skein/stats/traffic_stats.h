@@ -1,9 +1,9 @@
-// The statistics that need a closer look at a command: SLOWLOG's threshold, COMMANDLOG, CLUSTER SLOT-STATS
-// and HOTKEYS.
+// The statistics that depend on an individual command's duration, size or keys: SLOWLOG's threshold,
+// COMMANDLOG, CLUSTER SLOT-STATS and HOTKEYS.
 //
-// The dispatcher compares each command's duration with `inspect_ticks`, and otherwise inspects only commands
-// with a large request or reply. A statistic that needs every command sets that threshold to 0, so one that
-// is off costs nothing.
+// The dispatcher inspects a command only if its duration reaches `inspect_ticks`, or if its request or reply
+// is large. While an enabled statistic needs every command, `inspect_ticks` is 0. Disabled statistics cost
+// nothing.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,8 @@ namespace skein {
 class TrafficStats {
  public:
   static constexpr std::uint64_t kOff = UINT64_MAX;
-  // The dispatcher notices requests and replies of at least this size without measuring every command.
+  // The dispatcher always detects requests and replies of at least this size. A lower COMMANDLOG threshold
+  // makes it inspect every command.
   static constexpr std::uint64_t kNoticedBytes = std::uint64_t{256} * 1024;
 
   struct Thresholds {
@@ -34,9 +35,11 @@ class TrafficStats {
   [[nodiscard]] const Thresholds& thresholds() const { return thresholds_; }
   [[nodiscard]] Ticks inspect_ticks() const { return inspect_ticks_; }
 
-  // Returns whether `record` has any use for a command's keys.
+  // Returns whether slot statistics or a HOTKEYS session are active, in which case record() needs each
+  // command's keys.
   [[nodiscard]] bool wants_keys() const { return !slots_.empty() || is_tracking_keys(); }
-  // `keys` is empty for a command that has only a shard channel.
+  // Adds a command's cost to the slot statistics and the HOTKEYS session, if they are active. `keys` is empty
+  // for a command that has only a shard channel.
   void record(std::span<const std::string_view> keys, Slot slot, const CallCost& cost);
 
   [[nodiscard]] CallCost cost_of(Slot slot) const { return slots_.empty() ? CallCost{} : slots_[slot.value]; }

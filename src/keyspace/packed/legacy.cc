@@ -131,7 +131,8 @@ const char* read_zipmap(std::string_view bytes, const TakeElement& take) {
     const auto field = field_size ? rest.take(*field_size) : std::nullopt;
     if (!field) return kTruncatedZipmap;
     const auto value_size = length();
-    // This byte counts the padding after the value, left over from a longer value.
+    // This byte counts the unused bytes after the value. Redis left them when it overwrote a longer value in
+    // place.
     const auto unused = value_size ? rest.byte() : std::nullopt;
     const auto value = unused ? rest.take(*value_size) : std::nullopt;
     if (!value || !rest.take(*unused)) return kTruncatedZipmap;

@@ -34,7 +34,7 @@ struct Head {
   [[nodiscard]] std::size_t size() const { return code + data; }
 };
 
-// Reads at most five bytes.
+// Decodes the encoding header of the element at `at`. Reads at most five bytes.
 Head read_head(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if (first < 0x80) return {1, 0};
@@ -344,8 +344,9 @@ const char* check_listpack(std::string_view bytes) {
 
 namespace {
 
-// The first bytes of a backlen whose width differs between servers (see listpack.h), in each form. The
-// remaining bytes are 0xff.
+// For three element sizes, older servers pad the backlen (the element's trailing size) by one byte, and newer
+// servers use the minimal width (see listpack.h). These constants are the first bytes of a padded and a
+// minimal backlen. The remaining bytes are 0xff.
 constexpr std::string_view kPaddedStart{"\0\xff", 2};
 constexpr std::string_view kMinimalStart = "\x7f";
 
@@ -353,7 +354,8 @@ constexpr bool is_ambiguous_size(std::size_t size) {
   return size > kShortestAmbiguousText && backlen_size(size) != backlen_size(size - 1);
 }
 
-// Calls `visit` with the offset of each ambiguous backlen. Stops at an element that exceeds the listpack.
+// Calls `visit` with the offset of each backlen whose width differs between servers. Stops if an element
+// extends past the end of the listpack.
 template <typename Visit>
 void each_ambiguous_backlen(std::string_view listpack, Visit&& visit) {
   for (std::size_t at = kListpackHeader; at + kShortestAmbiguousText < listpack.size();) {

@@ -21,8 +21,8 @@ void ExpiryQueue::insert(Item item) {
     run = runs_.emplace_hint(run, last, std::vector<Item>());
   }
   if (auto& full = run->second; std::ssize(full) == kItemsInRun) {
-    // Split the last run unevenly, because most items are appended, so its lower part is unlikely to grow
-    // again.
+    // Split the full run. If it is the last run, put most items in the lower part. That part is unlikely to
+    // grow, because new items usually expire last.
     const bool is_last = std::next(run) == runs_.end();
     const auto split = full.begin() + (is_last ? kItemsInRun * 7 / 8 : kItemsInRun / 2);
     const auto lower = runs_.emplace_hint(run, *(split - 1), std::vector<Item>(full.begin(), split));
@@ -50,7 +50,8 @@ void ExpiryQueue::erase(Item item) {
   }
 }
 
-// Counts from both ends of the queue at once, so the cost depends on the shorter side.
+// Counts the items before and after `time` in lockstep, and stops when either count is complete. The cost
+// therefore depends on the smaller group.
 std::size_t ExpiryQueue::count_before(UnixMillis time) const {
   const Item boundary{time, nullptr};
   const auto middle = runs_.lower_bound(boundary);

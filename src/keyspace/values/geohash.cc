@@ -83,7 +83,7 @@ unsigned steps_for(double metres, double latitude) {
     ++steps;
   }
   steps -= 2;
-  // Towards the poles cells are narrower.
+  // Cells are narrower towards the poles, so use a coarser grid there.
   if (std::abs(latitude) > 66) --steps;
   if (std::abs(latitude) > 80) --steps;
   return static_cast<unsigned>(std::clamp(steps, 1, static_cast<int>(kSteps)));

@@ -48,9 +48,10 @@ class MemberIndex {
     if (heads_.size() != 0) __builtin_prefetch(&head(hash));
   }
 
-  // Indexes a member that is already in its leaf. The callbacks are used to split a bucket: `hash_of(leaf,
-  // tag, is_wanted, nth)` returns the hash of the leaf's nth member that has this tag and whose hash
-  // satisfies `is_wanted`, and `leaf_at(leaf)` returns the leaf's address for prefetching.
+  // Indexes a member that the caller has already inserted into the B+ tree leaf `leaf`. The callbacks are
+  // used if a bucket must be split. `hash_of(leaf, tag, is_wanted, nth)` considers the leaf's members that
+  // have this tag and whose hash satisfies `is_wanted`, and returns the hash of the nth. `leaf_at(leaf)`
+  // returns the leaf's address for prefetching.
   template <typename HashOf, typename LeafAt>
   void insert(std::uint64_t hash, LeafId leaf, HashOf&& hash_of, LeafAt&& leaf_at) {
     if (heads_.size() == 0) heads_.push().clear();
@@ -90,8 +91,8 @@ class MemberIndex {
     return next_scan_cursor(cursor, mask);
   }
 
-  // Defragments the buckets that index about one leaf's worth of members. Returns false if `step` is past the
-  // end.
+  // Defragments group number `step` of eight buckets, including their overflow buckets. Returns false if the
+  // index has no such group.
   bool defragment_step(std::uint64_t step, Relocator& relocator) {
     constexpr std::size_t kBuckets = 8;
     for (std::size_t i = step * kBuckets; i < std::min((step + 1) * kBuckets, heads_.size()); ++i) {

@@ -39,7 +39,8 @@ struct ScoreLeaf {
     leaf->clear();
     return leaf;
   }
-  // Does not free separately allocated long members, because their records may have moved to another leaf.
+  // Frees the leaf. The separate allocations of long members are not freed, because those members may have
+  // moved to another leaf.
   static void destroy(ScoreLeaf* leaf) { release(leaf, leaf->capacity_); }
   void clear() {
     count = slots_ = 0;
@@ -66,7 +67,8 @@ struct ScoreLeaf {
   [[nodiscard]] static std::size_t record_size(std::string_view member) {
     return member.size() < kLong ? 1 + member.size() : kLongRecord;
   }
-  // A long member is copied into an allocation of its own.
+  // Encodes `member` as a record at `to`. If the member has kLong bytes or more, it is copied to a separate
+  // allocation, and the record points to that.
   static void write_record(char* to, std::string_view member) {
     if (member.size() < kLong) {
       *to = static_cast<char>(member.size());
@@ -166,7 +168,7 @@ struct ScoreLeaf {
     const std::string_view bytes = from.record(i);
     std::memcpy(insert(count, from.score(i), from.tag(i), bytes.size()), bytes.data(), bytes.size());
   }
-  // Does not free the separate allocation of a long member.
+  // Removes the member at index `at`. If the member has a separate allocation, this does not free it.
   void erase(unsigned at) {
     const std::uint16_t gone = offsets()[at];
     const std::size_t size = record(at).size();

@@ -227,8 +227,8 @@ void ScoreTree::set_separator(ScoreNode& node, unsigned child) {
   node.separators[child] = {key.score, key.prefix};
 }
 
-// The new child inherits the separator of its left sibling. The caller must then update that sibling's
-// separator.
+// Inserts `child` at index `at`, and gives it the separator key of its left sibling. The caller must then
+// update that sibling's separator key.
 void ScoreTree::insert_child(ScoreNode& node, unsigned at, void* child, std::uint64_t size) {
   const unsigned after = node.count - at;
   std::memmove(node.children + at + 1, node.children + at, after * sizeof(void*));

@@ -62,7 +62,7 @@ class ScoreTree {
   // Removes the leaf if it is empty, or merges it with a sibling if it is small. Invalidates all positions.
   void rebalance(ScoreLeaf* leaf);
 
-  // The functions below return an empty Position if the result would be out of range.
+  // at_rank(), next() and previous() return an empty Position if the result would be out of range.
   [[nodiscard]] Position at_rank(std::size_t rank) const;
   [[nodiscard]] std::size_t rank_of(Position position) const;
   // The member must be in the tree with this score.
@@ -84,8 +84,8 @@ class ScoreTree {
   // need not exist.
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
-  // Defragments the leaf with this ID, and the nodes whose first leaf it is. Returns false if `id` is past
-  // the end.
+  // Defragments the leaf with this ID, and each inner node whose subtree starts with that leaf. Returns false
+  // if `id` is higher than all IDs assigned so far.
   bool defragment_step(std::uint64_t id, Relocator& relocator);
 
   [[nodiscard]] std::size_t memory() const;

@@ -69,8 +69,8 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
       at.leaf->set_score(at.at, score);
       return;
     }
-    // Insert before erasing, because the tree must not be searched while it has an empty leaf. The insertion
-    // may move the old copy, so it is looked up again.
+    // Insert the member with its new score before erasing the old record. Erasing first could leave an empty
+    // leaf, which a search cannot handle. The insertion may move the old record, so it is looked up again.
     const double before = at.leaf->score(at.at);
     const std::uint32_t id = at.leaf->id;
     std::array<char, 256> record;

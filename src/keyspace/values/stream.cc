@@ -148,8 +148,8 @@ void Stream::advance(StreamGroup& group, StreamId id, bool recounts) const {
   group.last_id = id;
 }
 
-// The lag is counted instead of derived from `entries_read`, which misses entries that were removed before
-// delivery, also in RDB files written by Redis.
+// Counts the undelivered entries instead of deriving the lag from `entries_read`. That counter omits entries
+// that were removed before delivery, and so do the counters in RDB files written by Redis.
 std::size_t Stream::lag_of(const StreamGroup& group) const {
   if (nodes_.empty() || group.last_id >= last_id_) return 0;
   const std::size_t node = node_of(group.last_id);

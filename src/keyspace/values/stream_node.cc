@@ -14,8 +14,8 @@ constexpr std::size_t kMinBlockNodes = 8;
 constexpr std::size_t kMaxBlockNodes = 32;
 constexpr std::size_t kMaxBlockBytes =
     256UL * 1024;  // This limit bounds the time spent copying nodes in one call.
-// Streams with fewer nodes do not use shared blocks. They are often capped, and a trimmed node's memory would
-// not be freed until its whole block is.
+// A stream needs at least this many nodes to use shared blocks. Shorter streams are often trimmed regularly,
+// and trimming frees a block only when all of its nodes are gone.
 constexpr std::size_t kLongStream = 1024;
 
 }  // namespace

@@ -48,11 +48,12 @@ class FieldTimes {
   [[nodiscard]] static std::size_t bytes_for(std::size_t count) {
     return count == 0 ? 0 : count * kRecordBytes + sizeof(UnixMillis);
   }
-  // Writes `times` after the first `listpack` bytes, and sets the size in the listpack's header to
-  // `listpack`. The buffer must be large enough.
+  // Writes `times` after the listpack at `bytes`. `listpack` is the listpack's size in bytes, and is also
+  // written to its header. The caller must have allocated space for the times.
   static void write(char* bytes, std::size_t listpack, std::span<const FieldTime> times);
-  // Appends the expiry time of a field whose offset is greater than all stored ones. The `size` bytes must
-  // already include at least one time, and kRecordBytes more must be allocated after them.
+  // Appends the expiry time of a field that comes after all other fields with a TTL. `size` covers the
+  // listpack and its existing times, of which there must be at least one. The caller must have allocated
+  // kRecordBytes more.
   static void append(char* bytes, std::size_t size, const FieldTime& time);
 
  private:

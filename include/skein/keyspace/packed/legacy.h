@@ -10,8 +10,9 @@
 
 namespace skein::packed {
 
-// read_ziplist calls `take` for each element in order. Both return null on success, or an error message that
-// stops the read. After an error, the caller must discard the elements that it has received.
+// read_ziplist calls `take` for each element in order, and returns an error message or null on success.
+// `take` returns null to continue, or an error message to stop. After an error, the caller must discard the
+// elements that it has received.
 using TakeElement = std::function<const char*(const Element&)>;
 [[nodiscard]] const char* read_ziplist(std::string_view bytes, const TakeElement& take);
 // Like read_ziplist, but yields alternating fields and values, all as strings.

@@ -55,15 +55,15 @@ void append_element(std::string& to, std::int64_t number);
 void write_element(char* to, std::string_view text);
 
 namespace detail {
-// The slow paths of the inline functions below, which handle every element encoding.
+// The slow paths of read_element, size_at and size_before. These paths handle every element encoding.
 [[nodiscard]] Element read_any_element(const char* at);
 [[nodiscard]] std::size_t any_size_at(const char* at);
 [[nodiscard]] std::size_t any_size_before(const char* end);
 }  // namespace detail
 
-// These functions decode the element at `at`, return its encoded size, and return the size of the element
-// that ends at `end`. The elements must be valid. The common case, a string of under 64 bytes, is handled
-// inline.
+// read_element decodes the element at `at`, and size_at returns its encoded size. size_before returns the
+// encoded size of the element that ends at `end`. None of them validates the element. The common case, a
+// string of under 64 bytes, is handled inline.
 [[nodiscard]] inline Element read_element(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if ((first & 0xc0) == 0x80) [[likely]]
@@ -147,14 +147,16 @@ void splice(std::string& listpack, const Splice& change);
 // valid.
 [[nodiscard]] const char* check_listpack(std::string_view bytes);
 
-// Each element ends with its own size, the backlen. For three sizes (strings of 16,378, 2,097,146 and
-// 268,435,450 bytes) servers disagree on the backlen's width: Redis 8.8 and Valkey 9.1 use the minimal width,
-// older servers pad it with one byte, and each misreads the other's form. All other functions in this file
-// use the padded form. These accept both forms, and also bytes that have not been validated.
+// Each element ends with its own size, the backlen. For strings of 16,378, 2,097,146 and 268,435,450 bytes,
+// the backlen's width is ambiguous. Redis 8.8 and Valkey 9.1 write a minimal form, and older servers write a
+// form padded by one byte. Each misreads the other's form. has_ambiguous_backlen and the with_*_backlens
+// functions accept both forms, even in unvalidated bytes. All other functions in this file use the padded
+// form.
 inline constexpr std::size_t kShortestAmbiguousText = 16378;
 [[nodiscard]] bool has_ambiguous_backlen(const Element& element);
 [[nodiscard]] bool has_ambiguous_backlen(std::string_view listpack);
-// The result is `listpack` if nothing has to change, and otherwise points into `storage`.
+// These functions convert every ambiguous backlen to the padded or the minimal form. If nothing has to
+// change, they return `listpack`. Otherwise the result points into `storage`.
 [[nodiscard]] std::string_view with_padded_backlens(std::string_view listpack, std::string& storage);
 [[nodiscard]] std::string_view with_minimal_backlens(std::string_view listpack, std::string& storage);
 

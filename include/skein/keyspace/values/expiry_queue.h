@@ -1,5 +1,5 @@
-// A queue of pointers ordered by expiry time. It tracks the fields of a large hash, or a database's hashes
-// with field TTLs.
+// A queue of pointers ordered by expiry time. A large hash uses one for its fields with a TTL, and a database
+// uses one for the hashes that have such fields.
 //
 // An item is identified by its time and address. The pointer is never dereferenced, so the object may be
 // freed before its item is erased.

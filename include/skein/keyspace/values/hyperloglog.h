@@ -42,7 +42,8 @@ bool raise_dense(char* bytes, RegisterUpdate update);
 // Converts to the dense encoding. Returns false if the data is corrupt.
 [[nodiscard]] bool make_dense(std::string& bytes);
 
-// Sets each register of `into` to the maximum of both inputs. Returns false if `bytes` is corrupt.
+// Raises each register of `into` to at least its value in the HyperLogLog `bytes`. Returns false if `bytes`
+// is corrupt.
 [[nodiscard]] bool merge(Registers& into, std::string_view bytes);
 [[nodiscard]] std::uint64_t estimate(const Registers& registers);
 

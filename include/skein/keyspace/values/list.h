@@ -87,7 +87,7 @@ class List final : public ValueObject {
     std::uint32_t end;
     std::uint32_t capacity;
     std::uint32_t count;
-    // Compressed data always starts at offset 0, so `begin` is reused as the flag.
+    // A compressed buffer is marked by setting `begin` to kCompressed. Its data always starts at offset 0.
     [[nodiscard]] bool is_compressed() const { return begin == kCompressed; }
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
     [[nodiscard]] std::size_t size() const { return end - begin; }

@@ -42,7 +42,7 @@ class Ring {
 
   void push_front(const T& item) { insert(0, item); }
   void push_back(const T& item) { insert(size_, item); }
-  // Shifts the items on the shorter side of `at`.
+  // Inserts `item` at index `at`. Shifts the items before or after that index, whichever are fewer.
   void insert(std::size_t at, T item) {
     if (size_ == capacity_) move_to(std::max<std::size_t>(2 * capacity_, 1));
     ++size_;

@@ -31,7 +31,7 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::optional<std::size_t> rank(std::string_view member) const;
 
   enum class Put : std::uint8_t { kAdded, kChanged, kSame };
-  // `score` must not be NaN.
+  // Adds a member or updates its score. `score` must not be NaN.
   Put put(std::string_view member, double score);
   // Returns false if the member did not exist.
   bool erase(std::string_view member);
@@ -63,7 +63,8 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::size_t allocations() const override;
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
   [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
-  // Prefetches the member named by the last of `args`, since a score may precede it.
+  // Prefetches the member that a command will access. It uses the last of `args`, because the first may be a
+  // score.
   bool fetch_part(std::span<const std::string_view> args, int step) const override;
 
  private:

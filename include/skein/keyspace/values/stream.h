@@ -84,8 +84,8 @@ class Stream final : public ValueObject {
     return size_ != 0 && id <= max_deleted_id_ && max_deleted_id_ != StreamId{} &&
            first_id() <= max_deleted_id_;
   }
-  // Returns how many entries were ever added up to and including `id`, or nullopt if the counters do not
-  // determine that.
+  // Returns how many entries were ever added up to and including `id`. Returns nullopt if that cannot be
+  // derived from entries_added() and size().
   [[nodiscard]] std::optional<std::uint64_t> count_up_to(StreamId id) const;
   // Updates the group's last ID and `entries_read` after the new entry `id` was delivered to it. With
   // `recounts`, `entries_read` is recomputed if entries since the group's last ID have been removed.

@@ -29,8 +29,9 @@ struct StreamConsumer {
   UnixMillis active{-1};  // The last time that the consumer received an entry, or -1.
   SortedRuns<PendingId> pending;
 
-  // Redis 8.8 keeps the entries that XNACK released without an owner, which Redis 7.0 cannot store. Here they
-  // belong to a placeholder with an empty name, whose `seen` time is 0 and which replies do not list.
+  // In Redis 8.8, a pending entry released by XNACK has no owner, which Redis 7.0's format cannot represent.
+  // Skein assigns such entries to a placeholder consumer with an empty name and a `seen` time of 0. Replies
+  // do not list the placeholder.
   [[nodiscard]] bool is_placeholder() const { return name.empty() && seen == UnixMillis{}; }
 };
 
@@ -40,10 +41,11 @@ struct PendingEntry {
   UnixMillis delivered{};  // The last delivery. In a group, change it only with `set_delivered`.
   std::uint64_t deliveries = 1;
 
-  // XNACK leaves an entry in this state, and so does the XCLAIM that it is propagated as.
+  // Returns whether XNACK has released the entry. XNACK is propagated as an XCLAIM that produces the same
+  // state.
   [[nodiscard]] bool is_released() const { return delivered == UnixMillis{} && consumer->name.empty(); }
 
-  // An entry that XNACK released counts as idle for any length of time.
+  // Returns whether the entry has been idle for at least `millis`. This is always true if XNACK released it.
   [[nodiscard]] bool has_idled(std::int64_t millis, UnixMillis now) const {
     return millis == 0 || now.value - delivered.value >= millis || consumer->is_placeholder();
   }
@@ -64,9 +66,9 @@ class StreamGroup {
   [[nodiscard]] const SortedRuns<PendingEntry>& pending() const { return pending_; }
   [[nodiscard]] const Consumers& consumers() const { return consumers_; }
   [[nodiscard]] StreamConsumer* find_consumer(std::string_view name);
-  // Returns the number of consumers without the placeholder.
+  // Returns the number of consumers, not counting the placeholder that owns the entries released by XNACK.
   [[nodiscard]] std::size_t count_consumers() const;
-  // Returns the consumer with an empty name, which is created as a placeholder if there is none.
+  // Returns the consumer with an empty name, which owns the entries released by XNACK. Creates it if needed.
   StreamConsumer& placeholder();
   // Returns null if the consumer already exists. Adding the empty name turns the XNACK placeholder into a
   // real consumer.
@@ -85,15 +87,15 @@ class StreamGroup {
   // Returns false if the ID was not pending.
   bool acknowledge(StreamId id);
 
-  // Visits the pending entries until `visit` returns false: the released ones last and in the order of their
-  // release, and the others in ID order. Code that recreates the group must add them in this order, because
-  // neither files nor commands record the order of release in any other way.
+  // Visits the pending entries until `visit` returns false. Ordinary entries come first, in ID order. Entries
+  // released by XNACK follow, in the order of their release. Code that recreates the group must add entries
+  // in this order, because nothing else records the order of release.
   void walk_in_restore_order(const std::function<bool(const PendingEntry&)>& visit) const;
 
-  // Returns up to `limit` pending IDs that were last delivered at or before `time`: first the released
-  // entries in the order of their release, and then the longest idle. IDs for which `exists` returns false
-  // are left out, now and in later calls. The first call builds an index, so that only groups that use
-  // XREADGROUP CLAIM pay for it.
+  // Returns up to `limit` pending IDs that were last delivered at or before `time`. Entries released by XNACK
+  // come first, in the order of their release. The others follow, longest idle first. If `exists` returns
+  // false for an ID, this call and later calls omit it. The first call builds an index, so that only groups
+  // that use XREADGROUP CLAIM pay for it.
   [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t limit,
                                                 const std::function<bool(StreamId)>& exists);
 

@@ -22,7 +22,7 @@ class StreamNode {
  public:
   StreamNode(StreamId first_id, std::string bytes) : first(first_id), bytes_(std::move(bytes)) {}
 
-  // The base ID, from which entry IDs are stored as deltas. Its own entry may have been deleted.
+  // The ID of the node's first entry, even if that entry was deleted. Entry IDs are stored as deltas from it.
   StreamId first;
 
   [[nodiscard]] std::string_view bytes() const {
