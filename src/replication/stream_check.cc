@@ -197,7 +197,7 @@ void StreamCheck::on_argument(std::string_view end) {
   }
   if (!row_->options_end_at_id) return;
   // Stop at XADD's entry ID, because the field names after it could look like options. A number that follows
-  // one of these arguments is not the ID.
+  // an argument in kBeforeNumber is an option's value, not the ID.
   constexpr std::string_view kBeforeNumber[] = {"MAXLEN", "MINID", "LIMIT", "=", "~"};
   const bool was_before_number =
       std::exchange(is_before_number_,

@@ -24,7 +24,8 @@ namespace skein {
 
 [[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);
 // Returns the version to assume for a replica that could not be identified. `given` is the configured
-// oldest-peer, and `found` is the value that replicas have lowered it to.
+// oldest-peer. `found` is the value of oldest-peer after it was lowered for older replicas that have
+// connected.
 [[nodiscard]] PeerAge presume_peer(PeerAge given, PeerAge found);
 
 // Counts the items in a dataset that older Redis versions cannot store.

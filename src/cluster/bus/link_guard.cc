@@ -19,7 +19,8 @@ static_assert(sizeof(wire::Challenge) == kChallengeBytes);
 // is a ping or two per link, plus Pub/Sub messages, whose buffers all links share.
 constexpr std::size_t kKeptUrgent = 64 * 1024;
 constexpr std::size_t kKeptMessages = 4 * 1024 * 1024;
-// Larger packets do not carry the offer to sign, because setting that flag copies the packet.
+// The flag that tells a peer that this node can sign packets is set only on packets up to this size, because
+// setting the flag copies the packet.
 constexpr std::size_t kMaxOfferBytes = 1024 * 1024;
 
 wire::Header& header_in(std::span<char> packet) { return *reinterpret_cast<wire::Header*>(packet.data()); }

@@ -7,7 +7,8 @@ namespace skein::forming {
 
 namespace {
 
-// Limits how far one request can raise the round, so that an unknown peer cannot exhaust the round numbers.
+// Limits how far one request can raise the Paxos round, so that an unknown peer cannot exhaust the round
+// numbers.
 constexpr std::uint64_t kMaxRoundStep = std::uint64_t{1} << 16;
 
 }  // namespace
@@ -40,7 +41,7 @@ Planner::Step Planner::on_survey(std::span<const SeedView> survey, const LocalNo
     stop();
     return Step::kPreempted;
   }
-  // Each survey is counted from scratch, because the set of seeds that answer can change.
+  // Recount the seeds' votes from scratch on each call, because the set of seeds that answer can change.
   paxos::Proposer<NodeId, Plan> proposer(question_.ballot,
                                          [&](const auto& agreed) { return agreed == seeds; });
   if (question_.plan != Plan{}) proposer.propose(question_.plan);

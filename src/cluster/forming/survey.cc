@@ -53,9 +53,9 @@ bool is_forming(const Answer& answer) {
          (answer.memory.stage == Stage::kJoining && answer.members > 1);
 }
 
-// Returns whether the seed belongs to an existing cluster. A lone node with slots normally does not, because
-// it only claimed them for keys loaded at startup. It does count if it is the only seed, or formed a one-node
-// cluster.
+// Returns whether the seed belongs to an existing cluster. A node that has slots but knows no other node
+// normally does not count, because it only claimed the slots for keys loaded at startup. Such a node does
+// count if it is the only seed, or has formed a one-node cluster.
 bool is_in_cluster(const SeedView& view, std::size_t seeds) {
   if (!view.reply) return false;
   const std::optional<Answer>& answer = view.reply->answer;
@@ -65,9 +65,9 @@ bool is_in_cluster(const SeedView& view, std::size_t seeds) {
          (answer->members > 1 || seeds == 1 || has_formed_alone);
 }
 
-// Returns whether our seed list is that of `member`'s cluster, possibly extended. `named` is the number of
-// our seeds in that cluster. Either our list starts with the member's list, or `named` is more than half of
-// that list's length.
+// Returns whether this node's seed list (`ours`) is the seed list of `member`'s cluster, possibly with
+// additions. That is assumed if `ours` starts with the member's list, or if `named` is more than half the
+// length of the member's list. `named` is the number of this node's seeds that belong to that cluster.
 bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours, std::size_t named) {
   const std::size_t common = std::min<std::size_t>(member.seeds, ours.size());
   if (common > 0 && member.seeds_digest == digest_of(ours.first(common))) return true;
@@ -157,8 +157,8 @@ std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
 }
 
 // Returns whether a seed's DNS name resolves to several nodes, or may do so later. The length of the seed
-// list then does not give the cluster size. For the first node of a service, the service name resolves only
-// to itself.
+// list then does not give the cluster size. For example, the name of a headless service resolves to a single
+// node only until the second node starts.
 bool has_shared_name(std::span<const SeedView> survey, const LocalNode& us) {
   const std::vector<ServerAddress>& seeds = us.wish.seeds;
   if (survey.size() > seeds.size()) return true;

@@ -24,8 +24,8 @@ constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
 // election adds only one, so real jumps are rare: a node was down for long, or an operator set the epoch.
 constexpr std::uint64_t kLargeEpochJump = std::uint64_t{1} << 16;
 constexpr seconds kEpochJumpInterval{1};
-// If a link has carried packets with Skein's checksum, a packet without it is dropped as corrupt, until this
-// many arrive in a row.
+// Once a link has carried Skein's checksum, packets without a checksum are dropped as corrupt. If this many
+// arrive in a row, the sender is assumed to have stopped sending checksums.
 constexpr std::uint8_t kUnmarkedLimit = 3;
 
 }  // namespace

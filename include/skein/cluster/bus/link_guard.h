@@ -89,11 +89,12 @@ class LinkGuard {
   };
   // Handles the peer's challenge, which is kChallengeBytes long. On nullopt the caller must close the link.
   [[nodiscard]] std::optional<Dropped> on_challenge(std::string_view bytes, const BusSecrets& secrets);
-  // Verifies one complete packet and clears its signature fields in place. `must_be_signed` requires a
-  // signature regardless of cluster-secret-mode.
+  // Verifies one complete packet and clears its signature fields in place. If `must_be_signed` is true, an
+  // unsigned packet is rejected regardless of cluster-secret-mode.
   [[nodiscard]] GuardVerdict on_packet(std::span<char> packet, bool must_be_signed,
                                        const BusSecrets& secrets);
-  // Counts a packet that the caller skipped without reading. This is allowed only if the peer does not sign.
+  // Counts a packet that the caller skipped without reading. The caller may skip packets only if the peer
+  // does not sign them.
   void on_skipped() { taken_ += is_dropping_ ? 0 : 1; }
 
   [[nodiscard]] bool peer_signs() const { return peers_nonce_.has_value(); }

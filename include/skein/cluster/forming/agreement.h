@@ -26,8 +26,8 @@ class Planner {
     kAgreed      // The seeds have accepted the cluster layout in question().
   };
 
-  // Starts or advances a Paxos round. Requires that check_survey returned kPlan. Each phase needs the
-  // agreement of every seed that answers.
+  // Starts or advances a Paxos round. Call this only if check_survey has returned kPlan. Each Paxos phase
+  // needs the agreement of every seed that answers.
   [[nodiscard]] Step on_survey(std::span<const SeedView> survey, const LocalNode& us,
                                const FormingState& own);
   void stop() { question_ = {}; }

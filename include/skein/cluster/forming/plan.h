@@ -53,16 +53,17 @@ struct Plan {
   [[nodiscard]] std::string describe() const;
 };
 
-// Spreads primaries across hosts, and avoids putting two nodes of a shard on one host where possible.
-// Requires at least `shards` nodes, in any order. Each node in `key_slots` becomes a primary and keeps those
-// slots, which must be disjoint and leave at least one slot for each other shard.
+// Chooses a cluster layout that spreads the primaries across hosts and, where possible, puts the nodes of a
+// shard on different hosts. The caller must pass at least `shards` nodes, in any order. Each node in
+// `key_slots` becomes a primary and keeps the slots listed for it. The caller must ensure that these slot
+// sets are disjoint and leave at least one slot for each other shard.
 [[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
                                const std::map<NodeId, SlotBitmap>& key_slots = {},
                                const HostsById& hosts = {});
 
-// Chooses the primary that this node should replicate after joining an existing cluster. Returns kNoNode if
-// every primary has `replicas` live replicas. A replica moves only if its current primary has more than
-// `replicas`.
+// Chooses the primary that this node should replicate after joining an existing cluster. `replicas` is the
+// wanted number of live replicas per primary. Returns kNoNode if no primary has too few, or if this node is
+// already a replica and its primary has none to spare.
 [[nodiscard]] NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas);
 
 }  // namespace skein::forming

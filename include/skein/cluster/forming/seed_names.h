@@ -17,9 +17,10 @@ namespace skein::forming {
 // does not grow to include other machines.
 [[nodiscard]] bool names_this_machine(std::string_view name, std::span<const std::string> own_names);
 
-// Reduces the addresses of one seed, given in the resolver's order, to one per node. An address that does not
-// answer counts as a node, unless it belongs to the machine of a node that does answer, or is of the address
-// family in which fewer nodes answer. Returns at least one element if `addresses` is not empty.
+// Reduces the IP addresses of one seed, given in the resolver's order, to one per node. An address that does
+// not answer counts as a separate node, with two exceptions: it belongs to the machine of a node that does
+// answer, or more nodes answer in the other address family (IPv4 or IPv6). If `addresses` is not empty,
+// neither is the result.
 [[nodiscard]] std::vector<SeedView> choose_one_address_per_node(std::vector<SeedView> addresses);
 
 }  // namespace skein::forming

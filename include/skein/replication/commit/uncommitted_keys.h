@@ -14,8 +14,8 @@ namespace skein {
 
 class UncommittedKeys {
  public:
-  // Allocates or frees the table. Disabling forgets all changes, and is required before stream offsets
-  // restart.
+  // Allocates or frees the table. Disabling forgets all changes. The caller must disable the table before
+  // replication offsets start over.
   void set_enabled(bool on);
   // Forgets all changes, but keeps the table.
   void clear();

@@ -20,8 +20,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   tell_of_missing_slots(arrival);
   report_tied_owners(ask, primary, arrival.now.mono);
-  // This primary may have been replaced if its lease has expired or a manual failover is running. Its replica
-  // may then have won unnoticed, and be casting this shard's vote itself.
+  // If this primary's write lease has expired or a manual failover is running, one of its replicas may have
+  // been elected without its knowledge. That replica would now cast this shard's vote.
   const bool may_be_replaced = !lease_.is_good(arrival.now.mono) || uses_.mf_state.is_yielding();
   const insync::Record* record =
       primary.is_none() ? nullptr : uses_.records.record_of(topology_.node(primary).id);

@@ -39,8 +39,8 @@ class Claims final : public Part {
   // Moves the slots of a primary to its replica if the heartbeat shows that the two have swapped roles.
   void learn_role_swap(const Arrival& arrival);
   void on_update(const Arrival& arrival, const UpdateBody& body);
-  // If a replaced primary still claims its slots, sends an UPDATE on the link of its PING. Call this before
-  // sending the PONG.
+  // If the PING comes from a replaced primary that still claims its slots, sends that node an UPDATE on the
+  // same link. Call this before sending the PONG.
   void update_replaced_primary(const Arrival& ping);
   // Handles a possible failover from `former` to `successor`. Called after the latter's claim is applied.
   void note_successor(NodeIndex former, NodeIndex successor, MonoTime now);

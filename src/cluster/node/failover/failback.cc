@@ -32,8 +32,8 @@ void Failback::apply_zone() {
   health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
 }
 
-// Only a handover to a Skein node is recorded for a later failback. Redis would not tell this node on its
-// return whether it had been marked FAIL, which must cancel the failback.
+// Records the handover for a later failback only if the new primary runs Skein. A failback must be cancelled
+// if this node is marked FAIL while it is down, and Redis would not report that when this node returns.
 void Failback::remember_handover(MonoTime now) {
   const NodeId& successor = uses_.mf_state.successor();
   if (successor.is_none()) return;

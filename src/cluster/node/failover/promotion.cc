@@ -65,9 +65,9 @@ bool Promotion::is_given_up(Slot slot) const {
          !heard.claim.has(slot);
 }
 
-// Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as open, and
-// `redis-cli --cluster fix` would bring stale values back. The keys are left over from a slot migration, or
-// come from another shard if an operator promoted this node before it had synced.
+// Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as importing, and
+// `redis-cli --cluster fix` would bring stale values back. Such keys are left over from a slot migration.
+// They can also come from this node's previous shard, if an operator promoted this node before it had synced.
 void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_data_of_others) {
   std::vector<Slot> others;
   const auto drop_unless_ours = [&](Slot slot) {

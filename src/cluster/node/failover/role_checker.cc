@@ -6,7 +6,8 @@
 
 namespace skein::member {
 
-// The questions go only to Skein nodes (`marks_packets`), because other servers do not understand them.
+// This primary sends its role check only to Skein nodes (`marks_packets`), because other servers do not
+// understand it.
 bool RoleChecker::check_role(Now now) {
   if (!settings_.mark_packets || uses_.guard_state.is_silent() || uses_.mf_state.is_yielding()) {
     stop();
@@ -26,8 +27,9 @@ bool RoleChecker::check_role(Now now) {
   return false;
 }
 
-// If votes were granted to replace this primary, too few voters may be left to confirm it. Answers from the
-// remaining replicas must then be enough, so the check stops waiting for the forgotten one.
+// Drops a removed node from the role check. If votes were granted to replace this primary, the check also
+// stops waiting for that node's answer. Too few voters may then be left to confirm this primary, so answers
+// from the remaining replicas must be enough.
 void RoleChecker::forget(NodeIndex index) {
   if (lease_.is_voted_out(kSelf)) check_.give_up_on(topology_.node(index).id);
   check_.forget(index);

@@ -26,13 +26,14 @@ class RoleChecker final : public Part {
 
   // Records the current replicas and voters. Called at startup, and each tick while the write lease is valid.
   void remember_electorate() { check_.remember_electorate(topology_); }
-  // Sends the questions that are due. Called after each input while this primary may have been replaced.
-  // Returns true once the answers show that no replica has been elected or is about to be.
+  // Asks the voters and replicas whether a failover has replaced this primary. Called after each input while
+  // that is possible. Returns true once their answers show that no replica has been elected or is about to
+  // be.
   [[nodiscard]] bool check_role(Now now);
   void stop() { check_.stop(); }
   void forget(NodeIndex index);  // Called before the node is removed from the topology.
 
-  // Returns the answer to the role check in a PING, if the PING has one.
+  // If the PING is from a primary that asks whether it has been replaced, returns this node's answer.
   [[nodiscard]] std::optional<HeirAnswer> answer_to(const Arrival& arrival) const;
   void on_answer(const Arrival& arrival);  // Handles a PONG that answers one of this node's pings.
 

@@ -21,8 +21,8 @@ class StateTracker final : public Part {
   // Recomputes the cluster state. This is cheap enough to follow every input, so nothing is cached.
   void refresh_state(MonoTime now);
   [[nodiscard]] bool is_starting(MonoTime now) const;
-  // Returns whether this primary reaches a majority but still refuses clients, in case it learns that it was
-  // replaced.
+  // Returns whether this primary can reach a majority of the voters, but still refuses clients because it may
+  // yet learn that a failover has replaced it.
   [[nodiscard]] bool is_unconfirmed(MonoTime now) const;
 
  private:

@@ -8,8 +8,8 @@ namespace skein::member {
 
 namespace {
 
-// Messages beyond this many unsent bytes are dropped. One command can raise notifications for a million keys,
-// and the server sends nothing until it finishes.
+// While more than this many published bytes are unsent, further Pub/Sub messages are dropped. One command can
+// raise notifications for a million keys, and the server sends nothing until that command finishes.
 constexpr std::size_t kMaxUnsentBytes = std::size_t{256} * 1024 * 1024;
 // The size and age limits of the queue for a node without a link. Connecting is normally immediate, or takes
 // about a second if the SYN has to be retransmitted.
@@ -90,8 +90,9 @@ void PubSubRelay::publish(const PublishBody& message, Audience audience) {
   });
 }
 
-// Records which peers will accept this node's messages. A peer does so once it has received a PONG on the
-// link that it opened. Messages use the other link, so allow one tick for that PONG to arrive first.
+// Records which peers will accept this node's Pub/Sub messages. A peer accepts them once it has received this
+// node's PONG on the link that the peer opened. The messages use the link that this node opened, so allow one
+// tick for the PONG to arrive first.
 void PubSubRelay::note_who_knows_us(MonoTime now) {
   each_other([&](NodeIndex index) {
     auto& link = links(index);

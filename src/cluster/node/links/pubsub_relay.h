@@ -28,8 +28,8 @@ class PubSubRelay final : public Part {
   [[nodiscard]] bool has_key_event_subscribers() const { return has_key_event_subscribers_; }
   [[nodiscard]] bool primary_tells_key_events() const;
   void on_heartbeat(const Arrival& arrival);
-  // Sends queued messages, announces whether this node has subscribers to keyspace notifications if that has
-  // changed, and rechecks whether other nodes have any.
+  // Sends the queued messages. If this node has gained its first or lost its last subscriber to keyspace
+  // notifications, announces that. Also rechecks whether other nodes have such subscribers.
   void on_tick(Now now);
 
   // Called when the server has collected the pending packets. Resets the count of unsent bytes.

@@ -24,7 +24,8 @@ namespace {
 
 // A handshake expires after the node timeout, but no sooner than this, to allow for a slow first reply.
 constexpr milliseconds kMinHandshake{1000};
-// A new node is sent at most this many members after its handshake. It learns the rest from heartbeats.
+// After a handshake, the new node is sent gossip about at most this many cluster members. It learns of the
+// others from heartbeats.
 constexpr std::size_t kMaxIntroduced = 64;
 
 // At most this many nodes known only from gossip can await verification at a time.

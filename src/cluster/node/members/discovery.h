@@ -38,7 +38,8 @@ class Discovery final : public Part {
   bool finish_handshake(Arrival& arrival);
   void expire_handshake(NodeIndex index, MonoTime now);
 
-  // These two return false if a size or rate limit prevents adding another unverified node.
+  // These two add a node that is known only from gossip. They return false if a size or rate limit prevents
+  // that.
   bool on_gossip_about_unknown(const Arrival& arrival, const GossipEntry& entry);
   bool add_unverified(Node node, MonoTime now);
   void expire_unverified(NodeIndex index, MonoTime now);

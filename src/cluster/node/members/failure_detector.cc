@@ -21,8 +21,8 @@ constexpr std::uint64_t kTicksPerRandomPing = 10;
 constexpr std::size_t kLinksPerTick = 64;
 // A pong time in gossip is ignored if it is more than this far ahead of the local clock.
 constexpr milliseconds kClockTolerance{500};
-// An answer is overdue after this time, or after a quarter of the node timeout if that is shorter. The write
-// lease then has more than a third of the node timeout left.
+// The reply to a ping is overdue after this time, or after a quarter of the node timeout if that is shorter.
+// At that point the write lease is still valid for more than a third of the node timeout.
 constexpr milliseconds kLongestAnswerTime{1000};
 
 bool shows_failure(NodeFlags flags) { return flags.has_any(NodeFlag::kPfail | NodeFlag::kFail); }
@@ -228,8 +228,8 @@ void FailureDetector::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
   const auto is_agreed = [&](std::size_t reports) {
     return judge_fail(topology_, index, reports) == FailVerdict::kFail;
   };
-  // Skip the exact count in the common case that even all reports, including invalid ones, are below the
-  // quorum.
+  // Counting only the valid failure reports is slower, so return early if even the total number of reports is
+  // below the quorum.
   if (!is_agreed(health(index).reports.size())) return;
   if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
   log(EventLevel::kNotice,

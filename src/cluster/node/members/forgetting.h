@@ -28,8 +28,8 @@ class Forgetting final : public Part {
 
   // Handles CLUSTER FORGET. Removes and bans the node, either immediately or later in finish_deferred.
   void forget(NodeIndex index, Now now);
-  // Removes each deferred node that has been replaced, cannot be replaced, has proved to be up, or has
-  // reached its deadline. Called after every input.
+  // Completes deferred CLUSTER FORGET commands. A forgotten primary is removed once it has been replaced,
+  // cannot be replaced, has proved to be up, or has reached its deadline. Called after every input.
   void finish_deferred(MonoTime now);
   // Whether ADDSLOTS may take the slot: it has no owner, or the operator has forgotten the owner.
   [[nodiscard]] bool is_assignable(Slot slot) const;

@@ -24,10 +24,11 @@ namespace {
 using forming::Stage;
 using forming::SurveyVerdict;
 
-// A node without cluster-seeds queries the nodes of a proposed cluster layout only for this long after a peer
-// last mentioned a layout, because the proposal may come from an untrusted peer.
+// If this node has no cluster-seeds, it queries the nodes in a cluster layout that a peer has proposed. That
+// peer may be untrusted, so the queries stop this long after a peer last mentioned a layout.
 constexpr seconds kProposalTtl{30};
-// A reason for not forming is logged only after this delay, so that seeds starting together cause no warning.
+// The reason why the cluster has not formed yet is logged only after this delay, so that seeds that start
+// together cause no warning.
 constexpr seconds kLogDelay{3};
 constexpr seconds kMeetEvery{1};
 // A node waits this long after startup before it proposes a new cluster. If all seeds of an existing cluster
@@ -38,7 +39,7 @@ constexpr seconds kOldClusterTtl{10};
 // A joining node assumes that it knows the whole cluster once the node count has been stable for this long.
 constexpr seconds kDiscoveryDelay{1};
 // Before an empty node chooses a primary, it waits up to one node timeout to hear from each existing replica.
-// This limit also applies if it cannot connect to that replica.
+// If it cannot connect to a replica, it waits at most this long for that replica.
 constexpr milliseconds kReplicaConnectTimeout{5000};
 // A new replica may switch primaries for this long, which is enough to notice that another node has picked
 // the same primary or was assigned to it.
@@ -80,8 +81,9 @@ bool Forming::has_only_dump() const {
   return is_automatic() && topology_.node_count() == 1 && self().slot_count > 0 && keys_.total_keys() > 0;
 }
 
-// Returns whether the cluster layout leaves this node all its current slots. A layout that was accepted
-// before this node loaded its keys may not, and applying that layout would delete keys.
+// Returns whether the cluster layout assigns this node all the slots that it owns now. A layout that was
+// accepted before this node loaded its keys may assign some elsewhere, and applying that layout would delete
+// keys.
 bool Forming::keeps_own_keys(const forming::Plan& plan) const {
   return plan.nodes.empty() || (topology_.slots_of(kSelf) - plan.slots_for(self().id)).empty();
 }
@@ -306,8 +308,8 @@ bool Forming::meet_seeds(Wanted&& wanted, MonoTime now) {
 }
 
 // Returns whether the seed has applied the agreed cluster layout (the plan), so that it is safe to send it
-// MEET. A node that is met too early would never take its planned role, and a node that was reset may be in
-// another cluster. A node discards the plan only after it knows all primaries.
+// MEET. A node that receives MEET before applying the plan would never take its planned role, and a node that
+// was reset may be in another cluster. A node discards the plan only after it knows all primaries.
 bool Forming::has_adopted_plan(const forming::SeedReply& reply) const {
   if (!state_.plan().index_of(reply.id) || !reply.answer) return false;
   const forming::Answer& its = *reply.answer;

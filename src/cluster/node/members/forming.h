@@ -39,7 +39,8 @@ class Forming final : public Part {
 
   // Advances cluster forming. Called on every tick and after every reply from a seed.
   void advance(Now now);
-  // Returns the encoded Answer to attach to the PONG, or an empty string if the packet has no valid Question.
+  // Handles a peer's cluster forming query, which asks for this node's status and may carry a Paxos request.
+  // Returns the encoded Answer to attach to the PONG, or an empty string if the packet has no valid query.
   [[nodiscard]] std::string answer_to(const Arrival& arrival);
   // Called before CLUSTER RESET, so that the node does not automatically rejoin the cluster that it leaves.
   void on_reset();
@@ -88,8 +89,8 @@ class Forming final : public Part {
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
   [[nodiscard]] bool awaits_replica_answer(MonoTime now) const;
-  // Returns whether this node agrees to replicate the sender. Replication starts once this node has finished
-  // joining.
+  // Handles the request of a primary that is shutting down and needs a replica. Returns whether this node
+  // agrees to replicate it. Replication starts once this node has finished joining the cluster.
   bool on_replica_needed(const Arrival& arrival);
   // Sends MEET to the seeds that match `wanted`. Returns true once they all know this node and it knows them.
   template <typename Wanted>

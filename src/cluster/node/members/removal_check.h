@@ -22,7 +22,8 @@ class RemovalCheck final : public Part {
   };
   RemovalCheck(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // `is_joining` says that this node is still introducing itself, so the others need not know it yet.
+  // If this node may have been removed, asks the primaries whether they know it, and updates is_removed().
+  // The check is skipped while `is_joining` is true, because the other nodes need not know this node yet.
   void on_tick(bool is_joining, Now now);
   void on_answer(const Arrival& arrival);
 

@@ -21,7 +21,8 @@ class SeedResolver final : public Part {
   // Starts a DNS lookup for each seed name, unless the previous lookup is still running or began less than
   // `interval` ago.
   void refresh(seconds interval, MonoTime now);
-  // These two return true if `addresses` may have changed.
+  // These two record a DNS result and a successful connection to a seed. They return true if the result of
+  // addresses() may have changed.
   bool on_resolved(ResolvedName result);
   bool on_seed_reached(const PacketOrigin& origin);
 

@@ -27,8 +27,8 @@ constexpr seconds kQueryTimeout{10};
 // host. With more seed addresses than this, links are closed after each query instead, because a seed accepts
 // only a limited number of links from unknown peers.
 constexpr std::size_t kMaxKeptLinks = 64;
-// Connections to a seed are spaced by this multiple of the time that the last one took to connect and answer,
-// so that a slow seed gets fewer of them.
+// The interval between connections to a seed is at least this multiple of the time that the last connection
+// and its reply took. A slow seed therefore gets fewer connections.
 constexpr int kReconnectBackoffFactor = 3;
 
 }  // namespace

@@ -25,8 +25,9 @@ class Seeds final : public Part {
   };
   Seeds(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses), resolver_(shared) {}
 
-  // Sends the queries that are due. A changed seed list discards earlier replies, and a changed question is
-  // sent immediately. Without a question, seeds are queried only to locate unreachable nodes.
+  // Sends `question` to each seed that is due to be queried. If the seed list has changed, earlier replies
+  // are discarded. If `question` has changed, it is sent immediately. If it is nullopt, the seeds are queried
+  // only to find the addresses of unreachable nodes.
   void ask(std::span<const ServerAddress> seeds, std::optional<forming::Question> question, MonoTime now);
   void query_soon();  // Makes the next `ask` query every seed without waiting.
   void forget();      // Discards all replies, so that every seed is queried again.

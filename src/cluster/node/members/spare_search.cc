@@ -40,7 +40,8 @@ bool SpareSearch::is_reachable(NodeIndex index, MonoTime now) const {
   return links(index).out_is_up && (!heard.ping_pending() || now - heard.ping_sent < kSpareReplyTimeout);
 }
 
-// Prefers the node that was asked last, so that two spare nodes do not both start a full sync.
+// Chooses the empty node to ask to become this primary's replica. Prefers the node that was asked last, so
+// that two empty nodes do not both start a full sync.
 NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   NodeIndex chosen = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -54,8 +55,8 @@ NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   return chosen;
 }
 
-// Returns the other nodes of this shard. The primary that this node has replaced is listed as a primary
-// without slots until it returns.
+// Returns the other nodes of this shard. They include the primary that this node has replaced, which the node
+// table shows as a primary without slots until that node comes back.
 std::vector<NodeIndex> SpareSearch::shard_peers() const {
   std::vector<NodeIndex> peers = topology_.replicas_of(kSelf);
   const NodeIndex former = shared_.replaced ? topology_.find(shared_.replaced->id) : kNoNode;

@@ -28,14 +28,16 @@ class SpareSearch final : public Part {
   void start(Now now);
   void stop() { search_.reset(); }
   void on_tick(Now now);
-  // Handles heartbeats from both cluster members and unknown peers.
+  // Notes queries from nodes that are joining the cluster, and handles an empty node's reply to the request
+  // to replicate this primary. Called for heartbeats from both cluster members and unknown peers.
   void on_heartbeat(const Arrival& arrival);
 
   // Returns whether a replica may connect soon. That is so if a node is joining, an empty node may agree to
   // replicate, an existing replica is reachable on the bus, or a stopped replica is expected to be replaced.
   // May be called before `start`.
   [[nodiscard]] bool expects_replica(MonoTime now) const;
-  // Whether a search is running and has to wait for a node to start.
+  // Returns whether this primary is searching for a replica, and must wait for a stopped replica or its
+  // replacement to start.
   [[nodiscard]] bool awaits_replacement(MonoTime now) const { return search_ && expects_replacement(now); }
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 

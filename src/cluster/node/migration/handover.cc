@@ -22,8 +22,8 @@ namespace skein::member {
 
 namespace {
 
-// After granting the slots, the source waits this long before it asks the target for the outcome, because the
-// target aborts if the question arrives before the grant.
+// After allowing the target to take the slots, the source waits this long before it asks whether the target
+// has done so. If that query arrived before the permission, the target would abort the migration.
 constexpr seconds kOutcomeDelay{1};
 // The primary resends the migration state at these intervals while a replica reports a different state. A
 // restarted replica may resume the replication stream after a state change that it never saved in nodes.conf.
@@ -110,8 +110,8 @@ void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now
       if (!has_link) end("the primary that ran the job has restarted or was replaced", now);
       return;
   }
-  // Remove from `leftovers` the slots that this shard owns or imports again. `access_.to_delete` already
-  // excludes those slots.
+  // `leftovers` lists the slots in which earlier migrations may have left keys to delete. Remove the slots
+  // that this shard owns or imports again, which `access_.to_delete` already excludes.
   update_access(now);
   if (access_.to_delete == store.marks().leftovers) return;
   MigrationMarks marks = store.marks();

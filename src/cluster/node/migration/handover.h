@@ -38,7 +38,7 @@ class Handover final : public Part {
   Handover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Checks whether the replicas have saved the migration state, and advances the handover as far as possible.
-  // `has_link` is true while the job in that state still uses its connection to the other primary.
+  // `has_link` is true while the current migration job still uses its connection to the other primary.
   void update(const MigrationOwnerStatus& status, bool has_link, Now now);
   // Sends a changed migration state to the replicas, and exchanges the job's phase with the other shard.
   // Called after `update` and after any change of that state.
@@ -51,12 +51,13 @@ class Handover final : public Part {
   [[nodiscard]] bool is_durable() const { return is_durable_; }
   // Returns a human-readable reason why is_durable() is still false.
   [[nodiscard]] std::string describe_wait() const;
-  // Returns how long a handover may wait before it is undone, if that is still possible.
+  // Returns how long a slot handover that can still be undone may wait before it is aborted.
   [[nodiscard]] nanoseconds undo_limit() const;
   // Returns why the last job ended without moving its slots, or an empty string if it moved them.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
-  // The functions that change the migration state require may_write() to be true.
+  // The caller must check may_write() before calling begin() or set_phase(), which change the migration
+  // state.
   void begin(const MigrationJob& job, MonoTime now);
   void set_phase(MigrationPhase phase, const ShardId& other_shard, MonoTime now);
 

@@ -195,7 +195,8 @@ Result<void> MigrationJobs::cancel_exports(Now now) {
 Result<void> MigrationJobs::start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
                                          Now now) {
   MigrationJob import{.id = job, .slots = slots, .source = source, .target = self().id, .created = now.wall};
-  // If two nodes export to each other, the one with the higher ID goes second.
+  // If two nodes try to export slots to each other at the same time, the one with the higher ID postpones its
+  // export.
   const bool yields = job_ && job_->state == State::kConnecting && source < self().id;
   if ((job_ && !yields) || (self().is_primary() && uses_.store.has_job()))
     return Error("TRYAGAIN The target is running another slot migration");
@@ -409,8 +410,8 @@ void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatu
   Handover& handover = uses_.handover;
   const bool is_fsynced = !status.fsynced || *status.fsynced >= must_be_fsynced_;
   const nanoseconds waited = now.mono - entered_at_;
-  // Fail the import if it has waited too long. The limit in kAccepted is halved, so that it expires before
-  // the source, which has had no reply yet, assumes that the connection is dead.
+  // Fail the import if it has waited too long. In state kAccepted the source has had no reply yet, so the
+  // limit is halved there. The import then fails before the source assumes that the connection is dead.
   if ((job.state == State::kAccepted && waited > kMaxCatchUp / 2) ||
       (job.state == State::kCopied && waited > kMaxCatchUp) ||
       (job.state == State::kGranting && waited > handover.undo_limit()))

@@ -37,7 +37,8 @@ std::optional<Error> find_rebalance_obstacle(const Topology& topology) {
   return obstacle;
 }
 
-// Returns a donor's slots in the order in which it gives them away: short ranges first, each from its end.
+// Returns the slots of the primary `donor` in the order in which to move them away: short ranges first, and
+// within a range from the highest slot down.
 std::vector<Slot> order_for_giving(const Topology& topology, NodeIndex donor) {
   auto ranges = topology.slot_ranges_of(donor);
   std::ranges::stable_sort(ranges, {},

@@ -23,15 +23,15 @@ namespace {
 
 // The interval between the pings that ask replicas what data they have.
 constexpr milliseconds kReportInterval{500};
-// A replica that has not described its data within this time is assumed not to support the extension. It is
-// sent CLUSTER FAILOVER over a client connection instead.
+// If a replica has not described its data within this time, it is assumed to run Redis or an older Skein. To
+// promote such a replica, this node sends it CLUSTER FAILOVER over a client connection.
 constexpr milliseconds kReportTimeout{2000};
 // The pause between failover offers is long enough for the replica to recognize the next offer as a new one
 // (rules/takeover.cc). The jitter keeps the offers of several primaries from colliding repeatedly.
 constexpr milliseconds kOfferPause{1200};
 constexpr std::uint64_t kOfferJitterMs = 1500;
-// Each ignored offer adds one more pause, up to 30 s in total, because a replica that will not start an
-// election usually needs an operator's attention.
+// Each failover offer that a replica ignores lengthens the pause by kOfferPause, up to 30 s. A replica that
+// will not start an election usually needs an operator's attention.
 constexpr int kMaxOfferPauses = 25;
 constexpr seconds kWaitLogInterval{60};
 
@@ -43,8 +43,8 @@ void RestartGuard::learn_held_data(const Arrival& arrival) {
   uses_.guard_state.learn_loss(arrival);
   if (!held || held->is_lost || topology_.node(arrival.sender).primary != kSelf) return;
   if (!uses_.guard_state.is_active() && !uses_.guard_state.has_position()) return;
-  // While this node is still comparing datasets, use only PONGs, which answer its question. A replica's PING
-  // may be a reaction to what this node sent before it restarted.
+  // While this node is still comparing datasets, use only PONGs, in which replicas answer whether they have
+  // newer data. A replica's PING may be a reaction to what this node sent before it restarted.
   if (!uses_.guard_state.is_active() && arrival.packet.type != MessageType::kPong) return;
   Report& report = report_of(sender);
   report.held = held;
@@ -67,8 +67,8 @@ bool RestartGuard::lacks_writes_of(const std::optional<DataPosition>& position,
   return position && other && served_ids_.has_writes_after(position->history, other->history, other->offset);
 }
 
-// Returns `known` without the replicas that lack the writes made after an earlier restart of this primary,
-// provided that another replica has those writes.
+// Returns the replicas in `known` that have not diverged. A replica has diverged if it lacks writes that this
+// primary accepted after an earlier restart and that another replica has.
 std::vector<FormerReplica> RestartGuard::without_diverged(std::span<const FormerReplica> known) const {
   const auto position_of = [&](const FormerReplica& replica) {
     const auto report = std::ranges::find(reports_, topology_.node(replica.index).id, &Report::replica);

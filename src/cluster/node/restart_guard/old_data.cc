@@ -41,9 +41,10 @@ bool RestartGuard::is_replica_ahead() const {
   return std::any_of(reports_.begin(), reports_.end(), [](const Report& report) { return report.is_ahead; });
 }
 
-// Returns whether a node that may belong to this shard has yet to show its role. The previous primary and its
-// replicas are awaited until they replicate from this node, and are then asked like any replica. The wait
-// also ends if the node is, or replicates from, a primary with a valid claim.
+// Returns whether this restarted primary must wait for a node that may belong to its shard to report its
+// role. The shard's previous primary and that node's replicas are awaited until they replicate from this
+// node. They are then asked about their data like any replica. The wait for a node also ends if it is, or
+// replicates from, a primary with a valid slot claim.
 bool RestartGuard::waits_for_unheard() const {
   bool waits = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -61,8 +62,9 @@ bool RestartGuard::has_compared(NodeIndex replica) const {
   return report != reports_.end() && report->has_compared;
 }
 
-// Returns whether a replica is loading a file that may be the newest of the shard. After the usual time
-// limit, that wait goes on only if the replica has already loaded more keys than any other node has.
+// Returns whether to wait for a replica that is loading a file, which may be the shard's newest. After
+// CautiousStart::longest_wait, the wait continues only if the replica has already loaded more keys than any
+// other node of the shard has.
 bool RestartGuard::waits_for_load(MonoTime now) const {
   if (shared_.state == ClusterState::kOk) return false;
   std::uint64_t most_keys = keys_.total_keys();
@@ -94,7 +96,7 @@ bool RestartGuard::waits_for_answers(MonoTime now) const {
   return std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
     const Node& node = topology_.node(replica);
     const bool was_heard = health_.at(replica).data_received > shared_.started;
-    // Do not wait for a Redis replica, which does not understand the question.
+    // Do not wait for a Redis replica, which cannot report whether it has newer data.
     if (was_heard && !health_.at(replica).marks_packets) return false;
     if (has_compared(replica)) return false;
     const auto asked = first_asked_.find(node.id);

@@ -7,7 +7,9 @@ namespace skein {
 
 namespace {
 
-// Searches breadth-first from the hosts with at least `level` primaries for a host with two fewer.
+// Searches breadth-first for a chain of failovers from a host with at least `level` primaries to a host with
+// at most `level` - 2. Returns the replica to promote in the chain's last failover, or nullopt if there is no
+// such chain.
 std::optional<NodeId> find_chain_end(const PrimariesByHost& primaries, std::span<const RoleMove> moves,
                                      std::size_t level) {
   std::set<std::string_view> reached;

@@ -8,8 +8,9 @@ namespace skein {
 
 namespace {
 
-// The delay before a question or a failed check is retried. Packets can be lost when a link closes, and the
-// cause of a failed check clears quickly: the new primary's claim arrives, or the election ends.
+// The delay before this primary repeats an unanswered role check query, or restarts a failed check. Queries
+// can be lost when a link closes. The cause of a failed check clears quickly: the new primary's claim
+// arrives, or the election ends.
 constexpr milliseconds kRoleCheckRetry{300};
 
 std::vector<NodeIndex> other_voters(const Topology& topology) {
@@ -46,7 +47,8 @@ bool knows_successor(NodeIndex asker, std::string_view slots, Epoch config_epoch
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     const NodeIndex owner = topology.owner(slot);
     if (owner.is_none() || owner == asker) return;
-    // Equal epochs count too: a replica can be elected in an epoch that the asker took without a vote.
+    // An equal config epoch also counts, because a replica can be elected in an epoch that its primary
+    // (`asker`) took without a vote.
     is_disputed = is_disputed || topology.node(owner).config_epoch >= config_epoch;
   });
   return is_disputed;

@@ -19,8 +19,8 @@ bool add_ids(std::vector<ReplicationId>& list, Lineage::Ids ids) {
 
 }  // namespace
 
-// New replication IDs are added to the list that already has one of `ids`. So the new ID of a restarted
-// primary is current or abandoned, like the ID of the file that it loaded.
+// If `current` or `abandoned` already contains one of `ids`, the other IDs are added to the same list. So a
+// restarted primary's new replication ID is classified like the ID of the file that it loaded.
 bool Lineage::update(Ids ids, bool is_confirmed) {
   const bool continues = std::ranges::find_first_of(ids, current) != ids.end();
   if (!continues && !is_confirmed) return is_abandoned(ids) && add_ids(abandoned, ids);

@@ -27,8 +27,9 @@ class Owners final : public Editor {
   void set_importing(Slot slot, NodeIndex from);  // kNoNode clears the importing state.
   void close_all_slots();
 
-  // Returns the slots that have left this shard while this node still has their old keys, as a replica does
-  // if it was down during a migration. `forget_emptied_slots` must be called on every tick.
+  // Returns the slots that have left this shard while this node still has their old keys. That happens on a
+  // replica that was down during a migration. To keep the set current, call `forget_emptied_slots` on every
+  // tick.
   [[nodiscard]] const SlotBitmap& departed_slots() const { return departed_; }
   void forget_emptied_slots();
 

@@ -22,7 +22,8 @@ class StreamedMoves {
   void note_arrived(Slot slot) { arrived_.set(slot), spare_.reset(slot); }
   void forget(Slot slot) { spare_.reset(slot), arrived_.reset(slot); }
 
-  // Returns the slots whose local keys are only copies or leftovers if another shard serves the slot.
+  // Returns the slots in which a migration may have left duplicate keys on this node. If another shard serves
+  // such a slot, the local keys can be deleted.
   [[nodiscard]] const SlotBitmap& spare() const { return spare_; }
   // Returns the slots that were fully imported and assigned to this node's primary.
   [[nodiscard]] const SlotBitmap& arrived() const { return arrived_; }

@@ -61,13 +61,14 @@ void Epochs::set_config_epoch_of(NodeIndex index, Epoch epoch) {
   ++shared_.epoch_changes;
 }
 
-// The caller must also apply the slot claim in the same packet. Otherwise slots that the sender lost earlier
-// would get its new epoch, and this node would spread that error.
+// Stores the sender's config epoch. The caller must also apply the slot claim in the same packet. Otherwise
+// slots that the sender lost earlier would get its new epoch, and this node would spread that error.
 void Epochs::learn_config_epoch(const Arrival& arrival) {
   SKEIN_ASSERT(arrival.sender_is_settled);
   const Node& sender = topology_.node(arrival.sender);
-  // A replica advertises its primary's config epoch and is stored with it. When it becomes a primary, accept
-  // its own epoch even if that is lower. The stored one would otherwise let it win against newer claims.
+  // The config epoch stored for a replica is its primary's, because replicas advertise that epoch. When a
+  // replica becomes a primary, accept its own epoch even if that is lower. Otherwise its slot claims could
+  // win against newer ones.
   const bool became_primary = sender.is_replica() && arrival.packet.replica_of.is_none();
   if (!became_primary && arrival.packet.config_epoch <= sender.config_epoch) return;
   if (sender.is_primary()) save_lazily();
@@ -142,8 +143,9 @@ void Epochs::forget_own_epoch() {
   lease_.set_unheard_epoch(unheard_epoch_);
 }
 
-// While the lease is held, none of this node's replicas is running an election. A replica that reports the
-// epoch has therefore learned it from this node, and will use a later one for its next election.
+// While this primary holds its write lease, none of its replicas is running an election. A replica that
+// reports `unheard_epoch_` has therefore learned that epoch from this node, and will use a later one for its
+// next election.
 void Epochs::update_unheard_epoch() {
   if (!unheard_epoch_ || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
   bool all_know = true;

@@ -29,8 +29,9 @@ class Epochs final : public Editor {
   void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
   void take_unvoted_epoch();
-  // Returns whether this node may take an epoch without an election now. If not, the caller must retry, and
-  // WriteLease sends the voters and replicas the current epoch, which `awaited_epoch()` then returns.
+  // Returns whether this node may take a new config epoch without an election now. If too few nodes know the
+  // current epoch, returns false and records that epoch as `awaited_epoch()`. WriteLease then sends the epoch
+  // to the voters and replicas, and the caller must retry later.
   [[nodiscard]] bool prepare_unvoted_epoch();
   [[nodiscard]] Epoch awaited_epoch() const { return awaited_epoch_; }
   [[nodiscard]] bool awaits_epoch() const {

@@ -42,7 +42,8 @@ void GuardState::learn_loss(const Arrival& arrival) {
   if (self().primary != arrival.sender) return;
   const std::optional<HeldData>& held = arrival.packet.held_data;
   if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
-  // Only a PING clears the state, because a PONG may be a broadcast, which never has this extension.
+  // Only a PING without a data loss report clears `lost_primary_`. A PONG may be a broadcast, which never
+  // carries that report.
   if (!held && arrival.packet.type == MessageType::kPing) lost_primary_ = {};
 }
 

@@ -33,7 +33,8 @@ class GuardState final : public Part {
   void learn_loss(const Arrival& arrival);
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
   [[nodiscard]] bool has_shard_data() const;
-  // Returns whether the primary may full-sync from this replica: it has lost data that this replica has.
+  // Returns whether this replica's primary has lost data that this replica has, and so may full-sync from
+  // this replica.
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && has_shard_data(); }
 
  private:

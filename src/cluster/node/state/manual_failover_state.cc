@@ -8,8 +8,9 @@ void ManualFailoverState::offer_failover(NodeIndex replica, Now now) {
   yield_.begin(replica, false, voter_.current_epoch, now.mono);
 }
 
-// From here on this node sends no packets, so the others see a primary that shut down rather than a new
-// replica. nodes.conf records it as a replica, so that it restarts as one.
+// Completes a shutdown handover. From here on this node sends no packets, so the other nodes see a primary
+// that shut down rather than a new replica. nodes.conf records this node as a replica, so that it restarts as
+// one.
 void ManualFailoverState::on_all_slots_lost_to(NodeIndex claimant) {
   SKEIN_ASSERT(yield_.is_handover() && self().slot_count == 0);
   successor_ = topology_.node(claimant).id;

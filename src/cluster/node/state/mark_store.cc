@@ -119,9 +119,10 @@ std::vector<NodeIndex> MarkStore::find_peers() const {
   return peers;
 }
 
-// Returns this node's phase of the migration in `question`, or nullopt if it cannot answer yet. Only the
-// primary of the shard that was asked may answer kNone (no such job). A promoted replica that never received
-// the migration state has no shard ID, so it checks whether it replaced the primary that the question names.
+// Answers the other shard's query about a slot migration. Returns this node's phase of that migration, or
+// nullopt if this node cannot answer yet. Only the primary of the queried shard may answer kNone (no such
+// job). A promoted replica that never received the migration state has no shard ID, so it checks whether it
+// replaced `question.primary`.
 std::optional<MigrationPhase> MarkStore::answer_to(const MigrationMessage::Question& question,
                                                    MonoTime now) const {
   const bool is_successor = shared_.replaced && shared_.replaced->id == question.primary;

@@ -19,7 +19,8 @@ class MarkStore final : public Part {
     std::optional<MigrationPhase> phase;
     NodeId sender;  // The node that reported `phase`.
     Epoch epoch;    // The highest config epoch of a primary that has reported.
-    // The phase in the last answer to a question with the current nonce.
+    // The phase in the other shard's latest answer. Only answers to queries that this node sent after the
+    // last renew_nonce() count.
     std::optional<MigrationPhase> fresh_phase;
     std::set<NodeId> in_other_shards;
     bool is_asked = false;
@@ -49,10 +50,11 @@ class MarkStore final : public Part {
   Result<void> on_set_slot(Slot slot, NodeIndex new_owner);
   [[nodiscard]] const std::optional<NodeId>& operators_choice() const { return operators_choice_; }
   void set_overdue(bool is_overdue) { is_overdue_ = is_overdue; }
-  // Deletes the slot's leftover keys, because an operator is bringing the slot back to this node.
+  // Deletes any keys that an earlier migration left in the slot. Called when an operator brings the slot back
+  // to this node.
   void delete_leftovers(Slot slot);
 
-  // Returns false if the replica has shown that it does not support migration.
+  // Returns false if the replica has shown that it does not support Skein's atomic slot migration.
   [[nodiscard]] bool may_keep_marks(NodeIndex replica) const;
   // Returns whether the replica has saved the current migration state, and agrees on who owns a finished
   // job's slots.
@@ -67,7 +69,8 @@ class MarkStore final : public Part {
   // Sets the phase that heartbeats report to the other shard, and whether they ask for that shard's phase.
   // Returns true if either has changed.
   bool announce(std::optional<MigrationPhase> phase, bool asks);
-  // Clears `fresh_phase`, so that only the answer to a question sent after this call can set it again.
+  // Clears `fresh_phase`. It is set again only when the other shard answers a query that this node sends
+  // after this call.
   void renew_nonce();
   [[nodiscard]] const Reports& reports() const { return reports_; }
   // Returns the nodes of the other shard that this node knows.

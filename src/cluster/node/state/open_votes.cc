@@ -60,7 +60,8 @@ std::vector<NodeIndex> OpenVotes::primaries() const {
   return each_once(std::move(named));
 }
 
-// Returns the open votes to report in a PONG to `to`. Only Skein nodes understand this extension.
+// Returns this node's failover votes whose result is unknown, to report in a PONG to `to`. Only Skein nodes
+// understand this report.
 Doubts OpenVotes::doubts_for(NodeIndex to, MonoTime now) const {
   if (!settings_.mark_packets || to.is_none() || !health_.at(to).marks_packets) return {};
   Doubts doubts{.is_unsure = lease_.is_unsure(now)};

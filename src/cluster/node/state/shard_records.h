@@ -46,7 +46,8 @@ class ShardRecords final : public Part {
   // Returns a counter that increases whenever this node learns a newer record of any shard.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
-  // Returns the extension for a heartbeat to a Skein node, or an empty string. `to` may be none.
+  // Returns the synchronous replication extension for a heartbeat to a Skein node, or an empty string. `to`
+  // may be kNoNode.
   [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now);
   // Reads the heartbeat's synchronous replication extension. Call this before sending the PONG, so that the
   // PONG reflects what was received.
@@ -60,7 +61,8 @@ class ShardRecords final : public Part {
   // Returns the record of this node's shard, even if that record turns synchronous replication off. Returns
   // null if there is none.
   [[nodiscard]] const insync::Record* newest() const { return own_ == nullptr ? nullptr : &own_->record; }
-  // These two return null unless synchronous replication is on in the shard.
+  // These two return the shard record of this node and of `node`. If synchronous replication is off in that
+  // shard, they return null.
   [[nodiscard]] const insync::Record* record() const { return is_on() ? newest() : nullptr; }
   [[nodiscard]] const insync::Record* record_of(const NodeId& node) const;
   [[nodiscard]] bool is_on() const { return own_ != nullptr && own_->record.is_on; }
@@ -91,7 +93,8 @@ class ShardRecords final : public Part {
   // Like is_down(), but PFAIL counts too.
   [[nodiscard]] bool is_unreachable(const NodeId& node) const;
 
-  // Returns the token for replicating from `source` in the current term. Requires is_on().
+  // Returns the token that identifies a replication link to `source` in the shard's current term. The caller
+  // must check is_on() first.
   [[nodiscard]] SyncToken token_for(const insync::Member& source) const {
     return {own_->record.term ^ source.incarnation, incarnation_};
   }
@@ -111,7 +114,8 @@ class ShardRecords final : public Part {
   void learn(const insync::Record& record);
   // Creates a shard record without consensus, with this node as the primary and the only in-sync member.
   void begin_series(bool is_on);
-  // Takes a new incarnation, so that this node no longer counts as a member of any in-sync set (rule 7).
+  // Gives this node a new random incarnation number, as a restart does. The node then no longer counts as a
+  // member of any in-sync set (rule 7 in docs/internals/sync-replication.md).
   void renew_incarnation() { incarnation_ = random_number(); }
   void join_shard_of_primary();
   [[nodiscard]] std::uint64_t random_number() { return random_.next() | 1; }

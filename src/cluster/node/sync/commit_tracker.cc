@@ -8,8 +8,8 @@ namespace {
 
 // An in-sync replica whose link has closed gets this long to reconnect.
 constexpr milliseconds kReconnectGrace{200};
-// update() is called at every tick. After a longer gap the primary itself was stalled, so the time is not
-// counted against its replicas.
+// update() is called at every tick, so a gap longer than this means that the primary itself was stalled. The
+// excess time is not counted as replica lag.
 constexpr milliseconds kOwnStall{500};
 
 }  // namespace

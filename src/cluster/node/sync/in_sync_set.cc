@@ -97,8 +97,8 @@ bool InSyncSet::should_start(MonoTime now) const {
 }
 
 // Returns whether the reachable replicas and a majority of the voters have saved the shard record that turns
-// synchronous replication on. From then on, no election can ignore the in-sync set. Only then is the second
-// record proposed, with which the protection of acknowledged writes begins.
+// synchronous replication on. From then on, no election can ignore the in-sync set. The primary waits for
+// this before it proposes the next record. Acknowledged writes are protected once that next record is chosen.
 bool InSyncSet::is_first_record_known(MonoTime now) const {
   const ShardRecords& records = uses_.records;
   std::size_t voters = 0;

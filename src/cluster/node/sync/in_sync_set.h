@@ -38,9 +38,10 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_stuck(MonoTime now) const {
     return refuses_clients(now) || uses_.proposals.is_stalled(now);
   }
-  // Returns whether writes must wait. They do if the shard record does not name this primary. With
-  // min-sync-replicas, they also wait until a new primary has committed its existing data. Having accepted no
-  // write, that primary may still remove a dead replica from the in-sync set, and then serve reads.
+  // Returns whether writes must wait, which has two causes. Either the shard record does not name this node
+  // as the primary, or min-sync-replicas is set and this new primary has not yet committed its existing data.
+  // As long as a new primary has accepted no write, it may remove a dead replica from the in-sync set and
+  // then serve reads.
   [[nodiscard]] bool blocks_writes() const {
     return uses_.records.is_on() && self().is_primary() &&
            (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
@@ -55,8 +56,9 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_connected(const NodeId& replica) const;
   [[nodiscard]] std::size_t count_replicas_in_sync() const;
   [[nodiscard]] bool lacks_replicas() const;
-  // Returns a live voter, or replica of this node, that is not known to support synchronous replication and
-  // so prevents turning it on. Returns kNoNode if there is none.
+  // Returns a live node that prevents turning synchronous replication on, because it is not known to support
+  // the feature. Only voters and this node's replicas are considered. Returns kNoNode if there is no such
+  // node.
   [[nodiscard]] NodeIndex find_unsupported_node() const;
 
  private:

@@ -23,8 +23,8 @@ class Proposals final : public Part {
     return proposer_ && since_ && now - *since_ >= seconds{1};
   }
   [[nodiscard]] bool is_forced() const { return proposer_ && is_forced_; }
-  // Proposes `next` as the shard's next record. Requires is_ready(). Paxos may choose a competing proposal
-  // instead.
+  // Proposes `next` as the shard's next record. The caller must check is_ready() first. Paxos may choose a
+  // competing proposal instead.
   void propose(insync::Record next, bool is_forced, Now now);
   void withdraw();
   // Counts the votes that have arrived, and announces the new shard record once it is chosen. Called after

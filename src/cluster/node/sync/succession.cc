@@ -118,8 +118,8 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
     topology_.slots_of(owner).for_each(
         [&](Slot slot) { has_shard_keys_ = has_shard_keys_ || keys_.keys_in(slot) > 0; });
   }
-  // A restarted primary reports the offset that it loaded from disk, because expiring keys have advanced its
-  // current offset without adding data.
+  // A restarted primary reports the offset that it loaded from disk. Its current offset can be higher merely
+  // because it has propagated the deletion of expired keys.
   const auto& loaded = records.loaded_position();
   const ReplOffset offset = loaded ? loaded->offset : data_.offset;
   insync::Candidacy own{.offset = offset > DataStatus::kUnknownOffset ? offset : ReplOffset{},

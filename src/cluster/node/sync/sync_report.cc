@@ -55,8 +55,8 @@ std::string SyncReport::names(const std::vector<NodeId>& nodes) const {
                                        : text;
 }
 
-// Returns whether this replica's primary no longer knows it. The primary's heartbeats would otherwise name
-// this replica's shard.
+// Returns whether this replica's primary no longer knows this replica. A primary that knows a replica names
+// the replica's shard in the heartbeats that it sends there.
 bool SyncReport::is_forgotten_by_primary() const {
   const ShardRecords& records = uses_.records;
   if (!records.follows_own_shard()) return false;

@@ -108,7 +108,7 @@ struct MigrationJob {
   UnixMillis created{};
   UnixMillis updated{};
 
-  // Returns the name that Valkey uses for the nearest state.
+  // Returns the name of the Valkey migration state that is most similar to `state`.
   [[nodiscard]] std::string_view state_name() const;
 };
 
@@ -125,18 +125,21 @@ class SlotMigrator {
   virtual Result<void> start_import(const NodeId& source, const JobId& job, const SlotBitmap& slots,
                                     Now now) = 0;
 
-  // Returns the reasons why this node could not run its end of the job now.
+  // Returns the reasons why this node could not act as the job's source or target now. The list is empty if
+  // it could.
   [[nodiscard]] virtual std::vector<std::string> check_job(const MigrationJob& job) const = 0;
   // Returns the lowest slot at or after `from` that this shard still owns, although a migration may already
   // have removed some of its keys from this node.
   [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
 
-  // `detail` is the sender's shard ID or, for kBusy, the reason.
+  // Handles a control message from the other primary of the migration. For kBusy, `detail` is the reason;
+  // otherwise it is the sender's shard ID.
   virtual void on_link_message(LinkMessage message, std::string_view detail, Now now) = 0;
   // Reports that the connection between the primaries has broken, or that the copied data is invalid. This
   // fails the job, unless the source has already allowed the target to take the slots.
   virtual void on_link_failed(std::string reason, Now now) = 0;
-  // Keeps this node a primary when it has given its last slot away, as CLUSTER DRAIN needs.
+  // While `is_draining` is true (during CLUSTER DRAIN), this node stays a primary after giving away its last
+  // slot, instead of becoming a replica of the new owner.
   virtual void set_draining(bool is_draining) = 0;
 
   // Replaces this replica's migration state with `text`, which came in its primary's replication stream or

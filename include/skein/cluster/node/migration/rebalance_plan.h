@@ -39,7 +39,7 @@ struct RebalancePlan {
 [[nodiscard]] Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
                                                    std::size_t replicas,
                                                    std::span<const std::string> hosts = {});
-// Gives this node's slots to the primaries that have the fewest.
+// Plans to move this node's slots to the primaries that have the fewest slots.
 [[nodiscard]] Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced);
 
 }  // namespace skein

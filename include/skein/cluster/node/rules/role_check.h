@@ -33,8 +33,8 @@ namespace skein {
 // to see whether they agree on both sets.
 [[nodiscard]] std::uint64_t hash_electorate(const Topology& topology, NodeIndex primary);
 
-// Answers a role check: returns whether, in this node's view, the primary `asker` may have been replaced.
-// `slots` and `config_epoch` are what the asker claims.
+// Returns whether, in this node's view, a failover may have replaced the primary `asker`, which has sent this
+// node a role check. `slots` and `config_epoch` are what that primary claims.
 [[nodiscard]] bool knows_successor(NodeIndex asker, std::string_view slots, Epoch config_epoch,
                                    const HeirQuestion& question, const Topology& topology);
 
@@ -50,20 +50,22 @@ class RoleCheck {
   void stop() { phase_ = Phase::kIdle; }
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::kIdle; }
 
-  // Advances the check. Called after each input and tick while this primary may have been replaced. Returns
-  // true and stops once it is certain that no replica was elected, and that none can be until one node
-  // timeout after `begun_at()`. At least half of that time is then left.
+  // Advances the role check. Called after each input and tick while this primary may have been replaced. Once
+  // it is certain that no replica was elected, ends the check and returns true. No replica can then be
+  // elected until one node timeout after `begun_at()`, which is at least half a node timeout from now.
   [[nodiscard]] bool update(const Topology& topology, MonoTime now, milliseconds node_timeout);
   // Returns when the current attempt began asking the voters.
   [[nodiscard]] MonoTime begun_at() const { return begun_; }
 
-  // Returns the nodes that are due to be asked. The caller calls `on_asked` for each question that it sends.
+  // Returns the nodes that this primary should now ask whether it has been replaced. The caller must call
+  // `on_asked` for each node that it asks.
   [[nodiscard]] std::vector<NodeIndex> nodes_to_ask(const Topology& topology, MonoTime now) const;
   [[nodiscard]] HeirQuestion question(const Topology& topology) const {
     return {number_, hash_electorate(topology, kSelf)};
   }
   void on_asked(NodeIndex node, MonoTime now);
-  // Records an answer. `follows` is true if the same packet shows its sender as a replica of this node.
+  // Records a node's answer to this primary's role check. `follows` is true if the same packet shows its
+  // sender as a replica of this node.
   void on_answer(NodeIndex node, const HeirAnswer& answer, bool follows);
   // Drops the state of a removed node, because its index may be reused.
   void forget(NodeIndex node);

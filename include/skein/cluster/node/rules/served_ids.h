@@ -46,8 +46,8 @@ class ServedIds {
     return std::exchange(run->idle_until, offset) != offset;
   }
 
-  // Returns whether the dataset at `id` and `offset` has writes from a later run than the one that used
-  // `older_id`. An ID that is not listed is older than all that are.
+  // Returns whether the dataset at `id` and `offset` has client writes that this primary accepted under a
+  // later replication ID than `older_id`. An ID that is not in the list counts as older than all listed IDs.
   [[nodiscard]] bool has_writes_after(const ReplicationId& older_id, const ReplicationId& id,
                                       ReplOffset offset) const {
     const auto last = std::ranges::find(entries_, id, &Entry::id);

@@ -61,8 +61,9 @@ struct Message {
   friend bool operator==(const Message&, const Message&) = default;
 };
 
-// Both texts are comma-separated hexadecimal fields without spaces. The parsers return nullopt for a
-// malformed text, and ignore fields that a later version has appended.
+// The heartbeat extension and the saved records are both encoded as comma-separated hexadecimal fields
+// without spaces. The parsers return nullopt for a malformed text, and ignore fields that a later version has
+// appended.
 [[nodiscard]] std::string encode(const Message& message);
 [[nodiscard]] std::string encode(const SavedRecords& saved);
 [[nodiscard]] std::optional<Message> parse_message(std::string_view text);

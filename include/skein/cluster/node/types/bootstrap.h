@@ -20,8 +20,8 @@ struct BootstrapRequest {
   friend bool operator==(const BootstrapRequest&, const BootstrapRequest&) = default;
 };
 
-// The human-readable reply or an error. It is nullopt while the seeds are being queried; the caller then
-// repeats the same request, and gets a result within 10 s.
+// The human-readable reply to CLUSTER BOOTSTRAP, or an error. The value is nullopt while the seeds are being
+// queried. The caller must then keep repeating the same request, and gets a result within 10 s.
 using BootstrapOutcome = std::optional<Result<std::string>>;
 
 }  // namespace skein

@@ -55,7 +55,8 @@ struct MigrationMarks {
 
 // The content of the heartbeat extension kMigration.
 struct MigrationMessage {
-  // Asks which phase a migration job has reached at the receiver, and reports the sender's own phase.
+  // The source or target of a slot migration sends this to the other shard, to ask which phase the job has
+  // reached there and to report its own phase.
   struct Question {
     JobId job;
     ShardId shard;   // The receiver's shard.

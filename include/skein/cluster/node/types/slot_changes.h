@@ -17,8 +17,8 @@ namespace skein {
 
 struct UnsavedState;
 
-// Returns the changes that turn any of the `saved` states into `state`. Returns nullopt if nodes, roles,
-// epochs or too many slots have changed.
+// Returns one list of slot changes that produces `state`, whichever of the `saved` states it is applied to.
+// Returns nullopt if nodes, roles, epochs or too many slots have changed.
 [[nodiscard]] std::optional<std::string> encode_slot_changes(const UnsavedState& state,
                                                              std::span<const UnsavedState* const> saved);
 
