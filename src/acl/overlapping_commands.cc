@@ -12,8 +12,9 @@ namespace skein {
 
 namespace {
 
-// Returns the newer command if the selector denies the older one by name, and allows the newer one without
-// naming it. Otherwise returns null.
+// Returns the newer command of `overlap` if a user could run it to bypass the denial of the older command.
+// That is the case if the selector's rules deny the older command by name, and allow the newer one only
+// through a broad rule such as +@all. Otherwise returns null.
 const Command* find_bypass(const Selector& selector, const CommandOverlap& overlap,
                            const CommandTable& commands) {
   bool denies_older = false;

@@ -117,8 +117,8 @@ RuleError allow_first_argument(Selector& selector, const Command& command, std::
   return RuleError::kNone;
 }
 
-// Returns whether `name` is a known Redis, Valkey or module command that Skein lacks. Module commands match
-// by prefix only, so also check that all characters are safe to write to an ACL file.
+// Returns whether `name` is a known Redis, Valkey or module command that Skein lacks. A module command is
+// recognized by its prefix alone, so this function also rejects characters that are unsafe in an ACL file.
 bool names_later_command(std::string_view name) {
   return find_later_command(name) != nullptr &&
          to_lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-|") == std::string::npos;

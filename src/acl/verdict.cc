@@ -29,8 +29,9 @@ bool matches(const KeyPattern& pattern, std::string_view key) {
   return glob_match(std::string_view(pattern.text).substr(pattern.literal), key.substr(pattern.literal));
 }
 
-// Commands that neither return nor modify the value (EXISTS, STRLEN) need no read or write permission, so any
-// matching pattern allows them.
+// Returns whether the selector allows access to `key` in the way that `use` (key_use bits) describes.
+// Commands such as EXISTS and STRLEN neither return nor modify the value, so a matching pattern allows them
+// regardless of its read and write permissions.
 bool allows_key(const Selector& selector, std::string_view key, std::uint32_t use) {
   if (selector.has_all_keys || (use & key_use::kNotKey) != 0) return true;
   const int needed =

@@ -27,7 +27,8 @@ constexpr std::string_view kOtherSpace = "a non-ASCII space";
 constexpr std::string_view kLongDash = "a typographic dash";
 constexpr std::string_view kInvisible = "an invisible character";
 
-// The first two rows are bytes of Windows-1252, and the others are code points.
+// Ranges of characters that are invisible or easily mistaken for ASCII. The first two rows are Windows-1252
+// bytes, and the others are Unicode code points.
 constexpr Lookalike kLookalikes[] = {
     {0x91, 0x94, kCurlyQuote},
     {0x96, 0x97, kLongDash},
@@ -53,7 +54,8 @@ struct DecodedCharacter {
   std::size_t size;
 };
 
-// A byte that does not start a UTF-8 sequence is returned as it is.
+// Decodes the first UTF-8 character of `text`. If the sequence is invalid, returns its first byte as the
+// code.
 DecodedCharacter decode_first_character(std::string_view text) {
   const auto lead = static_cast<unsigned char>(text[0]);
   const auto size = static_cast<std::size_t>(std::countl_one(lead));
@@ -77,7 +79,8 @@ std::string_view wide_encoding_of(std::string_view text) {
   return start.size() == 6 && std::ranges::adjacent_find(start, are_alike) == start.end() ? "UTF-16" : "";
 }
 
-// A CR between quotes is part of a value, even in a file without any LF.
+// Returns whether the lines of `text` end in a bare CR. If the first CR is between quotes, it is part of a
+// value and the result is false.
 bool has_cr_line_ends(std::string_view text) {
   if (text.find('\n') != std::string_view::npos) return false;
   const std::string_view first = trim(text.substr(0, text.find('\r')));

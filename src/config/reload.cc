@@ -77,8 +77,9 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
   const auto is_settable = [&](const Directive& row) {
     return row.change == Change::kWhileRunning && (may_set_protected || !row.is(kProtected));
   };
-  // An AOF started now under the old path would not be loaded after the restart, so it waits for the restart
-  // too. Snapshots stay on until then, because they are what carries the data over.
+  // If the edits enable the AOF and also change its path at the next restart, enable the AOF only at that
+  // restart. An AOF started now would have the old path, so the restarted server would not load it. An edit
+  // that disables RDB snapshots is deferred too, because the restarted server needs a snapshot to load.
   const bool defers_aof = now.config->appendonly && is_edited(directive("appendonly")) &&
                           std::ranges::any_of(all_directives(), [&](const Directive& row) {
                             return is_part_of_aof_path(row) && is_edited(row) && !is_settable(row);

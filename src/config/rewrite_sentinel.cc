@@ -16,8 +16,8 @@ namespace {
 
 using Statement = std::vector<std::string>;
 
-// Returns the key that matches a `sentinel` directive to its existing line: the option name, plus the
-// primary's name unless the option is global.
+// Returns the lookup key that pairs a `sentinel` directive with its existing line in the file. For a global
+// option, the key is the option's name. For other options, the primary's name is appended.
 std::string subject_of(const Statement& statement) {
   std::string subject = to_lower(statement.front());
   if (statement.size() > 2) subject += " " + statement[1];
@@ -99,8 +99,9 @@ class Changes {
     return here->second != there->second;
   }
 
-  // Returns the configured quorum of a `monitor` line, unless the line's address was edited. Editing only the
-  // quorum must not discard an address that was learned from a failover.
+  // Returns the quorum that the configuration file now sets in this `monitor` line, or nullopt if the
+  // operator has also edited the line's address. This lets the caller apply a new quorum while keeping an
+  // address that the Sentinel learned from a failover.
   [[nodiscard]] std::optional<std::string> new_quorum(const Statement& monitor) const {
     const auto there = then_.find(subject_of(monitor));
     const auto here = now_.find(subject_of(monitor));

@@ -13,8 +13,8 @@ namespace {
 using Certificate = NodeCondition::Certificate;
 using Member = NodeCondition::BusSecret::Member;
 
-// Tools usually renew a certificate with a third of its lifetime left. If only a sixth is left, renewal has
-// probably failed.
+// Returns whether the certificate has less than 30 days and less than a sixth of its lifetime left. Tools
+// usually renew a certificate with a third of its lifetime left, so renewal has then probably failed.
 bool expires_soon(const Certificate& certificate) {
   constexpr std::chrono::days kTimeEnough{30};
   return certificate.ends_in <

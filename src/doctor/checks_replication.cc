@@ -48,8 +48,8 @@ std::optional<Problem> primary_lost(const NodeCondition& node) {
           ? "check that the primary is running, its port is open, and masterauth here matches its "
             "requirepass; the log shows the error"
           : "fix the reported error, usually on this node (such as a full disk); the sync is retried automatically";
-  // Do not suggest promotion after a failed full sync, which shows that the primary is running, or if this
-  // replica has never synced.
+  // Suggest promotion only if this replica has synced before and its last full sync did not fail. A failed
+  // full sync shows that the primary is still running.
   if (lost.trouble.empty() && lost.down_seconds >= 0) {
     cure +=
         ". Only if the primary is stopped for good and no Sentinel manages it: REPLICAOF NO ONE, which loses the writes that this replica lacks";

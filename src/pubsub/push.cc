@@ -11,8 +11,9 @@ namespace skein {
 
 namespace {
 
-// The size of a shared message buffer, enough for a typical pipeline of messages. A slow subscriber can pin a
-// whole buffer with one pending message, but its socket buffer already holds more than that.
+// The size of a shared message buffer, enough for a typical pipeline of messages. One unsent message to a
+// slow subscriber keeps a whole buffer allocated. That is acceptable, because the subscriber's socket buffer
+// is larger still.
 constexpr std::size_t kPushBufferSize = 32 * 1024 - 1;
 
 void append_number(std::string& to, char kind, std::size_t value) {

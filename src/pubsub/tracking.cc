@@ -132,9 +132,10 @@ void Tracking::on_changed(const KeyChange& change) {
   if (at != readers_.end()) invalidate_readers(at, by);
 }
 
-// Queues a BCAST invalidation under each prefix that matches `key`. This runs on every write, so it avoids
-// scanning all prefixes: the key's predecessor in the sorted map is either the longest match, or shares a
-// common prefix with the key that limits the length of any match.
+// Queues a BCAST invalidation under each prefix that matches `key`. This function runs on every write, so it
+// searches the sorted map instead of scanning it. If the last entry at or before the key is a prefix of the
+// key, it is the longest match. Otherwise, no match can be longer than the leading bytes that the entry and
+// the key share.
 void Tracking::queue_broadcasts(std::string_view key, std::uint64_t by) {
   std::string_view begin = key;
   for (auto next = prefixes_.upper_bound(begin); next != prefixes_.begin();

@@ -51,8 +51,8 @@ ForcedVerdict check_forced_failover(const Shard& shard, const std::string& own_i
       if (is_late || other->run_id < own_id) return ForcedVerdict::kYield;
       is_clear = false;
     }
-    // Wait for another Sentinel's election only until kTimeout. By then its votes were probably refused,
-    // which is why the operator forced a failover.
+    // If another Sentinel has not replied or is still collecting votes, wait for it, but only until kTimeout.
+    // An election that takes longer has probably failed.
     if (!has_answered || other->leads == Instance::Leading::kToElection) is_clear = false;
   }
   return is_clear || is_late ? ForcedVerdict::kLead : ForcedVerdict::kWait;

@@ -11,8 +11,8 @@ namespace {
 // The tolerance for comparing start times, because INFO reports uptime in whole seconds and arrives with a
 // delay.
 constexpr seconds kSameStart{2};
-// The larger tolerance for a server without a previous replication ID. Such a server counts as manually
-// promoted only if it started at least this long before the primary; it then dropped the ID after
+// Replaces kSameStart for a server that reports no previous replication ID. If that server started at least
+// this long before the primary, it counts as manually promoted, and is assumed to have dropped the ID after
 // repl-backlog-ttl. Otherwise the two servers probably restarted together, as after a power failure.
 constexpr seconds kStartedTogether{60};
 
@@ -25,8 +25,8 @@ bool has_all_of_others(const Instance& replica) {
   });
 }
 
-// Returns whether the replica was promoted while the primary was down, or unreachable from this Sentinel or
-// from the replica.
+// Returns whether the replica's promotion looks like an operator's response to an outage. That is assumed if
+// the primary or the replica has been unresponsive since the replica last reported the replica role.
 bool promoted_manually(const Instance& replica, const Instance& primary) {
   const RoleHistory& past = replica.past;
   if (past.promoted_manually) return true;

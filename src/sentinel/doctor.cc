@@ -107,7 +107,8 @@ class ShardDoctor {
         fmt::format("run SENTINEL FAILOVER {} to direct clients to the promoted server", shard_.name));
   }
 
-  // Returns false if the primary's problem makes the remaining checks pointless.
+  // Reports a primary that is unresolvable, down or really a replica. Returns false if the monitored address
+  // is wrong, which makes the checks of Sentinels and replicas pointless.
   bool check_primary() {
     const Instance& primary = *shard_.primary;
     const Address& address = primary.address;

@@ -16,8 +16,9 @@ constexpr std::size_t kMaxKnownSentinels = 16;
 constexpr std::size_t kLongestHello = 1024;
 // A Sentinel publishes a hello message every two seconds, and counts as inactive after this long without one.
 constexpr seconds kHelloTimeout{7};
-// A Sentinel pings each replica every second, and does not promote one that has been silent for five. If a
-// lagging replica has stopped replying, the primary waits until that replica is ineligible.
+// A Sentinel pings each replica every second, and does not promote one that has been silent for kUnfitAfter.
+// If a lagging replica has been silent for kSilentAfter, the primary delays its failover request until that
+// replica can no longer be promoted.
 constexpr milliseconds kSilentAfter{1500};
 constexpr seconds kUnfitAfter{5};
 // Limits the wait for ODOWN to about half a second. ODOWN is never reached if the quorum depends on a
@@ -113,8 +114,9 @@ FailoverRequester::Step FailoverRequester::on_master_reply(const Reply& reply) {
   return ask(Question::kWhere);
 }
 
-// Requires every replica that the Sentinel could promote to have caught up, because a Sentinel ranks replicas
-// by priority first, and then by offsets that may be seconds old.
+// Handles the reply to SENTINEL SLAVES. Requests the failover only if every replica that the Sentinel could
+// promote has caught up. The Sentinel might otherwise select a lagging replica, because it ranks replicas by
+// priority and then by offsets that may be seconds old.
 FailoverRequester::Step FailoverRequester::on_replicas(const Reply& reply) {
   auto unlisted = primary_.complete;
   for (const Reply& replica : reply.parts) {

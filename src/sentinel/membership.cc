@@ -15,9 +15,9 @@ bool replicates_from(const InfoReport& report, const Instance& server) {
          server.address.is_same_endpoint({*report.primary_host, *report.primary_host, *report.primary_port});
 }
 
-// Returns whether a known replica has been promoted without restarting. Its replication IDs may be unknown,
-// because a replica that started with a former primary in its configuration can be promoted before it has
-// synced.
+// Returns whether a known replica has been promoted without restarting. The check uses the run ID, because
+// the replication IDs may be unknown: a replica that is configured to follow a former primary can be promoted
+// before it has ever synced.
 bool is_promoted_replica(const Instance& replica, const InfoReport& report) {
   if (replica.membership.is_excluded() || report.run_id != replica.run_id || report.role != Role::kPrimary)
     return false;

@@ -30,9 +30,9 @@ std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, Mo
   return best;
 }
 
-// Returns a replica that already reports the primary role and has strictly more writes than `best`, or else
-// `best`. The comparison uses replication IDs and offsets, because such a server reports no
-// slave_repl_offset, and a newly started Sentinel does not know that it was promoted.
+// If an eligible replica already reports the primary role and has strictly more writes than `best`, returns
+// that replica. Otherwise returns `best`. A newly started Sentinel does not know that such a server was
+// promoted. The server reports no slave_repl_offset, so the comparison uses replication histories instead.
 std::shared_ptr<Instance> ahead_of(std::shared_ptr<Instance> best, const Periods& periods, MonoTime now) {
   for (const auto& other : best->shard.replicas) {
     if (other->role != Role::kPrimary || !other->history || !best->history) continue;

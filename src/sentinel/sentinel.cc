@@ -174,7 +174,8 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
       const PendingReply pending = std::move(waiting.front());
       waiting.pop_front();
       if (const auto instance = pending.asker.lock()) parts_->roles.note_refusal(*instance, pending, reply);
-      // Close the connection, because monitoring tools detect a wrong password by the "disconnected" flag.
+      // If SUBSCRIBE failed with NOAUTH, close the connection so that the instance gets the "disconnected"
+      // flag. Monitoring tools rely on that flag to detect a wrong password.
       if (pending.command == "SUBSCRIBE" && reply.text.starts_with("NOAUTH"))
         parts_->links.close(*link, channel);
     }

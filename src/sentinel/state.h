@@ -44,7 +44,7 @@ struct State {
   Random random;
   Effects effects;
   std::deque<Decision> decisions;  // Recent warnings, for SENTINEL DOCTOR.
-  std::uint64_t last_link_id = 0;  // The last link ID that was assigned.
+  std::uint64_t last_link_id = 0;
 
   [[nodiscard]] bool in_tilt() const { return tilt_since.has_value(); }
   [[nodiscard]] nanoseconds since(MonoTime then) const { return now.mono - then; }

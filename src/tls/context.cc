@@ -79,7 +79,8 @@ Result<void> set_dh_parameters(SSL_CTX* context, const TlsFile& file) {
   return {};
 }
 
-// `list` is a search path with colons between the directories. It is an error only if none can be read.
+// Adds the CA directories in `list`, which is separated by colons, to `store`. Unreadable directories are
+// tolerated as long as at least one directory is readable.
 Result<void> add_ca_directories(X509_STORE* store, const std::string& list) {
   if (list.empty()) return {};
   std::error_code unreadable = std::make_error_code(std::errc::no_such_file_or_directory);

@@ -185,8 +185,8 @@ Result<bool> TlsSession::handshake(std::string_view& received, std::string& to_s
   return Error(refusal.empty() ? why : refusal);
 }
 
-// This function avoids SSL_get_error, which requires clearing the thread's error queue before every read.
-// That would add about 10% to the cost of a short record.
+// decrypt() avoids SSL_get_error, which requires clearing the thread's error queue before every read.
+// Clearing the queue would add about 10% to the cost of a short record.
 TlsSession::Decrypted TlsSession::decrypt(std::string_view record, std::span<char> into,
                                           std::string& to_send) {
   if (!record.empty() && record_size(record) > kLongestRecord) {
@@ -230,7 +230,7 @@ std::vector<std::string> TlsSession::peer_names(CertificateField field) const {
   std::vector<std::string> names;
   const X509* const peer = field != CertificateField::kNone ? SSL_get0_peer_certificate(ssl_) : nullptr;
   if (peer == nullptr || SSL_get_verify_result(ssl_) != X509_V_OK) return names;
-  // The whole string is kept, so that a name with a zero byte cannot pass for a shorter one.
+  // Copy each name with its full length. Stopping at a NUL byte would let "admin\0x" authenticate as "admin".
   const auto add = [&](const ASN1_STRING* text) {
     unsigned char* utf8 = nullptr;
     const int size = ASN1_STRING_to_UTF8(&utf8, text);

@@ -40,7 +40,8 @@ void set_only_password(User& user, std::string_view password);
 // Returns a warning to log if `requirepass` has no effect, or acts differently than in redis-server.
 // Otherwise returns "".
 [[nodiscard]] std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings);
-// Returns whether the default user is declared explicitly, without the password set by `requirepass`.
+// Returns whether an explicit `user default` declaration overrides `requirepass`, so that the `requirepass`
+// password is not among that user's passwords.
 [[nodiscard]] bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& settings);
 
 }  // namespace skein

@@ -43,7 +43,8 @@ enum class RuleError : std::uint8_t {
 // Applies one ACL rule. On error, the user is unchanged.
 [[nodiscard]] RuleError apply_rule(User& user, std::string_view rule, const RuleContext& context);
 
-// A list of ACL rules in which the arguments of each parenthesized selector are joined into one rule.
+// A list of ACL rules. A selector such as "(+get ~a*)" may arrive as several arguments, but is one entry
+// here.
 struct JoinedRules {
   std::vector<std::string> rules;
   // The argument with an unmatched '(', if any. In that case `rules` is incomplete.

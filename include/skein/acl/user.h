@@ -19,7 +19,8 @@ enum : std::uint8_t { kRead = 1, kWrite = 2, kBoth = kRead | kWrite };
 }
 
 struct KeyPattern {
-  // Most patterns are an exact key or a prefix followed by '*', and can skip glob matching.
+  // The shape of the pattern. An exact key (kName) or a prefix followed by '*' (kPrefix) is matched without
+  // the slower glob matcher.
   enum class Form : std::uint8_t { kName, kPrefix, kGlob };
 
   std::string text;
@@ -46,8 +47,9 @@ struct Selector {
   std::vector<KeyPattern> keys;
   std::vector<std::string> channels;
   std::vector<FirstArgument> first_arguments;
-  // The command rules as they were given, following the initial +@all or -@all. They are kept for ACL LIST
-  // and ACL SAVE, because rules derived from the bitmap could name commands that other servers do not have.
+  // The command rules as the operator gave them: an initial +@all or -@all, followed by `command_rules`. ACL
+  // LIST and ACL SAVE print these rules. Rules derived from the `commands` bitmap instead could name commands
+  // that other servers do not have.
   bool begins_with_all_commands = false;
   std::vector<std::string> command_rules;
 

@@ -49,14 +49,14 @@ class Users {
   // Returns whether any user has changed since startup, or since the ACL file was last loaded or saved.
   [[nodiscard]] bool have_changed() const { return !changed_.empty(); }
   void note_file_written();
-  // Called after CONFIG REWRITE has saved the users. They stay marked as changed, so that later rewrites keep
-  // overriding their declarations in included files.
+  // Records that CONFIG REWRITE has saved the users' current rules. Changed users stay marked as changed,
+  // because later rewrites must still override those users' declarations in included files.
   void note_lines_written();
 
  private:
   ByName by_name_;
   std::shared_ptr<const User> default_;
-  // Maps each user name to its rules when the files were last read or written.
+  // Maps each user name to the user's rules as of the last read or write of the ACL or configuration file.
   std::map<std::string, std::string> in_files_;
   std::set<std::string, std::less<>> declared_;  // The names of the users that were loaded from files.
   // The names of users created or modified at runtime, and of declared users that were deleted.

@@ -14,7 +14,8 @@ struct Command;
 struct User;
 
 struct Verdict {
-  // The kind of permission that is missing. If all selectors deny a command, the highest value is reported.
+  // The kind of permission that is missing. If the user's selectors deny a command for different reasons, the
+  // reason that comes last in this enum is reported.
   enum class Denied : std::uint8_t { kNothing, kCommand, kKey, kChannel };
 
   Denied denied = Denied::kNothing;

@@ -26,7 +26,7 @@ struct ReloadReport {
 struct PendingEdit {
   const Directive* row = nullptr;
   std::string value;
-  std::string running_value;  // at the time of the reload
+  std::string running_value;  // The value that was in effect at the time of the reload.
 };
 
 // The configuration as last read from disk. CONFIG RELOAD compares against it to detect edits.
@@ -44,8 +44,8 @@ struct ConfigAsRead {
 struct ReloadPlan {
   ReloadReport report;
   std::vector<std::string> to_set;  // Alternating names and values, as for CONFIG SET.
-  // The baseline for the next reload. Directives that need a restart keep their old values here, so that they
-  // are reported again.
+  // The configuration that the next reload compares the file against. Directives that need a restart keep
+  // their old values here, so that the next reload reports them again.
   Config next_as_read;
   std::vector<PendingEdit> pending;
 };
@@ -62,13 +62,14 @@ struct RewritePlan {
   std::vector<std::string_view> overwritten;  // Directives whose edits in the file will be discarded.
 };
 
-// Chooses the values for CONFIG REWRITE: the running ones, except that a pending edit stays in the file
-// unless a command, such as a Sentinel's REPLICAOF, has changed that directive since the reload. `on_disk` is
-// null if the files cannot be loaded at present.
+// Chooses the values that CONFIG REWRITE writes, which are normally the running values. An edit that is
+// waiting for a restart stays in the file. However, if a command such as REPLICAOF has changed that directive
+// since the reload, the running value wins. `on_disk` is null if the files cannot be loaded at present.
 [[nodiscard]] RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk,
                                        const Config& running);
 
-// Makes `rewritten` the baseline of the next reload, which will report `pending` again.
+// Updates `last` after CONFIG REWRITE, so that the next reload compares the file against `rewritten`. That
+// reload will still report the `pending` edits as needing a restart.
 void record_rewrite(ConfigAsRead& last, LoadedConfig rewritten, std::vector<PendingEdit> pending);
 
 // Returns a warning if the pending edits make the next start look for its data files elsewhere, or else "".

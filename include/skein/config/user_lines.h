@@ -2,8 +2,8 @@
 // are parsed in acl/rules.h.
 //
 // A user may be declared only once, but CONFIG REWRITE cannot edit included files or the command line. If a
-// user declared there has changed, it writes the new rules to the main file, with a marker comment that
-// disables the original line until that line is edited.
+// user declared there has changed, CONFIG REWRITE writes the new rules to the main file and adds a marker
+// comment. The marker disables the original declaration until the operator edits that declaration.
 #pragma once
 
 #include <map>
@@ -18,7 +18,9 @@ namespace skein {
 
 struct EffectiveUserLines {
   std::vector<UserLine> lines;
-  std::vector<ConfigNotice> warnings;  // Reports ignored lines that may have been more restrictive.
+  // Warnings about `user` lines that were ignored, and that may have been stricter than the rules now in
+  // effect.
+  std::vector<ConfigNotice> warnings;
 };
 // Returns the `user` lines that apply, dropping overridden and redundant ones. `file_text` is the text of the
 // main configuration file.

@@ -32,9 +32,11 @@ struct NodeCondition {
   bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
-  std::string kept_copy_error;           // Why a copy of discarded keys cannot be written.
+  // The error from writing a backup of loaded keys whose slots this shard has lost, or empty.
+  std::string kept_copy_error;
 
-  std::string restore_marker;  // The key that an unfinished --restore has written, if this node has it.
+  // The name of the key that marks an unfinished --restore. Empty if this node has no such key.
+  std::string restore_marker;
 
   // Set while commands are refused with an OOM error.
   struct MemoryShortage {
@@ -76,12 +78,12 @@ struct NodeCondition {
   std::optional<Pause> pause;                 // Set while CLIENT PAUSE is in effect.
   bool is_failing_over = false;               // FAILOVER is waiting for a replica to catch up.
   std::size_t max_clients = 0;                // The value of maxclients if it is reached, otherwise 0.
-  std::uint64_t protected_mode_refusals = 0;  // Connections refused by protected mode, if still active.
+  std::uint64_t protected_mode_refusals = 0;  // Connections refused by protected mode; 0 once it is off.
   // requirepass is set, but the default user does not have that password.
   bool is_requirepass_unused = false;
   std::optional<milliseconds> shutdown_in;           // How much longer a shutdown will wait for replicas.
   std::optional<milliseconds> shutdown_refused_ago;  // The time since a shutdown was refused.
-  bool shutdown_was_unsafe = false;                  // The SAFE option caused that refusal.
+  bool shutdown_was_unsafe = false;                  // SHUTDOWN SAFE was refused as this node owned slots.
 
   // The state of this primary's replicas.
   std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.

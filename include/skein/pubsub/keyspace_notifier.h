@@ -27,8 +27,8 @@ class KeyspaceNotifier final : public KeyListener {
   KeyspaceNotifier(KeyEvents& events, Channels& channels, const HiddenSlots* hidden = nullptr)
       : events_(events), hidden_(hidden), channels_(channels) {}
 
-  // Applies notify-keyspace-events, given as NotifyClass bits. Only enabled events are observed, so the
-  // others cost nothing.
+  // Applies notify-keyspace-events, given as NotifyClass bits. The notifier listens only for the enabled
+  // events, so disabled events cost nothing.
   void set(std::uint32_t classes);
 
   // Sets the forwarder to other nodes, which must stay alive until it is replaced. Null disables forwarding.

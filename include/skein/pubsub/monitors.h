@@ -24,8 +24,8 @@ class Monitors final : public CallListener {
   void forget(Session& session);
 
   void on_called(const Call& call) override;
-  // Sends a command to all monitors. EVAL and FCALL call this before they run, so that they appear ahead of
-  // the script's commands.
+  // Sends a command to all monitors. EVAL and FCALL call this function before running their script, so that
+  // MONITOR shows the EVAL or FCALL ahead of the script's commands.
   void show(const Call& call);
 
  private:

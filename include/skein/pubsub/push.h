@@ -1,5 +1,5 @@
-// Sends a Pub/Sub message to many clients. It is encoded once per RESP version, into a buffer that they
-// share.
+// Sends a Pub/Sub message to many clients. The message is encoded once per RESP version, into a buffer that
+// the clients share.
 //
 // Consecutive messages are adjacent in the buffer, so a client that receives several can be sent one
 // contiguous range.

@@ -50,8 +50,8 @@ class Tracking final : public KeyListener, public CallListener {
   // Sends the pending BCAST invalidations. Called at the end of each event loop iteration.
   void send_broadcasts();
   [[nodiscard]] bool has_broadcasts() const { return !pending_prefixes_.empty(); }
-  // Does a bounded amount of cleanup: evicts keys above the limit and frees discarded tables. Also called
-  // periodically.
+  // Evicts keys above tracking-table-max-keys, and frees the entries of discarded tracking tables. Each call
+  // does a bounded amount of work, so the server calls this function periodically.
   void trim_table() { trim_table(kTrimBatch); }
 
   struct Stats {

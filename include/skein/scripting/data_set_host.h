@@ -8,9 +8,9 @@
 
 namespace skein {
 
-// Aborts a library that seems to loop forever while loading. The library once loaded within FUNCTION LOAD's
-// 500 ms timeout, so the limit is about twenty times that much work. It counts steps instead of time, so that
-// all nodes reach the same result.
+// Aborts a library that seems to loop forever while loading. A stored library has already passed FUNCTION
+// LOAD's 500 ms timeout, so the limit is about twenty times that much work. The limit counts the engine's
+// interrupt checks instead of time, so that all nodes reach the same result.
 class DataSetHost final : public ScriptHost {
  public:
   std::string_view interruption() override {

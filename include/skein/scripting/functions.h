@@ -33,8 +33,8 @@ class LibrarySet {
   [[nodiscard]] const Map& all() const { return libraries_; }
   [[nodiscard]] const RegisteredFunction* find(std::string_view function) const;
   [[nodiscard]] std::size_t functions() const { return index_.size(); }
-  // Fails if a function name in `library` is already in use. Conflicts are ignored with libraries for which
-  // `is_replaced` returns true.
+  // Fails if a library in this set already uses one of the function names in `library`. Libraries for which
+  // `is_replaced` returns true are not checked.
   [[nodiscard]] Result<void> check_names(const Library& library,
                                          const std::function<bool(const std::string&)>& is_replaced) const;
   void add(std::string name, Library library);

@@ -11,8 +11,8 @@
 
 namespace skein {
 
-// A parsed shebang. `code_at` is the offset of the newline that ends it, so that compiling from there
-// preserves the line numbers.
+// A parsed shebang. `code_at` is the offset of the newline that ends the shebang. Compiling from that offset
+// keeps the line numbers in error messages correct.
 struct ScriptShebang {
   ScriptFlags flags = script_flag::kUndeclared;
   std::size_t code_at = 0;

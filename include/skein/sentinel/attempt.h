@@ -14,8 +14,9 @@
 
 namespace skein::sentinel {
 
-// Returns whether the last failover that this Sentinel started or voted for has ended. Every other Sentinel
-// must have reported since then that it is not leading, except those that are down and did not get our vote.
+// Returns whether the last failover that this Sentinel started or voted for has ended. That is the case once
+// every other Sentinel has reported, after the attempt began, that it is not leading a failover. A Sentinel
+// that is down need not report, unless this Sentinel voted for it.
 [[nodiscard]] bool is_attempt_over(const Shard& shard, const Periods& periods, MonoTime now);
 
 // Returns whether the last attempt ended without a promotion and the primary has replied since. Such an
@@ -39,14 +40,15 @@ enum class NextAttempt : std::uint8_t {
 // no votes, so each Sentinel asks the others whether they are leading one.
 enum class ForcedVerdict : std::uint8_t {
   kLead,
-  kWait,   // A reachable Sentinel has not replied yet, or a competing one has not yielded yet.
+  kWait,   // A reachable Sentinel has not replied yet, or has not yet aborted its competing failover.
   kYield,  // Another Sentinel is leading a failover.
 };
 [[nodiscard]] ForcedVerdict check_forced_failover(const Shard& shard, const std::string& own_id,
                                                   MonoTime now);
-// Returns how much SENTINEL FAILOVER adds to its epoch. The result is 0 if all other Sentinels have replied.
-// A silent Sentinel may be leading a failover too, and two configurations with the same epoch never converge.
-// The result is then the number of Sentinels with a lower ID, which differs for each leader.
+// Returns how much SENTINEL FAILOVER adds to its epoch. If all other Sentinels have said whether they are
+// leading a failover, the result is 0. Otherwise a silent Sentinel may be leading one too, and two
+// configurations with the same epoch would never converge. To give each leader a different epoch, the result
+// is then the number of Sentinels whose ID is lower than `own_id`.
 [[nodiscard]] std::uint64_t epochs_to_skip(const Shard& shard, const std::string& own_id);
 
 // Both delays count from the start of the last failover attempt. After the minimum delay the Sentinel retries

@@ -13,7 +13,7 @@
 namespace skein::sentinel {
 
 struct Finding {
-  std::string_view name;  // A stable identifier for scripts.
+  std::string_view name;  // A stable identifier that monitoring tools can match.
   // True if a failover would not work now. False if failover would stop working after one more failure.
   bool is_critical = false;
   std::string text;

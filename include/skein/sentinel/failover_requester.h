@@ -10,8 +10,9 @@
 // Step 3 matters because SENTINEL FAILOVER needs no votes: a Sentinel in a minority partition could override
 // the majority's failover with its own epoch. Skein and Redis Sentinels both support all of these requests.
 //
-// If the Sentinel already counts this node as down, MASTER is polled after CKQUORUM until a quorum agrees.
-// Logs and notification scripts then see +sdown, +odown and +try-failover in the same order as with Redis.
+// If the Sentinel already counts this node as down, the primary polls SENTINEL MASTER after step 3 until a
+// quorum of Sentinels agrees. Logs and notification scripts then see +sdown, +odown and +try-failover in the
+// same order as with Redis.
 #pragma once
 
 #include <cstdint>

@@ -21,8 +21,8 @@ struct History {
   [[nodiscard]] bool has_grown() const {
     return previous_id.empty() || (!is_untouched && (!has_backlog || end > previous_end));
   }
-  // Returns whether the server started empty, or from a snapshot taken before its first write, and has no
-  // keys.
+  // Returns whether the server has no keys and has inherited no writes from an earlier replication ID. Such a
+  // server started empty, or from a snapshot taken before its first write.
   [[nodiscard]] bool is_blank() const {
     return !has_keys && (previous_id.empty() || (previous_end == 0 && !has_grown()));
   }

@@ -30,8 +30,8 @@ struct InfoReport {
   std::optional<History> history;  // Unset if INFO has no replication ID or the server is loading.
   bool is_loading = false;
   bool aof_enabled = false;
-  // A restart may restore the server's keys without their replication ID, because it uses an AOF or is older
-  // than 7.0.
+  // True if the server uses an AOF or is older than Redis 7.0. After a restart, such a server may have its
+  // keys but not its former replication ID.
   bool restart_loses_id = false;
   bool disk_fails = false;  // The last background save or AOF write failed.
   seconds uptime{0};

@@ -36,8 +36,9 @@ enum class ReplyUse : std::uint8_t {
 };
 struct PendingReply {
   ReplyUse use = ReplyUse::kNone;
-  std::weak_ptr<Instance> asker;  // The instance may be removed before the reply arrives.
-  std::string command{};          // The command's name before rename-command is applied.
+  // The instance that the command was sent to. It may be removed before the reply arrives.
+  std::weak_ptr<Instance> asker;
+  std::string command{};  // The command's name before rename-command is applied.
 };
 
 // The connections to one instance. If another Sentinel monitors several of the same primaries, its Instance
@@ -120,11 +121,11 @@ struct Instance : std::enable_shared_from_this<Instance> {
   bool is_newly_listed = false;  // The primary has reported this replica, which has not answered INFO yet.
   Membership membership;
 
-  // The last role change (the SLAVEOF transaction) that was sent to this server.
+  // The last role change that this Sentinel sent to the server: a transaction that contains SLAVEOF.
   struct RoleChange {
     std::vector<std::string> slaveof;  // Empty if the server has already changed its role by itself.
     MonoTime sent{};
-    bool is_refused = false;  // The server rejected the SLAVEOF command itself.
+    bool is_refused = false;  // The server rejected SLAVEOF, not just another part of the transaction.
   };
   RoleChange order;
   bool lacks_exec = false;

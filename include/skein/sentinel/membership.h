@@ -20,7 +20,8 @@ enum class MembershipVerdict : std::uint8_t {
   kUnrelated,
 };
 
-// What a Sentinel knows about the last server at an address that was confirmed to belong to the shard.
+// What a Sentinel remembers about a replica's address. The fields after `verdict` describe the known server,
+// which is the last server at this address that was confirmed to belong to the shard.
 struct Membership {
   // The verdict on the server that last replied at this address.
   MembershipVerdict verdict = MembershipVerdict::kPresumed;
@@ -28,8 +29,8 @@ struct Membership {
   std::string replication_id;
   bool was_replica = false;
   bool restart_loses_id = false;
-  // True if the known server has probably moved to another address: a new replica appeared while the primary
-  // did not list this one, or an unrelated server has answered at this address.
+  // True if the known server has probably moved to another address. Either an unrelated server has answered
+  // at this address, or the primary has listed a new replica and no longer lists this address.
   bool is_vacated = false;
 
   [[nodiscard]] bool is_excluded() const {

@@ -33,8 +33,9 @@ enum class Eligibility : std::uint8_t {
 // string if there are no replicas.
 [[nodiscard]] std::string describe_replicas(const Shard& shard, const Periods& periods, MonoTime now);
 
-// Returns the replica that has swapped roles with the primary in a failover that has not been announced yet,
-// or null.
+// If the monitored primary now replicates from one of its replicas, and that replica reports the primary
+// role, returns that replica. This happens in a failover that has not been announced yet. Otherwise returns
+// null.
 [[nodiscard]] std::shared_ptr<Instance> find_successor(const Shard& shard);
 
 // If the only eligible replicas lack the primary's data, returns the deadline until which the failover waits

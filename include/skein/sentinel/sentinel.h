@@ -33,8 +33,8 @@ class Sentinel {
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;
 
-  // Given the arguments of a `sentinel ...` configuration line, returns the pass in which to apply it, lowest
-  // first. This lets the file have its lines in any order.
+  // Returns the pass in which to apply a `sentinel ...` configuration line, given its arguments. The caller
+  // applies the lines in ascending order of pass, so the file may list them in any order.
   [[nodiscard]] static int load_pass(const std::vector<std::string>& statement);
   // Applies one configuration line. `can_run` returns whether a script path is executable. The error message
   // is suitable for showing to the operator.

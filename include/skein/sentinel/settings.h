@@ -71,7 +71,8 @@ struct ShardSettings {
   std::string client_reconfig_script;
   std::string user;
   std::string password;
-  std::map<std::string, std::string> renamed_commands;  // Keyed by the original name in upper case.
+  // Maps a standard command name in upper case to the name that the servers use instead (rename-command).
+  std::map<std::string, std::string> renamed_commands;
 };
 
 }  // namespace skein::sentinel

@@ -48,7 +48,8 @@ struct Shard {
     std::string right;  // The missing ACL rule, or empty if the error did not identify it.
     bool is_of_sentinel = false;
   };
-  std::map<std::string, Refusal> refusals;  // Keyed by the command's original name.
+  // The rejected commands, keyed by their standard Redis names, before rename-command is applied.
+  std::map<std::string, Refusal> refusals;
 
   bool is_objectively_down = false;  // A quorum of Sentinels considers the primary down (ODOWN).
   MonoTime objectively_down_since{};
@@ -62,7 +63,9 @@ struct Shard {
   MonoTime step_since{};
   // The start of the last failover attempt that this Sentinel made or voted for.
   std::optional<MonoTime> last_attempt;
-  std::optional<MonoTime> logged_delay;  // The attempt for which "Next failover delay" was last logged.
+  // The value of `last_attempt` when "Next failover delay" was last logged, so that each delay is logged
+  // once.
+  std::optional<MonoTime> logged_delay;
   // The last data_wait_deadline() that was logged, so that each wait for the primary is logged only once.
   std::optional<MonoTime> logged_deadline;
   bool is_forced = false;

@@ -38,17 +38,17 @@ class LongCalls {
   };
 
   virtual ~LongCalls() = default;
-  // Runs `work`, the whole body of a command handler, so that it can yield. `work` must propagate its writes
-  // within a NestedCalls. The command's arguments move when it yields, so it must not keep views of them
-  // across `yield_if_due` or `yield_and_wait`.
+  // Runs `work`, the whole body of a command handler, and allows it to yield to the event loop. `work` must
+  // propagate its writes within a NestedCalls. Yielding moves the command's arguments in memory, so `work`
+  // must not keep views of them across yield_if_due() or yield_and_wait().
   virtual void run(Call& call, Handler work) = 0;
   // Yields to the event loop if the time slice is used up. Never yields for a command from the primary, or
   // while the server is loading, syncing, pausing writes or shutting down.
   [[nodiscard]] virtual YieldResult yield_if_due(RunningScript& work) = 0;
-  // Yields for a few milliseconds while the script waits, as for debugger input. Returns false if it cannot
-  // yield or the server is shutting down.
+  // Yields to the event loop for a few milliseconds. A script calls this while it is idle, for example while
+  // waiting for debugger input. Returns false if the script cannot yield or the server is shutting down.
   [[nodiscard]] virtual bool yield_and_wait(RunningScript& work) = 0;
-  // Returns the script that has currently yielded, or null if there is none.
+  // Returns the script that is suspended while the event loop runs, or null if there is none.
   [[nodiscard]] virtual RunningScript* work() = 0;
 };
 

@@ -45,7 +45,8 @@ class SlotMigrationActions {
  public:
   virtual ~SlotMigrationActions() = default;
 
-  // Performs the actions that the SlotMigrator state machine has queued. Call it after giving that an input.
+  // Performs the actions that the SlotMigrator state machine has queued. Call it after each input to
+  // SlotMigrator.
   virtual void advance() = 0;
   // Turns `session` into the connection for the slot import that has just started. The import code then
   // replies to CLUSTER SYNCSLOTS ESTABLISH.
@@ -69,12 +70,14 @@ class SlotMigrationActions {
 
   // Handles MIGRATESLOTS CHECK. After a success, the caller must suspend the client, which is answered later.
   virtual Result<void> check_step(Session& client, const NodeId& target, const SlotBitmap& slots) = 0;
-  // Handles SYNCSLOTS CHECK. With empty slots, it checks a node that is neither source nor target.
+  // Handles SYNCSLOTS CHECK, which asks whether this node is ready for a slot migration. `slots` is empty if
+  // this node is neither the source nor the target.
   virtual void check_import(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
                             ReplyWriter& reply) = 0;
 
-  // Returns the plan as text. An empty text means that the caller must suspend the client, which is answered
-  // when the dry run has ended. The messages of errors are complete error replies.
+  // Starts CLUSTER REBALANCE or CLUSTER DRAIN, and returns the plan as text. If the text is empty, a dry run
+  // is in progress: the caller must suspend the client, which gets its reply when the dry run ends. On
+  // failure, the error message can be sent to the client as it is.
   virtual Result<std::string> start_rebalance(const RebalanceRequest& request, Session& client) = 0;
   virtual Result<void> stop_rebalance() = 0;
   [[nodiscard]] virtual RebalanceStatus rebalance_status() const = 0;

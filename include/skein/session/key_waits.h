@@ -25,7 +25,7 @@ struct SuspendedCall;
 // Whether a client stays blocked when its key is deleted or changes type.
 enum class KeyLoss : std::uint8_t { kKeepsWaiting, kEndsWait };
 
-// The condition that unblocks a command: any of `keys` holds a value of `type`.
+// The condition that unblocks a command: at least one of `keys` holds a value of `type`.
 struct WantedKeys {
   Keyspace& keyspace;
   ValueType type;

@@ -23,8 +23,8 @@ struct TrackingSession {
   bool caching = false;
   const Command* caching_container = nullptr;
 
-  // Called after each command, even a rejected one, to end the effect of CLIENT CACHING. `container` is the
-  // parent of a subcommand; CLIENT subcommands do not end it.
+  // Ends the effect of CLIENT CACHING, unless the command that just ran was a CLIENT subcommand. Called after
+  // each command, even a rejected one. For a subcommand, `container` is its parent command.
   void end_caching(const Command* container) {
     if (container != caching_container) caching = false;
   }

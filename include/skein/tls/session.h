@@ -54,8 +54,8 @@ class TlsSession {
   // should send `to_send` even after an error, because it then holds the alert for the peer.
   [[nodiscard]] Result<bool> handshake(std::string_view& received, std::string& to_send);
 
-  // Returns the common name, or the URIs among the subject alternative names, of the peer's verified
-  // certificate. The result is empty if the peer has shown none.
+  // Returns names from the peer's verified certificate. `field` selects either the common name or the subject
+  // alternative names of type URI. The result is empty if the peer has presented no verified certificate.
   [[nodiscard]] std::vector<std::string> peer_names(CertificateField field) const;
 
   struct Decrypted {
@@ -67,8 +67,8 @@ class TlsSession {
   // `record` to get the rest.
   [[nodiscard]] Decrypted decrypt(std::string_view record, std::span<char> into, std::string& to_send);
   [[nodiscard]] bool has_rest_of_record() const { return has_rest_; }
-  // Returns whether `record`, which held no data, is the empty fragment that a TLS 1.0 peer sends before
-  // each write to randomize the CBC initialization vector.
+  // Returns whether `record` is the empty fragment that a TLS 1.0 peer sends before each write to randomize
+  // the CBC initialization vector. Call it only for a record from which decrypt() produced no data.
   [[nodiscard]] bool is_empty_fragment(std::string_view record) const;
   // Encrypts `plain` as one record and appends it to `to_send`. `plain` must have 1 to kRecordContent bytes.
   [[nodiscard]] std::error_code encrypt(std::string_view plain, std::string& to_send);

@@ -35,7 +35,8 @@ std::size_t token_length(std::string_view text) {
   return std::min(at + 1, text.size());
 }
 
-// Returns a level whose closing delimiter does not occur in `token`.
+// Returns a number of equals signs for which the closing delimiter, such as `]==]`, does not occur in
+// `token`.
 std::size_t unused_level(std::string_view token) {
   std::size_t highest = 0;
   for (std::size_t at = token.find(']'); at != std::string_view::npos; at = token.find(']', at + 1))
@@ -56,8 +57,8 @@ bool is_nested_bracket_error(std::string_view message) {
 }
 
 void rewrite_nested_brackets(lua_State* state, std::string_view source, Text& out) {
-  // Callers keep only long sources alive across a yield to the event loop, so do not yield for a short one
-  // (see Sandbox::load).
+  // Yield to the event loop only for a source longer than kSourcePiece. Callers do not copy a shorter source,
+  // so yielding could invalidate it (see Sandbox::load).
   const bool may_pause = source.size() > Sandbox::kSourcePiece;
   while (!source.empty()) {
     const std::string_view token = source.substr(0, token_length(source));

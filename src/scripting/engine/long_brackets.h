@@ -1,5 +1,5 @@
-// Stock Lua 5.1 rejects `[[` inside a `[[...]]` string or comment. Redis treats it as ordinary text, and so
-// does stock Lua inside `[=[...]=]`.
+// Lets scripts use `[[` inside a `[[...]]` string or comment, as Redis does. Stock Lua 5.1 rejects that, so
+// the delimiters are rewritten to the `[=[...]=]` form, in which `[[` is ordinary text.
 #pragma once
 
 #include <string_view>

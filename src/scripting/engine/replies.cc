@@ -17,7 +17,8 @@ namespace skein::lua {
 namespace {
 
 constexpr const char* kCountedField = "ignore_error_stats_update";
-// The size limit for status and error replies. They are copied several times outside the Lua memory limit.
+// The size limit for a script's status and error replies. Their text is copied several times, and
+// lua-memory-limit does not cover the copies.
 constexpr std::size_t kLongestLine = 1024 * 1024;
 
 class ReplyPusher {
@@ -288,7 +289,8 @@ std::optional<ScriptError> write_reply(lua_State* state, ReplyWriter& reply) {
   return std::nullopt;
 }
 
-// Builds a new error table, because the one that the script raised may be read-only or have metamethods.
+// Copies the error into a new table before adding its location, because a table that the script raised may be
+// read-only or have metamethods.
 int locate_error(lua_State* state) {
   lua_settop(state, 1);
   lua_createtable(state, 0, 4);

@@ -16,7 +16,8 @@ namespace skein::lua {
 
 namespace {
 
-// The default number of Lua instructions between interrupt checks, which take about 5 microseconds to run.
+// The default number of Lua instructions between interrupt checks. That many instructions take about 5
+// microseconds.
 constexpr int kDefaultCheckInterval = 1000;
 // One Lua instruction can copy, hash or compare a whole string. While large strings exist, interrupt checks
 // become more frequent, so that at most about this many bytes are processed between two checks.
@@ -245,7 +246,8 @@ void Sandbox::forget_code(ScriptCode code) {
 
 void Sandbox::push_codes(lua_State* state) const { lua_getfield(state, LUA_REGISTRYINDEX, kCodesKey); }
 
-// This is safe outside a protected call: both registry keys are already interned, so nothing is allocated.
+// pin() needs no protected call, because it cannot run out of memory: both registry keys are already interned
+// strings.
 void Sandbox::pin(const char* runner) {
   push_codes(state_);
   lua_getfield(state_, LUA_REGISTRYINDEX, runner);

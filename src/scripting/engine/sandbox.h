@@ -64,7 +64,7 @@ class Sandbox {
     if (steps_left_ < 0) [[unlikely]]
       check_interrupt(state);
   }
-  // The cost of creating a string: hashing it, looking it up and allocating it.
+  // The number of steps to pass to spend() for creating one Lua string.
   static constexpr std::size_t kStepsOfString = 16;
   void check_interrupt(lua_State* state);
   [[nodiscard]] bool has_large_blocks() const { return large_ != 0; }
@@ -129,7 +129,8 @@ class Sandbox {
   [[noreturn]] void raise_abort(lua_State* state);
 
   std::size_t used_ = 0;
-  // The weighted size of all large allocations, which determines how often to check for interrupts.
+  // The sum of weight_of() over all live allocations. The larger it is, the more often the sandbox checks for
+  // interrupts.
   std::size_t large_ = 0;
   std::size_t mark_ = 0;        // Allocations skip all limit checks while memory usage stays below this.
   std::size_t granted_ = 0;     // The heap size for which system memory is known to be available.

@@ -60,8 +60,8 @@ struct ThreadState {
 // is dead and will be freed by the sweep.
 constexpr std::uint8_t kWhiteMarks = 0b11;
 
-// The hash decides the order in which `pairs` and cjson visit keys, so strings that are likely to be keys get
-// the same hash as in Redis. That hash takes a byte at a time, which is too slow for large values.
+// Strings up to this length get the same hash as in Redis, because the hash decides the order in which
+// `pairs` and cjson visit table keys. Longer strings are rarely keys, and use a faster hash.
 constexpr std::size_t kLongestWithRedisHash = 256;
 
 std::uint32_t hash_all_bytes(std::string_view text) {
@@ -84,7 +84,7 @@ InternedString* find_interned(const SharedState& shared, std::string_view text, 
 
 }  // namespace
 
-// Returns the state's only string with these bytes, creating it if necessary.
+// Returns the interned Lua string with these bytes, creating it if necessary. Replaces Lua's luaS_newlstr.
 void* intern_string(lua_State* state, const char* bytes,
                     std::size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
 

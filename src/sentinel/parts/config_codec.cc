@@ -15,14 +15,15 @@ namespace skein::sentinel {
 namespace {
 
 constexpr std::string_view kUnknown = "Unrecognized sentinel configuration statement.";
-// This marker is followed by <name> <host> <port> and optionally "undecided". redis-sentinel and older Skein
-// versions treat the line as a comment, so the marker may be stale in a file that one of those programs has
-// rewritten.
+// Starts a configuration line that records a manually promoted replica. The arguments are <name> <host>
+// <port>, plus "undecided" if the replica's data has diverged. redis-sentinel and older Skein versions treat
+// the line as a comment, so it may be stale in a file that one of those programs has rewritten.
 constexpr std::string_view kPromotedByHand = "#skein:promoted-by-hand";
 constexpr std::string_view kUndecided = "undecided";
-// This marker is followed by <name> <host> <port>, and persists Membership::is_vacated.
+// Starts a configuration line that persists Membership::is_vacated. The arguments are <name> <host> <port>.
 constexpr std::string_view kVacated = "#skein:vacated";
-// This marker is followed by <name> <host> <port> <replication ID>, and persists RoleHistory::replaced_id.
+// Starts a configuration line that persists RoleHistory::replaced_id. The arguments are <name> <host> <port>
+// <replication ID>.
 constexpr std::string_view kReplaced = "#skein:replaced";
 constexpr std::string_view kNoSuchShard = "No such master with specified name.";
 

@@ -13,9 +13,9 @@ using Phase = Demotion::Phase;
 
 namespace {
 
-// The duration of CLIENT PAUSE WRITE on the primary. On redis-server the pause also blocks the Sentinels'
-// hello messages. SLAVEOF is sent only in the first half of the pause, so that it arrives before writes
-// resume.
+// How long CLIENT PAUSE WRITE stops writes on a primary that is being demoted. On redis-server the pause also
+// blocks the Sentinels' hello messages. SLAVEOF is sent only in the first half of the pause, so that it
+// arrives before writes resume.
 constexpr milliseconds kPause{2000};
 constexpr milliseconds kDemoteTimeout{5000};
 constexpr int kUnansweredPings = 3;

@@ -110,8 +110,8 @@ void DownDetector::update_odown(Shard& shard) {
 }
 
 void DownDetector::ask_others(Shard& shard, bool at_once) {
-  // Ask on every tick just after the primary has announced its shutdown, because the primary keeps writes
-  // paused while it waits for a quorum to agree that it is down.
+  // If the primary has just announced its shutdown, ask the other Sentinels on every tick whether they
+  // consider it down. The primary keeps writes paused while it waits for a quorum to agree.
   const bool is_urgent = at_once || (shard.primary->goodbye && !shard.is_objectively_down &&
                                      state_.since(*shard.primary->goodbye) < state_.periods.ask);
   for (const auto& sentinel : shard.sentinels) {
@@ -160,7 +160,8 @@ void DownDetector::ask_for_leaders(Shard& shard) {
   }
 }
 
-// Handles a reply to SENTINEL MASTER, a list of field-value pairs from both Skein and Redis Sentinels.
+// Records whether another Sentinel is leading a failover, and at which stage, from its reply to SENTINEL
+// MASTER. Skein and Redis Sentinels reply with the same fields.
 void DownDetector::on_master_reply(Instance& sentinel, const Reply& reply) {
   const std::string_view flags = reply.field("flags");
   if (flags.empty()) return;

@@ -19,8 +19,8 @@ class DownDetector {
   // is set.
   void ask_others(Shard& shard, bool at_once);
   void on_down_reply(Instance& sentinel, const Reply& reply);
-  // Asks the other Sentinels whether they are leading a failover, if an earlier attempt is delaying the next
-  // one or a forced failover is about to start.
+  // If an earlier attempt is delaying the next failover, or a forced failover is about to start, asks the
+  // other Sentinels whether they are leading a failover.
   void ask_for_leaders(Shard& shard);
   void on_master_reply(Instance& sentinel, const Reply& reply);
 

@@ -25,8 +25,8 @@ class Elections {
   // not voted yet, it votes for the candidate with the most votes, or for itself if there is none.
   [[nodiscard]] std::optional<std::string> leader(Shard& shard, Epoch epoch);
 
-  // Returns whether a received epoch is plausible. Accepting the maximum value would make all later elections
-  // impossible.
+  // Returns whether an epoch received from another Sentinel is plausible. Adopting a huge epoch could leave
+  // no higher epochs for later elections.
   [[nodiscard]] bool is_credible(Epoch epoch) const;
   void learn_epoch(Epoch epoch, const Shard& shard);
 

@@ -332,8 +332,8 @@ void Failovers::reconfigure_replicas(Shard& shard) {
 
 void Failovers::end_if_done(Shard& shard) {
   const bool is_late = state_.since(shard.step_since) > shard.settings.failover_timeout;
-  // If the promoted replica stays down, end this failover at the timeout so that a new failover can promote
-  // another replica.
+  // If the promoted replica is down, wait for it until failover-timeout. Then end this failover, so that a
+  // new failover can promote another replica.
   if (shard.promoted->is_down && !is_late) return;
   const bool is_done = std::all_of(shard.replicas.begin(), shard.replicas.end(), [](const auto& replica) {
     return is_selected(*replica) || replica->is_down || replica->reconfiguration == Reconfiguration::kDone;

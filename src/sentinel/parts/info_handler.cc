@@ -23,8 +23,8 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
   const auto& histories = replica.shard.histories;
   // redis-server flushes its keys before it loads a full sync, and reports offset 1 until the load completes.
   if (!*report.has_keys) return report.offset == 1 || !replica.was_in_sync;
-  // An unknown replication ID means that the replica's keys came from another primary, unless it uses an AOF,
-  // which does not restore the ID.
+  // If no primary of this shard has reported the replica's replication ID, the replica's keys came from
+  // elsewhere. A replica with an AOF is exempt, because loading an AOF restores the keys but not the ID.
   return !replica.was_in_sync && !report.aof_enabled && report.history && !histories.empty() &&
          std::find(histories.begin(), histories.end(), report.history->id) == histories.end();
 }
@@ -34,8 +34,9 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
 bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
   if (!report.history || report.history->has_keys || !shard.primary->has_keys || shard.histories.empty())
     return false;
-  // A replica at offset 0 of a replication ID other than the primary's has no data, even if that ID is known.
-  // The ID of the empty server becomes known if one of that server's replicas is promoted.
+  // If the replica is at offset 0 of a replication ID other than the primary's, it has no data. This holds
+  // even if the ID is in `shard.histories`: promoting a replica of the empty server adds that server's ID to
+  // the list.
   const auto& current = shard.primary->history;
   if (report.history->end == 0 && current && current->id != report.history->id) return true;
   return std::ranges::none_of(shard.histories, [&](const std::string& id) {
@@ -245,8 +246,8 @@ void InfoHandler::note_unseen_restart(Shard& shard) {
     primary.lost_data.reset();
     primary.away_since.reset();
   } else if (!primary.lost_data && state_.since(primary.started) <= kJustStarted) {
-    // Relax the limit on a replica's link downtime only if the primary is empty. A primary with data must not
-    // be replaced by a long-disconnected replica.
+    // If the primary is empty, set `away_since`, which makes replicas eligible although their links have been
+    // down for long. A primary with data must not be replaced by such a replica.
     if (primary.history->is_blank()) primary.away_since = away_since;
     note_loss(primary);
   }
@@ -286,8 +287,8 @@ void InfoHandler::on_primary_role(Instance& replica) {
     if (shard.step == FailoverStep::kWaitPromotion) failovers_.on_promoted(replica);
     return;
   }
-  // Wait before demoting the server, because another Sentinel may have promoted it and its hello message may
-  // still be on the way.
+  // Wait before demoting the server. Another Sentinel may have promoted it, and that Sentinel's hello message
+  // may still be on the way.
   const milliseconds timeout = 4 * state_.periods.publish;
   if (replica.conflict != Conflict::kNone) return;
   if (!is_sane(*shard.primary) || !was_up_for(replica, timeout) ||

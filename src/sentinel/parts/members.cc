@@ -197,8 +197,9 @@ void Members::reset(Shard& shard, bool also_sentinels) {
 }
 
 void Members::switch_primary(Shard& shard, Address to) {
-  // Collect the servers that lose the primary role. A newer failover can finish while this Sentinel is still
-  // reconfiguring replicas for its own, so the replica that this Sentinel promoted may be replaced too.
+  // Collect the servers that lose the primary role. Another Sentinel can finish a newer failover while this
+  // Sentinel is still reconfiguring replicas. In that case, the replica that this Sentinel promoted loses the
+  // role too.
   Shard::Members replaced{shard.primary};
   if (shard.step >= FailoverStep::kReconfigureReplicas) replaced.push_back(shard.promoted);
   const Shard::Members known = shard.replicas;

@@ -20,8 +20,8 @@ class Members {
   // Starts monitoring a primary. The error message is suitable for showing to the operator.
   Result<Shard*> add_shard(std::string name, Address address, unsigned quorum);
   void remove(Shard& shard);
-  // These functions return null if the instance is already known, its port is invalid, or the limit is
-  // reached.
+  // These functions add an instance to the shard and return it. They return null if the instance is already
+  // known, its port is invalid, or the shard has too many instances of that kind.
   Instance* add_replica(Shard& shard, const Address& address);
   Instance* add_sentinel(Shard& shard, const Address& address, const std::string& run_id);
   // Finds a replica by its main address or by an alias.

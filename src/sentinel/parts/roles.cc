@@ -45,8 +45,8 @@ void Roles::send_parts(Instance& server, ReplyUse of_slaveof) {
   links_.ask(server, ReplyUse::kNone, {"CLIENT", "KILL", "TYPE", "pubsub"});
 }
 
-// An OOM error does not count as a rejection of SLAVEOF. At maxmemory, redis-server refuses to queue any
-// command in MULTI, but accepts SLAVEOF on its own.
+// Records whether the server rejected the SLAVEOF inside MULTI. An OOM error does not count: at maxmemory,
+// redis-server refuses to queue any command in MULTI, but accepts SLAVEOF on its own.
 void Roles::on_role(Instance& server, const Reply& reply) {
   server.order.is_refused = reply.kind == Reply::Kind::kError && !reply.text.starts_with("OOM");
 }

@@ -43,8 +43,8 @@ class ScriptCalls {
   // Returns the format of doubles in arguments and in the script's reply.
   [[nodiscard]] virtual DoubleFormat double_format() const { return DoubleFormat::kSeventeenDigits; }
   virtual void set_propagation(PropagationTargets targets) = 0;
-  // Reports an error nested inside the script's reply, for the error statistics. `is_counted` is true if it
-  // came from a command, which has already counted it.
+  // Reports an error nested inside the script's reply, for the error statistics. If the error came from a
+  // command that the script called, the statistics already include it and `is_counted` is true.
   virtual void on_inner_error(std::string_view text, bool is_counted) = 0;
 };
 
@@ -54,7 +54,7 @@ class ScriptHost {
   // Returns the reason to abort the script, or "" to continue. The server may serve other clients during this
   // call, which invalidates the string views that were passed to the engine.
   [[nodiscard]] virtual std::string_view interruption() = 0;
-  // `level` is 0 (debug) to 3 (warning).
+  // Writes a redis.log() message to the server log. `level` is 0 (debug) to 3 (warning).
   virtual void log(int level, std::string_view text) = 0;
 };
 
@@ -135,7 +135,7 @@ struct EngineOptions {
   bool has_deprecated_api = false;
   const std::uint64_t& memory_limit;  // Refers to the live lua-memory-limit setting. 0 means no limit.
   ScriptRandom& random;
-  // Fault injection for tests: each allocation decrements this counter, and the one that reaches 0 fails.
+  // Fault injection for tests: each allocation decrements this counter, and fails if that brings it to 0.
   std::uint64_t* fails_in = nullptr;
   const Compat* compat = &kDefaultCompat;
 };

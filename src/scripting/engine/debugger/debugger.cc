@@ -19,7 +19,8 @@ namespace skein::lua {
 namespace {
 
 constexpr std::size_t kMaxBreakpoints = 64;
-// Limits the buffered debugger output, which is sent only when the script stops and so could grow forever.
+// Limits the buffered debugger output. Output is sent only when the script stops, so a long-running script
+// could otherwise fill memory.
 constexpr std::size_t kMaxDebugOutput = 16 * kLongestShown;
 
 constexpr std::string_view kHelp[] = {

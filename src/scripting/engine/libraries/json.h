@@ -12,8 +12,8 @@ struct JsonSettings {
   enum Invalid : int { kRefused, kWritten, kNull };
 
   int converts_sparse = 0;  // If set, an excessively sparse array is encoded as an object instead of failing.
-  int sparse_ratio = 2;  // An array is too sparse if its highest index exceeds its element count times this.
-  int sparse_safe = 10;  // An array whose highest index is at most this is never too sparse.
+  int sparse_ratio = 2;     // An array is too sparse if its highest index > element count * sparse_ratio.
+  int sparse_safe = 10;     // An array whose highest index is at most this is never too sparse.
   int encode_depth = 1000;
   int decode_depth = 1000;
   int precision = 14;

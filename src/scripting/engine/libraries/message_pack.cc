@@ -62,8 +62,8 @@ class Packer {
     text_.add(static_cast<char>(tag));
     while (bytes-- > 0) text_.add(static_cast<char>(value >> 8 * bytes));
   }
-  // Appends `value` in the smallest width, of at least `bytes`, that can hold `magnitude`. `tag` is the type
-  // tag for a width of `bytes`.
+  // Appends a type tag and `value`. The width starts at `bytes` and doubles until `magnitude` fits. `tag` is
+  // the type tag for the starting width.
   void add_sized(std::uint8_t tag, int bytes, std::uint64_t value, std::uint64_t magnitude) {
     for (; bytes < 8 && magnitude >> 8 * bytes != 0; bytes *= 2) ++tag;
     add(tag, value, bytes);
@@ -173,7 +173,8 @@ class Unpacker {
     lua_pushinteger(state_, static_cast<std::int64_t>(take_number(bytes) << unused) >> unused);
   }
 
-  // The table is not preallocated, because `count` is untrusted and may be far larger than the input.
+  // Decodes `count` values and pushes them as a Lua array. The table is not preallocated, because `count` is
+  // untrusted and may be far larger than the input.
   void push_array(std::uint64_t count) {
     lua_newtable(state_);
     for (std::uint64_t i = 1; i <= count; ++i) {

@@ -15,7 +15,8 @@ namespace skein::lua {
 
 namespace {
 
-// Adding 2^52 + 2^51 rounds the number and leaves it, modulo 2^32, in the low bits.
+// Converts the Lua argument at `index` to a 32-bit integer. Adding 2^52 + 2^51 rounds the number to an
+// integer and puts that integer, modulo 2^32, in the low bits of the double.
 std::uint32_t check_bits(lua_State* state, int index) {
   return static_cast<std::uint32_t>(std::bit_cast<std::uint64_t>(luaL_checknumber(state, index) + 0x1.8p52));
 }

@@ -141,7 +141,8 @@ int pack_struct(lua_State* state) {
   return 1;
 }
 
-// Pops the previously unpacked value, which the `c0` format uses as its length instead of returning it.
+// Pops the previously unpacked value and returns it as the length of a `c0` field. The script does not
+// receive that value.
 std::size_t take_size(lua_State* state, int first_result) {
   if (lua_gettop(state) < first_result || lua_isnumber(state, -1) == 0)
     raise(state, "format 'c0' needs a previous size");

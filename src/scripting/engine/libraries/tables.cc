@@ -35,7 +35,8 @@ int insert(lua_State* state) {
   return 0;
 }
 
-// table.remove and table.sort need no read-only check, because a read-only table is an empty proxy.
+// Implements table.remove. Like table.sort, it needs no read-only check: a read-only table is an empty proxy
+// (see locked_tables.h), so it has no elements to change.
 int remove(lua_State* state) {
   const std::int64_t last = check_length(state);
   const std::int64_t position = luaL_optint(state, 2, last);
