@@ -160,7 +160,8 @@ Result<void> Components::add_sentinel() {
 
 void Components::finish_shutdown() {
   notify_supervisor(process.supervised, "STOPPING=1\n");
-  // Save nodes.conf before exiting, so that the node restarts as a replica of the new primary.
+  // If a replica has taken over, save nodes.conf before exiting, so that this node restarts as a replica of
+  // the new primary.
   if (stopping.handed_over) role.cluster().carry_out_effects(true);
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");

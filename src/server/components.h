@@ -71,8 +71,8 @@
 namespace skein {
 
 struct Components final : private ClosingListener {
-  // Requires a validated configuration: each rename-command names an existing command and an unused new name,
-  // and the ACL user definitions are valid.
+  // The caller must have validated the rename-command directives and the ACL users in `loaded` (see
+  // check_with_commands). The constructor asserts that they are valid.
   Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEvents& process_events, Log& logger,
              std::span<const CommandSpec* const> specs);
   ~Components() override;

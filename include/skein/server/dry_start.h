@@ -23,13 +23,13 @@ struct Settings;
 // `loaded`.
 [[nodiscard]] Result<void> check_with_commands(LoadedConfig& loaded, const CommandLine& command_line);
 
-// Returns the first error that a start from `start_directory` would meet before it loads data. Writes and
-// locks nothing and accepts ports that are in use, because the server may be running. Changes the working
-// directory to `dir`.
+// Runs the checks that a server started in `start_directory` would make before loading its data, and returns
+// the first error. The real server may be running, so this function writes nothing, locks nothing, and
+// accepts ports that are in use. It changes the working directory to the configured `dir`.
 [[nodiscard]] Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                                      const std::string& start_directory);
 
-// Loads the configured TLS files. The working directory must already be `dir`.
+// Loads the configured TLS files. The caller must first change the working directory to the configured `dir`.
 [[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings);
 
 }  // namespace skein

@@ -50,8 +50,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       const auto moved = node_->role.cluster().router().take_moved_slots();
       if (!moved.empty()) node_->channels.on_slots_moved(moved);
       for (const Slot slot : moved) node_->stats.traffic.reset_slot(slot);
-      // Retry the clients that are blocked on keys. Each client gets a redirection if its slot has moved, or
-      // an error if the cluster is down.
+      // If slots have left this node or the cluster is down, retry the commands that are blocked on keys,
+      // such as BLPOP. Each affected client then gets a redirection or an error.
       const bool must_retry = !left.empty() || node_->role.cluster().node().state() != ClusterState::kOk;
       if (must_retry && node_->waiting.has(SuspendReason::kKeys))
         node_->turns.resume_later(SuspendReason::kKeys);
@@ -90,9 +90,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .has_diverged = node_->replication.has_diverged(),
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
-    // A replica can have data but no replication offset, during loading or if its RDB file had no offset.
-    // Report kUnknownOffset in that case, so that a primary that has lost its data does not consider this
-    // replica empty.
+    // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.
+    // Report kUnknownOffset in that case. Otherwise a primary that has lost its data would consider this
+    // replica empty too.
     const bool has_offset = facts.offset != ReplOffset{} || facts.primary_link_up;
     if (node_->role.is_replica() &&
         (node_->loading.shuts_gate() ||

@@ -15,8 +15,8 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
     return !node_->role.is_replica() || !node_->config->replica_ignore_maxmemory;
   }
 
-  // The following memory must not cause evictions: output buffers of slow clients, replicas and cluster
-  // nodes, input from the cluster bus, requests that have not been executed, script engines, and TLS buffers.
+  // Returns the number of bytes that do not count towards maxmemory. They are in output buffers (for clients,
+  // replicas and cluster nodes), cluster bus input, unexecuted requests, script engines and TLS buffers.
   [[nodiscard]] std::size_t uncounted() const override {
     const std::size_t bus = node_->role.is_in_cluster() ? node_->role.cluster().buffered() : 0;
     return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +

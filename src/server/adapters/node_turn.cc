@@ -11,8 +11,9 @@ namespace {
 
 class NodeTurn final : public Adapter<Turn> {
  public:
-  // The clocks are read once per iteration. A state change by a command, such as a pause or a new role,
-  // affects other clients from the next iteration on, unless the command applies it immediately.
+  // Caches the current time for this event loop iteration, and rechecks the write lease and maxmemory. If a
+  // command changes the node's state, such as its role, other clients are affected from the next iteration
+  // on, unless the command applies the change itself.
   void begin() override {
     node_->facts.now = read_clocks();
     // The expiry clock is frozen during a script, so that a key cannot expire while the script uses it.
@@ -31,8 +32,8 @@ class NodeTurn final : public Adapter<Turn> {
     if (node_->sync_commit.is_on()) node_->sync_commit.on_end_of_turn();
     if (node_->tracking.has_broadcasts()) [[unlikely]]
       node_->tracking.send_broadcasts();
-    // A manual failover waits for a replication offset, so report progress now instead of on the next cluster
-    // tick.
+    // If the cluster state machine is waiting for a replication offset, as in a manual failover, pass it the
+    // current offset now instead of on the next cluster tick.
     if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())
       node_->role.cluster().tell_data();
     if (node_->slot_migrations.is_busy()) [[unlikely]]

@@ -53,7 +53,8 @@ void Components::add_periodic_tasks() {
     if (waiting.has(SuspendReason::kNoLease) || waiting.has(SuspendReason::kEpoch)) lease.update_clients();
     if (waiting.has(SuspendReason::kSeeds)) turns.resume_later(SuspendReason::kSeeds);
   });
-  // The gates and the systemd status are updated last, because the tasks above change their inputs.
+  // Update the gates (the checks that refuse or block commands) and the systemd status last, because both
+  // depend on state that the tasks above change.
   cron.add(kEveryTick, [this](MonoTime) { refresh_gates(); });
   cron.add(kEveryTick, [this](MonoTime) { status.refresh(); });
 }

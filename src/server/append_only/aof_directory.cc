@@ -87,7 +87,8 @@ Result<std::optional<Manifest>> AofDirectory::read() const {
   if (manifest->empty()) return find_without_manifest();
   if (auto moved = finish_upgrade(*manifest); !moved) return moved.error();
   if (auto valid = check_files(*manifest); !valid) return valid.error();
-  // Remove the old name of a single-file AOF, if a server was killed just after moving it into the directory.
+  // A single-file AOF is moved into the directory by creating a hard link. If a server was killed before it
+  // removed the link outside the directory, remove that link now.
   std::error_code failed;
   if (manifest->base() && fs::equivalent(legacy_, path_of(*manifest->base()), failed))
     fs::remove(legacy_, failed);
@@ -139,7 +140,8 @@ Result<void> AofDirectory::move_in() const {
   return {};
 }
 
-// Moves a single-file AOF into the directory. The file keeps its old name too until the manifest lists it.
+// Moves a single-file AOF from before Redis 7 into the AOF directory, and writes a manifest for it. Where
+// hard links work, the file also stays at its old path until the manifest has been written.
 Result<std::optional<Manifest>> AofDirectory::take_over() const {
   std::error_code failed;
   if (auto made = make(); !made) return made.error();
@@ -207,8 +209,9 @@ Result<std::string> AofDirectory::keep(const Manifest& manifest, UnixMillis now)
   return path_ + copy.name_;
 }
 
-// Checks the link count of the last incremental file, because the base file may be a hard link to the RDB
-// file.
+// Returns whether `keep` has already made a backup copy of these files, judging by the number of hard links
+// to the last incremental file. The base file's link count proves nothing, because it may be linked to the
+// RDB file.
 bool AofDirectory::is_kept(const Manifest& manifest) const {
   std::error_code failed;
   return !manifest.increments().empty() &&

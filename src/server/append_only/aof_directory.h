@@ -28,8 +28,8 @@ class AofDirectory {
   [[nodiscard]] Result<std::optional<append_only::Manifest>> read() const;
   // Replaces the manifest atomically and fsyncs it.
   Result<void> write(const append_only::Manifest& manifest) const;
-  // Returns a manifest that lists no files. Callers write it before creating the first AOF files, so that
-  // files left by a crash are not mistaken for an AOF that has lost its manifest.
+  // Returns a manifest that lists no files. The caller writes this manifest before it creates the first AOF
+  // files. After a crash, the incomplete files are then not mistaken for an AOF that has lost its manifest.
   [[nodiscard]] append_only::Manifest empty_manifest() const { return append_only::Manifest(name_); }
 
   [[nodiscard]] const std::string& path() const { return path_; }  // The path ends with '/'.
@@ -39,8 +39,9 @@ class AofDirectory {
   // Returns a hash of the files' names and sizes, which is used to detect later whether they have changed.
   [[nodiscard]] std::uint64_t fingerprint(const append_only::Manifest& manifest) const;
 
-  // Preserves the files, which must no longer be written, as hard links with their own manifest. An operator
-  // can load the copy by setting `appendfilename` (skein/disk/kept_copies.h). Returns the copy's path prefix.
+  // Makes a backup copy of the AOF files in `manifest`, and returns the copy's path prefix. The copy consists
+  // of hard links, so the caller must have stopped writing the files. The copy has its own manifest, and an
+  // operator can load it by setting `appendfilename` (skein/disk/kept_copies.h).
   [[nodiscard]] Result<std::string> keep(const append_only::Manifest& manifest, UnixMillis now) const;
   [[nodiscard]] bool is_kept(const append_only::Manifest& manifest) const;
   // Returns the path prefixes of all preserved copies, oldest first.

@@ -24,8 +24,8 @@ struct AofJob {
   // A job that takes longer than this is treated as a write error. Clients can be told about an error,
   // whereas a write that never finishes would keep them waiting.
   static constexpr seconds kTimeout{10};
-  // A graceful shutdown waits longer, because it is the last chance to save the data. The timeout is still
-  // shorter than the time after which systemd kills the process.
+  // The job timeout during a graceful shutdown. It is longer than kTimeout, because this is the last chance
+  // to save the data, but it expires before systemd kills the process.
   static constexpr seconds kExitTimeout{60};
 
   std::shared_ptr<IncrFile> file;

@@ -157,16 +157,17 @@ void AofLoader::resume() {
   });
 }
 
-// Returns true if all files after the current one are empty, so that a crash could have truncated the current
-// file. Returns false for a base file that has incremental files, because a base file is complete before the
-// manifest lists it.
+// Returns whether the file being loaded was the last to receive writes, so that a crash could have truncated
+// it. All later files must be empty. A base file that is followed by incremental files never qualifies,
+// because it was complete before the manifest listed it.
 bool AofLoader::is_last() const {
   if (next_ == 0 && has_base_ && files_.size() > 1) return false;
   return std::all_of(files_.begin() + static_cast<std::ptrdiff_t>(next_) + 1, files_.end(),
                      [](const File& file) { return file.size == 0; });
 }
 
-// Suggests skein-check-aof only for a corrupt file, because the tool cannot fix an unsupported command.
+// Builds the error for an AOF file that cannot be loaded. The error suggests skein-check-aof only if the file
+// is corrupt, because that tool cannot fix an unsupported command.
 Error AofLoader::refuse_file(const File& file, std::string_view why) const {
   const bool is_repairable = replay_->file().is_damaged();
   return Error(

@@ -34,9 +34,9 @@ Result<void> AofLock::take(const AofDirectory& folder) {
   return {};
 }
 
-// Returns true if the RDB file is newer than the lock file, which happens because saves are not recorded
-// while the AOF is off. File timestamps advance only every few milliseconds, so on a tie the RDB file counts
-// as newer unless it is the recorded one.
+// Returns whether the RDB file is newer than the lock file. That can happen because the lock file does not
+// record saves while the AOF is off. File timestamps advance only every few milliseconds, so the two may be
+// equal. The RDB file then counts as newer, unless it is the file that the lock file records.
 bool AofLock::is_rdb_newer() const {
   const auto dump = FileStamp::of(snapshots_.path());
   const auto noted = FileStamp::of(dir_->lock_path());
@@ -82,7 +82,8 @@ void AofLock::mark_outdated(const Manifest& manifest, bool is_in_dump) {
   write(true);
 }
 
-// No fsync is needed, because a stale marker does not match the fingerprint of the new files.
+// Removes the lock file's "AOF is outdated" marker without an fsync. If a crash brings the marker back, it
+// has no effect, because its fingerprint does not match the new AOF files.
 void AofLock::clear_outdated() {
   unpreserved_.reset();
   if (std::exchange(record_.replaced, std::nullopt)) write(false);

@@ -24,9 +24,9 @@ class AofLock {
   [[nodiscard]] Result<void> take(const AofDirectory& folder);
   void release();
 
-  // Marks the RDB file that the lock file identifies as this server's own, so that a save may overwrite it.
-  // If the lock file has no record, the existing RDB file is marked, because an older version may have
-  // written it.
+  // Allows saves to overwrite, without a backup copy, the RDB file that the lock file records as this
+  // server's. If the lock file has no record, this applies to the existing RDB file, because an older Skein
+  // version may have written it.
   void adopt_rdb();
   // Records the most recently saved RDB file in the lock file.
   void record_rdb();

@@ -62,8 +62,9 @@ void AofReplay::note_failure(const FailedCall& failed, std::uint64_t offset) {
     refusal_ = fmt::format("{}. {}", text(), kUnsupportedAdvice);
 }
 
-// Each file starts by selecting the database of the last write, even if that database is empty by then. A
-// failed SELECT is therefore an error only if a write follows, which would go to the wrong database.
+// Executes one command from the AOF. A failed SELECT counts as an error only if a write follows, because that
+// write would go to the wrong database. The SELECT alone is harmless: each AOF file starts by selecting the
+// database of the last write, even if that database is empty by then.
 void AofReplay::run(const Prepared& request, std::uint64_t offset) {
   const Command& command = *request.command;
   if (failed_select_ && (command.is(flag::kWrite) || command.traits.runs_script))

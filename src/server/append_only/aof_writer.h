@@ -67,9 +67,9 @@ class AofWriter final : public CommitSource {
     ReplicaOnlyRanges& asides;
     const History& history;
   };
-  // Starts appending to `file` from the current position of `from.stream`. `waits_for_base` means that the
-  // base file with the earlier data is still being written. Until `on_base_written`, no write is then
-  // durable, and replies do not wait for the AOF.
+  // Starts appending the replication stream to `file`, from the current position of `from.stream`. Set
+  // `waits_for_base` if the base file with the earlier data is still being written. In that case, writes do
+  // not count as durable and replies do not wait for the AOF until `on_base_written` is called.
   void begin(Source from, std::unique_ptr<IncrFile> file, bool waits_for_base);
   [[nodiscard]] bool is_on() const { return stream_.has_value(); }
   // Writes all pending data and a checksum record, and also fsyncs if `sync` is set. This call can block.
@@ -170,8 +170,8 @@ class AofWriter final : public CommitSource {
   ReplicaOnlyRanges* skipped_ = nullptr;
   const History* history_ = nullptr;
   std::shared_ptr<IncrFile> file_;
-  // These are the running jobs, or null. No other write starts while `write_` runs. Data that is written
-  // while `sync_` runs does not count as fsynced.
+  // The background jobs in progress, or null. While `write_` runs, no other write starts. While `sync_` runs,
+  // writes continue, but that fsync does not count as covering them.
   std::shared_ptr<AofJob> write_;
   std::shared_ptr<AofJob> sync_;
   std::vector<std::string_view> blocks_;

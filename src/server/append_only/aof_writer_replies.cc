@@ -12,10 +12,9 @@ bool AofWriter::ignores_errors() const {
   return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
 }
 
-// Returns whether writes that have already run are acknowledged even though a write error has kept them out
-// of the AOF. With `everysec` and `no` they are acknowledged: a primary refuses new writes, so little data is
-// at risk, and the clients would otherwise hang. A replica that ignores disk errors does the same, because
-// its primary has the data.
+// Returns whether clients get the replies to executed writes that a disk error has kept out of the AOF. They
+// do with `everysec` and `no`, so that they do not hang. Little data is at risk, because a primary refuses
+// further writes. They also do on a replica that ignores disk errors, because its primary has the data.
 bool AofWriter::acks_unwritten() const { return !is_always() || ignores_errors(); }
 
 // During a write error, returns the offset up to which clients may have seen the stream's writes.
@@ -77,8 +76,8 @@ CommitProgress AofWriter::progress() const {
   return {.committed = ignores_errors() ? kAllOffsets : committed, .end = last_write_, .is_failing = true};
 }
 
-// Decides whether replies must currently wait for the AOF. The writer is registered with ReplyGate, which
-// holds the replies, only during that time, so that requests have no overhead otherwise.
+// Makes replies start or stop waiting for the AOF. ReplyGate holds the waiting replies. This writer registers
+// with ReplyGate only while replies must wait, so that requests have no overhead at other times.
 void AofWriter::update_gate() {
   const bool always = is_on() && is_always();
   const bool waits_for_job = error_.empty() && write_ != nullptr && !slow_sync_.allows_early_ack(waiting());

@@ -35,17 +35,18 @@ class IncrFile {
   // Appends a final record saying that the file is fully fsynced, which the caller must have ensured. Any
   // damage found later is then treated as corruption and not as a torn write.
   Result<void> close(const Position& end);
-  // Makes `write` add a checksum record whenever the bytes written differ in number from the advance of the
-  // replication offset, for example because pings were left out. After a crash, the exact replication offset
-  // is then the last record's offset plus the number of bytes that follow the record.
+  // Makes the exact replication offset recoverable after a crash, as the offset in the last checksum record
+  // plus the number of bytes after that record. Bytes that are left out of the AOF, such as pings, would
+  // break this sum, so `write` adds a checksum record after each such gap.
   void keep_offset_exact() { keeps_offset_exact_ = true; }
   // Returns the stream offset at the end of the last write, or nullopt before the first.
   [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }
   // Writes a checksum record with this position, even if there are no new commands.
   Result<void> record_position(const Position& end);
   [[nodiscard]] bool has_checksum() const { return has_checksum_; }
-  // Fsyncs the file. `size` is the file size before the call, because a `write` may run concurrently. The
-  // file must not be written again after an error.
+  // Fsyncs the file, and records that its first `size` bytes are durable. The caller must read `size`
+  // beforehand, because a concurrent `write` may extend the file. After an error, the caller must not write
+  // to the file again.
   Result<void> sync(std::uint64_t size);
   [[nodiscard]] std::uint64_t size() const { return file_.size(); }
   [[nodiscard]] bool has_name() const { return file_.has_name(); }

@@ -25,9 +25,9 @@ class ReadOnlyLoader {
       if (!file) return file.error();
       parts_.push_back({.path = path, .end = file->size()});
     }
-    // Ignore empty files at the end, so that the last file with data may end in a command that a crash
-    // truncated. Keep at least two files, because a crash cannot truncate a base file that has an incremental
-    // file.
+    // Drop empty files from the end of the list, because only the last listed file is allowed to end in an
+    // incomplete command. Keep at least two files, so that the base file does not become the last one: a
+    // crash cannot have truncated it.
     while (parts_.size() > 2 && parts_.back().end == 0) parts_.pop_back();
     if (auto loaded = load_snapshot(parts_.front()); !loaded) return loaded.error();
     if (request_.before_last_flush) {
@@ -107,7 +107,8 @@ class ReadOnlyLoader {
     return file.valid_until() < part.end && !file.ends_blank();
   }
 
-  // Returns whether a file that has been read has more damage than an incomplete last command.
+  // Returns whether `file` has damage other than an incomplete command at the end of the AOF. The caller must
+  // have finished reading the file.
   [[nodiscard]] bool is_corrupt(const Part& part, const CommandFile& file) const {
     if (file.reader().is_broken()) return true;
     const bool lost_exec_in_edit = file.reader().edits().are_new() && file.offset() > file.valid_until();

@@ -12,8 +12,9 @@
 
 namespace skein {
 
-// Returns the offset at which a torn file must be truncated, or nullopt if it has no torn write. The loader
-// handles plain truncation, and corruption of data that had been fsynced.
+// Returns the offset at which to truncate the file to remove a torn write, or nullopt if there is no torn
+// write. A file that merely ends early, or is corrupt in its fsynced part, is not torn. AofLoader handles
+// those two cases.
 [[nodiscard]] Result<std::optional<std::uint64_t>> find_torn_end(const std::string& path);
 
 // Truncates the file at offset `from`, and saves the removed bytes in "<path>.torn" for manual recovery.

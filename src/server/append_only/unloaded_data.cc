@@ -17,12 +17,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// These limits keep the search from delaying startup. A few paths are enough for the warning, and a directory
-// with more entries than this is evidently used for other files too.
+// These limits keep the search for unloaded data files from delaying startup. kMaxFound paths are enough for
+// the warning. A directory with more than kMaxEntries entries is evidently shared with other programs.
 constexpr std::size_t kMaxFound = 5;
 constexpr int kMaxEntries = 5000;
 
-// Reads only the start of the RDB file, because any keys directly follow the header fields.
+// Returns whether the RDB file may contain keys. Reading the start of the file is enough, because the first
+// key directly follows the header fields.
 bool snapshot_has_data(const std::string& path) {
   constexpr std::size_t kFirst = 256UL * 1024;
   std::ifstream file(path, std::ios::binary);

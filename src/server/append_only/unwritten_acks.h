@@ -17,7 +17,8 @@ namespace skein {
 
 class UnwrittenAcks {
  public:
-  // This timeout is longer than a busy but healthy disk needs, and shorter than most client timeouts.
+  // How long a reply waits for a failing disk under `appendfsync always`. This is longer than a busy but
+  // healthy disk needs, and shorter than most client timeouts.
   static constexpr seconds kLongestWait{5};
 
   // Records that replies have been sent for the writes up to offset `end`.
@@ -27,8 +28,8 @@ class UnwrittenAcks {
   // Records a write error. The AOF is known to be complete up to the given offset.
   void on_error(ReplOffset whole) { valid_until_ = std::min(valid_until_.value_or(whole), whole); }
   void on_written() { valid_until_.reset(); }
-  // Returns the number of acknowledged bytes after offset `written`, or during an error, after the offset up
-  // to which the AOF is complete.
+  // Returns the number of acknowledged bytes that the AOF lacks. Normally the AOF ends at the stream offset
+  // `written`. During a write error, the offset from `on_error` is used instead.
   [[nodiscard]] std::uint64_t bytes(ReplOffset written) const {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, acked_ - valid_until_.value_or(written)));
   }

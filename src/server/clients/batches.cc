@@ -17,8 +17,9 @@ constexpr std::size_t kMaxZeroCopyBytes = 2 * 1024 * 1024;
 }  // namespace
 
 std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
-  // Each round fills batches from the clients in order. Another round is needed if a client stopped at a
-  // request that must run before more can be parsed, or if it has been sent its share of bytes.
+  // Each pass of this loop fills batches from the ready clients in order. A client needs another pass in two
+  // cases: it has reached kMaxBurstBytes, or parsing stopped at a request, such as SELECT, that must run
+  // before the next is parsed.
   bool again = true;
   while (again) {
     again = false;
@@ -115,7 +116,8 @@ void Batches::refuse_input(Client& client) {
   parts_.clients.close(client, true);
 }
 
-// This function is inlined because it runs for every request.
+// Executes one request of the batch, and may send a large or zero-copy reply early. This function is inlined
+// because it runs for every request.
 [[gnu::always_inline]] inline void Batches::run(RequestBatch::Item& item, std::size_t index) {
   Client& client = Client::of(*item.session);
   // Once a request has been skipped, the client's later requests in the batch must be skipped too, even if
@@ -142,19 +144,19 @@ void Batches::refuse_input(Client& client) {
   parts_.gate.after_request(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
-  // Copy the values that a zero-copy reply points to if the reply must wait for the AOF or the replicas,
-  // because those values may change during the wait.
+  // This reply must wait for the AOF or the replicas, and stored values may change during the wait. If the
+  // reply points directly to stored values (zero-copy), copy them now.
   if (client.turn.shows_uncommitted != 0) {
     if (output.has_loans()) output.copy_loans();
     return;
   }
   const bool is_last = index + 1 == batch_.size() || batch_[index + 1].session != &client.session;
-  // Postpone sending if the client's next request is the same read-only command. Like a further key of an
-  // MGET, that request cannot invalidate the values that the zero-copy replies point to.
+  // If the client's next request is the same read-only command, do not send the zero-copy replies yet. That
+  // request only reads more keys, as one long MGET would, so the values that the replies point to stay valid.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
-  // Zero-copy replies do not accumulate if the client has a hard output buffer limit, as they count against
-  // it.
+  // If the client has a hard output buffer limit, send its zero-copy replies now, because accumulated replies
+  // would count against that limit.
   const bool may_wait = output.has_loans() && output.size() < kMaxZeroCopyBytes && output.bound() == 0;
   if (may_wait && !is_served && index + 1 == batch_.size()) {
     zero_copy_client_ = &client;
@@ -196,8 +198,9 @@ void Batches::run_batch() {
     run(batch_[i], i);
   }
   batch_.finish();
-  // Use the state of the write lease from before the batch too. If the lease expired during the batch, the
-  // writes that had already run still need a lease check before they are acknowledged.
+  // If writes were allowed either before or after the batch, treat the batch as having written. The write
+  // lease may have expired midway, and the earlier writes then still need a lease check before they are
+  // acknowledged.
   finish_batch(could_write || parts_.gate.may_write());
 }
 

@@ -12,7 +12,8 @@ namespace skein {
 
 namespace {
 
-// Clients up to this size are never evicted. It is what redis-server allocates for a recently active client.
+// Clients that use at most this many bytes are never evicted. redis-server allocates this much for any
+// recently active client.
 constexpr std::size_t kSmallClient = 20 * 1024;
 
 bool is_evictable(const Client& client) {

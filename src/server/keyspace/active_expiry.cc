@@ -9,7 +9,7 @@
 namespace skein {
 
 namespace {
-// Derives the limits of an expire cycle from active-expire-effort, in the same steps as Redis.
+// The limits of an expire cycle. As in Redis, they change linearly with active-expire-effort.
 struct ExpireEffort {
   explicit ExpireEffort(int effort)
       : max_share(0.25 + 0.02 * (effort - 1)), min_share(0.005 * effort), min_expired(0.02 * (11 - effort)) {}
@@ -28,7 +28,8 @@ constexpr std::size_t kMinBuckets = 512;
 }  // namespace
 
 bool ActiveExpiry::sweep(int hz) {
-  // After an unfinished cycle, the next database goes first, so that a large one cannot starve the others.
+  // If the previous cycle did not finish, start with the next database, so that one large database cannot
+  // starve the others.
   if (cycle_.databases_left > 0) {
     ++time_cap_hits_;
     go_to_next_database();

@@ -61,7 +61,8 @@ class ActiveExpiry {
     std::uint64_t rounds_before = 0;
   };
 
-  // Returns false when the cycle is done with the current database.
+  // Scans the next few buckets of `db`, and deletes expired keys and hash fields. Returns false when the
+  // expire cycle should move on to the next database.
   bool step(Database& db);
   void go_to_next_database();
 

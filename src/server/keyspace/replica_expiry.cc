@@ -78,7 +78,8 @@ bool ReplicaExpiry::expire_next() {
   const UnixMillis deadline = by_deadline_.begin()->first;
   const Ttl ttl = *by_deadline_.begin()->second;
   forget(ttl);
-  // SWAPDB moves keys without an event, so the other databases are searched if the key has gone.
+  // If the key is no longer in the database where its TTL was recorded, search the other databases, because
+  // SWAPDB moves keys without a key event.
   for (int i = 0; i < keyspace_.count(); ++i) {
     Database& db = keyspace_.db((ttl.db + i) % keyspace_.count());
     if (stored_deadline(db, ttl.key, ttl.of_fields) != deadline) continue;

@@ -15,7 +15,8 @@ namespace skein {
 
 class SliceTimer {
  public:
-  // A slice should end at its first check of the clock after this time.
+  // The target duration of a slice. The `slice` callback must check the clock itself, and return once this
+  // much time has passed.
   static constexpr microseconds kSlice{250};
 
   SliceTimer(asio::io_context& loop, Turn& turn, std::function<void()> slice)

@@ -108,7 +108,8 @@ bool FinalSave::is_rdb_current() {
          parts_.snapshots.dumps().last() == FileStamp::of(parts_.snapshots.path());
 }
 
-// The reply starts with the error text of Redis, because clients match on it.
+// Logs why the server cannot exit, reports it to systemd, and returns the error reply for SHUTDOWN. The reply
+// starts with Redis's error text, because clients match on that text.
 Error FinalSave::refuse_exit(std::string_view why) {
   constexpr std::string_view kAdvice =
       "Free disk space or fix the error and retry, or fail over to a replica. SHUTDOWN NOSAVE exits "

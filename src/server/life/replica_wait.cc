@@ -46,10 +46,10 @@ void ReplicaWait::begin() {
                   without));
 }
 
-// A replacement replica may take minutes to start, so the node accepts writes until one connects. Writes stay
-// paused in two cases. The first is after a failed handover, because the chosen replica may still win its
-// election. The second is on a node that persists only to an RDB file: such a node saves now, because a
-// supervisor may kill the process during the wait.
+// A stopping primary may wait minutes for a replacement replica, so it resumes writes until one connects.
+// There are two exceptions. If a handover has failed, writes stay paused because the chosen replica may still
+// win its election. If the node persists only to an RDB file, writes stay paused and the node saves now,
+// because a supervisor may kill it during the wait.
 void ReplicaWait::update() {
   const Ending& ending = parts_.stopping.ending;
   if (!ending.has_expected_replica() || parts_.stopping.is_final) return;

@@ -35,7 +35,7 @@ class ReplicaWait {
   void pause_writes(bool on);
 
   void begin();
-  // Pauses or resumes writes while the node waits for a replacement of its last replica.
+  // Updates the write pause of a stopping primary that has no replica left and is waiting for a new one.
   void update();
   // Pauses writes and logs the replicas that still lag. Call it before the final save, even if the shutdown
   // did not wait for replicas.

@@ -18,8 +18,8 @@ class Role {
   // started.
   void set_cluster(ClusterRunner& runner) { cluster_ = &runner; }
 
-  // Returns true as soon as the node is demoted, even before nodes.conf is saved. From then on it must not
-  // accept writes or expire keys.
+  // In a cluster, returns true as soon as this node is demoted, even before nodes.conf is saved. From that
+  // moment, the node must not accept writes or expire keys.
   [[nodiscard]] bool is_replica() const;
   // Returns true if the cluster has promoted this node but nodes.conf is not saved yet. The node still
   // replicates from its old primary and could not propagate writes, so writes are paused until the save

@@ -31,8 +31,8 @@ void RoleChanges::begin() {
   apply_write_fence();
 }
 
-// Starts the restart guard. A cluster primary that restarts empty, or with older data than its replicas, must
-// not let them resync from it.
+// Starts the restart guard, which checks whether this cluster primary has restarted empty or with older data
+// than its replicas. The guard keeps the replicas from resyncing from such a primary and losing their data.
 void RoleChanges::guard_against_data_loss() {
   if (!parts_.role.is_in_cluster()) return;
   const auto& loaded = parts_.replication.loaded_position();
@@ -55,8 +55,8 @@ void RoleChanges::follow_cluster() {
   } else if (parts_.replication.follows_primary()) {
     parts_.replication.stop_following();
     parts_.turns.resume_later(SuspendReason::kPaused);
-    // A slot migration that was interrupted by node failures may have left keys here. Marking their slots as
-    // importing lets the operator find them.
+    // This node has just been promoted. An interrupted slot migration may have left it with keys in slots
+    // that it does not own. Mark those slots as importing, so that the operator can find the keys.
     asio::post(parts_.loop, [this] {
       if (!parts_.stopping.is_final)
         (void)claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log);

@@ -38,7 +38,8 @@ class RoleChanges {
   };
   explicit RoleChanges(Parts parts) : parts_(parts) {}
 
-  // Takes up the initial role. It is called once the dataset has been loaded at startup.
+  // Starts acting as a primary or a replica, as the configuration or the cluster state requires. Call it at
+  // startup, after the dataset has been loaded.
   void begin();
   [[nodiscard]] bool has_begun() const { return has_begun_; }
   // Starts or stops replication to match the cluster state. During loading, the change is deferred until
@@ -49,8 +50,8 @@ class RoleChanges {
   // does not get an event from both the replica and its primary.
   void route_key_notices();
 
-  // Starts refusing writes if this primary asked a Sentinel for a failover and then kept running or was
-  // restarted (see write_fence.h).
+  // If this primary recently asked a Sentinel for a failover, starts refusing writes, because it may have
+  // been replaced (see write_fence.h). Called at startup and after a cancelled shutdown.
   void apply_write_fence();
   void update_write_fence();
   void end_resignation();

@@ -1,6 +1,7 @@
-// Reports the server's readiness to whatever supervises it: in the readiness file, and in the line that
-// `systemctl status` shows. That line begins with "Waiting:" while the server is not ready, with "Ready, but"
-// while a restart would put data at risk, and otherwise with "Ready:", which skein-restart waits for.
+// Reports the server's readiness in two places: the file for container health checks (readiness_file.h), and
+// the line that `systemctl status` shows. If the server is not ready, the line begins with "Waiting:". If a
+// restart would put data at risk, it begins with "Ready, but". Otherwise it begins with "Ready:", which
+// skein-restart waits for.
 #pragma once
 
 #include <string>

@@ -19,14 +19,16 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
   if (parts_.stopping.is_final) return {};
   if (parts_.turn.is_held()) {
     if (auto safe = check_safe(request); !safe) return safe;
-    // The script has not finished, so none of its writes have reached a replica or the AOF.
+    // A script is still running, so only SHUTDOWN NOSAVE is allowed. Exiting discards the script's writes
+    // completely, because none has reached a replica or the AOF yet.
     SKEIN_ASSERT(request.nosave);
     parts_.log.warning(
         "User requested shutdown while a script is running. The script's writes are discarded.");
     return end(request);
   }
   if (parts_.stopping.ending.is_under_way()) {
-    // A second SHUTDOWN waits for the first one, unless it has the NOW option.
+    // If a shutdown is already in progress, a request with NOW skips the remaining wait. Any other request
+    // waits for that shutdown.
     return request.now ? end(request) : Result<void>{};
   }
   parts_.log.warning("User requested shutdown...");

@@ -33,8 +33,8 @@ void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
                           node.expects_replica(read_boot_clock());
 }
 
-// A cluster handover starts after the current event loop iteration, when all executed writes are in the
-// replication stream.
+// Starts the handover after the current event loop iteration, so that all executed writes are in the
+// replication stream by then.
 void HandoverInCluster::begin() {
   asio::post(parts_.loop, [this] {
     if (!parts_.stopping.is_handing_over()) return;
@@ -42,8 +42,8 @@ void HandoverInCluster::begin() {
     parts_.role.cluster().tell_data();
     std::vector<AcknowledgedOffset> acknowledged;
     for (const ShutdownReplicas replicas = parts_.wait.replicas(); const auto& replica : replicas.all()) {
-      // Offset 0 means that the replica has not completed a full sync, so a replica that is in sync at offset
-      // 0 is reported as 1.
+      // The cluster code takes offset 0 to mean that a replica has not completed a full sync. If a synced
+      // replica really is at offset 0, report 1 instead.
       acknowledged.push_back({replica.ip, replica.port,
                               replica.has_data_set ? std::max(replica.offset, ReplOffset{1}) : ReplOffset{}});
     }
@@ -79,8 +79,9 @@ void HandoverInCluster::on_cluster_changed() {
   if (parts_.stopping.is_handing_over() && parts_.role.is_replica()) on_handed_over();
 }
 
-// Stops sending on the cluster bus, so that the other nodes remember this node as a primary that went down.
-// Paused writers get their redirections before the node exits.
+// Continues the shutdown after a replica has taken over the slots. This node stops sending on the cluster
+// bus, so that the other nodes remember it as a primary that went down. It also ends the write pause, so that
+// blocked clients are redirected before it exits.
 void HandoverInCluster::on_handed_over() {
   if (std::exchange(parts_.stopping.handed_over, true)) return;
   handover_begun_ = false;
@@ -118,8 +119,8 @@ void HandoverInCluster::cancel() {
   parts_.role_changes.follow_cluster();
 }
 
-// Does not allow a second failover request while the write fence is armed, which means that this node has
-// already requested a failover and may have been replaced.
+// Reports whether this primary can ask a Sentinel for a failover. If the write fence is armed, the node has
+// already asked and may have been replaced, so it must not ask again.
 void HandoverViaSentinel::fill(EndingFacts& facts, bool /*is_requested*/) const {
   const bool may_ask = parts_.config->sentinel_handover_on_shutdown &&
                        !parts_.replication.follows_primary() && !parts_.sentinels.write_fence().is_armed();

@@ -82,8 +82,8 @@ void Signals::reload_secrets() {
   parts_.settings_effects.reload_secrets();
 }
 
-// Handles SIGUSR2, which lets a service manager reload the configuration without a password. The result
-// appears in the service's status line.
+// Reloads the configuration on SIGUSR2, and shows the result in the systemd status line. Unlike CONFIG
+// RELOAD, the signal needs no password, so a service manager can use it.
 void Signals::reload_config() {
   if (parts_.role.is_sentinel())
     return parts_.log.warning(

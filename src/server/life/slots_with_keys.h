@@ -11,7 +11,8 @@ class ClusterRunner;
 class Keyspace;
 class Log;
 
-// Returns an error if a database other than 0 has keys.
+// Claims, or marks as importing, each slot in which this primary has keys without owning the slot. Returns an
+// error if a database other than 0 has keys.
 [[nodiscard]] Result<void> claim_slots_with_keys(ClusterRunner& cluster, const Keyspace& keyspace, Now now,
                                                  Log& log);
 

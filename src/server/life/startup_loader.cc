@@ -101,8 +101,8 @@ void StartupLoader::warn_unloaded_data(const std::string& dump) {
       fmt::join(found, ", ")));
 }
 
-// Warns if an RDB file from elsewhere was ignored in favour of the AOF. An operator who copied a backup there
-// would otherwise get the old data without notice.
+// Warns if the AOF was loaded and there is also an RDB file that is not known to be this server's. An
+// operator may have copied that file into `dir`, expecting it to be restored.
 void StartupLoader::warn_unloaded_rdb() {
   const std::string dump = parts_.snapshots.path();
   if (parts_.config->dbfilename.empty() || parts_.snapshots.dumps().check(dump) != OldDump::kForeign) return;
@@ -169,15 +169,15 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
   if (loaded.scraps > 0)
     parts_.log.warning(
         fmt::format("{} has {} bytes after the end of the RDB data. They were ignored", dump, loaded.scraps));
-  // Do not mark the RDB file as safe to overwrite if all its keys had expired or it has a lot of trailing
-  // data. The operator may want to inspect it.
+  // Mark the RDB file as safe to overwrite, unless all its keys had expired or it has a lot of trailing data.
+  // In those cases the next save keeps a backup copy, which the operator can inspect.
   if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump, loaded.keys);
   auto& owed = parts_.keyspace.context().owed.removals;
   const bool as_replica = starts_as_replica();
-  // Restore the replication ID and offset only if a partial resync would be correct. That requires that no
-  // keys were skipped and, on a primary, that the backlog can hold a DEL for every key that expired during
-  // loading.
+  // Restore the replication ID and offset only if a partial resync would be correct. It would not be if
+  // unsupported keys were skipped. On a primary, the backlog must also have space for a DEL of every key that
+  // expired during loading.
   if (is_whole && (as_replica || owed.size() == loaded.expired))
     parts_.replication.on_loaded(loaded.facts, as_replica);
   as_replica ? owed.clear() : parts_.replication.tell_owed_removals();

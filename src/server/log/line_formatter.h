@@ -9,8 +9,8 @@
 
 namespace skein {
 
-// Creates a formatter that rereads `style` for each line, so that changes apply immediately. Messages must be
-// valid UTF-8 without control characters.
+// Creates a formatter that rereads `style` for each line, so that changes apply immediately. The formatter
+// does not sanitize messages: the caller must pass valid UTF-8 without control characters.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> make_line_formatter(std::shared_ptr<const LogStyle> style);
 
 }  // namespace skein

@@ -23,8 +23,8 @@ constexpr seconds kResponseTimeout{10};
 // input would reset the connection, and the client could lose the error response.
 constexpr seconds kDiscardTime{1};
 
-// These headers keep pages of other origins from reading or framing a response, and keep the dashboard from
-// running or loading anything that is not embedded.
+// Every response has these headers. They stop other websites from reading or framing the response, and stop
+// the dashboard from loading scripts or other resources from other servers.
 constexpr std::string_view kCommonHeaders =
     "Connection: close\r\n"
     "Cache-Control: no-store\r\n"

@@ -1,5 +1,5 @@
-// Listens on metrics-port, and answers one HTTP request on each connection. It limits the number, size and
-// duration of connections, because they need no password.
+// Listens on metrics-port, and answers one HTTP request on each connection. Clients can connect without a
+// password, so the number of connections, their duration and the request size are limited.
 #pragma once
 
 #include <functional>

@@ -67,8 +67,8 @@ Certificates::Loaded Certificates::read_files(const TlsOptions& options, const s
   return found;
 }
 
-// The first certificate is accepted whatever its dates. Refusing to start would also lock out clients that do
-// not verify it or that use the plain port.
+// If no certificate is active yet, as at startup, the dates are not checked. Refusing to start would also
+// lock out the clients that skip verification or use the plain port.
 void Certificates::reject_bad_dates(Loaded& found) const {
   for (const auto which : {&TlsContext::server_certificate, &TlsContext::client_certificate}) {
     if (found.context == nullptr || context_ == nullptr) return;
@@ -124,8 +124,8 @@ void Certificates::on_hangup() {
   if (auto loaded = load(); !loaded) on_files_read({.error = loaded.error().message()});
 }
 
-// The files are read on the background thread, because the disk may be slow and parsing a CA bundle takes 50
-// ms.
+// Reloads changed TLS files once per tls-auto-reload-interval. The background thread reads the files, because
+// the disk may be slow and parsing a CA bundle takes 50 ms.
 void Certificates::on_cron(MonoTime now) {
   const seconds interval = parts_.config->tls_auto_reload_interval;
   if (context_ == nullptr || interval.count() == 0 || is_reading_ || now - last_read_ < interval) return;
@@ -140,8 +140,9 @@ void Certificates::on_cron(MonoTime now) {
                      });
 }
 
-// A renewal replaces the certificate and the key one after the other, so they may briefly not match. The
-// error is logged once, and the reload is retried.
+// Activates the reloaded certificates if they are valid. Otherwise the old ones stay in use, and a repeated
+// error is logged only once. The error may be temporary, because a renewal replaces the certificate and the
+// key one after the other.
 void Certificates::on_files_read(Loaded found) {
   reject_bad_dates(found);
   if (found.context != nullptr) return use(std::move(found));

@@ -54,8 +54,8 @@ class Certificates {
   [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
-  // Replaces the context in `found` with an error if an expired or not yet valid certificate would replace
-  // the active one.
+  // Rejects a replacement certificate that has expired or is not yet valid, by clearing `found.context` and
+  // setting `found.error`.
   void reject_bad_dates(Loaded& found) const;
   void on_files_read(Loaded found);
   void log_loaded(const TlsContext& context);
@@ -66,7 +66,8 @@ class Certificates {
   std::string error_;
   MonoTime last_read_{};
   bool is_reading_ = false;
-  // Counts activations, so that a background reload that began before the latest one can be discarded.
+  // Counts the calls of `use`. If the count changes while the TLS files are being read in the background, the
+  // result of that read is stale and is discarded.
   std::uint64_t loads_ = 0;
 };
 

@@ -7,9 +7,10 @@ namespace skein {
 
 struct Settings;
 
-// Refuses one port for both plain and TLS clients, unless `tls-share-port` asks for that.
+// Returns an error if `port` equals `tls-port` and `tls-share-port` is off.
 [[nodiscard]] Result<void> check_distinct_ports(const Settings& settings);
-// Runs `check_distinct_ports`, and also fails if neither a TCP port nor a Unix socket is configured.
+// Returns an error if neither a TCP port nor a Unix socket is configured, if metrics-port is also a client or
+// cluster bus port, or if `check_distinct_ports` fails.
 [[nodiscard]] Result<void> check_listen_settings(const Settings& settings);
 
 }  // namespace skein

@@ -38,7 +38,7 @@ void DurabilityReport::fill_replication(NodeCondition& node) const {
   const Now now = parts_.facts.now;
   const ReplicationFacts facts = parts_.replication.replication_facts();
   node.replicas = facts.replicas.size();
-  // If no maximum lag is configured, every connected replica counts as in sync.
+  // If min-replicas-max-lag is off, every connected replica counts as in sync.
   node.replicas_in_sync = parts_.replication.replicas_in_sync(now).value_or(node.replicas);
   if (const PeerAge found = parts_.config->oldest_peer_found; found != PeerAge::kCurrent) {
     node.lowered_peer = {.version = std::string(name_of(found)),

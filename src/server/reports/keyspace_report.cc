@@ -28,7 +28,8 @@ std::uint64_t resident_bytes() {
 }  // namespace
 
 void KeyspaceReport::fill(InfoFacts& facts) {
-  // As in Redis, these statistics are cached, because reading them takes as long as the rest of INFO.
+  // As in Redis, cache the allocator statistics and the RSS, because reading them takes as long as the rest
+  // of INFO.
   if (const MonoTime now = read_boot_clock(); now - cached_at_ >= milliseconds{100}) {
     cached_at_ = now;
     allocator_ = read_allocator_figures();

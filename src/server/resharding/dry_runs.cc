@@ -16,11 +16,12 @@ namespace {
 
 // Concurrent dry runs are limited, because each can hold a connection to every node.
 constexpr std::size_t kMaxDryRuns = 8;
-// The request timeout for checking one step. Checking a whole plan uses twice this timeout, because the nodes
-// that it asks must first finish their own step checks.
+// How long a node that checks one step of a plan waits for the target's replies. The node that checks the
+// whole plan waits twice as long, because each node that it contacts may spend this timeout on its own step.
 constexpr seconds kStepCheckTimeout{5};
 
-// Returns true if the node has the command and permits it, but has rejected its arguments.
+// Returns whether another node's error reply only objects to the arguments. Such an error shows that the node
+// knows the command and permits it.
 bool rejects_arguments(const Reply& error) {
   return error.text.starts_with("ERR ") && !error.text.starts_with("ERR unknown ") &&
          !error.text.starts_with("ERR max number");
@@ -91,8 +92,9 @@ void DryRuns::delegate_step(Run& run, const NodeId& actor, const NodeId& target,
   ask(run, actor, {"CLUSTER", "MIGRATESLOTS", "CHECK", target.str(), format_slot_ranges(slots)},
       [this, &run, actor, target, slots](const Reply& reply) {
         if (reply.kind != Reply::Kind::kError) return run.reports[target].merge(reply);
-        // Only warn if the node is too old for CHECK, or if a future replica replies NOPERM. The real run
-        // does not send MIGRATESLOTS to a future replica, so that permission is not needed.
+        // Two errors are only warnings. One is that `actor` is too old to support CHECK. The other is NOPERM
+        // from a node that is to become a replica, because the real run never sends MIGRATESLOTS to that
+        // node.
         const bool is_harmless =
             rejects_arguments(reply) || (slots.empty() && reply.text.starts_with("NOPERM"));
         is_harmless ? report_unchecked(run, actor) : report_error(run, actor, reply);

@@ -19,8 +19,8 @@ namespace {
 // The link stops queueing data on the socket while this many bytes are unsent. Further data waits in the
 // snapshot child's pipe or in the write buffer.
 constexpr std::size_t kSendWindow = std::size_t{256} << 10;
-// The migration fails if the target has not read the snapshot for this long while a save or a full sync is
-// waiting to fork.
+// The timeout for a target that has stopped reading the snapshot. It applies only while a save or a full sync
+// is waiting for the snapshot's child process to exit. On timeout, the migration fails.
 constexpr seconds kStalledSnapshot{10};
 
 }  // namespace
@@ -138,10 +138,10 @@ void ExportLink::on_snapshot_end(const Result<void>& outcome) {
   flush();
 }
 
-// Asks the target to save the imported keys. The slots are handed over only when the target's disk has all of
-// their data that is in this node's RDB file. If this node saves newer writes in the meantime, the target
-// must therefore save again. This node defers its automatic saves during the repeated request, because the
-// two nodes could otherwise alternate saves forever.
+// Asks the target to save the imported keys, so that data that is in this node's RDB file is also on the
+// target's disk before the handover. If this node then saves newer writes, it asks again. During a repeated
+// request, this node defers its automatic saves, because the two nodes could otherwise alternate saves
+// forever.
 void ExportLink::request_save_if_needed(MonoTime now) {
   if (stage_ != Stage::kStreaming || !can_target_save_ || has_sent_paused_) return;
   const std::uint64_t saves = parts_.snapshots.completed_saves();
@@ -178,9 +178,9 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   found_.clear();
   if (command == nullptr || !find_keys(*command, arguments, found_) || found_.empty()) return;
   if (!slots_.has(slot_of_key(arguments[found_.front().position]))) return;
-  // Drop deletions after PAUSED has been sent. They come from expiry and eviction, which resume before the
-  // handover is granted, and the target will expire and evict keys itself. Any other write after PAUSED is
-  // forwarded, so that the target rejects it and the migration fails.
+  // After this node has told the target that writes are paused, do not forward deletions. They can only come
+  // from expiry and eviction, which resume before the handover is granted and which the target performs
+  // itself. Any other write is still forwarded, so that the target rejects it and the migration fails.
   if (has_sent_paused_ && (command->name == "del" || command->name == "unlink" || command->name == "hdel"))
     return;
   has_unsaved_writes_ = true;

@@ -88,8 +88,8 @@ class ExportLink final : private EffectTap {
   std::optional<MonoTime> save_requested_at_;
   // How long the target took to answer the last request to save.
   std::optional<nanoseconds> target_save_time_;
-  // The number of this node's completed RDB saves whose data is covered by the last save requested from the
-  // target.
+  // The value of Snapshots::completed_saves() that the last save request to the target accounts for. If this
+  // node saves newer writes to the slots, the target must save again.
   std::uint64_t own_saves_ = 0;
   std::unique_ptr<NodeClient> client_;
   ReplicationLog writes_{0};

@@ -46,7 +46,7 @@ class ImportLink final : private Peer {
   void send(LinkMessage message, const ShardId& shard);
   // Sends a keepalive ACK when one is due, and fails the link if the source has been silent for repl-timeout.
   void poll(MonoTime now);
-  // Stops the import, and sends `reason` to the source as an error unless it is empty. The source then closes
+  // Stops the import. If `reason` is not empty, sends it as an error to the source node, which then closes
   // the connection. Call this function before destroying the link.
   void end(std::string_view reason);
 

@@ -47,8 +47,9 @@ bool ImportSaver::fsync_if_behind(ReplOffset offset) {
   return true;
 }
 
-// This save covers imported keys that were not saved before their slots were handed over: keys moved with
-// MIGRATE, keys from a source with an older version, and keys written during this node's previous save.
+// Saves the dataset after imports have ended, because some imported keys were not saved before their slots
+// were handed over. These are keys moved with MIGRATE, keys from a source with an older version, and keys
+// written during this node's previous save.
 void ImportSaver::save_after_imports(bool is_importing, bool is_primary) {
   // Save only when no import has run for this long, so that a series of imports causes a single save.
   constexpr seconds kImportPause{1};

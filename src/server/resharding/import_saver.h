@@ -43,7 +43,8 @@ class ImportSaver {
   // continues.
   void cancel() { request_.reset(); }
   [[nodiscard]] bool is_pending() const { return request_ != nullptr; }
-  // Starts an fsync and returns true if there is an AOF and it is not yet fsynced up to `offset`.
+  // If the AOF is on and is not yet fsynced up to `offset`, starts an fsync and returns true. Otherwise
+  // returns false.
   bool fsync_if_behind(ReplOffset offset);
   // Requests a save once a series of imports has ended. It must be called regularly.
   void save_after_imports(bool is_importing, bool is_primary);

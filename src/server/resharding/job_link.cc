@@ -26,8 +26,8 @@ void JobLink::accept(Session& session, const SlotBitmap& slots) {
 }
 
 void JobLink::send(LinkMessage message, const ShardId& shard) {
-  // The keys that were loaded into these slots at startup no longer need a backup copy. When the source
-  // grants the handover, the target has the keys. When the target accepts an import, its slots are empty.
+  // Tell LoadedKeys that it need not back up these slots before deleting their keys. When the source sends
+  // kGrant, the target already has the keys. When the target sends kAccept, it has no keys in the slots.
   if (message == LinkMessage::kGrant || message == LinkMessage::kAccept)
     parts_.loaded.release(migrator().marks().slots);
   if (export_ != nullptr) export_->send(message, shard);

@@ -37,8 +37,8 @@ class JobLink final : public link_messages::Listener, private KeyListener {
   void accept(Session& session, const SlotBitmap& slots);
   void send(LinkMessage message, const ShardId& shard);
   void close(std::string_view reason);
-  // Executes a request that arrived on an import connection. Returns false if the request has been blocked
-  // instead.
+  // Executes a request that the source node of a slot migration has sent on `session`. If the import must
+  // wait, blocks the request instead and returns false.
   bool run_import(Session& session, std::span<const std::string_view> arguments);
 
   // Returns the size in bytes of the writes that are buffered for the target.

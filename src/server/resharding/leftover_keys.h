@@ -1,6 +1,6 @@
-// Hides two kinds of keys from clients: keys that a slot migration is still importing, and leftover keys in
-// slots that this shard does not own after a migration. A primary also deletes the leftover keys, in short
-// time slices.
+// Hides two kinds of keys from clients. The first are keys that a slot migration is still importing. The
+// second are leftover keys, which a finished or failed migration has left in slots that this shard does not
+// own. A primary also deletes the leftover keys, in short time slices.
 #pragma once
 
 #include <vector>
@@ -29,8 +29,9 @@ class LeftoverKeys {
   explicit LeftoverKeys(Parts parts)
       : parts_(parts), slices_(parts.loop, parts.turn, [this] { run_slice(); }) {}
 
-  // Updates the hidden slots, and starts, continues or stops deleting leftover keys. `is_new` means that
-  // `access` has changed since the last call.
+  // Hides the slots in `access.hidden`. If `may_delete` is set, also deletes the keys of `access.to_delete`
+  // in the background, and otherwise stops deleting. `is_new` means that `access` has changed since the last
+  // call.
   void update(const SlotAccess& access, bool is_new, bool may_delete);
 
  private:

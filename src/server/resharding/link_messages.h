@@ -14,7 +14,7 @@
 
 namespace skein::link_messages {
 
-// Both ends send this once a second, so that a dead link is noticed.
+// The source and the target each send ACK once a second, so that the other node can detect a dead connection.
 inline constexpr std::string_view kAck = "ACK";
 inline constexpr seconds kAckInterval{1};
 // An ACK can have SIZE, CAN-SAVE, SAVE or SAVED as an extra argument, which older versions ignore.

@@ -18,8 +18,9 @@ void LoadedKeys::on_loaded(const std::string& rdb_path) {
   }
   has_loaded_any_ = !unkept_.empty();
   if (!rdb_path.empty()) rdb_ = FileStamp::of(rdb_path);
-  // Back up any keys that a slot migration left behind now, because a replica cannot know when its primary
-  // will delete them. If the write fails, a replica buffers the copy in memory.
+  // If a slot migration left keys in slots that this shard does not own, back them up now. A replica cannot
+  // do so later, because it does not know when its primary will delete them. If the write fails, a replica
+  // buffers the copy in memory.
   const SlotMigrator& migrator = parts_.role.cluster().node().migrator();
   const SlotBitmap leftovers = migrator.slot_access().hidden & migrator.marks().leftovers;
   if (!keep(leftovers) && parts_.role.is_replica()) buffer(leftovers);
@@ -81,9 +82,9 @@ void LoadedKeys::write_buffered() {
   while (!buffered_.empty() && write(buffered_.front())) buffered_.pop_front();
 }
 
-// Writes one copy for all slots that this node has lost, not only for `slot`. If the write fails, the copy is
-// buffered in memory and the deletion proceeds. Otherwise clients would see the stale keys on the replicas,
-// or on this node if it regained the slot.
+// Writes one backup copy for all slots that this node has lost, not only for `slot`. If the write fails, the
+// copy is buffered in memory so that the keys can still be deleted. Keeping the stale keys would expose them
+// on the replicas, or on this node if it regained the slot.
 void LoadedKeys::before_slot_is_emptied(Slot slot) {
   if (!unkept_.has(slot)) return;
   const Topology& topology = parts_.role.cluster().node().topology();

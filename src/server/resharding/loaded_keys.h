@@ -1,6 +1,6 @@
-// Writes a backup copy of keys that this node loaded at startup and is about to delete because another shard
-// owns their slots. The keys may exist nowhere else: the other shard may have lost them, or the loaded file
-// may be a backup from before the slots moved.
+// Backs up keys that were loaded at startup, before this node deletes them because another shard owns their
+// slots. The keys may exist nowhere else: the other shard may have lost them, or the loaded file may be a
+// backup from before the slots moved.
 #pragma once
 
 #include <deque>
@@ -39,7 +39,8 @@ class LoadedKeys {
   // Backs up the loaded keys of a slot that this node no longer owns. Call it before deleting the slot's
   // keys.
   void before_slot_is_emptied(Slot slot);
-  // Records that these slots need no copy, because another node is known to have their current keys.
+  // Allows the keys in `slots` to be deleted without a backup copy. Call it when another node is known to
+  // have the slots' current keys.
   void release(const SlotBitmap& slots);
   void release_all() { unkept_ = {}; }
   // Writes a backup copy of the loaded keys in `slots`, and logs the copy's path. Returns false if the write
@@ -56,7 +57,8 @@ class LoadedKeys {
   // Returns true if some deleted keys exist only in a copy that is buffered in memory, so that exiting would
   // lose them.
   [[nodiscard]] bool has_only_copy() const { return !buffered_.empty() && !is_rdb_unchanged(); }
-  // Returns why a copy is still unwritten, or an empty string.
+  // If a backup copy could not be written and is still needed, returns the write error. Otherwise returns an
+  // empty string.
   [[nodiscard]] std::string error() const {
     return buffered_.empty() && (failed_ & unkept_).empty() ? "" : error_;
   }

@@ -66,11 +66,12 @@ class MigrationCheck {
   void check_target(const NodeId& source, const SlotBitmap& slots, const SlotSizes& sizes,
                     CheckReport& report) const;
   void check_new_replica(CheckReport& report) const;
-  // Checks what a migration needs from every node of the cluster.
+  // Checks that this node can save nodes.conf. A migration needs that from every node, not only from its
+  // source and target.
   void check_member(CheckReport& report) const;
-  // Returns an error if nodes.conf cannot be saved now. A migration must not start in that state, because a
-  // node is silent on the cluster bus until it has saved a change, and would be marked FAIL. The message
-  // starts with "cannot save", so the caller must prefix the node's name.
+  // Returns an error if nodes.conf cannot be saved now. The caller must not start a migration then: a node
+  // with an unsaved change is silent on the cluster bus, and would be marked FAIL. The message starts with
+  // "cannot save", so the caller must prefix the node's name.
   [[nodiscard]] Result<void> check_nodes_file() const;
 
  private:

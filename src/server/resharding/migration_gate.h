@@ -1,4 +1,5 @@
-// Decides when a slot migration must wait for the rest of the node, and makes clients wait for the migration.
+// Delays a slot migration while this node is loading, is paused or has lagging replicas. It also pauses and
+// resumes clients for the handover of the slots.
 #pragma once
 
 #include <skein/command/table/spec.h>
@@ -23,7 +24,8 @@ class MigrationGate {
   };
   explicit MigrationGate(Parts parts) : parts_(parts) {}
 
-  // Returns whether a migration may append to the replication stream, provided that no script is running.
+  // Returns whether a slot migration may append to the replication stream now. The caller must also check
+  // that no slow script is in progress (Turn::is_held).
   [[nodiscard]] bool may_write() const {
     return parts_.role_changes.has_begun() && !parts_.loading.is_loading() &&
            !parts_.replication.follows_primary() && !parts_.dispatcher.is_nesting() &&
@@ -34,8 +36,8 @@ class MigrationGate {
     if (parts_.waiting.has(reason)) parts_.turns.resume_later(reason);
   }
 
-  // If the import must wait for lagging replicas, a pause or a slow script, blocks `request` on the source's
-  // connection `link` and returns true.
+  // If the import must wait, blocks `request` and returns true. An import waits for lagging replicas, a write
+  // pause or a slow script. `link` is the connection from the source node.
   bool delay_import(Session& link, const Prepared& request) {
     if (request.command == nullptr || request.command->spec->group == Group::kCluster || !must_delay_import())
       return false;

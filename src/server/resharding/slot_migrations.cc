@@ -56,8 +56,8 @@ void SlotMigrations::apply_access() {
     parts_.role.cluster().router().set_blocked(access.blocked, access.is_overdue);
     parts_.gate.resume(SuspendReason::kSlotHandover);
   }
-  // Do not delete leftover keys while a restarted primary is still comparing its data with its replicas' data
-  // to detect lost writes.
+  // Keys that a migration left in another shard's slots must not be deleted while this primary is checking
+  // whether it lost writes in a restart. That check compares its data with its replicas' data.
   const bool may_delete = may_write() && !parts_.role.cluster().node().refuses_replicas();
   parts_.leftovers.update(access, is_new, may_delete);
 }

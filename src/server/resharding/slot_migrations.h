@@ -42,7 +42,8 @@ class SlotMigrations {
   void apply_access();
   void perform(const MigrationStep& step);
   void poll_link();
-  // Runs an empty event loop iteration after `delay`, which sends the stream to replicas and calls `advance`.
+  // Schedules an empty event loop iteration after `delay`. The end of that iteration sends the replication
+  // stream to the replicas, and calls `advance` if a migration is in progress.
   void wake_after(milliseconds delay);
 
   Parts parts_;
@@ -53,7 +54,8 @@ class SlotMigrations {
   bool has_new_input_ = false;
   std::uint64_t access_revision_ = 0;
   std::optional<ReplOffset> wanted_fsync_;
-  // The time at which this replica confirms an import even if it has not finished saving the imported keys.
+  // The deadline for this replica to save imported keys. After it, the replica confirms the import to its
+  // primary even if the save is unfinished.
   MonoTime confirms_at_{};
 };
 

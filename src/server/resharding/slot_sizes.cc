@@ -28,7 +28,8 @@ SlotSizes estimate_slot_sizes(const Database& db, const SlotBitmap& slots) {
       without_ttl += entry.has_expiry() ? 0 : bytes;
       largest = std::max(largest, bytes);
     }
-    // The largest key is not extrapolated, because one large value says little about the other keys.
+    // Estimate the unsampled keys from the average of the sample. Leave the largest sampled key out of that
+    // average, because one large value says little about the other keys.
     const std::uint64_t total =
         sampled + (count > keys.size() ? (sampled - largest) / (keys.size() - 1) * (count - keys.size()) : 0);
     sizes.total += total;

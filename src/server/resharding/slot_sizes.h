@@ -11,7 +11,8 @@ class Database;
 // data that both shards hold at once, and the work that a failed job wastes.
 inline constexpr std::size_t kSlotsPerJob = 512;
 
-// Samples a bounded number of keys. The estimate tends to be low, because it leaves out the hash tables.
+// Estimates the memory that the keys in `slots` use, from a bounded sample of keys. The estimate tends to be
+// low, because it leaves out the hash tables.
 [[nodiscard]] SlotSizes estimate_slot_sizes(const Database& db, const SlotBitmap& slots);
 
 }  // namespace skein

@@ -35,8 +35,9 @@ class FunctionCopy {
   };
   explicit FunctionCopy(Parts parts) : parts_(parts), timer_(parts.loop) {}
 
-  // Starts the copy if this node has just received its first slot. The copy is attempted, and retried after a
-  // failure, only while this node has no libraries and another primary has some. Requires cluster mode.
+  // If this node has just received its first slot, starts copying the function libraries. Failed attempts are
+  // retried. Nothing is copied if this node already has libraries or no other primary has any. Call this
+  // function only in cluster mode.
   void on_cluster_changed();
 
  private:

@@ -29,8 +29,8 @@ namespace {
 // short scripts yield as often as one long script.
 constexpr milliseconds kCallSlice{10};
 constexpr milliseconds kSliceDelay{2};
-// If busy-reply-threshold is 0, this limit applies to a script that cannot yield and therefore cannot be
-// killed.
+// If busy-reply-threshold is 0, this is the time limit for a script that cannot yield to the event loop. Such
+// a script needs a limit because SCRIPT KILL cannot reach it.
 constexpr seconds kMaxWithoutYield{5};
 
 }  // namespace
@@ -134,8 +134,9 @@ void LongCall::schedule_slice() {
   });
 }
 
-// During a manual failover, the replica has been sent the final replication offset. The script must not
-// finish and propagate its writes until this node knows whether the replica was promoted.
+// Returns whether the script must stay suspended because of a manual failover. The replica has already been
+// sent the final replication offset, so the script must not propagate its writes until this node knows
+// whether the replica was promoted.
 bool LongCall::waits_for_failover() const {
   return parts_.gates.holds_writers() && parts_.role.is_in_cluster() &&
          !parts_.role.cluster().has_postponed();
@@ -182,7 +183,8 @@ void LongCall::end() {
   call_.reset();
   session.release_pushes();
   (void)session.answer_suspended([](ReplyWriter&) {});
-  // The reply is sent only if the write lease is valid, because the lease may have expired during the script.
+  // The write lease may have expired during the script, so make the reply pass a lease check before it is
+  // sent.
   parts_.turns.answered_late(session);
   if (may_be_lost) {
     session.output().clear();

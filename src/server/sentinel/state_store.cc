@@ -16,8 +16,9 @@ namespace {
 
 enum class Owner : std::uint8_t { kMissing, kThisUser, kOthers };
 
-// The state file is trusted only if this user owns it and no other user can write it, because it names
-// scripts to run and its directory may be world-writable, like /tmp.
+// Returns kThisUser only for a regular file that this process's user owns and no other user can write. Any
+// other state file is untrusted, because the state names scripts to run and its directory may be
+// world-writable, like /tmp.
 Owner owner_of(const std::string& path) {
   struct stat facts {};
   if (::lstat(path.c_str(), &facts) != 0) return Owner::kMissing;

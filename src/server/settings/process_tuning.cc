@@ -45,8 +45,8 @@ void ProcessTuning::apply_crash_reports() {
 
 void ProcessTuning::apply_allocator_thread() { give_back_in_background(parts_.config->jemalloc_bg_thread); }
 
-// The period is at least two cron ticks, because a shorter one would trigger the watchdog on a healthy
-// server.
+// Applies watchdog-period. A nonzero period is raised to at least two cron ticks, because a shorter one would
+// trigger the watchdog on a healthy server.
 void ProcessTuning::apply_watchdog() {
   const milliseconds period = parts_.config->watchdog_period;
   watchdog_.set(period.count() == 0 ? period : std::max(period, milliseconds{2000 / parts_.config->hz}));

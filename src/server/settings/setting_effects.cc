@@ -102,7 +102,8 @@ Result<void> SettingEffects::apply_client_limit() {
                   room));
 }
 
-// The switch has no default case, so that the compiler reports an action that is not handled.
+// Performs the side effect of one changed directive. The switch has no default case, so that the compiler
+// reports an unhandled SettingAction.
 Result<void> SettingEffects::apply(const Directive& directive, const SettingsChange& change) {
   switch (directive.action) {
     case SettingAction::kNone:
@@ -224,8 +225,8 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   if (old_text) old_text = normalize_text(std::move(*old_text));
   const auto on_disk = load_files();
   const RewritePlan plan = plan_rewrite(as_read_, on_disk ? &*on_disk : nullptr, parts_.config);
-  // Do not write the running ACL users if `aclfile` has been edited in the config file and awaits a restart,
-  // because the files on disk then define the users for the next start.
+  // If the config file has a new `aclfile` value that awaits a restart, do not write the running ACL users.
+  // The next start must get its users from the files as the operator edited them.
   const bool writes_users = plan.to_write->aclfile == parts_.config->aclfile;
   RewrittenConfig rewritten;
   Result<void> result;

@@ -33,7 +33,8 @@ Result<LoadedConfig> SettingEffects::load_files() const {
   return loaded;
 }
 
-// Every step that can fail runs before any ACL user is changed, because user changes cannot be rolled back.
+// Rereads the config and ACL files, and applies the changes in them. ACL users are changed after every step
+// that can fail, because user changes cannot be rolled back.
 Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   const ProcessInfo& process = parts_.process;
   if (process.config_file.empty() && parts_.config->aclfile.empty())
@@ -43,8 +44,8 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   if (auto whole = refuse_emptied_files(as_read_, *loaded); !whole) return whole.error();
   auto users = users_at_start(*loaded, parts_.commands);
   if (!users) return users.error();
-  // Refuse a new requirepass that a `user default` line overrides. It would be reported as applied, but
-  // clients could not log in with it.
+  // If requirepass has changed but a `user default` line overrides it, fail the reload. Otherwise the new
+  // password would be reported as applied, although clients could not log in with it.
   const Settings& read = loaded->config.settings();
   if (read.requirepass != as_read_.config->requirepass && is_requirepass_overruled(*users, read))
     return Error(requirepass_notice(*users, read) + " Change that line, too");

@@ -115,8 +115,8 @@ void DumpFile::note_saved(const std::string& path, std::uint64_t keys) {
              "which a save has replaced, was not written by this server or contained only expired keys");
 }
 
-// Logs each new kept copy of the RDB file. It scans the directory because the child process also makes copies
-// and cannot log.
+// Logs the backup copies of the RDB file that have appeared since the last call. The directory is scanned for
+// them, because the saving child process also makes copies and cannot log.
 void DumpFile::log_copies(const std::string& path, std::string_view why) {
   const std::filesystem::path in = std::filesystem::path(path).parent_path();
   std::vector<std::string> found;

@@ -9,7 +9,8 @@ namespace skein {
 
 namespace {
 
-// Remember enough files for deployments that change dbfilename every hour and reuse the names after a week.
+// The number of RDB files that this server remembers as its own. It is enough for a deployment that changes
+// dbfilename every hour and reuses the names after a week.
 constexpr std::size_t kMaxKnown = 200;
 
 }  // namespace

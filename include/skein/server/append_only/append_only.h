@@ -69,9 +69,9 @@ class AppendOnly final : public AppendOnlyActions {
   // memory, so the object must not be destroyed.
   [[nodiscard]] bool is_stuck() const;
 
-  // Marks the AOF as outdated just before a full sync replaces the dataset, so that a restart does not load
-  // the old data before the new base file is complete. If the new dataset is smaller and has an unrelated
-  // replication ID, the old files are preserved under other names.
+  // Marks the AOF as outdated, so that a restart does not load it. Call this function just before a full sync
+  // replaces the dataset. If the new dataset has fewer keys and an unrelated replication ID, a backup copy of
+  // the old AOF files is also made.
   void before_new_data(const DataReplacement& by);
   // Replication calls these two functions when a full sync has replaced the dataset.
   void on_stream_restarts();

@@ -33,7 +33,8 @@ class CommandFile {
 
   [[nodiscard]] const append_only::AofParser& reader() const { return reader_; }
   void collect_flaws() { reader_.collect_flaws(); }
-  // These offsets are relative to the start of the file, whereas the reader's are relative to `at`.
+  // These two offsets count from the start of the file. The offsets of reader() count from the `at` that was
+  // passed to `open`.
   [[nodiscard]] std::uint64_t offset() const { return begin_ + reader_.offset(); }
   [[nodiscard]] std::uint64_t valid_until() const { return begin_ + reader_.valid_until(); }
   // After the last step, returns true if the file is corrupt and not merely truncated.

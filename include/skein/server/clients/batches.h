@@ -51,8 +51,8 @@ class Batches {
 
   Parts parts_;
   RequestBatch batch_;
-  // The client, if any, whose zero-copy replies (which point directly to stored values) are kept unsent
-  // between batches, so that the values of a deep pipeline go out in one system call.
+  // The client whose zero-copy replies are being accumulated across batches, or null. Such replies point
+  // directly to stored values. Accumulating them sends the replies of a deep pipeline in one system call.
   Client* zero_copy_client_ = nullptr;
   const Command* zero_copy_command_ = nullptr;
 };

@@ -21,8 +21,8 @@ class ClusterOwner {
   // Called when this node must replicate a different primary or stop replicating; see replication_source().
   // The call is made in order with the cluster state machine's other effects.
   virtual void on_source_changed() = 0;
-  // Called after each input to the cluster state machine while synchronous replication is in use, before the
-  // router is updated.
+  // If synchronous replication is in use, called after the cluster state machine has handled a packet, tick
+  // or command. The call comes before the ClusterRouter is updated.
   virtual void on_sync_input() = 0;
   // Called after each input to the cluster state machine (a packet, tick or command), once the resulting
   // effects have been performed.

@@ -1,5 +1,5 @@
-// The startup checks of ClusterRunner::start() that change nothing, and so can be made while the node is
-// already running.
+// The read-only startup checks of ClusterRunner::start(). They are safe to run while another process is using
+// the same configuration.
 #pragma once
 
 #include <skein/base/result.h>
@@ -8,7 +8,8 @@ namespace skein {
 
 struct Settings;
 
-// Checks the bus port, the secrets and nodes.conf. Requires the working directory to be `dir`.
+// Checks the cluster bus port, the bus secrets and nodes.conf. The caller must first change the working
+// directory to the configured `dir`.
 [[nodiscard]] Result<void> check_cluster_start(const Settings& settings);
 
 }  // namespace skein

@@ -7,8 +7,9 @@
 
 namespace skein {
 
-// Returns the lowest CPU quota of this process's cgroup and its ancestors in cores, rounded up, or nullopt if
-// there is none. It supports cgroup v1 and v2. Tests pass another `root` for /proc and /sys.
+// Returns this process's CPU quota in cores, rounded up, or nullopt if it has none. The quota is the lowest
+// among the process's cgroup (v1 or v2) and that cgroup's ancestors. /proc and /sys are looked up under
+// `root`, which tests override.
 [[nodiscard]] std::optional<int> cgroup_cpu_quota(const std::filesystem::path& root = "/");
 
 // Returns the number of cores in the CPU affinity mask, limited by the cgroup's quota. `cpu_list` is the

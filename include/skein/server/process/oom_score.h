@@ -20,7 +20,8 @@ class OomScore {
   // original score when oom-score-adj is turned off.
   [[nodiscard]] Result<void> apply(const Settings& settings, Role role);
   // Sets the OOM score of a child that has just been forked. The score is raised even with `oom-score-adj
-  // no`, because the kernel would otherwise kill the parent first, which is always a little larger.
+  // no`. Otherwise the OOM killer would choose the parent, because the parent is always a little larger than
+  // the child.
   [[nodiscard]] Result<void> apply_to_child(const Settings& settings, pid_t child) const;
 
  private:

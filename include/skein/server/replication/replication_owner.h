@@ -16,7 +16,8 @@ struct RdbFacts;
 // Describes a full sync that is about to replace this node's dataset.
 struct DataReplacement {
   bool is_in_dump = false;  // True if the new dataset is already stored in `dbfilename`.
-  // True if the new dataset has fewer keys and does not continue this node's replication history.
+  // True if the new dataset has fewer keys than the current one and does not continue this node's replication
+  // history.
   bool is_emptier = false;
 };
 

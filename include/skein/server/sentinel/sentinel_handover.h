@@ -1,4 +1,5 @@
-// Lets a primary that is shutting down ask its Sentinels for a failover, one at a time until one accepts.
+// Lets a primary that is shutting down request a failover. It asks one Sentinel after another until one
+// accepts.
 //
 // This class owns the connection and the timeouts; skein/sentinel/failover_requester.h decides which commands
 // to send. The node never promotes a replica itself.

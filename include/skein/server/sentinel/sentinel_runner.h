@@ -35,7 +35,8 @@ class SentinelRunner final : public SentinelActions {
                  Hooks hooks);
   ~SentinelRunner() override;
 
-  // Applies the configuration's `sentinel` lines, in any order. An error names the offending line.
+  // Applies the configuration's `sentinel` lines, which may be listed in any order. An error names the
+  // offending line.
   [[nodiscard]] Result<void> read(std::vector<ForeignLine> lines);
   // Starts monitoring. Returns an error for the log if the state cannot be saved, because a Sentinel that
   // forgets its votes on restart is unsafe.

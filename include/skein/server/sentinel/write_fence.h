@@ -26,8 +26,9 @@ class WriteFence {
 
   explicit WriteFence(const Settings& settings) : settings_(settings) {}
 
-  // Writes the marker file, because a failover may now be in progress. It is called again once the new
-  // primary is known. If the file cannot be written, the next start behaves as after a crash.
+  // Writes the marker file, which makes a restarted server refuse writes. Call it as soon as a failover may
+  // be in progress, and again with `promoted` once the new primary is known. If the file cannot be written, a
+  // restarted server accepts writes, as it does after a crash.
   void arm(const sentinel::Address& promoted = {});
   // Refreshes the marker file's timestamp, because the final save at shutdown may have taken long.
   void renew() {
@@ -43,7 +44,8 @@ class WriteFence {
   // Starts the period of refusing writes. It is called when the node starts or resumes serving as a primary.
   void take_effect(MonoTime now) { until_ = now + kRefusesFor; }
   [[nodiscard]] const std::optional<MonoTime>& refuses_until() const { return until_; }
-  // Returns true if the period has expired, or if the promoted node is one of this node's `replicas` again.
+  // Returns whether this node may accept writes again: either kRefusesFor has elapsed, or the node that the
+  // Sentinels promoted is now among this node's `replicas`.
   [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas, MonoTime now) const;
 
  private:

@@ -43,8 +43,9 @@ class DumpFile {
   [[nodiscard]] DumpTarget place_of_next_dump() const;
   void note_saved(const std::string& path, std::uint64_t keys);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
-  // Repairs a partly overwritten, bind-mounted RDB file from the complete copy next to it. The mounted file
-  // must be valid too, because the copy's directory may disappear with the container.
+  // If an interrupted save has left a bind-mounted RDB file partly overwritten, repairs that file from the
+  // complete copy next to it. Relying on the copy alone would be unsafe, because its directory may disappear
+  // with the container.
   void repair_mounted_dump();
 
  private:

@@ -42,7 +42,8 @@ void AofFiles::measure(const append_only::Manifest& manifest, bool has_new_base)
 }
 
 Result<std::unique_ptr<IncrFile>> make_incr_file(const std::string& path, int db) {
-  // If an existing file has another hard link, unlink it first, so that the preserved copy is not truncated.
+  // If a file at `path` has a second hard link, it is part of a backup copy. Unlink it first, so that
+  // creating the new file does not truncate that copy.
   std::error_code unknown;
   const auto names = fs::hard_link_count(path, unknown);
   if (!unknown && names > 1) fs::remove(path, unknown);

@@ -40,7 +40,8 @@ Result<void> close_with_base(AofFiles& files, RewriteRunner& rewriting, Snapshot
 Result<void> note_last_size(AofFiles& files, append_only::RewriteMachine& machine) {
   files.wait_for_jobs();
   Manifest last = *machine.manifest();
-  // If a rewrite has just finished, the state machine will never get its result, so use the manifest on disk.
+  // If a rewrite was replacing the AOF files, read the resulting manifest from disk. The state machine's copy
+  // is stale, because the event loop has not delivered the rewrite's result.
   if (machine.status().is_changing_files) {
     auto found = files.folder().read();
     if (!found) return found.error();

@@ -10,7 +10,7 @@ class AofFiles;
 class RewriteRunner;
 class Snapshots;
 
-// With `allow_loss`, the timeout for an unresponsive disk is shorter.
+// Writes and fsyncs all remaining AOF data. If `allow_loss` is set, gives up sooner on an unresponsive disk.
 [[nodiscard]] Result<void> close_files(AofFiles& files, RewriteRunner& rewriting, Snapshots& snapshots,
                                        bool allow_loss);
 

@@ -70,7 +70,8 @@ void AofStartup::load(std::function<void(AppendOnly::Loaded)> done) {
       });
 }
 
-// Preserves the AOF under other names because some of its keys were skipped. `begin` then creates a new AOF.
+// Makes a backup copy of an AOF whose unsupported keys were skipped during loading. `begin` then creates a
+// new AOF.
 Result<void> AofStartup::keep_originals() {
   replaced_ = *rewriter_.machine().manifest();
   files_.lock().preserve_once(*replaced_);
@@ -107,10 +108,9 @@ Result<void> AofStartup::begin(const std::string& dump) {
 // Resumes appending to the AOF that the previous process wrote.
 Result<void> AofStartup::resume(Manifest next) {
   const AofDirectory& folder = files_.folder();
-  // Start a new incremental file if the last one is locked and the manifest has a different boot ID. This
-  // process got the directory lock, so an operator must have removed the stale directory lock of a machine
-  // that is off, and the file's lock is stale too. With the same boot ID, the file's lock belongs to a
-  // running process.
+  // If the last incremental file has a stale lock, start a new file. The lock is stale if the manifest has a
+  // different boot ID: this process could lock the directory only because an operator removed the directory
+  // lock of a machine that is off. If the boot ID is the same, a running process holds the file's lock.
   const bool is_new_boot = next.boot() != boot_id();
   const bool is_left_locked = is_new_boot && !next.increments().empty() &&
                               AppendFile::is_locked(folder.path_of(next.increments().back()));
@@ -141,7 +141,8 @@ Result<void> AofStartup::resume(Manifest next) {
     next.forget_history();
   }
   if (is_new || has_history || is_new_boot || was_edited) {
-    // Ignore a write error unless a file was added, so that the server can start on a full disk.
+    // If no incremental file was added, the old manifest is still valid. Ignore a write error in that case,
+    // so that the server can start on a full disk.
     if (auto written = folder.write(next); !written && is_new) return written;
   }
   rewriter_.machine().set_manifest(std::move(next));

@@ -19,9 +19,10 @@ bool LeaseWatch::may_acknowledge() const {
   return end == MonoTime::max() || read_boot_clock() < end;
 }
 
-// If the node loses its slots or cannot reach the majority, clients whose write replies are waiting for the
-// lease are disconnected without a reply, and can retry on another node. Commands that were blocked before
-// they ran are dispatched again.
+// Handles two kinds of clients that wait for the write lease. If a client's write has already run, its reply
+// is sent once the lease is valid. If the node loses its slots or the majority first, that client is
+// disconnected without a reply. If a client's command was blocked before it ran, the command is dispatched
+// again.
 void LeaseWatch::update_clients() {
   if (node_ == nullptr) return;
   const Topology& topology = node_->topology();

@@ -11,9 +11,9 @@
 
 namespace skein {
 
-// Returns the committed offset and the end of the stream. Deletions of expired keys enter the stream only at
-// the end of the event loop iteration, so pending deletions count as one extra byte to make replies wait for
-// them.
+// Returns the committed offset and the end of the replication stream. Deletions of expired keys enter the
+// stream only at the end of the event loop iteration. If such deletions are pending, the reported end is one
+// byte further, so that replies wait for them too.
 CommitProgress SyncCommit::progress() const {
   return progress_at(parts_.stream.end() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1));
 }
@@ -32,9 +32,9 @@ void SyncCommit::on_cluster_input() {
 }
 
 void SyncCommit::on_mode_changed() {
-  // Track the keys whose changes the replicas have not acknowledged. While replicas are missing, leave out
-  // expirations, which would make more and more reads fail. The keys expire on the replicas at the same time
-  // anyway.
+  // Track the keys whose changes the replicas have not acknowledged. If too few replicas are available, reads
+  // of tracked keys fail, so expirations are then not tracked. That is safe because the keys expire on the
+  // replicas at the same time.
   reads_.set_tracking(is_on(), state().lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
   is_on() ? parts_.listeners.listen(reads_) : parts_.listeners.stop(reads_);
   gate_.set_source(Commit::kInSyncSet, is_on() ? this : nullptr);

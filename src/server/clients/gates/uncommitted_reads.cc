@@ -13,7 +13,8 @@ void UncommittedReads::set_tracking(bool on, KeyEvents::Mask events) {
 }
 
 bool UncommittedReads::shows_libraries(const Command& command) const {
-  // SCRIPT KILL and the like are exempt, because they must be answered while a script runs.
+  // Return false for commands that are allowed during a busy script, such as SCRIPT KILL, because their
+  // replies must not wait.
   return (command.categories & category::kScripting) != 0 && (command.gates & gate::kBusy) != 0 && !empty() &&
          is_marked(kLibraries);
 }

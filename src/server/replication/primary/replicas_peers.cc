@@ -1,5 +1,6 @@
-// Handles Redis and Valkey replicas: detects their versions, refuses those that cannot load the dataset, and
-// maintains oldest-peer.
+// Handles replicas that run Redis or Valkey: detects their versions, and refuses those that cannot load the
+// dataset. It also maintains oldest-peer, the oldest Redis version that must be able to load this node's
+// data.
 #include "replicas_state.h"
 
 #include <algorithm>
@@ -98,8 +99,8 @@ bool Replicas::ask_port(Follower& follower) {
   return true;
 }
 
-// Refuses a replica that cannot load the dataset. The error code is not ERR, because Redis would then fall
-// back to SYNC without logging the reason.
+// If the replica's version cannot load the dataset, refuses the sync and returns true. The error code is
+// NOMASTERLINK, because after an ERR, Redis would fall back to SYNC without logging the reason.
 bool Replicas::refuse_if_too_old(Follower& follower) {
   const NewerData data = newer_data();
   const std::string beyond = unsupported_data(follower.audience.age, data);
@@ -120,8 +121,8 @@ bool Replicas::refuse_if_too_old(Follower& follower) {
   return true;
 }
 
-// Rechecks the replicas that wait for a snapshot. The dataset may have gained unsupported data meanwhile,
-// because writes from this node's own primary are never refused.
+// Refuses the replicas that are waiting for a snapshot but could no longer load it. If this node is itself a
+// replica, its primary may have written data during the wait that their versions do not support.
 void Replicas::refuse_waiting_if_too_old() {
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->is_admitted && follower->snapshot == nullptr &&
@@ -173,8 +174,9 @@ void Replicas::refresh_oldest() {
   parts_.feed.suit(std::max(oldest, parts_.config->oldest_peer()));
 }
 
-// Lowers oldest-peer to `age` on behalf of the server `by`. Redis 7.4 can store all of Skein's data, so it
-// never lowers the setting.
+// Lowers oldest-peer to the Redis version `age`, so that commands are refused if that version could not load
+// their data. `by` names the server that needs this. Redis 7.4 can store all of Skein's data, so it never
+// lowers the setting.
 void Replicas::lower(PeerAge age, const std::string& by) {
   if (holds_field_expiries(age) || age <= note_.age()) return;
   const auto written = note_.write(age, by);
@@ -218,8 +220,8 @@ Result<void> Replicas::judge_oldest_peer() const {
   return {};
 }
 
-// Applies a configuration change. CONFIG SET oldest-peer always clears the value detected from replicas, so
-// that value is restored here unless the setting was raised.
+// Applies a change of oldest-peer. CONFIG SET always clears the version that was detected from replicas. If
+// the operator has set a newer version, the detected one is also deleted from disk. Otherwise it is restored.
 void Replicas::apply_settings() {
   const Settings& settings = parts_.config.settings();
   const bool is_raised = settings.oldest_peer() < note_.age();

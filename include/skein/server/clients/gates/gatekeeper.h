@@ -1,6 +1,6 @@
-// Pauses and resumes clients, and sets the other reasons for refusing or blocking commands (GateCause) that
-// have side effects, such as stopping expiry. server/adapters/gate_causes.cc applies the side effects, and
-// derives the causes that depend on several components.
+// Pauses and resumes clients. It also sets each other GateCause (a reason to refuse or block commands) that
+// has side effects, such as stopping expiry. server/adapters/gate_causes.cc applies those side effects, and
+// sets the causes that depend on several components.
 #pragma once
 
 #include <functional>

@@ -39,8 +39,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   // Releases the replies whose writes the replicas have acknowledged. While is_on(), call it at the end of
   // each event loop iteration, after the iteration's writes have been added to the replication stream.
   void on_end_of_turn();
-  // Returns whether a read must get NOREPLICAS, because it would show an unacknowledged write while too few
-  // replicas are available to acknowledge that write.
+  // Returns whether a read must fail with NOREPLICAS. It must if it would show an unacknowledged write, and
+  // too few replicas are available to acknowledge that write.
   [[nodiscard]] bool refuses_read(int db, const Command& command,
                                   std::span<const std::string_view> arguments);
   [[nodiscard]] std::optional<CommitFigures> figures() const;
