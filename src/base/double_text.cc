@@ -12,8 +12,8 @@ namespace skein {
 
 namespace {
 
-// Redis uses the Grisu2 algorithm, whose digits differ from those of std::to_chars for about one double in a
-// thousand. The JSON library implements the same algorithm.
+// Formats `value` with the same digits as Redis, which uses the Grisu2 algorithm. This calls nlohmann::json's
+// Grisu2, because std::to_chars gives different digits for about one double in a thousand.
 char* write_short_double(char* out, char* end, double value, double largest_integer) {
   if (std::signbit(value)) *out++ = '-';
   value = std::fabs(value);

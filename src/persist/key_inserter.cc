@@ -58,8 +58,9 @@ void KeyInserter::end_decoding() {
     records.erase(damaged, records.end());
   }
   decoded_ = std::move(records);
-  // Process the records now in two cases: a dry run needs the key names, which are freed below, and a
-  // duplicate key before a corrupt value must be reported first.
+  // Insertion is normally left for a later call. If a value is corrupt, insert the records before it now, so
+  // that an earlier error (a duplicate key) is the one reported. A dry run (no `batch_`) cannot wait either,
+  // because it reads the key names that keys_.release() frees.
   if (refusal || !batch_) insert_decoded();
   if (!refusal_) refusal_ = std::move(refusal);
   keys_.release();

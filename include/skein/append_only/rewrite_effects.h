@@ -111,8 +111,10 @@ struct MarkOutdated {
 };
 struct ClearOutdated {};
 
-// Effects on the child process. ForkBase may fail. If the fork succeeds, the event loop calls on_base_ended()
-// when the child exits.
+// Effects that start or stop the child process, or discard its output.
+
+// Forks a child that writes a new AOF base file. May fail. When the child exits, the caller must pass `round`
+// to RewriteMachine::on_base_ended().
 struct ForkBase {
   std::uint64_t round = 0;
 };

@@ -23,9 +23,9 @@ struct RoleHistory {
   // When the server last reported the replica role. A restart of the server clears this field.
   std::optional<MonoTime> followed_until;
   bool was_replaced = false;  // The server was the primary until a Sentinel failover replaced it.
-  // The replication ID that the server had when `was_replaced` was set or last confirmed. A restarted
-  // Sentinel restores `was_replaced` only if the server still reports this ID. With another ID, the server
-  // may have been demoted and then promoted manually while the Sentinel was down.
+  // The replaced primary's last known replication ID. It is saved in the config file, so that a restarted
+  // Sentinel can set `was_replaced` again if the server still reports this ID. A different ID may mean that
+  // an operator has promoted the server since.
   std::string replaced_id;
   // The server was promoted manually and has not been a replica since.
   bool promoted_manually = false;

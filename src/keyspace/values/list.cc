@@ -219,8 +219,8 @@ bool List::step_back(Position& position) const {
 
 List::Buffer List::create(std::size_t capacity, std::size_t begin) {
   const std::size_t whole = allocation_size(capacity);
-  // The allocator may round the capacity up. A buffer that grows towards the head starts at the real end, so
-  // that it can use the extra space.
+  // `begin == capacity` means that the buffer will be filled backwards. Start it at the end of the
+  // allocation, which may be larger than `capacity`, so that the extra bytes are usable.
   const auto from = static_cast<std::uint32_t>(begin == capacity ? whole : begin);
   return {static_cast<char*>(allocate(whole)), from, from, static_cast<std::uint32_t>(whole), 0};
 }

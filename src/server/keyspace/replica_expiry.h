@@ -35,7 +35,8 @@ class ReplicaExpiry final : public KeyListener {
   void on_flushed(int db) override;
 
  private:
-  // The TTL of a key, or the earliest TTL of its fields.
+  // Identifies a tracked TTL: the key's own or, if `of_fields` is set, the earliest among its hash fields.
+  // The expiry time itself is in `deadlines_`.
   struct Ttl {
     int db;
     std::string key;

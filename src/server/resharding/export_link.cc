@@ -178,9 +178,9 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   found_.clear();
   if (command == nullptr || !find_keys(*command, arguments, found_) || found_.empty()) return;
   if (!slots_.has(slot_of_key(arguments[found_.front().position]))) return;
-  // After this node has told the target that writes are paused, do not forward deletions. They can only come
-  // from expiry and eviction, which resume before the handover is granted and which the target performs
-  // itself. Any other write is still forwarded, so that the target rejects it and the migration fails.
+  // The target accepts no writes after the kPaused message. Expiry and eviction may still delete keys here;
+  // drop those deletions, because the target expires and evicts keys itself. Any other write is unexpected:
+  // forward it, so that the target rejects it and the migration fails instead of losing the write.
   if (has_sent_paused_ && (command->name == "del" || command->name == "unlink" || command->name == "hdel"))
     return;
   has_unsaved_writes_ = true;

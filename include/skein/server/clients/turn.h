@@ -16,7 +16,9 @@ class Turn {
   virtual void begin_batch() = 0;
   // Passes the effects of the commands to the cluster, the replicas and the AOF, before replies are sent.
   virtual void end() = 0;
-  // Reads the clock and returns whether the write lease still allows executed writes to be acknowledged.
+  // Returns whether replies to writes may be sent now. False if this cluster primary's write lease (the
+  // period in which no replica can be elected in its place) has expired. Uses the current time, not the
+  // cached time.
   [[nodiscard]] virtual bool may_acknowledge() const = 0;
   // Returns true while a long-running command, such as a busy script, has exclusive use of the dataset. Work
   // that needs the dataset must then call `postpone`, and check again when its callback runs.

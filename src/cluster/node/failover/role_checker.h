@@ -26,9 +26,9 @@ class RoleChecker final : public Part {
 
   // Records the current replicas and voters. Called at startup, and each tick while the write lease is valid.
   void remember_electorate() { check_.remember_electorate(topology_); }
-  // Asks the voters and replicas whether a failover has replaced this primary. Called after each input while
-  // that is possible. Returns true once their answers show that no replica has been elected or is about to
-  // be.
+  // Starts or continues a role check. Call it repeatedly while this primary is unsure whether a failover has
+  // replaced it. Returns true once the answers of the voters and replicas rule out both a finished and an
+  // imminent election.
   [[nodiscard]] bool check_role(Now now);
   void stop() { check_.stop(); }
   void forget(NodeIndex index);  // Called before the node is removed from the topology.

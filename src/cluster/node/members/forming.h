@@ -113,7 +113,9 @@ class Forming final : public Part {
   MonoTime plan_seen_{};  // When a peer last proposed or announced a cluster layout.
   MonoTime retry_at_{};   // The end of the backoff after losing a ballot or looking for a primary.
   MonoTime met_{};        // When this node last sent MEET.
-  // When a node of an existing cluster (`seeker_`) last queried this node to find unreachable peers.
+  // The time of the last query from a member of an existing cluster, and that member's "ip:port". A recent
+  // query stops this node from forming a new cluster automatically, because the existing one may have the
+  // data.
   MonoTime sought_{};
   std::string seeker_;
   NodeId chosen_;  // The primary that this node chose automatically.

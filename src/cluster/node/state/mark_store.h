@@ -40,8 +40,9 @@ class MarkStore final : public Part {
   void restore(const SavedState& saved);
   // Replaces the migration state. Later bus packets are held until the new state is in nodes.conf.
   void set(MigrationMarks marks);
-  // Records whether this node has entered the phase kTaken while no node of its shard has claimed the slots
-  // yet. The flag is saved in nodes.conf, but not replicated.
+  // The target of a migration sets this flag when the source grants it the slots, and clears it when it
+  // announces that it owns them. The flag is saved in nodes.conf (but not replicated), so that a target that
+  // restarts in between aborts the migration: it may have lost imported keys.
   void set_unclaimed(bool is_unclaimed);
   [[nodiscard]] bool is_unclaimed() const { return is_unclaimed_; }
 

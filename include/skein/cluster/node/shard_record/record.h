@@ -16,7 +16,9 @@
 
 namespace skein::insync {
 
-// Shard IDs, terms and incarnations are random numbers. Zero means none.
+// Random identifiers, for which zero means none. A Term identifies one node's period as the shard's primary;
+// unlike a Raft term, it is not a counter. An Incarnation identifies one node's copy of the data, and changes
+// when the node restarts or discards the data.
 using ShardId = std::uint64_t;
 using Term = std::uint64_t;
 using Incarnation = std::uint64_t;
