@@ -17,6 +17,9 @@ results=$root/build/deep
 
 deep_tidy() { scripts/tidy.sh; }
 
+# Large units hide missing includes, which would break the dev preset and builds with little memory.
+deep_batches() { build dev quick_test_programs; }
+
 # This is the only part that runs the whole end-to-end suite. A sanitized server needs more CPU, so fewer tests run at once.
 deep_asan() {
   local status=0
@@ -249,7 +252,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 
 deep_arm64() { scripts/test-arm64.sh; }
 
-computing=(tidy sim fuzz)
+computing=(tidy batches sim fuzz)
 serving=(fresh asan tsan threads trials faults migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.
