@@ -23,7 +23,9 @@ namespace skein {
 Result<void> FinalSave::save(const ShutdownRequest& request) {
   parts_.loaded_keys.write_buffered();
   if (auto saved = save_rdb(request); !saved) return saved;
-  if (!parts_.loaded_keys.has_only_copy() || may_end_unsaved(request, false)) return flush_aof(request);
+  const bool persists = wants_rdb(request) || parts_.config->appendonly;
+  if (!persists || !parts_.loaded_keys.has_only_copy() || may_end_unsaved(request, false))
+    return flush_aof(request);
   failure_ = Failure::kKeptCopy;
   return refuse_exit(
       fmt::format("The kept copy of discarded keys could not be written ({})", parts_.loaded_keys.error()));
