@@ -39,7 +39,8 @@ class Backups(MigrationTest):
             output = tool.stdout.read()
             _, ending, usage = os.wait4(tool.pid, 0)
         self.peak_memory = usage.ru_maxrss << 10
-        self.assertEqual(status, os.waitstatus_to_exitcode(ending), output)
+        logs = [server.log()[-1500:] for server in self.servers] if "CLUSTERDOWN" in output else []
+        self.assertEqual(status, os.waitstatus_to_exitcode(ending), "\n".join([output, *logs]))
         return output
 
     def run_tool(self, task, *words, **options):
