@@ -138,7 +138,7 @@ class Durability(MigrationTest):
         self.target.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(self.target))
         self.assert_kept(self.source, 10, 1010)
 
-    def test_keys_that_a_claim_takes_wait_in_memory_until_their_copy_is_written(self):
+    def lose_keys_without_a_copy(self):
         # This name is too long for the suffix of a copy.
         self.start_with_saved_keys(**{"dbfilename": "d" * 240, "enable-protected-configs": "yes"})
         self.source.kill()
@@ -153,6 +153,15 @@ class Durability(MigrationTest):
         self.assertIn("Cannot keep a copy of 10 keys", self.source.log())
         self.assertIn("File name too long", self.source.info()["kept_copy_error"])
         self.assertIn("kKeptCopyUnwritten", findings(self.source))
+
+    def test_a_node_without_persistence_exits_although_its_copy_is_unwritten(self):
+        self.lose_keys_without_a_copy()
+        self.source.ask("SAVE")
+        self.source.ask("CONFIG", "SET", "save", "")
+        self.assertEqual(0, self.source.terminate())
+
+    def test_keys_that_a_claim_takes_wait_in_memory_until_their_copy_is_written(self):
+        self.lose_keys_without_a_copy()
         # The final save replaces the only file that has the keys.
         self.assertIn(b"kept copy of discarded keys", request(self.source, "SHUTDOWN", "NOW"))
         self.assertEqual(b"OK", self.source.ask("SET", tag_of_slot(6), 1))
