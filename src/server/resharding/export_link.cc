@@ -50,10 +50,10 @@ ExportLink::ExportLink(Parts parts, const MigrationJob& job)
 }
 
 void ExportLink::close() {
-  const Stage stage = std::exchange(stage_, Stage::kClosed);
-  if (stage == Stage::kSnapshot) parts_.snapshots.kill_child();
-  if (stage == Stage::kSnapshot || stage == Stage::kStreaming) parts_.replication.set_tap(nullptr);
-  if (stage == Stage::kStreaming) parts_.snapshots.defer_save_points({});
+  const Stage previous = std::exchange(stage_, Stage::kClosed);
+  if (previous == Stage::kSnapshot) parts_.snapshots.kill_child();
+  if (previous == Stage::kSnapshot || previous == Stage::kStreaming) parts_.replication.set_tap(nullptr);
+  if (previous == Stage::kStreaming) parts_.snapshots.defer_save_points({});
   client_.reset();
   unsent_.advance(unsent_.behind());
 }
