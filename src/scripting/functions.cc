@@ -97,10 +97,10 @@ void Functions::compile_codes() {
   for (const LibraryCodes::Code& code : std::vector(codes_.all())) {
     DataSetHost host;
     if (const auto name = compile(code, set_, true, host); !name) {
-      constexpr std::size_t kShown = 80;
+      constexpr std::size_t kQuotedCodeBytes = 80;
       warn_(fmt::format(
           "The function library {} is kept, but cannot be called: {}. FUNCTION FLUSH removes it, along with all other libraries.",
-          quote(std::string_view(*code).substr(0, std::min(code->find('\n'), kShown))),
+          quote(std::string_view(*code).substr(0, std::min(code->find('\n'), kQuotedCodeBytes))),
           name.error().message()));
     }
   }
