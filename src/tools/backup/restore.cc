@@ -7,6 +7,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
+#include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/restore_marker.h>
 
 #include "find_sources.h"
