@@ -15,7 +15,7 @@ endfunction()
 # in src/<name> and in the named folders. The layer may include only the layers in SEES, which tests/unit/layers_test.cc
 # checks. The properties SKEIN_SOURCES and SKEIN_DIRECTORY of the library give its files.
 function(skein_layer name)
-  cmake_parse_arguments(ARG "SELDOM;ORDERED" "" "SEES;LIBS;FOLDERS" ${ARGN})
+  cmake_parse_arguments(ARG "ORDERED" "" "SEES;LIBS;FOLDERS" ${ARGN})
   string(REPLACE "/" "_" target "skein_${name}")
   set(directory ${CMAKE_SOURCE_DIR}/src/${name})
   list(TRANSFORM ARG_FOLDERS REPLACE "(.+)" "${directory}/\\1/*.cc" OUTPUT_VARIABLE patterns)

@@ -51,8 +51,8 @@ target_compile_definitions(skein_flags INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECA
                                                  SKEIN_VERSION="${PROJECT_VERSION}")
 target_link_libraries(skein_flags INTERFACE fmt::fmt Threads::Threads)
 
-# Presets join sources of a target, eight at a time: most of a source's cost are the headers and templates it shares with
-# its neighbours. Names of their own then have to differ within a target.
+# Unity builds compile several sources as one translation unit (see SkeinUnits.cmake), so their file-local names
+# must differ.
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # The file that is compiled includes the sources, and gcc takes them for headers.
   target_compile_options(skein_flags INTERFACE -Wno-subobject-linkage)

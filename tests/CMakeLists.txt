@@ -1,5 +1,4 @@
-# One test program per folder of tests/unit, named after the layer it tests, so that
-# changing a layer rebuilds and reruns its own tests; beside them the in-process command
+# Each folder of tests/unit is one ctest test, named after the layer that it tests. This file also adds the command
 # tests, the simulator, the fuzz corpora and the end-to-end tests.
 find_package(GTest REQUIRED)
 include(SkeinTests)

@@ -236,7 +236,7 @@ class Replicas {
   void cut_hung(MonoTime now);
   void free_backlog(MonoTime now);
 
-  // Of a file, at a time.
+  // The number of bytes that are read from an RDB file at a time.
   static constexpr std::size_t kBuffer = 256 * 1024;
 
   Parts parts_;
@@ -262,7 +262,7 @@ class Replicas {
   asio::steady_timer held_timer_;
   bool held_timer_set_ = false;
   std::vector<std::string_view> pieces_;  // of the write under way
-  std::unique_ptr<char[]> buffer_;        // for what is read from files, while somebody is sent some
+  std::unique_ptr<char[]> buffer_;        // The read buffer for sending RDB files to replicas.
   MonoTime now_ = read_boot_clock();      // of the last cron, or of the start before the first
   MonoTime judges_silence_from_{};        // after a standstill of our own
   MonoTime last_ping_ = now_;             // or of the last round without replicas

@@ -160,7 +160,7 @@ class Snapshots final : public SnapshotActions {
   std::int64_t last_seconds_ = -1;
   std::uint64_t saves_ = 0;
   std::uint64_t last_cow_ = 0;
-  // Of the append-only file's bases.
+  // The results of writing AOF base files.
   bool base_ok_ = true;
   std::int64_t last_base_seconds_ = -1;
   std::uint64_t bases_ = 0;
