@@ -76,7 +76,7 @@ DataPosition DataNode::position_of(const Dataset& file) {
 }
 
 bool DataNode::is_ahead_of(const DataPosition& place) const {
-  return data_.offset() > place.offset &&
+  return !host_.is_loading() && data_.offset() > place.offset &&
          data_.includes(std::stoull(place.history.str(), nullptr, 16), place.offset);
 }
 
@@ -98,6 +98,12 @@ void DataNode::end() {
 
 DataStatus DataNode::facts() const {
   DataStatus facts;
+  if (host_.is_loading()) {
+    facts.is_loading = true;
+    facts.is_whole = facts.primary_link_up = false;
+    if (source_) facts.offset = DataStatus::kUnknownOffset;
+    return facts;
+  }
   facts.offset = data_.offset();
   facts.replication_id = replication_id_of(data_.history());
   facts.former_replication_id = replication_id_of(data_.former_history());
@@ -113,7 +119,7 @@ DataStatus DataNode::facts() const {
 
 bool DataNode::may_write() const {
   const MonoTime now = host_.now().mono;
-  return now >= writers_paused_until_ && !migration_.pauses_writes() &&
+  return !host_.is_loading() && now >= writers_paused_until_ && !migration_.pauses_writes() &&
          (now < host_.node().write_lease_end());
 }
 
@@ -127,7 +133,7 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   const Topology& topology = node.topology();
   if (node.is_holding_back() || node.state() != ClusterState::kOk) return {Verdict::kRefused, {}};
   const NodeIndex owner = topology.owner(request.slot);
-  if (owner.is_none()) return {Verdict::kRefused, {}};
+  if (owner.is_none() || host_.is_loading()) return {Verdict::kRefused, {}};
   if (const SlotAccess& access = node.migrator().slot_access(); access.blocked.has(request.slot))
     return {access.is_overdue ? Verdict::kRefused : Verdict::kWait, {}};
   const bool arrives = request.asking && !topology.importing_from(request.slot).is_none();
@@ -220,7 +226,7 @@ void DataNode::update_commit() {
   std::vector<ReplicaAck> links;
   std::erase_if(acks_, [&](const auto& entry) { return !replicas_.contains(entry.first); });
   for (const auto& [link, ack] : acks_) links.push_back(ack);
-  const auto end = source_ ? std::nullopt : std::optional(data_.offset());
+  const auto end = source_ || host_.is_loading() ? std::nullopt : std::optional(data_.offset());
   commit_->apply(host_.commit(links, end), !end, false);
   commit_->settle(host_.node(), host_.now().mono, false, false);
 }
@@ -272,6 +278,7 @@ void DataNode::stop_replicating() {
 }
 
 void DataNode::lose_slots(const std::vector<Slot>& slots) {
+  if (host_.is_loading()) return;
   for (const Slot slot : slots) {
     end_flights([&](const Flight& flight) { return flight.slot == slot; });
     const auto keys = data_.keys(slot);
@@ -288,6 +295,7 @@ void DataNode::empty() {
 // Replication.
 
 void DataNode::connect() {
+  if (host_.is_loading()) return;
   link_ = LinkId::outbound(++last_link_);
   link_is_up_ = is_in_sync_ = false;
   link_opened_ = host_.now().mono;
@@ -431,7 +439,7 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   const ClusterNode& node = host_.node();
   const bool gives_alone = source_ && node.gives_data_to_primary();
   // -NOMASTERLINK or -LOADING: asked again later.
-  if (message.source != node.id() || (source_ && !gives_alone) ||
+  if (host_.is_loading() || message.source != node.id() || (source_ && !gives_alone) ||
       (message.token.empty() ? node.refuses_replicas() : !node.accepts_replica(message.token))) {
     network_.close(machine_, replica);
     return;

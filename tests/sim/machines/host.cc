@@ -82,17 +82,19 @@ void Host::start() {
   had_keys_ = had_keys_ || data_.total_keys() > 0;
   lost_its_data_ = had_keys_ && is_empty;
   world_.data_witness.writes().on_restart(*this, saved_data_);
-  data_.start(saved_data_, is_primary);
+  is_loading_ = !is_empty && load_time_ > nanoseconds{0};
+  data_.start(saved_data_, is_primary && !is_loading_);
   snapshot_ = synced_data_ = saved_data_;
   snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
   node_id_ = node_->id();
   journal_().detail(fmt::format("{} has the ID {}", name(), node_id_.view()));
-  // The server makes the same calls in RoleChanges::hold_back_without_newest_data.
-  if (is_empty) {
-    node_->hold_back_without_data(now());
-  } else if (is_primary) {
-    node_->compare_data(DataNode::position_of(saved_data_), now());
+  if (is_loading_) {
+    world_.queue.after(load_time_, [this, life = starts_] {
+      if (life == starts_ && is_up()) when_running([this] { finish_loading(); });
+    });
+  } else {
+    report_loaded_data();
   }
   world_.network.process_starts(machine_, *this);
   world_.network.process_starts(data_.machine(), data_);
@@ -103,7 +105,25 @@ void Host::start() {
   tick_later();
 }
 
+void Host::finish_loading() {
+  note("has loaded its file");
+  is_loading_ = false;
+  data_.start(saved_data_, node_->topology().self().is_primary());
+  report_loaded_data();
+  settle();
+}
+
+// The server makes the same calls in RoleChanges::guard_against_data_loss.
+void Host::report_loaded_data() {
+  if (saved_data_.total_keys() == 0) {
+    node_->hold_back_without_data(now());
+  } else if (node_->topology().self().is_primary()) {
+    node_->compare_data(DataNode::position_of(saved_data_), now());
+  }
+}
+
 void Host::forget_process() {
+  is_loading_ = false;
   node_.reset();
   is_paused_ = false;
   when_resumed_.clear();
@@ -135,6 +155,7 @@ void Host::lose_power() {
 
 void Host::shut_down() {
   if (!is_running() || is_shutting_down_) return;
+  if (is_loading_) return kill();
   note("is told to end");
   is_shutting_down_ = true;
   node_->begin_handover(now());

@@ -73,6 +73,11 @@ class Host final : public Peer {
   void revert_to_snapshot();
   // Makes the next start load this file. The host must be down.
   void restore_backup(const Dataset& file) { saved_data_ = file; }
+  // Sets how long each later start takes to load a file that has keys. Meanwhile the node runs its cluster
+  // bus, but refuses clients and does not replicate. data().data() already holds the whole file, for the
+  // checks.
+  void set_load_time(nanoseconds time) { load_time_ = time; }
+  [[nodiscard]] bool is_loading() const { return is_loading_; }
   // BGSAVE. The host also does this periodically.
   void save_snapshot();
   // CONFIG SET followed by CONFIG REWRITE.
@@ -179,6 +184,8 @@ class Host final : public Peer {
   [[nodiscard]] Journal& journal_() const { return world_.journal; }
   template <typename Command>
   bool assign_slots(bool bumps_epoch, Command&& command);
+  void finish_loading();
+  void report_loaded_data();
   void forget_process();
   void tick();
   void tick_later();
@@ -241,6 +248,8 @@ class Host final : public Peer {
   Dataset synced_data_;
   Dataset snapshot_;
   WorldTime snapshot_at_{};
+  nanoseconds load_time_{0};
+  bool is_loading_ = false;
   bool had_keys_ = false;
   bool lost_its_data_ = false;
   std::uint64_t ticks_ = 0;

@@ -214,6 +214,11 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).start();
          return std::nullopt;
        }},
+      {R"(([A-Z]) needs (\w+) to load its file)",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).set_load_time(parse_span(words[2]));
+         return std::nullopt;
+       }},
       {R"(([A-Z]) saves a snapshot)",
        [](Story& story, Words words) -> Outcome {
          story.named(words[1]).save_snapshot();
