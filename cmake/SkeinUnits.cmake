@@ -57,7 +57,7 @@ function(skein_apply_unit_level target unit)
     return()
   endif()
   # Optimizing sanitized code takes longer than it saves, except in the code that the simulator runs.
-  if(SKEIN_SANITIZE MATCHES address AND SKEIN_LARGE_UNITS AND NOT SKEIN_FUZZ AND NOT unit MATCHES "^(cluster|control)$")
+  if(SKEIN_SANITIZE MATCHES address AND SKEIN_LARGE_UNITS AND NOT unit MATCHES "^(cluster|control)$")
     skein_optimize_less(${target} -O0)
   else()
     skein_optimize_less(${target} ${level})
