@@ -226,7 +226,9 @@ void DataNode::update_commit() {
   std::vector<ReplicaAck> links;
   std::erase_if(acks_, [&](const auto& entry) { return !replicas_.contains(entry.first); });
   for (const auto& [link, ack] : acks_) links.push_back(ack);
-  const auto end = source_ || host_.is_loading() ? std::nullopt : std::optional(data_.offset());
+  auto end = source_ ? std::nullopt : std::optional(data_.offset());
+  // A server that loads has an empty stream, and does not replicate yet.
+  if (host_.is_loading()) end = ReplOffset{};
   commit_->apply(host_.commit(links, end), !end, false);
   commit_->settle(host_.node(), host_.now().mono, false, false);
 }

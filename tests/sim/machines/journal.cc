@@ -112,7 +112,8 @@ std::string Tally::line() const {
     text += fmt::format("{} {} {}", before, faults[i], fault_name(static_cast<FaultKind>(i)));
     before = ',';
   }
-  for (const auto& [name, times] : exemptions) text += fmt::format("\n  exempted {:>7} x {}", times, name);
+  for (const auto& [reason, times] : exemptions)
+    text += fmt::format("\n  exempted {:>7} x {}", times, reason.name);
   return text;
 }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "event_queue.h"
+#include "rules/exemptions.h"
 
 namespace skein::sim {
 
@@ -87,7 +88,7 @@ enum class FaultKind : std::uint8_t {
 struct Tally {
   std::array<std::uint64_t, static_cast<std::size_t>(EventKind::kCount)> events{};
   std::array<std::uint64_t, static_cast<std::size_t>(FaultKind::kCount)> faults{};
-  std::map<std::string_view, std::uint64_t> exemptions;  // by the names in rules/exemptions.h
+  std::map<Exemption, std::uint64_t> exemptions;
 
   [[nodiscard]] std::uint64_t all_events() const;
   [[nodiscard]] std::uint64_t all_faults() const;
@@ -107,7 +108,7 @@ class Journal {
     tally_.events[static_cast<std::size_t>(kind)] += times;
   }
   void count(FaultKind kind) { ++tally_.faults[static_cast<std::size_t>(kind)]; }
-  void count_exemption(std::string_view name) { ++tally_.exemptions[name]; }
+  void count_exemption(const Exemption& reason) { ++tally_.exemptions[reason]; }
   void note(const std::string& line);
   // Worth telling only to who reads every line.
   void detail(const std::string& line);

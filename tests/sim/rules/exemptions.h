@@ -1,43 +1,65 @@
 // Every case in which a safety check accepts what it would otherwise report. Each one is a documented
-// exception to a guarantee, and tests/sim/README.md gives its exact condition. Runs count them by these
-// names.
+// exception to a guarantee, and tests/sim/README.md gives its exact condition. A random test fails if one
+// applies more often than its limit allows (exemption_limits.h).
 #pragma once
 
 #include <string_view>
 
+namespace skein::sim {
+
+struct Exemption {
+  // Percentages that hold for every random test.
+  struct Limit {
+    double seeds = 0;     // Of the seeds, those in which the exemption applies at all.
+    double writes = 100;  // Of an average seed's acknowledged writes, those to which it applies.
+  };
+
+  std::string_view name;
+  Limit limit;
+
+  // The default value means that no exemption applies.
+  [[nodiscard]] bool empty() const { return name.empty(); }
+  friend bool operator==(const Exemption& a, const Exemption& b) { return a.name == b.name; }
+  friend auto operator<=>(const Exemption& a, const Exemption& b) { return a.name <=> b.name; }
+};
+
+}  // namespace skein::sim
+
 namespace skein::sim::exemption {
 
 // Reasons why an acknowledged write may be lost.
-inline constexpr std::string_view kNotReplicated = "lost: not replicated before a failover";
-inline constexpr std::string_view kOnlyCopy = "lost: a restart dropped the only copy";
-inline constexpr std::string_view kReplicaSilent = "lost: the replica did not answer after a restart";
-inline constexpr std::string_view kUnrelatedFiles = "lost: data files with different replication IDs";
-inline constexpr std::string_view kRestartedReplica = "lost: only in the file of a restarted replica";
-inline constexpr std::string_view kRedisPeers = "lost: the other nodes are Redis";
-inline constexpr std::string_view kTwoPrimaries = "lost: two primaries after FORCE or TAKEOVER";
-inline constexpr std::string_view kEpochBump = "lost: epoch raised without a lease";
-inline constexpr std::string_view kInterruptedMigration = "lost: interrupted slot migration";
+inline constexpr Exemption kNotReplicated{"lost: not replicated before a failover",
+                                          {.seeds = 90, .writes = 5}};
+inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 90, .writes = 15}};
+inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
+inline constexpr Exemption kUnrelatedFiles{"lost: data files with different replication IDs", {.seeds = 10}};
+inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 5}};
+inline constexpr Exemption kRedisPeers{"lost: the other nodes are Redis", {.seeds = 10}};
+inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 5}};
+inline constexpr Exemption kEpochBump{"lost: epoch raised without a lease", {.seeds = 5}};
+inline constexpr Exemption kInterruptedMigration{"lost: interrupted slot migration", {.seeds = 20}};
 
 // The same for synchronous replication.
-inline constexpr std::string_view kSyncOff = "lost: sync-replication was off or pending";
-inline constexpr std::string_view kSyncAllMembersLost = "lost: no member of the in-sync set kept its data";
-inline constexpr std::string_view kSyncTakeover = "lost: TAKEOVER overrode the in-sync set";
-inline constexpr std::string_view kSyncResharding = "lost: key-by-key resharding under faults";
+inline constexpr Exemption kSyncOff{"lost: sync-replication was off or pending", {.seeds = 10}};
+inline constexpr Exemption kSyncAllMembersLost{"lost: no member of the in-sync set kept its data",
+                                               {.seeds = 50, .writes = 10}};
+inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 5}};
+inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
-inline constexpr std::string_view kForce = "second writer: FORCE";
-inline constexpr std::string_view kTakeover = "second writer: TAKEOVER";
-inline constexpr std::string_view kVotersDiffer = "second writer: voters differ after TAKEOVER";
-inline constexpr std::string_view kMigration = "second writer: other end of a migration";
-inline constexpr std::string_view kUnsavedPromotion = "second writer: promotion not saved";
-inline constexpr std::string_view kClockDrift = "second writer: clock drift";
-inline constexpr std::string_view kRedisVoters = "second writer: Redis voters";
+inline constexpr Exemption kForce{"second writer: FORCE", {.seeds = 10}};
+inline constexpr Exemption kTakeover{"second writer: TAKEOVER", {.seeds = 10}};
+inline constexpr Exemption kVotersDiffer{"second writer: voters differ after TAKEOVER", {.seeds = 5}};
+inline constexpr Exemption kMigration{"second writer: other end of a migration", {.seeds = 20}};
+inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved", {.seeds = 5}};
+inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 5}};
+inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 5}};
 
-inline constexpr std::string_view kEmptiedAfterTakeover = "replica emptied: unreachable at TAKEOVER";
-inline constexpr std::string_view kEmptiedAfterTimeout = "replica emptied: silent past the limit";
-inline constexpr std::string_view kEmptiedAfterMove = "replica emptied: had only another shard's keys";
-inline constexpr std::string_view kKeysWithoutSlots = "stray keys: TAKEOVER of no slots";
-inline constexpr std::string_view kQueuedClaim = "unsaved claim: sent after demotion";
-inline constexpr std::string_view kEpochCollision = "shared epoch: left to the collision rule";
+inline constexpr Exemption kEmptiedAfterTakeover{"replica emptied: unreachable at TAKEOVER", {.seeds = 5}};
+inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 5}};
+inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 5}};
+inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 5}};
+inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 5}};
+inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 5}};
 
 }  // namespace skein::sim::exemption

@@ -53,7 +53,7 @@ bool SyncRules::is_complete(const Host& host, const SlotBitmap& slots) {
                               [&](KeyValue value) { return must_survive(value) && !has_moved(value); });
 }
 
-void SyncRules::exempt_missing(const Host& host, const SlotBitmap& slots, std::string_view reason) {
+void SyncRules::exempt_missing(const Host& host, const SlotBitmap& slots, Exemption reason) {
   for (const KeyValue value : missing_on(host, slots)) {
     if (outcome(value).exemption.empty()) outcome(value).exemption = reason;
   }
@@ -203,7 +203,7 @@ void SyncRules::check_lost_writes() {
                       std::chrono::duration<double>(write.at.time_since_epoch()).count()));
     }
     journal_.count(EventKind::kLostWrite);
-    const std::string_view otherwise =
+    const Exemption otherwise =
         outcome(value).is_protected ? exemption::kSyncResharding : exemption::kSyncOff;
     journal_.count_exemption(outcome(value).exemption.empty() ? otherwise : outcome(value).exemption);
   }

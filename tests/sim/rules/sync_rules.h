@@ -36,7 +36,7 @@ class SyncRules {
   struct Outcome {
     bool is_shown = false;
     bool is_protected = false;
-    std::string_view exemption;
+    Exemption exemption;
   };
   struct Shard {
     insync::Record newest;
@@ -51,7 +51,7 @@ class SyncRules {
   // Returns the writes to these slots that the host lacks.
   [[nodiscard]] std::vector<KeyValue> missing_on(const Host& host, const SlotBitmap& slots) const;
   [[nodiscard]] bool is_complete(const Host& host, const SlotBitmap& slots);
-  void exempt_missing(const Host& host, const SlotBitmap& slots, std::string_view reason);
+  void exempt_missing(const Host& host, const SlotBitmap& slots, Exemption reason);
   void end_protection(const SlotBitmap& slots);
   void on_new_record(const Host& host, const insync::Record& record);
   void review_recovery(const Shard& shard, const insync::Record& before);

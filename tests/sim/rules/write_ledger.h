@@ -4,11 +4,11 @@
 // key, as if every write were an APPEND, and a later write cannot hide the loss of an earlier one.
 #pragma once
 
-#include <string_view>
 #include <vector>
 
 #include "machines/dataset.h"
 #include "machines/event_queue.h"
+#include "rules/exemptions.h"
 
 namespace skein::sim {
 
@@ -23,7 +23,7 @@ class WriteLedger {
     const Host* host = nullptr;
     WorldTime at;
     bool is_acknowledged = false;
-    std::string_view exemption;  // Why the write may be lost. If this is empty, it must survive.
+    Exemption exemption;  // Why the write may be lost. If this is empty, it must survive.
   };
   // A set of writes, indexed by their values.
   using Set = std::vector<bool>;
@@ -38,7 +38,7 @@ class WriteLedger {
   [[nodiscard]] const Write& at(KeyValue value) const { return writes_.at(value - 1); }
 
   // Allows the write to be lost. The first reason is kept.
-  void exempt(KeyValue value, std::string_view reason) {
+  void exempt(KeyValue value, Exemption reason) {
     if (at(value).exemption.empty()) at(value).exemption = reason;
   }
 

@@ -132,7 +132,7 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
         after >= rejoin_delay(host.settings().node_timeout))
       later.has_timed_out = true;
 
-    const std::string_view reason = explain_second_writer(host, slot, later);
+    const Exemption reason = explain_second_writer(host, slot, later);
     if (reason.empty()) {
       return journal_.violation(
           fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
@@ -147,8 +147,7 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
 }
 
 // Witness::check_claims ends each of these cases as soon as `host` receives the winner's claim.
-std::string_view WriteRules::explain_second_writer(const Host& host, Slot slot,
-                                                   const Promotion& later) const {
+Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const Promotion& later) const {
   if (const auto migration = migrations_.find(slot); migration != migrations_.end()) {
     const NodeId shard = shard_of(host);
     if (shard != later.shard && migration->second.shards.contains(shard)) return exemption::kMigration;
@@ -182,7 +181,7 @@ bool WriteRules::voters_differ_by_takeover(const Host& host, const Promotion& el
 
 // Exempts the writes that the shard still has and `host` lacks. Writes that were lost earlier stay
 // unexplained.
-void WriteRules::exempt_missing_writes(const Host& host, std::string_view reason) {
+void WriteRules::exempt_missing_writes(const Host& host, Exemption reason) {
   WriteLedger::Set in_shard = ledger_.empty_set();
   for (const auto& [id, other] : cluster_.hosts()) {
     if (shard_of(*other) != shard_of(host)) continue;

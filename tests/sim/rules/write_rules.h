@@ -72,7 +72,7 @@ class WriteRules {
   struct Conflict {
     const Host* claimant = nullptr;
     SlotBitmap slots;
-    std::string_view exemption;
+    Exemption exemption;
   };
   // Lasts from a restart that dropped writes until the node serves, hands over or syncs as a replica.
   struct Restart {
@@ -87,13 +87,12 @@ class WriteRules {
   };
 
   void check_single_writer(const Host& host, KeyValue value);
-  // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty string.
-  [[nodiscard]] std::string_view explain_second_writer(const Host& host, Slot slot,
-                                                       const Promotion& later) const;
+  // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty one.
+  [[nodiscard]] Exemption explain_second_writer(const Host& host, Slot slot, const Promotion& later) const;
   [[nodiscard]] bool voters_differ_by_takeover(const Host& host, const Promotion& election) const;
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
-  void exempt_missing_writes(const Host& host, std::string_view reason);
+  void exempt_missing_writes(const Host& host, Exemption reason);
   void exempt_if_contested(const Host& host, KeyValue value);
   void review_restart(const Host& restarted, const Host& successor);
 

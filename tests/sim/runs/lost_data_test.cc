@@ -73,13 +73,11 @@ void cut_power(Sim& sim, const Cluster& cluster, Random& random) {
 }
 
 TEST(LostData, WhatOneMemberHasIsNotLost) {
-  const std::uint64_t count = seeds_wanted(kLostDataSeeds);
-  const std::uint64_t first = first_seed(1);
   nanoseconds slowest{0};
-  for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-    Random random(seed * 2 + 1);
-    Stage stage(seed, draw_shape(random));
-    EXPECT_TRUE(stage.clients.put_to_rest(kKeysAtRest)) << "seed " << seed;
+  run_seeds(kLostDataSeeds, [&](Seed seed) {
+    Random random(seed.value * 2 + 1);
+    Stage stage(seed.value, draw_shape(random));
+    EXPECT_TRUE(stage.clients.put_to_rest(kKeysAtRest)) << "seed " << seed.value;
     for (int round = 0; round < 2; ++round) {
       stage.sim.run_for(kUntilSaved);
       random.one_in(3) ? cut_power(stage.sim, stage.cluster, random)
@@ -89,27 +87,18 @@ TEST(LostData, WhatOneMemberHasIsNotLost) {
       slowest = std::max(slowest, stage.sim.elapsed() - began);
     }
     stage.end();
-    EXPECT_FALSE(stage.sim.violation()) << "seed " << seed;
-  }
-  fmt::print("{} seeds from {}: all is well again after {:.1f} s at worst\n", count, first,
-             in_seconds(slowest));
+    return SeedRun{stage.cluster.shape().nodes(), stage.sim.elapsed(), stage.sim.journal().tally(),
+                   stage.sim.violation()};
+  });
+  fmt::print("All nodes agree again after {:.1f} s at worst\n", in_seconds(slowest));
 }
 
 // The same amid other failures.
 TEST(LostData, NoReplicaThatIsHeardIsEmptied) {
-  Tally sum;
-  const std::uint64_t count = seeds_wanted(kLostDataSeeds);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
-    const SeedRun run = run_seed(Seed{seed}, true, Trouble::Mixture::kLostData);
-    sum += run.tally;
-    failures += run.broken ? 1 : 0;
-  }
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
-  if (count >= kLostDataSeeds && failures == 0) {
-    EXPECT_GE(sum.count(FaultKind::kEmptyPrimaries), count / 2);
-  }
+  const auto sum =
+      run_seeds(kLostDataSeeds, [](Seed seed) { return run_seed(seed, true, Trouble::Mixture::kLostData); });
+  if (!sum) return;
+  EXPECT_GE(sum->count(FaultKind::kEmptyPrimaries), sum->seeds / 2);
 }
 
 }  // namespace

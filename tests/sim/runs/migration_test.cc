@@ -1,4 +1,3 @@
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "runs/handover_scenarios.h"
@@ -15,20 +14,11 @@ constexpr std::uint64_t kMigrationSeedsInCi = 150;
 #endif
 
 TEST(MigrationSeeds, EveryJobSettlesWithOneOwnerAndNoLoss) {
-  Tally sum;
-  const std::uint64_t count = seeds_wanted(kMigrationSeedsInCi);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
-    const SeedRun run = run_migration_seed(Seed{seed});
-    sum += run.tally;
-    failures += run.broken ? 1 : 0;
-  }
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
-  if (count < kMigrationSeedsInCi || failures > 0) return;
-  EXPECT_GE(sum.count(EventKind::kMigrationDone), count);
-  EXPECT_GE(sum.count(EventKind::kMigrationFailed), count / 2);
-  EXPECT_GE(sum.count(EventKind::kMigrationInherited), count / 10);
+  const auto sum = run_seeds(kMigrationSeedsInCi, [](Seed seed) { return run_migration_seed(seed); });
+  if (!sum) return;
+  EXPECT_GE(sum->count(EventKind::kMigrationDone), sum->seeds);
+  EXPECT_GE(sum->count(EventKind::kMigrationFailed), sum->seeds / 2);
+  EXPECT_GE(sum->count(EventKind::kMigrationInherited), sum->seeds / 10);
 }
 
 TEST(Handover, NoScenarioLosesAWrite) {

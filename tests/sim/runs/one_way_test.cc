@@ -118,12 +118,7 @@ TEST(OneWay, AReplicaThatAcceptsConnectionsIsPreferred) {
 }
 
 TEST(OneWay, NoRuleIsBrokenAmongOtherFaults) {
-  const std::uint64_t first = first_seed(1);
-  const std::uint64_t count = seeds_wanted(2 * kRuns);
-  Tally sum;
-  for (std::uint64_t seed = first; seed < first + count; ++seed)
-    sum += run_seed(Seed{seed}, true, Trouble::Mixture::kFirewalls).tally;
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
+  run_seeds(2 * kRuns, [](Seed seed) { return run_seed(seed, true, Trouble::Mixture::kFirewalls); });
 }
 
 }  // namespace skein::sim::one_way

@@ -1,6 +1,7 @@
 #include "seed_run.h"
 
 #include <fmt/format.h>
+#include <gtest/gtest.h>
 
 #include <algorithm>
 #include <charconv>
@@ -8,6 +9,7 @@
 #include <string_view>
 
 #include "clients.h"
+#include "rules/exemption_limits.h"
 #include "trouble.h"
 
 namespace skein::sim {
@@ -136,6 +138,30 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());
   return run;
+}
+
+std::optional<SeedTotals> run_seeds(std::uint64_t default_count,
+                                    const std::function<SeedRun(Seed)>& run_one) {
+  constexpr int kMostFailures = 10;
+  const std::uint64_t first = first_seed(1);
+  SeedTotals sum;
+  ExemptionRates rates;
+  int failures = 0;
+  for (; sum.seeds < seeds_wanted(default_count) && failures < kMostFailures; ++sum.seeds) {
+    SeedRun run = run_one(Seed{first + sum.seeds});
+    if (number_from("SKEIN_SIM_VERBOSE", 0) != 0)
+      fmt::print("seed {}: {} nodes, {:.0f} s; {}\n", first + sum.seeds, run.nodes, in_seconds(run.span),
+                 run.tally.line());
+    failures += run.broken ? 1 : 0;
+    rates.add_seed(run.tally);
+    run.tally.exemptions.clear();  // `rates` reports them.
+    sum += run.tally;
+  }
+  fmt::print("{} seeds from {}; {}\n{}", sum.seeds, first, sum.line(), rates.report());
+  if (const std::string exceeded = rates.exceeded(); !exceeded.empty())
+    ADD_FAILURE() << "Exemptions applied more often than their limits allow:\n" << exceeded;
+  if (sum.seeds < default_count || failures > 0) return std::nullopt;
+  return sum;
 }
 
 std::uint64_t seeds_wanted(std::uint64_t otherwise) { return number_from("SKEIN_SIM_SEEDS", otherwise); }

@@ -1,6 +1,7 @@
 // One seed: a cluster of its own shape, faults of its own kinds, and calm at the end.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -18,14 +19,22 @@ inline constexpr nanoseconds kShortestSeed = seconds{60};
 struct SeedRun {
   std::uint32_t nodes = 0;
   nanoseconds span{0};  // virtual
-  Tally tally;
-  std::optional<std::string> broken;
+  Tally tally{};
+  std::optional<std::string> broken{};
   std::uint64_t fingerprint = 0;
 };
 
 // With `fails_test`, a broken rule fails the running test. `mixture`: the faults, else the seed draws it.
 [[nodiscard]] SeedRun run_seed(Seed seed, bool fails_test = true,
                                std::optional<Trouble::Mixture> mixture = std::nullopt);
+
+// Runs the seeds of a random test, prints their totals and checks the limits on exemptions. Returns the
+// totals if at least `default_count` seeds ran and all passed, so that the caller can check what they
+// covered.
+struct SeedTotals : Tally {
+  std::uint64_t seeds = 0;
+};
+std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::function<SeedRun(Seed)>& run_one);
 
 // SKEIN_SIM_SEEDS and SKEIN_SIM_FIRST_SEED, or what the test would have.
 [[nodiscard]] std::uint64_t seeds_wanted(std::uint64_t otherwise);

@@ -1,8 +1,5 @@
 // Many seeds, each a cluster in trouble; and that a seed is the same run each time.
-#include <fmt/format.h>
 #include <gtest/gtest.h>
-
-#include <cstdlib>
 
 #include "seed_run.h"
 #include "twice_told.h"
@@ -27,79 +24,39 @@ constexpr std::uint64_t kRestartSeedsInCi = 30;
 constexpr std::uint64_t kSplitSeedsInCi = 100;
 #endif
 
-bool wants_a_line_per_seed() { return std::getenv("SKEIN_SIM_VERBOSE") != nullptr; }
-
 TEST(Seeds, NoRuleIsBrokenAndAllAgreeOnceFaultsEnd) {
-  Tally sum;
-  nanoseconds time{0};
-  std::uint64_t nodes = 0;
-  const std::uint64_t count = seeds_wanted(kSeedsInCi);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    const SeedRun run = run_seed(Seed{seed});
-    if (wants_a_line_per_seed()) {
-      fmt::print("seed {}: {} nodes, {:.0f} s; {}\n", seed, run.nodes, in_seconds(run.span),
-                 run.tally.line());
-    }
-    sum += run.tally;
-    time += run.span;
-    nodes += run.nodes;
-    if (run.broken) {
-      if (++failures == 10) break;  // more of them tell nothing new
-      continue;
-    }
-    EXPECT_GE(run.nodes, kFewestNodes) << "seed " << seed;
-    EXPECT_GE(run.tally.all_faults(), kFewestFaults) << "seed " << seed;
-    EXPECT_GE(run.span, kShortestSeed) << "seed " << seed;
-  }
-  fmt::print("{} seeds from {}, {} nodes, {:.0f} virtual seconds; {}\n", count, first, nodes,
-             in_seconds(time), sum.line());
+  const auto sum = run_seeds(kSeedsInCi, [](Seed seed) {
+    SeedRun run = run_seed(seed);
+    if (run.broken) return run;
+    EXPECT_GE(run.nodes, kFewestNodes) << "seed " << seed.value;
+    EXPECT_GE(run.tally.all_faults(), kFewestFaults) << "seed " << seed.value;
+    EXPECT_GE(run.span, kShortestSeed) << "seed " << seed.value;
+    return run;
+  });
+  if (!sum) return;
   // One seed can lose every copy of its old keys, so only the total has a minimum.
-  if (count > 1 && failures == 0) {
-    EXPECT_GE(sum.count(EventKind::kOldKeyChecked), count);
-  }
-  if (count >= kSeedsInCi && failures == 0) {
-    EXPECT_GE(sum.count(FaultKind::kStaleRestart), count / 4);
-    EXPECT_GE(sum.count(EventKind::kElectionWon), kFewestElections);
-  }
+  EXPECT_GE(sum->count(EventKind::kOldKeyChecked), sum->seeds);
+  EXPECT_GE(sum->count(FaultKind::kStaleRestart), sum->seeds / 4);
+  EXPECT_GE(sum->count(EventKind::kElectionWon), kFewestElections);
 }
 
 // Whom a replica follows changes while it can copy from nobody: who stands then holds the data of the place
 // it takes.
 TEST(HeirSeeds, NobodyStandsWithTheDataOfOthers) {
-  Tally sum;
-  const std::uint64_t count = seeds_wanted(kHeirSeedsInCi);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
-    const SeedRun run = run_seed(Seed{seed}, true, Trouble::Mixture::kHeirs);
-    sum += run.tally;
-    failures += run.broken ? 1 : 0;
-  }
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
-  if (count >= kHeirSeedsInCi && failures == 0) {
-    EXPECT_GE(sum.count(FaultKind::kReplicationCut), count / 2);
-    EXPECT_GE(sum.count(FaultKind::kReplicate), count / 2);
-  }
+  const auto sum =
+      run_seeds(kHeirSeedsInCi, [](Seed seed) { return run_seed(seed, true, Trouble::Mixture::kHeirs); });
+  if (!sum) return;
+  EXPECT_GE(sum->count(FaultKind::kReplicationCut), sum->seeds / 2);
+  EXPECT_GE(sum->count(FaultKind::kReplicate), sum->seeds / 2);
 }
 
 // All members start anew, with epochs of elections that nobody knows the end of: whoever writes at once must
 // know that it was not replaced.
 TEST(RestartSeeds, NobodyWritesInThePlaceOfItsHeir) {
-  Tally sum;
-  const std::uint64_t count = seeds_wanted(kRestartSeedsInCi);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
-    const SeedRun run = run_seed(Seed{seed}, true, Trouble::Mixture::kRestarts);
-    sum += run.tally;
-    failures += run.broken ? 1 : 0;
-  }
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
-  if (count >= kRestartSeedsInCi && failures == 0) {
-    EXPECT_GE(sum.count(FaultKind::kWholeRestart), 2 * count);
-  }
+  const auto sum = run_seeds(kRestartSeedsInCi,
+                             [](Seed seed) { return run_seed(seed, true, Trouble::Mixture::kRestarts); });
+  if (!sum) return;
+  EXPECT_GE(sum->count(FaultKind::kWholeRestart), 2 * sum->seeds);
 }
 
 TEST(SplitSeeds, VotersThatMissTheOutcomeMakeNoMajorityOfTheirOwn) {

@@ -449,7 +449,7 @@ const std::vector<Story::Step>& Story::steps() {
        }},
       {R"(then the exemption '(.+)' has applied)",
        [](Story& story, Words words) -> Outcome {
-         return unless(story.sim_.journal().tally().exemptions.contains(words.str(1)), "it has not");
+         return unless(story.sim_.journal().tally().exemptions.contains({words.str(1), {}}), "it has not");
        }},
       {R"(then ([A-Z]) serves)",
        [](Story& story, Words words) -> Outcome {

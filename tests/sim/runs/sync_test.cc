@@ -1,5 +1,4 @@
 // Synchronous replication under random faults, and the scenarios that its documentation promises.
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,22 +27,13 @@ void finish_without_loss(SyncStage& stage) {
 }
 
 TEST(SyncSeeds, NoProtectedWriteIsLostAndEveryShardRecovers) {
-  Tally sum;
-  const std::uint64_t count = seeds_wanted(kSyncSeedsInCi);
-  const std::uint64_t first = first_seed(1);
-  int failures = 0;
-  for (std::uint64_t seed = first; seed < first + count && failures < 10; ++seed) {
-    const SeedRun run = run_sync_seed(Seed{seed});
-    sum += run.tally;
-    failures += run.broken ? 1 : 0;
-  }
-  fmt::print("{} seeds from {}; {}\n", count, first, sum.line());
-  if (count < kSyncSeedsInCi || failures > 0) return;
-  EXPECT_GE(sum.count(EventKind::kProtectedWrite), sum.count(EventKind::kWrite) * 8 / 10);
-  EXPECT_GE(sum.count(EventKind::kRead), 100 * count);
-  EXPECT_GE(sum.count(EventKind::kElectionWon), count);
-  EXPECT_GE(sum.count(EventKind::kFullCopy), 4 * count);
-  EXPECT_GE(sum.count(EventKind::kRecovery), count / 10);
+  const auto sum = run_seeds(kSyncSeedsInCi, [](Seed seed) { return run_sync_seed(seed); });
+  if (!sum) return;
+  EXPECT_GE(sum->count(EventKind::kProtectedWrite), sum->count(EventKind::kWrite) * 8 / 10);
+  EXPECT_GE(sum->count(EventKind::kRead), 100 * sum->seeds);
+  EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
+  EXPECT_GE(sum->count(EventKind::kFullCopy), 4 * sum->seeds);
+  EXPECT_GE(sum->count(EventKind::kRecovery), sum->seeds / 10);
 }
 
 TEST(SyncReplication, NoScenarioLosesAWrite) {

@@ -1,0 +1,38 @@
+// Checks the limits in exemptions.h over the seeds of one random test.
+//
+// A limit is a long-run average, which a few seeds can exceed by chance. It therefore counts as exceeded only
+// if the observed rate has a probability below one in a million for code that keeps to the limit. The more
+// seeds a run has, the closer to the limit it must stay.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "machines/journal.h"
+#include "rules/exemptions.h"
+
+namespace skein::sim {
+
+class ExemptionRates {
+ public:
+  void add_seed(const Tally& seed);
+  // Returns a line with the rates and limits of each exemption that has applied.
+  [[nodiscard]] std::string report() const;
+  // Returns only the lines of the exemptions that exceed a limit.
+  [[nodiscard]] std::string exceeded() const;
+
+ private:
+  struct Use {
+    std::uint64_t times = 0;
+    double seeds = 0;
+    double write_shares = 0;  // The sum over the seeds of the fraction of their writes.
+  };
+
+  [[nodiscard]] std::string describe(const Exemption& exemption, const Use& use) const;
+
+  double seeds_ = 0;
+  std::map<Exemption, Use> uses_;
+};
+
+}  // namespace skein::sim
