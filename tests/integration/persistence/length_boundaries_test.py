@@ -46,6 +46,13 @@ class Boundaries(BoundaryTests, unittest.TestCase):
             client.ask("CONFIG", "SET", "maxmemory", 0)
             client.ask(*restore)
 
+    def test_a_stream_node_ends_at_1_gib_without_a_configured_limit(self):
+        skein = self.enterContext(server_of("skein", stream_node_max_bytes=0, stream_node_max_entries=0, save=""))
+        # The first and last entries are small, because XINFO STREAM returns them.
+        for size in (1, 350 << 20, 350 << 20, 350 << 20, 1):
+            skein.ask("XADD", "s", "*", "f", bytes(size))
+        self.assertEqual(skein.ask("XINFO", "STREAM", "s")[2:4], [("$", b"radix-tree-keys"), (":", 2)])
+
 
 if __name__ == "__main__":
     unittest.main()
