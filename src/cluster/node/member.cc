@@ -40,6 +40,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
   if (!saved) {
     log(EventLevel::kNotice, fmt::format("No cluster configuration found, I'm {}", self().id.view()));
     save_first();
+    versions.on_new_shard();
   }
   rows.start(now.mono);
   if (saved) resume(*saved, now.mono);
@@ -55,6 +56,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   shared_.shard_id = saved.shard_id;
+  shared_.highest_generation = saved.highest_generation;
   if (!saved.shard_id.is_none() && !self().primary.is_none())
     shared_.shard_id_source = topology_.node(self().primary).id;
   epochs.restore(saved);
@@ -181,6 +183,10 @@ void Member::settle_input(Now now) {
   open_votes.close_decided();
   write_lease.update_lease(now);
   open_votes.log_wait(now);
+  versions.update(guard.refuses_replicas() || data_.is_loading || shared_.ticks == 0
+                      ? RecoveryProgress::kWaiting
+                      : RecoveryProgress::kFinished,
+                  now.mono);
   service.refresh_state(now.mono);
   guard.update_served_ids();
   following.refresh_replication();
@@ -202,7 +208,7 @@ UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
                         write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
                         records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
-                        epochs.votes_to_save(), guard.served_ids()},
+                        epochs.votes_to_save(), guard.served_ids(), shared_.highest_generation},
                        {}};
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -55,6 +55,7 @@
 #include "state/node_editor.h"
 #include "state/open_slots.h"
 #include "state/open_votes.h"
+#include "state/versions.h"
 #include "state/views.h"
 #include "sync/sync_report.h"
 
@@ -96,6 +97,7 @@ class Member final : private KnowledgeOwner, public Part {
   ManualFailoverState mf_state{owned};
   Views views{owned};
   ShardRecords records{owned, {mf_state}};
+  Versions versions{owned, {records}};
   Decisions decisions{owned, {open_slots}};
   Epochs epochs{owned, {mf_state}};
   OwnAddress own_address{owned, {rows}};
@@ -120,7 +122,7 @@ class Member final : private KnowledgeOwner, public Part {
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats}};
-  StateTracker service{owned, {guard, guard_state, in_sync}};
+  StateTracker service{owned, {guard, guard_state, in_sync, versions}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state}};
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles}};

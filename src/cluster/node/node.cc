@@ -81,7 +81,9 @@ Result<void> ClusterNode::forget(std::string_view id, Now now) {
   return settled(*member_, now, member_->commands.forget(id, now));
 }
 Result<void> ClusterNode::reset(Args args, Now now) {
-  return settled(*member_, now, member_->commands.reset(args, now));
+  Result<void> outcome = member_->commands.reset(args, now);
+  if (outcome) member_->versions.on_new_shard();
+  return settled(*member_, now, std::move(outcome));
 }
 Result<void> ClusterNode::set_config_epoch(std::string_view epoch, Now now) {
   return settled(*member_, now, member_->commands.set_config_epoch(epoch));
@@ -119,8 +121,14 @@ void ClusterNode::compare_data(const DataPosition& place, Now now) {
   member_->settle_input(now);
 }
 bool ClusterNode::refuses_replicas() const {
-  return member_->guard.refuses_replicas() || member_->records.is_fenced();
+  return member_->guard.refuses_replicas() || member_->records.is_fenced() ||
+         member_->versions.refuses_replicas();
 }
+void ClusterNode::on_sync_request(const DataPosition& position, Now now) {
+  member_->versions.hear(position.history);
+  member_->settle_input(now);
+}
+const std::optional<IdGrant>& ClusterNode::id_grant() const { return member_->versions.grant(); }
 const NodeId& ClusterNode::shard_id() const { return member_->heartbeats.own_shard_id(); }
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {

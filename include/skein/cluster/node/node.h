@@ -157,6 +157,11 @@ class ClusterNode {
   void compare_data(const DataPosition& place, Now now);
   // Replicas would overwrite what they have: it holds back, or they have not told yet.
   [[nodiscard]] bool refuses_replicas() const;
+  // Reports the position in a replica's PSYNC. Call it before refuses_replicas().
+  void on_sync_request(const DataPosition& position, Now now);
+  // Returns the replication ID for this primary's writes. The owner checks it after each input, and when it
+  // stops replicating. Without a grant, a primary keeps its ID and expires no keys.
+  [[nodiscard]] const std::optional<IdGrant>& id_grant() const;
   // This node holds back now: no replica is served, no client's keys.
   [[nodiscard]] bool is_holding_back() const;
   [[nodiscard]] std::string_view restart_guard_state() const;

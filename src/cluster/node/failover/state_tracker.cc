@@ -2,6 +2,7 @@
 
 #include "restart_guard/restart_guard.h"
 #include "state/guard_state.h"
+#include "state/versions.h"
 #include "state_tracker.h"
 #include "sync/in_sync_set.h"
 
@@ -60,6 +61,7 @@ ClusterState StateTracker::compute_state(MonoTime now) {
   const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;
   const bool minority = all.reachable_voters < all.voters / 2 + 1;
   if (minority) shared_.minority_at = now;
+  if (uses_.versions.refuses_clients()) return ClusterState::kFail;
   if (minority || (settings_.require_full_coverage && !covered)) return ClusterState::kFail;
 
   return is_rejoining(now) ? shared_.state : ClusterState::kOk;

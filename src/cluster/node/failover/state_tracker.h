@@ -8,6 +8,7 @@ namespace skein::member {
 class RestartGuard;
 class GuardState;
 class InSyncSet;
+class Versions;
 
 class StateTracker final : public Part {
  public:
@@ -15,6 +16,7 @@ class StateTracker final : public Part {
     const RestartGuard& guard;
     const GuardState& guard_state;
     const InSyncSet& in_sync;
+    const Versions& versions;
   };
   StateTracker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

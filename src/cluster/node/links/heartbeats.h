@@ -63,9 +63,7 @@ class Heartbeats final : public Part {
   void set_hears_key_events(bool on) { hears_key_events_ = on; }
   [[nodiscard]] bool hears_key_events() const { return hears_key_events_; }
 
-  [[nodiscard]] const NodeId& own_shard_id() const {
-    return shared_.shard_id.is_none() ? self().id : shared_.shard_id;
-  }
+  [[nodiscard]] const NodeId& own_shard_id() const { return shared_.own_shard_id(); }
 
  private:
   [[nodiscard]] NodeId shard_id_for(NodeIndex to) const;

@@ -120,6 +120,9 @@ struct Knowledge {
 
   [[nodiscard]] const Topology& topology() const { return topology_; }
   [[nodiscard]] const Voter& voter() const { return voter_; }
+  [[nodiscard]] const NodeId& own_shard_id() const {
+    return shard_id.is_none() ? topology_.self().id : shard_id;
+  }
 
   NodeSettings settings;
   Random random;
@@ -130,6 +133,9 @@ struct Knowledge {
   Lease lease;
   DataStatus data;
   DataAge data_age;
+  // The highest generation of its shard that this node has chosen, held or heard of. It is a lower bound for
+  // the next generation, and says nothing about this node's data.
+  Generation highest_generation;
 
   ClusterState state = ClusterState::kFail;
   bool has_served = false;  // the state was ok before

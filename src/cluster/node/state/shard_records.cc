@@ -280,8 +280,11 @@ void ShardRecords::learn(const insync::Record& record) {
 
 void ShardRecords::begin_series(bool is_on) {
   const insync::RecordId last = own_ == nullptr ? insync::RecordId{random_number()} : own_->record.id;
-  const insync::RecordId id{last.shard, std::max(last.epoch, self().config_epoch.value), last.series + 1,
-                            incarnation_};
+  // The record's ID becomes this node's generation, so it must exceed the asynchronous generations too.
+  const Generation& highest = shared_.highest_generation;
+  const insync::RecordId id{last.shard,
+                            std::max({last.epoch, self().config_epoch.value, std::uint64_t{highest.epoch}}),
+                            std::max<std::uint64_t>(last.series, highest.series) + 1, incarnation_};
   learn({id, random_number(), is_on, {me()}, {self().id}});
   set_shard_of(self().id, id.shard);
   own_ = find(id.shard);

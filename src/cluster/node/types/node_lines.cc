@@ -100,6 +100,7 @@ std::string UnsavedState::text() const {
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
   if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
   if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
+  if (state.highest_generation != Generation{}) text += " generation " + state.highest_generation.text();
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);
   if (!state.migration.shard.is_none()) text += " slotMigration " + encode(state.migration);
   if (state.is_migration_unclaimed) text += " slotMigrationUnclaimed 1";

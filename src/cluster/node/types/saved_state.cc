@@ -184,6 +184,7 @@ struct Vars {
   forming::FormingState forming;
   NodeId handed_over_to;
   NodeId shard_id;
+  Generation highest_generation;
   insync::SavedRecords sync;
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
@@ -267,6 +268,12 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
     }
     if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
     if (fields[i] == "shardId") vars.shard_id = NodeId::parse(fields[i + 1]).value_or(NodeId{});
+    if (fields[i] == "generation") {
+      const auto generation = Generation::parse(fields[i + 1]);
+      if (!generation) return Error(fmt::format("malformed generation '{}'", fields[i + 1]));
+      vars.highest_generation = *generation;
+      continue;
+    }
     if (fields[i] == "handedOverTo") {
       const auto id = NodeId::parse(fields[i + 1]);
       if (!id) return Error(fmt::format("malformed handedOverTo '{}'", fields[i + 1]));
@@ -386,6 +393,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
+  state.highest_generation = vars.highest_generation;
   state.handed_over_to = vars.handed_over_to;
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.last_votes = vars.last_votes;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/node/types/effects.h>
@@ -72,6 +73,10 @@ struct DataStatus {
   // master_replid and master_replid2.
   ReplicationId replication_id{};
   ReplicationId former_replication_id{};
+  // The position by which the data is ranked. After a restart it is the loaded position, until the node takes
+  // a generation or syncs. While an RDB file is loading at startup, it is the position in the file's header.
+  DataStamp stamp{};
+  bool uses_granted_id = false;  // This primary has switched to an ID from ClusterNode::id_grant().
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

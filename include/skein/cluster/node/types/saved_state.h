@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
@@ -51,6 +52,7 @@ struct SavedState {
   NodeId shard_id{};                    // It is empty while the shard's ID is this node's ID.
   std::vector<SavedVote> last_votes{};
   ServedIds served_ids{};
+  Generation highest_generation{};
 };
 
 // What a node's line shows that the topology does not hold.
