@@ -64,7 +64,9 @@ std::vector<HostId> Cluster::primaries() const {
 
 std::pair<Slot, Slot> Cluster::slots(Shard shard) const {
   const auto edge = [this](std::uint32_t number) {
-    return static_cast<std::uint16_t>(std::uint64_t{number} * kSlotCount / shape_.primaries);
+    return static_cast<std::uint16_t>(std::uint64_t{number} *
+                                      (shape_.has_all_slots ? kSlotCount : 2 * shape_.primaries) /
+                                      shape_.primaries);
   };
   return {Slot{edge(shard.value)}, Slot{static_cast<std::uint16_t>(edge(shard.value + 1) - 1)}};
 }
@@ -111,6 +113,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.node_timeout = shape.node_timeout;
   settings.mark_packets = shape.marks_packets;
   settings.replica_no_failover = !shape.elections;
+  settings.require_full_coverage = shape.has_all_slots;
   settings.wish = shape.wish;
   settings.failback = shape.failback;
   settings.sync_replication = shape.sync_replication;
@@ -127,6 +130,18 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
     hosts_.push_back(std::make_unique<Host>(World{queue_, journal_, network_, witness_, data_witness_},
                                             HostId{i}, address_of(i), settings, clocks, random_.next()));
   }
+}
+
+Host& Sim::replace_disk(HostId id) {
+  Host& old = *replaced_.emplace_back(std::move(hosts_.at(id.value)));
+  old.note("gets a blank disk");
+  data_witness_.writes().on_restart(old, {});
+  old.data().empty();
+  witness_.forget(old);
+  hosts_[id.value] =
+      std::make_unique<Host>(World{queue_, journal_, network_, witness_, data_witness_}, id, old.ip(),
+                             old.settings(), HostClocks{.up_before = 1h}, random_.next());
+  return host(id);
 }
 
 Cluster Sim::cluster(ClusterShape shape) {

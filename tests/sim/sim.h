@@ -55,6 +55,8 @@ struct ClusterShape {
   FailbackMode failback = FailbackMode::kRestart;
   bool sync_replication = false;
   std::size_t min_sync_replicas = 0;
+  // If false, cluster-require-full-coverage is off and each shard has two slots, which is faster to simulate.
+  bool has_all_slots = true;
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };
@@ -95,6 +97,10 @@ class Sim {
 
   // The machines alone: nothing is started.
   void set_up_hosts(const ClusterShape& shape);
+
+  // Replaces a host that is down by one with the same address and a blank disk, and returns the new one. The
+  // old object stays valid, has no data and must not be started.
+  Host& replace_disk(HostId id);
 
   // SETSLOT as redis-cli reshards: open at both ends, then given away. False when refused.
   bool open_slot(Slot slot, HostId from, HostId to);
@@ -148,6 +154,7 @@ class Sim {
   IsolationWatch isolation_;
   bool watches_isolation_;
   Hosts hosts_;
+  Hosts replaced_;
   bool violation_is_expected_ = false;
 };
 

@@ -31,6 +31,8 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kMigrationDone: return "atomic migrations";
     case EventKind::kMigrationFailed: return "aborted migrations";
     case EventKind::kMigrationInherited: return "handovers continued after a failover or restart";
+    case EventKind::kShardChecked: return "shards probed";
+    case EventKind::kShardServed: return "probes served";
     case EventKind::kOperator: return "operator commands";
     case EventKind::kCount: break;
   }
@@ -73,6 +75,9 @@ std::string_view fault_name(FaultKind kind) {
     case FaultKind::kPowerCut: return "power cuts of all";
     case FaultKind::kWholeRestart: return "restarts of the whole cluster";
     case FaultKind::kFirewall: return "connections blocked one way";
+    case FaultKind::kLostNode: return "lasting losses of nodes";
+    case FaultKind::kBlankDisk: return "blank disks";
+    case FaultKind::kSlowLoad: return "slow loads";
     case FaultKind::kCount: break;
   }
   return "?";

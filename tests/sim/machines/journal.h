@@ -41,6 +41,8 @@ enum class EventKind : std::uint8_t {
   kMigrationDone,
   kMigrationFailed,
   kMigrationInherited,
+  kShardChecked,
+  kShardServed,
   kOperator,
   kCount
 };
@@ -79,6 +81,9 @@ enum class FaultKind : std::uint8_t {
   kPowerCut,
   kWholeRestart,
   kFirewall,
+  kLostNode,
+  kBlankDisk,
+  kSlowLoad,
   kCount
 };
 [[nodiscard]] std::string_view event_name(EventKind kind);

@@ -62,7 +62,8 @@ std::map<std::uint16_t, NodeId> owners_of(const Topology& topology) {
 std::optional<std::string> compare_slots(const Hosts& hosts) {
   const auto reference = owners_of(hosts.front()->node().topology());
   for (const auto& [slot, owner] : reference) {
-    if (owner.is_none()) return fmt::format("slot {} has no owner", slot);
+    if (owner.is_none() && hosts.front()->settings().require_full_coverage)
+      return fmt::format("slot {} has no owner", slot);
   }
   for (const auto& host : hosts) {
     if (host != hosts.front() && owners_of(host->node().topology()) != reference) {

@@ -1,4 +1,4 @@
-// Every case in which a safety check accepts what it would otherwise report. Each one is a documented
+// Every case in which a check accepts what it would otherwise report. Each one is a documented
 // exception to a guarantee, and tests/sim/README.md gives its exact condition. A random test fails if one
 // applies more often than its limit allows (exemption_limits.h).
 #pragma once
@@ -61,5 +61,13 @@ inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another 
 inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 5}};
 inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 5}};
 inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 5}};
+
+// Reasons why a shard may be down while faults remain. The first two stop Redis as well.
+inline constexpr Exemption kDownLikeRedis{"down: no loaded primary and no eligible replica", {.seeds = 50}};
+inline constexpr Exemption kDownWithoutMajority{"down: most primaries are absent", {.seeds = 30}};
+inline constexpr Exemption kDownWithoutQuorum{"down: most acceptors are absent", {.seeds = 5}};
+inline constexpr Exemption kDownWithoutMember{"down: the whole in-sync set is absent", {.seeds = 5}};
+inline constexpr Exemption kDownWithoutProof{"down: an absent member may have more", {.seeds = 15}};
+inline constexpr Exemption kDownWhileLoading{"down: a loading node may have more", {.seeds = 15}};
 
 }  // namespace skein::sim::exemption

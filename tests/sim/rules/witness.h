@@ -51,6 +51,8 @@ class Witness {
   void learn_id(const NodeId& id) { ids_.insert(id); }
 
   void on_started(const Host& host);
+  // The host's next process is a new node.
+  void forget(const Host& host) { record(host) = Record(); }
   void before_packet(const Host& host, const Peer::Arrival& arrival);
   void after_packet(const Host& host, const Peer::Arrival& arrival);
   void on_sent(const Host& host, const SendPacket& effect);

@@ -1,0 +1,173 @@
+#include "rules/availability_rule.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace skein::sim {
+
+namespace {
+
+constexpr milliseconds kObserveInterval{100};
+// A shard's only replica must be in the in-sync set once it has kept up for this long.
+constexpr seconds kTimeToJoin{3};
+
+std::optional<Epoch> epoch_of_claim(const Host& host, Slot slot) {
+  if (host.is_up()) {
+    const Topology& topology = host.node().topology();
+    return topology.owner(slot) == kSelf ? std::optional(topology.self().config_epoch) : std::nullopt;
+  }
+  const auto& saved = host.durable();
+  return saved && saved->is_primary && saved->slots.has(slot) ? std::optional(saved->config_epoch)
+                                                              : std::nullopt;
+}
+
+bool has_synced_since_start(const Host& host) {
+  return host.data().facts().primary_silence != milliseconds::max();
+}
+
+}  // namespace
+
+AvailabilityRule::AvailabilityRule(Sim& sim, const Cluster& cluster)
+    : sim_(sim), cluster_(cluster), shards_(cluster.shape().primaries) {
+  for (const auto& host : sim.hosts()) shards_[host->id().value % shards_.size()].push_back(host.get());
+  if (cluster.shape().sync_replication) observe();
+}
+
+void AvailabilityRule::on_complete_files(const Host& host) {
+  complete_files_[&host].insert(host.node().sync_identity().incarnation);
+}
+
+void AvailabilityRule::observe() {
+  for (Shard shard; shard.value < shards_.size(); ++shard.value) {
+    const Host& primary = owner(shard);
+    if (!primary.is_running()) continue;
+    for (const Host* host : nodes(shard)) {
+      Replicating& last = replicating_[host];
+      if (!host->is_running() || !host->data().is_in_sync() ||
+          sim_.network().is_cut(host->machine(), primary.machine())) {
+        last = {};
+        continue;
+      }
+      Replicating next{primary.node().sync_identity(), host->node().sync_identity(),
+                       primary.data().data().offset()};
+      if (next.primary == last.primary && next.replica == last.replica &&
+          host->data().data().offset() >= last.primary_offset)
+        next.duration = last.duration + kObserveInterval;
+      last = next;
+      // After a sync, the files no longer belong to an earlier incarnation.
+      std::erase_if(complete_files_[host],
+                    [&](insync::Incarnation of) { return of != next.replica.incarnation; });
+    }
+  }
+  sim_.queue().after(kObserveInterval, [this] { observe(); });
+}
+
+bool AvailabilityRule::is_present(const Host& host) const {
+  const auto is_cut = [&](const auto& other) {
+    return sim_.network().is_cut(host.machine(), other->machine());
+  };
+  return host.is_up() && 2 * std::ranges::count_if(sim_.hosts(), is_cut) < std::ssize(sim_.hosts());
+}
+
+Host& AvailabilityRule::owner(Shard shard) const {
+  const Slot slot = cluster_.slots(shard).first;
+  return *std::ranges::max(nodes(shard), {}, [&](const Host* host) { return epoch_of_claim(*host, slot); });
+}
+
+bool AvailabilityRule::has_majority() const {
+  std::size_t present = 0;
+  for (Shard shard; shard.value < shards_.size(); ++shard.value) present += is_present(owner(shard)) ? 1 : 0;
+  return 2 * present > shards_.size();
+}
+
+// Redis promotes only a replica that has synced since its start, and within cluster-replica-validity-factor.
+bool AvailabilityRule::redis_has_primary(Shard shard) const {
+  if (const Host& primary = owner(shard); is_present(primary)) return !primary.is_loading();
+  const milliseconds oldest = 11 * cluster_.shape().node_timeout + seconds{10};
+  return std::ranges::any_of(nodes(shard), [&](const Host* host) {
+    return is_present(*host) && host->data().facts().primary_silence <= oldest;
+  });
+}
+
+Exemption AvailabilityRule::explain_outage(Shard shard) const {
+  if (!has_majority()) return exemption::kDownWithoutMajority;
+  Exemption reason = explain_own_outage(shard);
+  // With cluster-require-full-coverage, a shard whose primary has failed stops the others too.
+  for (Shard other; cluster_.shape().has_all_slots && reason.empty() && other.value < shards_.size();
+       ++other.value) {
+    if (!is_present(owner(other))) reason = explain_own_outage(other);
+  }
+  return reason;
+}
+
+Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
+  if (!redis_has_primary(shard)) return exemption::kDownLikeRedis;
+  if (cluster_.shape().sync_replication) return explain_by_record(shard);
+  const auto served_at = sim_.data().last_acknowledgement(owner(shard));
+  const bool has_live_copy = (served_at && *served_at > owner(shard).started_at()) ||
+                             std::ranges::any_of(nodes(shard), [&](const Host* host) {
+                               return is_present(*host) && has_synced_since_start(*host);
+                             });
+  return has_live_copy ? Exemption{} : explain_by_load(shard);
+}
+
+Exemption AvailabilityRule::explain_by_record(Shard shard) const {
+  const insync::Record* record = nullptr;
+  for (const Host* host : nodes(shard)) {
+    const insync::Record* known = is_present(*host) ? host->node().shard_record() : nullptr;
+    if (known != nullptr && (record == nullptr || record->id < known->id)) record = known;
+  }
+  if (record == nullptr) return {};
+  std::size_t present = 0;
+  std::size_t intact = 0;
+  bool has_complete_files = false;
+  for (const insync::Member& member : record->members) {
+    const Host& host = *sim_.data().hosts().at(member.node);
+    if (!is_present(host)) continue;
+    ++present;
+    if (host.node().sync_identity() == member) ++intact;
+    const auto files = complete_files_.find(&host);
+    if (files != complete_files_.end() && files->second.contains(member.incarnation))
+      has_complete_files = true;
+  }
+  if (intact == record->members.size()) return {};
+  if (present == 0) {
+    const auto was_left_out = [&](const Host* host) { return had_time_to_join(*host, *record); };
+    return std::ranges::any_of(nodes(shard), was_left_out) ? Exemption{} : exemption::kDownWithoutMember;
+  }
+  if (!record->is_quorum([&](const NodeId& id) { return is_present(*sim_.data().hosts().at(id)); }))
+    return exemption::kDownWithoutQuorum;
+  if (intact > 0) return {};
+  if (present < record->members.size() && !has_complete_files) return exemption::kDownWithoutProof;
+  return explain_by_load(shard);
+}
+
+Exemption AvailabilityRule::explain_by_load(Shard shard) const {
+  const auto may_be_newest = [&](const Host* host) { return is_present(*host) && host->is_loading(); };
+  return std::ranges::any_of(nodes(shard), may_be_newest) ? exemption::kDownWhileLoading : Exemption{};
+}
+
+bool AvailabilityRule::had_time_to_join(const Host& replica, const insync::Record& record) const {
+  const auto last = replicating_.find(&replica);
+  return record.members.size() == 1 && is_present(replica) && last != replicating_.end() &&
+         last->second.primary == record.primary() && last->second.replica == replica.node().sync_identity() &&
+         last->second.duration >= kTimeToJoin;
+}
+
+nanoseconds AvailabilityRule::longest_wait() const {
+  const milliseconds timeout = cluster_.shape().node_timeout;
+  // Failure detection takes up to 2 T, and an election that has failed is repeated after 4 T, as in Redis.
+  // The rest covers TCP's backoff and the wait for a silent node.
+  const nanoseconds wait = 6 * timeout + seconds{5};
+  for (Shard shard; shard.value < shards_.size(); ++shard.value) {
+    const auto has_data = [&](const Host* host) {
+      return is_present(*host) && host->data().total_keys() > 0;
+    };
+    const auto is_absent = [&](const Host* host) { return !is_present(*host); };
+    if (std::ranges::none_of(nodes(shard), has_data) && std::ranges::any_of(nodes(shard), is_absent))
+      return wait + 2 * timeout + seconds{10};
+  }
+  return wait;
+}
+
+}  // namespace skein::sim

@@ -1,0 +1,12 @@
+// One seed of ordinary events, with synchronous replication if the seed is even. After each event, and while
+// its faults remain, every shard must serve a read and a write unless rules/availability_rule.h allows its
+// outage.
+#pragma once
+
+#include "runs/seed_run.h"
+
+namespace skein::sim {
+
+SeedRun run_availability_seed(Seed seed, bool fails_test = true);
+
+}  // namespace skein::sim
