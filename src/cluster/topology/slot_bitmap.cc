@@ -43,8 +43,11 @@ SlotBitmap SlotBitmap::from_wire(std::string_view wire) {
 
 std::size_t SlotBitmap::count() const {
   std::size_t total = 0;
-  for (std::size_t i = 0; i < kWords; ++i)
-    total += static_cast<std::size_t>(std::popcount(word_at(wire(), i)));
+  for (std::size_t i = 0; i < kWords; ++i) {
+    // Most words are zero, and popcount is a library call on baseline x86-64.
+    if (const std::uint64_t word = word_at(wire(), i); word != 0)
+      total += static_cast<std::size_t>(std::popcount(word));
+  }
   return total;
 }
 

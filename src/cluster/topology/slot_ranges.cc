@@ -1,5 +1,8 @@
 #include <skein/cluster/topology/slot_ranges.h>
 
+#include <array>
+#include <functional>
+
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
@@ -7,22 +10,26 @@
 
 namespace skein {
 
-SlotBitmap operator|(SlotBitmap a, const SlotBitmap& b) {
-  b.for_each([&](Slot slot) { a.set(slot); });
-  return a;
+namespace {
+
+template <typename Combine>
+SlotBitmap combine_bitmaps(const SlotBitmap& a, const SlotBitmap& b, Combine combine) {
+  std::array<char, SlotBitmap::kBytes> bytes{};
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    bytes[i] = static_cast<char>(combine(a.wire()[i], b.wire()[i]));
+  return SlotBitmap::from_wire({bytes.data(), bytes.size()});
 }
 
+}  // namespace
+
+SlotBitmap operator|(SlotBitmap a, const SlotBitmap& b) { return combine_bitmaps(a, b, std::bit_or{}); }
+
 SlotBitmap operator&(const SlotBitmap& a, const SlotBitmap& b) {
-  SlotBitmap both;
-  b.for_each([&](Slot slot) {
-    if (a.has(slot)) both.set(slot);
-  });
-  return both;
+  return combine_bitmaps(a, b, std::bit_and{});
 }
 
 SlotBitmap operator-(SlotBitmap a, const SlotBitmap& b) {
-  b.for_each([&](Slot slot) { a.reset(slot); });
-  return a;
+  return combine_bitmaps(a, b, [](char kept, char removed) { return kept & ~removed; });
 }
 
 Slot first_slot(const SlotBitmap& slots) {

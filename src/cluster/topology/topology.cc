@@ -1,6 +1,8 @@
 #include <skein/cluster/topology/topology.h>
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 
 #include <skein/base/assert.h>
 
@@ -79,38 +81,31 @@ std::vector<NodeIndex> Topology::replicas_of(NodeIndex primary) const {
   return replicas;
 }
 
-template <typename Visit>
-void Topology::for_each_slot_of(NodeIndex index, Visit&& visit) const {
+SlotBitmap Topology::slots_of(NodeIndex index) const {
+  std::array<char, SlotBitmap::kBytes> bytes{};
   std::size_t left = node(index).slot_count;
   for (std::size_t p = 0; left > 0 && p < slot_pages_.size(); ++p) {
     const auto& owners = slot_pages_[p]->owners;
-    // A page is counted far faster than it is searched, and most have none.
-    auto in_page = static_cast<std::size_t>(std::count(owners.begin(), owners.end(), index));
-    left -= in_page;
-    for (std::size_t i = 0; in_page > 0; ++i) {
+    char* const page = bytes.data() + (p * kPageSlots / 8);
+    // Most pages have a single owner, in which case each entry equals the next.
+    if (std::memcmp(owners.data(), owners.data() + 1, (kPageSlots - 1) * sizeof(NodeIndex)) == 0) {
+      if (owners.front() != index) continue;
+      std::memset(page, 0xff, kPageSlots / 8);
+      left -= kPageSlots;
+      continue;
+    }
+    for (std::size_t i = 0; i < kPageSlots; ++i) {
       if (owners[i] != index) continue;
-      --in_page;
-      visit(Slot{static_cast<std::uint16_t>(p * kPageSlots + i)});
+      page[i / 8] = static_cast<char>(page[i / 8] | (1 << (i % 8)));
+      --left;
     }
   }
-}
-
-SlotBitmap Topology::slots_of(NodeIndex index) const {
-  SlotBitmap slots;
-  for_each_slot_of(index, [&](Slot slot) { slots.set(slot); });
-  return slots;
+  return SlotBitmap::from_wire({bytes.data(), bytes.size()});
 }
 
 std::vector<std::pair<Slot, Slot>> Topology::slot_ranges_of(NodeIndex index) const {
-  std::vector<std::pair<Slot, Slot>> ranges;
-  for_each_slot_of(index, [&](Slot slot) {
-    if (!ranges.empty() && ranges.back().second.value + 1 == slot.value) {
-      ranges.back().second = slot;
-    } else {
-      ranges.emplace_back(slot, slot);
-    }
-  });
-  return ranges;
+  if (node(index).slot_count == 0) return {};
+  return SlotRuns(slots_of(index).wire()).ranges();
 }
 
 NodeIndex Topology::migrating_to(Slot slot) const { return other_side(*migrating_, slot); }

@@ -204,9 +204,6 @@ class Topology {
     std::size_t count = 0;
   };
 
-  // Rising.
-  template <typename Visit>
-  void for_each_slot_of(NodeIndex index, Visit&& visit) const;
   Node& writable(NodeIndex index);
   bool count_out(const Node& node);  // true when it was a voter
   void count_in(const Node& node, bool voted);
