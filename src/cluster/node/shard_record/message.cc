@@ -23,6 +23,9 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, Request>) return std::tie(s.ballot, s.value, s.is_forced);
   if constexpr (std::is_same_v<T, ReplOffset>) return std::tie(s.value);
   if constexpr (std::is_same_v<T, DataPosition>) return std::tie(s.history, s.offset);
+  if constexpr (std::is_same_v<T, Generation>) return std::tie(s.epoch, s.series, s.founder, s.number);
+  if constexpr (std::is_same_v<T, DataVersion>) return std::tie(s.generation, s.offset);
+  if constexpr (std::is_same_v<T, Seal>) return std::tie(s.incarnation, s.version);
   if constexpr (std::is_same_v<T, Candidacy>)
     return std::tie(s.offset, s.has_data, s.is_loading, s.is_comparable, s.can_be_elected, s.is_recovering,
                     s.loaded_position);
@@ -32,6 +35,9 @@ auto fields_of(Struct& s) {
     return std::tie(s.status, s.own_record, s.your_record, s.request, s.vote);
   if constexpr (requires { s.second; }) return std::tie(s.first, s.second);
 }
+
+// Returns the fields that follow those of fields_of(). A message from an older release ends before them.
+auto appended_fields_of(auto& message) { return std::tie(message.seal); }
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
@@ -53,6 +59,8 @@ void write_field(std::string& text, const T& value) {
     for (const auto& element : value) write_field(text, element);
   } else {
     std::apply([&](const auto&... field) { (write_field(text, field), ...); }, fields_of(value));
+    if constexpr (std::is_same_v<T, Message>)
+      std::apply([&](const auto&... field) { (write_field(text, field), ...); }, appended_fields_of(value));
   }
 }
 
@@ -113,6 +121,10 @@ bool read_field(std::string_view& text, T& value) {
     return ok;
   } else {
     bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
+    if constexpr (std::is_same_v<T, Message>) {
+      const auto read_all = [&](auto&... field) { return (read_field(text, field) && ...); };
+      ok = ok && (text.empty() || std::apply(read_all, appended_fields_of(value)));
+    }
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);
     return ok;
   }

@@ -21,6 +21,7 @@ class ShardRecords final : public Part {
   struct Peer {
     std::optional<insync::PeerStatus> status;
     std::optional<insync::Vote> vote;
+    std::optional<insync::Seal> seal;
     bool is_unsupported = false;    // The peer is a Redis or an older Skein.
     bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
     // When this node sent the oldest message that the peer has not answered.
@@ -88,6 +89,11 @@ class ShardRecords final : public Part {
   // Returns whether a member of this shard's in-sync set is known to have restarted or discarded its data
   // since it was added.
   [[nodiscard]] bool has_restarted(const insync::Member& member) const;
+  // Returns the seal that a node of this shard found at its startup. A peer reports it with its candidacy.
+  [[nodiscard]] std::optional<insync::Seal> seal_of(const NodeId& node) const {
+    return node == self().id ? loaded_seal_ : peer(node).seal;
+  }
+  void set_loaded_seal(const std::optional<insync::Seal>& seal) { loaded_seal_ = seal; }
   // Returns whether the node is marked FAIL, refuses connections or is unknown.
   [[nodiscard]] bool is_down(const NodeId& node) const;
   // Like is_down(), but PFAIL counts too.
@@ -148,6 +154,7 @@ class ShardRecords final : public Part {
   std::vector<NodeId> unanswered_;
   insync::Incarnation incarnation_ = 0;
   std::optional<insync::Request> request_;
+  std::optional<insync::Seal> loaded_seal_;
   std::optional<insync::Candidacy> candidacy_;
   std::optional<DataPosition> loaded_position_;
   SyncToken synced_token_;

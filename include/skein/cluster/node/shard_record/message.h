@@ -9,6 +9,7 @@
 
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/node/shard_record/record.h>
+#include <skein/cluster/node/shard_record/seal.h>
 
 namespace skein::insync {
 
@@ -57,6 +58,8 @@ struct Message {
   std::optional<Record> your_record;
   std::optional<Request> request;  // The sender's proposal for the next record of its own shard.
   std::optional<Vote> vote;        // The sender's vote on the next record of the receiver's shard.
+  // Older releases do not send the fields below.
+  std::optional<Seal> seal{};  // The seal that the sender found at startup. Sent with `status.candidacy`.
 
   friend bool operator==(const Message&, const Message&) = default;
 };

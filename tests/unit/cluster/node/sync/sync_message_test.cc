@@ -24,7 +24,8 @@ Message sample_message() {
           record,
           record,
           Request{{2, 9}, sample_record(5), true},
-          Vote{{2, 9}, {1, 8}, sample_record(5)}};
+          Vote{{2, 9}, {1, 8}, sample_record(5)},
+          Seal{0xf0, {{3, 1, 0xf1, 2}, {77}}}};
 }
 
 TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
@@ -32,10 +33,12 @@ TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
   EXPECT_EQ(parse_message(encode(sample_message()) + "1,later,"), sample_message());
 }
 
-TEST(SyncMessage, EveryTruncationIsRejected) {
+TEST(SyncMessage, ATruncationIsRejectedUnlessItIsTheMessageOfAnOlderRelease) {
   const std::string text = encode(sample_message());
+  const std::size_t older_size = text.find("1,f0,3,1,f1,2,4d,");
+  ASSERT_NE(older_size, std::string::npos);
   for (std::size_t size = 0; size < text.size(); ++size)
-    EXPECT_FALSE(parse_message(text.substr(0, size))) << size;
+    EXPECT_EQ(parse_message(text.substr(0, size)).has_value(), size == older_size) << size;
 }
 
 TEST(SyncMessage, ARecordOutsideTheLimitsIsRejected) {
