@@ -46,6 +46,8 @@ void write_facts(Encoder& out, const RdbFacts& facts) {
       write_aux(out, "repl-former-id", facts.replication->former_id.view());
       write_aux(out, "repl-former-offset", facts.replication->former_until.value);
     }
+  } else if (const auto& position = facts.unsealed_end) {
+    write_aux(out, "skein-position", position->id.str() + std::to_string(position->offset.value));
   }
   write_aux(out, "aof-base", facts.aof_base ? 1 : 0);
   if (!facts.slot_migration.empty()) write_aux(out, "skein-slot-migration", facts.slot_migration);

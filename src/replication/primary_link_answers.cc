@@ -111,7 +111,8 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
                        {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability});
   open.push_back(Question::kCapabilities);
   if (!source_.is_none()) {
-    request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str()});
+    request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str(),
+                                 "capa", wire_words::kIdOffsetCapability});
     open.push_back(Question::kCapabilities);
   }
   if (!token_.empty()) {
@@ -198,7 +199,7 @@ void PrimaryLinkMachine::on_full_resync(std::string_view rest, MonoTime now, Eff
   fail("Master replied with wrong +FULLRESYNC syntax.", now, effects);
 }
 
-// "" or " <id>"
+// "", " <id>" or " <id> <offset>"
 void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<Place>& place, MonoTime now,
                                      Effects& effects) {
   if (!std::get<Introducing>(phase_).asked_for_more) {
@@ -206,9 +207,12 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
     return;
   }
   std::optional<ReplicationId> id;
+  std::optional<std::int64_t> begins_at = 0;
   if (!rest.empty()) {
-    if (rest[0] == ' ') id = ReplicationId::parse(rest.substr(1));
-    if (!id) {
+    const std::size_t id_end = rest.find(' ', 1);
+    if (rest[0] == ' ') id = ReplicationId::parse(rest.substr(1, id_end - 1));
+    if (id_end != std::string_view::npos) begins_at = parse_int64(rest.substr(id_end + 1));
+    if (!id || !begins_at) {
       fail("Master replied with wrong +CONTINUE syntax.", now, effects);
       return;
     }
@@ -218,7 +222,7 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
   if (id) say(effects, Say::Level::kNotice, fmt::format("Master replication ID changed to {}", id->view()));
   say(effects, Say::Level::kNotice, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.");
   phase_ = Streaming{now};
-  effects.emplace_back(Continue{id});
+  effects.emplace_back(Continue{id, ReplOffset{begins_at.value_or(0)}});
   effects.emplace_back(Acknowledge{});
 }
 

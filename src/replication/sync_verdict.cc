@@ -12,7 +12,8 @@ SyncVerdict judge_sync(std::string_view id, std::int64_t next_byte, const Histor
   const auto theirs = ReplicationId::parse(to_lower(id));
   if (!theirs || theirs->is_none()) return SyncVerdict::kUnknownId;
   const bool is_former = history.former && *theirs == history.former->id;
-  if (*theirs != history.id && !is_former) return SyncVerdict::kUnknownId;
+  const bool is_earlier = next_byte >= 1 && history.includes(*theirs, ReplOffset{next_byte - 1});
+  if (*theirs != history.id && !is_former && !is_earlier) return SyncVerdict::kUnknownId;
   // Before the subtraction: any number may come.
   if (next_byte < 1) return log.is_open() ? SyncVerdict::kTooOld : SyncVerdict::kNoBacklog;
   const ReplOffset at{next_byte - 1};

@@ -23,6 +23,8 @@ inline constexpr std::string_view kSkeinCapability = "skein";
 inline constexpr std::string_view kOldestPeerIs = "oldest-peer=";
 // In a cluster a replica names the node that it means to copy.
 inline constexpr std::string_view kSourceIs = "source=";
+// A cluster replica with this capability gets, after the ID in +CONTINUE, the offset at which that ID began.
+inline constexpr std::string_view kIdOffsetCapability = "id-offset";
 // A primary sends its slot migration marks to its replicas after this prefix.
 inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
 

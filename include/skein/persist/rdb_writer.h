@@ -38,9 +38,12 @@ struct RdbFacts {
     ReplOffset former_until{};
   };
   std::optional<Replication> replication;
-  // Set instead for an AOF that has commands after its last checksum record. Their length gives the offset,
-  // which is good for comparing data with a replica's, but is not trusted for a partial resync.
+  // Set instead if the position is good for ranking the data, but not for a partial resync. That is the case
+  // for an AOF with commands after its last checksum record, and for a cluster primary without a backlog.
   std::optional<Replication> unsealed_end;
+  [[nodiscard]] const std::optional<Replication>& position() const {
+    return replication ? replication : unsealed_end;
+  }
   std::vector<std::string> functions;  // libraries' code, kept as it came
   bool aof_base = false;
   std::string slot_migration{};  // The marks of atomic slot migration, for a replica's full sync.

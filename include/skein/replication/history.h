@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include <skein/base/ids.h>
 
@@ -21,6 +22,10 @@ struct History {
     friend bool operator==(const Former&, const Former&) = default;
   };
   std::optional<Former> former;
+  // The IDs before `former`, oldest first. A cluster primary can take a generation without a failover, so it
+  // keeps a few, or a replica that was away would need a full sync where Redis needs none.
+  std::vector<Former> earlier{};
+  static constexpr std::size_t kMaxEarlier = 8;
 
   // A history of its own, with nothing before it.
   static History begin(Random& random);

@@ -41,6 +41,7 @@ struct PayloadComplete {};
 struct AbandonFullSync {};  // what there is of it is worth nothing
 struct Continue {
   std::optional<ReplicationId> id;  // the history's new name
+  ReplOffset begins_at{};           // The offset at which the primary took that ID, or 0 if it did not say.
 };
 struct Stream {
   std::string_view bytes;

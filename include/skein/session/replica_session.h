@@ -29,6 +29,7 @@ struct ReplicaSession {
   bool rdb_only = false;   // a tool that wants a snapshot and no stream
   bool wants_keys = true;  // rdb-filter-only
   bool wants_functions = true;
+  bool wants_id_offset = false;     // capa id-offset
   bool is_skein = false;            // capa skein: it reads all that this node writes
   std::optional<int> valkey_major;  // version; a Skein tells one, too
   int valkey_minor = 0;

@@ -67,6 +67,7 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.is_word(at, "eof")) introduced(call).capable_of_eof = true;
   if (call.is_word(at, "psync2")) introduced(call).capable_of_psync2 = true;
   if (call.is_word(at, wire_words::kSkeinCapability)) introduced(call).is_skein = true;
+  if (call.is_word(at, wire_words::kIdOffsetCapability)) introduced(call).wants_id_offset = true;
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =
         NodeId::parse(call.arg(at).substr(wire_words::kSourceIs.size())).value_or(NodeId{});

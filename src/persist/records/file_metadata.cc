@@ -44,6 +44,10 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
     facts_.used_memory = parse_uint64(value).value_or(0);
   } else if (name == "aof-base") {
     facts_.aof_base = value == "1";
+  } else if (name == "skein-position") {
+    const auto id = ReplicationId::parse(value.substr(0, ReplicationId::kSize));
+    const auto offset = id ? offset_of(value.substr(ReplicationId::kSize)) : std::nullopt;
+    if (id && offset) facts_.unsealed_end = RdbFacts::Replication{*id, ReplOffset{*offset}};
   } else if (name == "skein-slot-migration") {
     facts_.slot_migration = value;
   }

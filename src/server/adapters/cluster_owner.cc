@@ -64,6 +64,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   void on_sync_input() override { node_->sync_commit.on_cluster_input(); }
 
   void after_input() override {
+    if (node_->role_changes.has_begun()) node_->replication.follow_id_grant();
     node_->slot_migrations.advance();
     // A replica that has synced holds its primary's current keys, so the keys that it loaded at startup no
     // longer need a backup copy before they are deleted.
@@ -74,6 +75,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
 
   [[nodiscard]] DataStatus data_facts() const override {
+    const DataStamp stamp = current_stamp();
     DataStatus facts{.offset = node_->replication.offset(),
                      .primary_link_up = node_->replication.is_link_up(),
                      .primary_silence = node_->replication.primary_silence(),
@@ -90,6 +92,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .has_diverged = node_->replication.has_diverged(),
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
+    facts.stamp = stamp;
+    facts.uses_granted_id = node_->replication.uses_granted_id();
     // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.
     // Report kUnknownOffset in that case. Otherwise a primary that has lost its data would consider this
     // replica empty too.
@@ -141,6 +145,10 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   [[nodiscard]] bool hears_key_events() const override { return node_->channels.has_key_event_subscribers(); }
 
  private:
+  [[nodiscard]] DataStamp current_stamp() const {
+    return node_->loading.shuts_gate() ? node_->loader.header_stamp() : node_->replication.stamp();
+  }
+
   // The pending request that asks a replica to take over because this node has lost its data.
   std::unique_ptr<TakeoverRequest> takeover_request_;
 };

@@ -14,8 +14,10 @@ void Components::refresh_gates() {
   update_role_causes();
   if (role.is_replica()) migrations.end_all();
   // Keys must not expire while writes are paused. They must not expire during loading either, because the
-  // commands being replayed ran while the keys were still alive.
-  keyspace.context().rules.delete_expired = !role.is_replica() && !gates.holds(GateCause::kLoading) &&
+  // commands being replayed ran while the keys were still alive. A restarted cluster primary expires nothing
+  // until its recovery ends.
+  keyspace.context().rules.delete_expired = !role.is_replica() && replication.may_expire_keys() &&
+                                            !gates.holds(GateCause::kLoading) &&
                                             !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
   expiry.on_replica().set_role(role.is_replica(), !config->replica_read_only);
   log.set_role(role.letter());

@@ -1,4 +1,7 @@
 // Connects the callbacks of Replication to the other components.
+#include <skein/base/clock.h>
+#include <skein/cluster/bus/packet.h>
+
 #include "components.h"
 
 namespace skein {
@@ -41,6 +44,18 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   void pause_writers(bool on) override { node_->gatekeeper.pause_writes(GateCause::kFailover, on); }
 
   [[nodiscard]] bool writers_wait() const override { return node_->gates.holds_writers(); }
+
+  void on_sync_request(const ReplicationId& id, ReplOffset offset) override {
+    if (!node_->role.is_in_cluster()) return;
+    ClusterRunner& cluster = node_->role.cluster();
+    cluster.tell_data();
+    cluster.node().on_sync_request({id, offset}, read_clocks());
+    cluster.carry_out_effects(false);
+  }
+
+  [[nodiscard]] const std::optional<IdGrant>& id_grant() const override {
+    return node_->role.cluster().node().id_grant();
+  }
 
   [[nodiscard]] bool refuses_replicas() const override {
     return node_->role.is_in_cluster() && node_->role.cluster().node().refuses_replicas();

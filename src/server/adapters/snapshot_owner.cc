@@ -15,7 +15,7 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     facts.created = read_wall_clock();
     facts.used_memory = allocated_bytes();
     facts.functions = node_->keyspace.libraries().texts();
-    facts.replication = node_->replication.facts_for_snapshot();
+    node_->replication.describe_snapshot(facts);
     if (node_->role.is_in_cluster())
       facts.slot_migration = encode(node_->role.cluster().node().migrator().marks());
     return facts;

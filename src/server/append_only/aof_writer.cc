@@ -32,7 +32,7 @@ void AofWriter::begin(Source from, std::unique_ptr<IncrFile> file, bool waits_fo
   SKEIN_ASSERT(!is_on());
   stream_.emplace(std::move(from.stream));
   skipped_ = &from.asides;
-  history_ = &from.history;
+  id_at_ = std::move(from.id_at);
   waits_for_base_ = waits_for_base;
   was_always_ = is_always();
   acks_ = {};
@@ -60,8 +60,17 @@ void AofWriter::record_replica_start() {
   if (!parts_.settings.cluster_enabled || !recorded ||
       *recorded >= std::min(stream_->latest_start(), written_))
     return;
-  if (auto written = file_->record_position({history_->id, written_}); !written) return fail(written.error());
+  if (auto written = file_->record_position(position_at(written_)); !written) return fail(written.error());
   size_ = file_->size();
+}
+
+// In cluster mode, a new replication ID changes the data's version, so it is recorded like a write.
+void AofWriter::record_new_id(bool syncs) {
+  const IncrFile::Position position = position_at(written_);
+  if (!parts_.settings.cluster_enabled || !file_->end_offset() || file_->end_id() == position.id) return;
+  if (auto written = file_->record_position(position); !written) return fail(written.error());
+  size_ = file_->size();
+  checkpoint(syncs);
 }
 
 void AofWriter::take_file(std::unique_ptr<IncrFile> file) {
@@ -158,7 +167,7 @@ void AofWriter::write_now() {
   // again.
   const bool checksums = !error_.empty();
   if (!pieces_.empty() || checksums) {
-    if (auto written = file_->write(pieces_, {history_->id, end}, checksums); !written)
+    if (auto written = file_->write(pieces_, position_at(end), checksums); !written)
       return fail(written.error());
   }
   const auto took = std::chrono::duration_cast<microseconds>(read_boot_clock() - begun);
@@ -171,7 +180,7 @@ std::shared_ptr<AofJob> AofWriter::job_for_file() const {
   auto job = std::make_shared<AofJob>();
   job->file = file_;
   job->size = file_->size();
-  job->end = {history_->id, written_};
+  job->end = position_at(written_);
   return job;
 }
 
@@ -179,7 +188,7 @@ void AofWriter::write_async(bool syncs) {
   gather();
   auto job = job_for_file();
   job->pieces = pieces_;
-  job->end.offset = end_of_stream();
+  job->end = position_at(end_of_stream());
   job->writes = true;
   job->syncs = syncs;
   if (syncs) parts_.turns.gate().keys(Commit::kDurable).on_propagated(job->end.offset);
@@ -192,7 +201,7 @@ void AofWriter::checkpoint(bool syncs) {
   last_sync_ = read_boot_clock();
   pieces_.clear();
   if (!file_->has_checksum()) {
-    if (auto sealed = file_->write(pieces_, {history_->id, written_}, true); !sealed)
+    if (auto sealed = file_->write(pieces_, position_at(written_), true); !sealed)
       return fail(sealed.error());
     size_ = file_->size();
   }
@@ -378,9 +387,11 @@ void AofWriter::on_cron(MonoTime now, bool may_sync) {
     update_gate();
   }
   if (is_busy()) return;
+  const bool syncs = is_always() || (may_sync && parts_.settings.appendfsync != AppendFsync::kNo);
+  if (error_.empty()) record_new_id(syncs);
+  if (is_busy()) return;
   if (error_.empty()) record_replica_start();
   if (!error_.empty()) return retry_write(now);
-  const bool syncs = is_always() || (may_sync && parts_.settings.appendfsync != AppendFsync::kNo);
   const bool is_done = file_->has_checksum() && (!syncs || synced_ == written_);
   if (!is_done && now - last_sync_ >= kSyncEvery) checkpoint(syncs);
 }
@@ -395,7 +406,7 @@ Result<void> AofWriter::flush(bool sync) {
   if (auto waited = wait_for_disk(AofJob::kTimeout); !waited) return waited;
   if (abandoned_) return Error(error_);
   gather();
-  const IncrFile::Position end{history_->id, end_of_stream()};
+  const IncrFile::Position end = position_at(end_of_stream());
   if (pieces_.empty() && file_->has_checksum()) {
     note_written(end.offset);
   } else {

@@ -22,7 +22,6 @@
 
 #include <skein/config/settings.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/replication/history.h>
 #include <skein/replication/log.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/log/log.h>
@@ -65,7 +64,7 @@ class AofWriter final : public CommitSource {
   struct Source {
     ReplicationLog::Reader stream;
     ReplicaOnlyRanges& asides;
-    const History& history;
+    std::function<ReplicationId(ReplOffset)> id_at;  // Returns the replication ID for a file that ends there.
   };
   // Starts appending the replication stream to `file`, from the current position of `from.stream`. Set
   // `waits_for_base` if the base file with the earlier data is still being written. In that case, writes do
@@ -146,7 +145,9 @@ class AofWriter final : public CommitSource {
   void note_written(ReplOffset end);
   void report_commit();
   void use_file(std::unique_ptr<IncrFile> file);
+  [[nodiscard]] IncrFile::Position position_at(ReplOffset offset) const { return {id_at_(offset), offset}; }
   void record_replica_start();
+  void record_new_id(bool syncs);
   void take_file(std::unique_ptr<IncrFile> file);
   void fail(const Error& error);
   void retry_write(MonoTime now);
@@ -168,7 +169,7 @@ class AofWriter final : public CommitSource {
   std::unique_ptr<JobThread> sync_thread_;
   std::optional<ReplicationLog::Reader> stream_;
   ReplicaOnlyRanges* skipped_ = nullptr;
-  const History* history_ = nullptr;
+  std::function<ReplicationId(ReplOffset)> id_at_;
   std::shared_ptr<IncrFile> file_;
   // The background jobs in progress, or null. While `write_` runs, no other write starts. While `sync_` runs,
   // writes continue, but that fsync does not count as covering them.

@@ -49,7 +49,7 @@ Result<void> IncrFile::write(std::vector<std::string_view>& pieces, const Positi
     block.add(piece);
     checksums = checksums || has_zero_run(piece);
   }
-  const bool is_exact = end_offset_ && *end_offset_ + length == end.offset;
+  const bool is_exact = end_offset_ && *end_offset_ + length == end.offset && end_id_ == end.id;
   checksums = checksums || (keeps_offset_exact_ && length > 0 && !is_exact);
   std::string seal;
   if (checksums) {
@@ -62,6 +62,7 @@ Result<void> IncrFile::write(std::vector<std::string_view>& pieces, const Positi
   if (!written) return written;
   block_ = block;
   has_checksum_ = checksums;
+  if (checksums) end_id_ = end.id;
   if (checksums || length > 0) end_offset_ = end.offset;
   has_begun_ = true;
   return {};

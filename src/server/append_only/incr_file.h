@@ -37,10 +37,12 @@ class IncrFile {
   Result<void> close(const Position& end);
   // Makes the exact replication offset recoverable after a crash, as the offset in the last checksum record
   // plus the number of bytes after that record. Bytes that are left out of the AOF, such as pings, would
-  // break this sum, so `write` adds a checksum record after each such gap.
+  // break this sum, so `write` adds a checksum record after each such gap, and after a change of ID.
   void keep_offset_exact() { keeps_offset_exact_ = true; }
   // Returns the stream offset at the end of the last write, or nullopt before the first.
   [[nodiscard]] std::optional<ReplOffset> end_offset() const { return end_offset_; }
+  // Returns the replication ID in the last checksum record that this object has written.
+  [[nodiscard]] const ReplicationId& end_id() const { return end_id_; }
   // Writes a checksum record with this position, even if there are no new commands.
   Result<void> record_position(const Position& end);
   [[nodiscard]] bool has_checksum() const { return has_checksum_; }
@@ -62,6 +64,7 @@ class IncrFile {
   bool has_checksum_ = false;
   bool keeps_offset_exact_ = false;
   std::optional<ReplOffset> end_offset_;
+  ReplicationId end_id_;
 };
 
 }  // namespace skein

@@ -28,6 +28,7 @@ void RoleChanges::begin() {
   has_begun_ = true;
   if (parts_.role.is_sentinel()) return;
   parts_.role.is_in_cluster() ? follow_cluster() : parts_.replication.start();
+  if (parts_.role.is_in_cluster()) parts_.replication.follow_id_grant();
   apply_write_fence();
 }
 
@@ -36,7 +37,8 @@ void RoleChanges::begin() {
 void RoleChanges::guard_against_data_loss() {
   if (!parts_.role.is_in_cluster()) return;
   const auto& loaded = parts_.replication.loaded_position();
-  if (parts_.keyspace.total_keys() == 0) {
+  parts_.role.cluster().node().on_data(parts_.role.cluster().data_facts(), read_clocks());
+  if (parts_.keyspace.total_keys() == 0 && !(loaded && VersionedId::decode(loaded->id))) {
     parts_.role.cluster().node().hold_back_without_data(read_clocks());
   } else if (loaded) {
     parts_.role.cluster().node().compare_data({loaded->id, loaded->until}, read_clocks());

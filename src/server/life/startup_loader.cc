@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -117,15 +118,38 @@ bool StartupLoader::starts_as_replica() const {
   return parts_.role.is_in_cluster() ? parts_.role.is_replica() : !parts_.config->replicaof.host.empty();
 }
 
+// A replica keeps expired keys. It resumes replication at the RDB file's offset, and its primary may have
+// extended their TTL since then. So does a cluster primary with replicas, because recovery may demote it.
+bool StartupLoader::keeps_expired_keys() const {
+  return starts_as_replica() ||
+         (parts_.role.is_in_cluster() && !parts_.role.cluster().node().topology().replicas_of(kSelf).empty());
+}
+
+// Returns whether this primary has dropped all keys of the file as expired, or is going to.
+bool StartupLoader::has_only_expired_keys(const Loading::Loaded& loaded) const {
+  if (loaded.keys == 0) return loaded.expired > 0;
+  const Database& db = parts_.keyspace.db(0);
+  if (starts_as_replica() || !keeps_expired_keys() || db.expiring() < loaded.keys) return false;
+  std::uint64_t expired = 0;
+  db.for_each([&](const Entry& entry) { expired += entry.expired_at(parts_.facts.now.wall) ? 1 : 0; });
+  return expired == loaded.keys;
+}
+
+DataStamp StartupLoader::header_stamp() const {
+  const RdbFacts* header = is_loading_rdb_ ? parts_.loading.file_facts() : nullptr;
+  if (header == nullptr) return {};
+  const auto& position = header->position();
+  return position ? DataStamp{position->id, position->offset, position->offset} : DataStamp{};
+}
+
 void StartupLoader::load_rdb() {
   if (parts_.config->dbfilename.empty()) return finish({});
   const std::string path = parts_.snapshots.find_dump();
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
   const MonoTime begun = read_boot_clock();
-  // A replica keeps expired keys. It resumes replication at the RDB file's offset, and its primary may have
-  // extended their TTL since then.
-  const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !starts_as_replica();
+  is_loading_rdb_ = true;
+  const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !keeps_expired_keys();
   parts_.loading.load_file(path,
                            {.now = read_wall_clock(),
                             .drop_expired = drops_expired,
@@ -139,6 +163,7 @@ void StartupLoader::load_rdb() {
 }
 
 void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun) {
+  is_loading_rdb_ = false;
   parts_.turn.begin();
   if (!loaded.outcome) {
     // Leave the RDB file unchanged, so that the operator can decide how to repair it.
@@ -171,15 +196,17 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
         fmt::format("{} has {} bytes after the end of the RDB data. They were ignored", dump, loaded.scraps));
   // Mark the RDB file as safe to overwrite, unless all its keys had expired or it has a lot of trailing data.
   // In those cases the next save keeps a backup copy, which the operator can inspect.
-  if ((loaded.keys > 0 || loaded.expired == 0) && loaded.scraps <= RdbLoadOptions::kFewScraps)
+  if (!has_only_expired_keys(loaded) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump, loaded.keys);
   auto& owed = parts_.keyspace.context().owed.removals;
   const bool as_replica = starts_as_replica();
   // Restore the replication ID and offset only if a partial resync would be correct. It would not be if
   // unsupported keys were skipped. On a primary, the backlog must also have space for a DEL of every key that
   // expired during loading.
-  if (is_whole && (as_replica || owed.size() == loaded.expired))
-    parts_.replication.on_loaded(loaded.facts, as_replica);
+  RdbFacts restored = loaded.facts;
+  if (!as_replica && owed.size() != loaded.expired && restored.replication)
+    restored.unsealed_end = std::exchange(restored.replication, std::nullopt);
+  if (is_whole) parts_.replication.on_loaded(restored, as_replica);
   as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
   parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));

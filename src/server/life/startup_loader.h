@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include <skein/base/data_version.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/snapshots/loading.h>
 
@@ -46,8 +47,13 @@ class StartupLoader {
   using Done = std::function<void(const Result<void>&)>;
   // Starts loading. `done` is called once, either before this function returns or later from the event loop.
   void load(Done done);
+  // Returns the position in the header of the RDB file that is being loaded. Returns an empty stamp
+  // otherwise, also for an AOF, whose base file says nothing about its end.
+  [[nodiscard]] DataStamp header_stamp() const;
 
  private:
+  [[nodiscard]] bool keeps_expired_keys() const;
+  [[nodiscard]] bool has_only_expired_keys(const Loading::Loaded& loaded) const;
   void remove_unfinished_dumps(const std::string& folder, std::string_view dump);
   void on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime begun);
   void load_rdb();
@@ -59,6 +65,7 @@ class StartupLoader {
 
   Parts parts_;
   Done done_;
+  bool is_loading_rdb_ = false;
 };
 
 }  // namespace skein

@@ -8,6 +8,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/disk/file_stamp.h>
+#include <skein/server/clients/turn.h>
 #include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
@@ -61,8 +62,10 @@ bool Replication::has_data() const {
   return (link_->is_up() || owner_.syncs_without_link()) && !parts_.loading.shuts_gate();
 }
 
-void Replication::on_renamed(const ReplicationId& id) {
-  history_.rename(id, log_.end());
+void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
+  const bool is_renamed = id != history_.id;
+  ids_.on_continued(id, begins_at, log_.end());
+  if (!is_renamed) return;
   // Only replicas that ask again learn the new name.
   replicas_.disconnect_all("the replication ID changed");
 }
@@ -73,8 +76,12 @@ void Replication::start() {
 }
 
 void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
-  if (const auto& end = facts.replication ? facts.replication : facts.unsealed_end; end && !as_replica)
-    loaded_position_ = {end->id, end->offset};
+  if (const auto& end = facts.position(); end && !as_replica) loaded_position_ = {end->id, end->offset};
+  if (const auto& position = facts.position(); position && is_in_cluster()) {
+    log_.restart(position->offset);
+    ids_.on_loaded(position->id, position->offset, facts.replication.has_value());
+    refresh_feed();
+  }
   if (!facts.replication) return;
   const auto& stood = *facts.replication;
   log_.restart(stood.offset);
@@ -83,7 +90,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     history_ = {.id = stood.id, .former = std::nullopt};
     link_->select_db(stood.selected_db);
     resumed_db_ = stood.selected_db;
-  } else {
+  } else if (!is_in_cluster()) {
     // This node's writes from here on are a history of their own: others may have seen more of the old one
     // than was saved. A replica that saw no more may go on.
     history_.former = History::Former{stood.id, stood.offset};
@@ -91,8 +98,24 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
   refresh_feed();
 }
 
+void Replication::follow_id_grant() {
+  if (follows_primary() || parts_.turn.is_held()) return;
+  const bool is_renamed = ids_.follow_grant(owner_.id_grant(), log_.end());
+  const std::pair hold(ids_.is_holding(), ids_.may_expire_keys());
+  if (std::exchange(applied_hold_, hold) == hold && !is_renamed) return;
+  // No replica can continue from an earlier ID without a backlog.
+  if (!log_.is_open()) history_ = {.id = history_.id, .former = std::nullopt};
+  // A synchronous primary needs every write to advance its version, even before its first replica connects.
+  const auto decoded = VersionedId::decode(history_.id);
+  if (is_renamed && decoded && decoded->generation.is_synchronous()) log_.open();
+  if (is_renamed) replicas_.disconnect_all("the replication ID changed");
+  on_replicas_changed();
+}
+
+// While the ID is held, the growth of the stream is what reveals the first write.
 bool Replication::tells_effects() const {
-  return !follows_primary() && (log_.is_open() || log_.readers() != 0 || feed_.has_tap());
+  return !follows_primary() &&
+         (ids_.is_holding() || log_.is_open() || log_.readers() != 0 || feed_.has_tap());
 }
 
 // Effects are told only where somebody may read them.
@@ -124,13 +147,19 @@ void Replication::on_stream_left() {
   refresh_feed();
 }
 
-void Replication::begin_new_history() {
+void Replication::on_history_lost() {
   replicas_.disconnect_all("the replication history was discarded");
-  history_ = History::begin(random_);
+  ids_.on_replaced(make_unversioned_id(random_));
   refresh_feed();
 }
 
-void Replication::change_id() { history_ = History::begin(random_); }
+void Replication::on_backlog_freed() { ids_.advance(); }
+
+void Replication::on_backlog_created() {
+  if (is_in_cluster()) ids_.advance();
+}
+
+void Replication::change_id() { ids_.randomize(); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
   discards_after_loading_ = false;
@@ -140,6 +169,7 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
     return false;
   }
   const bool was_primary = !follows_primary();
+  ids_.on_following(log_.end());
   // A replica keeps a backlog too: it may be promoted, and others may follow it.
   log_.open();
   if (was_primary) {
@@ -165,10 +195,19 @@ void Replication::stop_following() {
   if (!link_->stop()) return;  // later
   replicas_.inherit_oldest_peer(std::exchange(primary_oldest_peer_, PeerAge::kCurrent), primary);
   owner_.on_following({});
-  history_.branch(random_, log_.end());
-  parts_.logger.notice(fmt::format(
-      "This node is a master now. Its previous replication ID {} ends at offset {}; the new ID is {}",
-      history_.former->id.view(), history_.former->until.value, history_.id.view()));
+  const ReplicationId previous = history_.id;
+  if (is_in_cluster()) {
+    (void)ids_.follow_grant(owner_.id_grant(), log_.end());
+    applied_hold_ = {ids_.is_holding(), ids_.may_expire_keys()};
+  } else {
+    history_.branch(random_, log_.end());
+  }
+  parts_.logger.notice(
+      previous == history_.id
+          ? "This node is a master now"
+          : fmt::format(
+                "This node is a master now. Its previous replication ID {} ends at offset {}; the new ID is {}",
+                previous.view(), log_.end().value, history_.id.view()));
   // A replica that follows from now on may have written the stream so far itself, and have selected no
   // database as its reader.
   feed_.forget_database();
@@ -182,7 +221,7 @@ void Replication::stop_following() {
 void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
   replicas_.disconnect_all("a full sync replaced this node's dataset");
   owner_.on_stream_restarts();
-  history_ = {.id = id, .former = std::nullopt};
+  ids_.on_replaced(id);
   primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
   log_.open();
@@ -212,7 +251,7 @@ void Replication::on_acknowledged(Session& session, ReplOffset offset, std::opti
 }
 
 ReplOffset Replication::ask_for_last_acknowledgements() {
-  if (follows_primary()) return log_.end();
+  if (follows_primary() || ids_.is_holding()) return log_.end();
   tell_owed_removals();
   const ReplOffset last = log_.end();
   feed_.ask_acknowledgements();
@@ -323,21 +362,35 @@ std::optional<std::size_t> Replication::replicas_in_sync(Now now) const {
   return replicas_.good_count(now);
 }
 
-std::optional<RdbFacts::Replication> Replication::facts_for_snapshot() const {
-  if (follows_primary()) {
-    return RdbFacts::Replication{history_.id, log_.end(), std::max(link_->selected_db(), 0)};
+ReplicationId Replication::file_id(ReplOffset offset) {
+  ids_.update(log_.end());
+  return has_lost_version() ? diverged_id_ : ids_.file_id(offset);
+}
+
+DataStamp Replication::stamp() {
+  ids_.update(log_.end());
+  DataStamp position = ids_.stamp(log_.end(), log_.last_write());
+  if (has_lost_version()) position.id = diverged_id_;
+  return position;
+}
+
+void Replication::describe_snapshot(RdbFacts& facts) {
+  RdbFacts::Replication position{file_id(log_.end()), log_.end(),
+                                 std::max(follows_primary() ? link_->selected_db() : feed_.database(), 0)};
+  if (!follows_primary() && history_.former) {
+    position.former_id = history_.former->id;
+    position.former_until = history_.former->until;
   }
-  if (!log_.is_open()) return std::nullopt;
-  RdbFacts::Replication facts{history_.id, log_.end(), std::max(feed_.database(), 0)};
-  if (history_.former) {
-    facts.former_id = history_.former->id;
-    facts.former_until = history_.former->until;
+  if (log_.is_open()) {
+    facts.replication = position;
+  } else if (is_in_cluster()) {
+    facts.unsealed_end = position;
   }
-  return facts;
 }
 
 ReplicationFacts Replication::replication_facts() {
   const Now now = parts_.facts.now;
+  ids_.update(log_.end());
   ReplicationFacts facts;
   facts.id = history_.id;
   if (history_.former) {

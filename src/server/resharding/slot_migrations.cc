@@ -10,7 +10,7 @@ namespace skein {
 SlotMigrator& SlotMigrations::migrator() const { return parts_.role.cluster().node().migrator(); }
 
 MigrationOwnerStatus SlotMigrations::status() const {
-  return {.may_write = may_write(),
+  return {.may_write = may_write() && parts_.role.cluster().node().id_grant().has_value(),
           .end = parts_.replication.offset(),
           .fsynced = parts_.replication.replicas().fsynced(),
           .is_caught_up = parts_.link.exporting() != nullptr && parts_.link.exporting()->is_caught_up(),

@@ -158,6 +158,8 @@ void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
   for (const std::string& remark : loader.remarks()) log_.warning(fmt::format("{}: {}", source, remark));
 }
 
+const RdbFacts* Loading::file_facts() const { return job_ ? &job_->loader.facts() : nullptr; }
+
 void Loading::fill(PersistenceFacts& facts) const {
   facts.loading = loading_ && !beside_;
   facts.loading_beside = loading_ && beside_;

@@ -93,7 +93,7 @@ Result<void> Snapshots::keep_original(const std::string& path) {
 SnapshotPlan Snapshots::plan_slots(std::span<const Slot> slots) {
   SnapshotPlan partial = plan(own_form(), "");
   partial.what.slots = slots;
-  partial.facts.replication.reset();
+  partial.facts.replication = partial.facts.unsealed_end = std::nullopt;
   return partial;
 }
 

@@ -27,12 +27,6 @@ constexpr milliseconds kMigrateTimeout{1500};
 // MIGRATE's target answers once a replica has the key, or after this.
 constexpr milliseconds kLandingLimit{500};
 
-ReplicationId replication_id_of(std::uint64_t history) {
-  std::array<char, ReplicationId::kSize> digits{};
-  for (std::size_t i = digits.size(); i-- > 0; history >>= 4) digits[i] = "0123456789abcdef"[history & 15];
-  return *ReplicationId::parse({digits.data(), digits.size()});
-}
-
 std::uint64_t hash_of_key(Slot slot, KeyNumber key) { return (std::uint64_t{slot.value} * 40503) + key; }
 
 }  // namespace
@@ -53,7 +47,7 @@ enum class DataNode::MessageKind : std::uint8_t {
 
 struct DataNode::Message {
   MessageKind kind{};
-  std::uint64_t history = 0;
+  ReplicationId history;
   std::int64_t offset = 0;
   NodeId source;  // of kSync: whom the replica means
   SyncToken token;
@@ -64,20 +58,22 @@ DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId ma
                    std::uint64_t seed)
     : host_(host), queue_(queue), network_(network), machine_(machine), witness_(witness), random_(seed) {}
 
-void DataNode::start(Dataset saved, bool as_primary) {
+void DataNode::start(Dataset saved) {
   data_ = std::move(saved);
-  // As in the server, a primary takes a new replication ID, because its replicas may have more of the old
-  // one.
-  if (as_primary || data_.history() == 0) data_.begin_history(random_.next() | 1, true);
+  ids_.emplace(data_.ids(), random_);
+  const ReplicationId id = data_.history().is_none() ? make_unversioned_id(random_) : data_.history();
+  ids_->on_loaded(id, data_.offset(), true);
 }
 
-DataPosition DataNode::position_of(const Dataset& file) {
-  return {replication_id_of(file.history()), file.offset()};
+void DataNode::follow_id_grant() {
+  if (!source_ && !host_.is_loading() && ids_->follow_grant(host_.node().id_grant(), data_.offset()))
+    drop_replicas();
 }
+
+DataPosition DataNode::position_of(const Dataset& file) { return {file.history(), file.offset()}; }
 
 bool DataNode::is_ahead_of(const DataPosition& place) const {
-  return !host_.is_loading() && data_.offset() > place.offset &&
-         data_.includes(std::stoull(place.history.str(), nullptr, 16), place.offset);
+  return !host_.is_loading() && data_.offset() > place.offset && data_.includes(place.history, place.offset);
 }
 
 void DataNode::end() {
@@ -98,6 +94,9 @@ void DataNode::end() {
 
 DataStatus DataNode::facts() const {
   DataStatus facts;
+  if (!host_.is_loading() || host_.loads_snapshot())
+    facts.stamp = ids_->stamp(data_.offset(), data_.offset());
+  facts.uses_granted_id = ids_->uses_granted_id();
   if (host_.is_loading()) {
     facts.is_loading = true;
     facts.is_whole = facts.primary_link_up = false;
@@ -105,8 +104,8 @@ DataStatus DataNode::facts() const {
     return facts;
   }
   facts.offset = data_.offset();
-  facts.replication_id = replication_id_of(data_.history());
-  facts.former_replication_id = replication_id_of(data_.former_history());
+  facts.replication_id = data_.history();
+  facts.former_replication_id = data_.former_history();
   if (!source_) return facts;
   facts.primary_link_up = is_in_sync_;
   if (has_had_data_) {
@@ -119,7 +118,8 @@ DataStatus DataNode::facts() const {
 
 bool DataNode::may_write() const {
   const MonoTime now = host_.now().mono;
-  return !host_.is_loading() && now >= writers_paused_until_ && !migration_.pauses_writes() &&
+  // As in the server, a promoted node takes no write until it has stopped replicating.
+  return !source_ && !host_.is_loading() && now >= writers_paused_until_ && !migration_.pauses_writes() &&
          (now < host_.node().write_lease_end());
 }
 
@@ -147,10 +147,7 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
           ? commit_->refuses_uncommitted_reads() && uncommitted_.has(hash_of_key(request.slot, request.key))
           : commit_->state().lacks_replicas)
     return {Verdict::kRefused, {}};
-  // As in the server, a promoted node takes no write until it has stopped replicating.
-  const bool is_being_promoted = commit_->is_on() && source_;
-  const bool waits =
-      is_in_flight(request.slot, request.key) || (!request.is_read && (!may_write() || is_being_promoted));
+  const bool waits = is_in_flight(request.slot, request.key) || (!request.is_read && !may_write());
   return {waits ? Verdict::kWait : Verdict::kServe, {}};
 }
 
@@ -191,7 +188,7 @@ void DataNode::acknowledge(const std::shared_ptr<Reply>& reply) {
   if (!is_ours) return;  // whether the new owner has it is not known, so nothing is said
   held_.check_lease(reply, [&] { return host_.now().mono < host_.node().write_lease_end(); });
   if (reply->holds.is_held()) return;
-  if (!reply->link.is_none()) return send(reply->link, {MessageKind::kRestored, 0, 0});
+  if (!reply->link.is_none()) return send(reply->link, {MessageKind::kRestored, {}, 0});
   request.is_read ? witness_.on_read(host_, request.value)
                   : witness_.on_acknowledged(host_, request.slot, request.value);
   answer(request, {WriteAnswer::kAcknowledged, {}, request.value});
@@ -245,6 +242,7 @@ void DataNode::look_again() {
 
 void DataNode::change(const Change& change) {
   data_.apply(change);
+  ids_->update(data_.offset());
   migration_.on_change(change);
   if (commit_->is_on()) {
     uncommitted_.add(hash_of_key(change.slot, change.key));
@@ -269,6 +267,7 @@ void DataNode::replicate_from(const ReplicateFrom& source) {
   held_ = {};
   end_flights([](const Flight&) { return true; });
   source_ = source;
+  ids_->on_following(data_.offset());
   connect();
 }
 
@@ -276,7 +275,7 @@ void DataNode::stop_replicating() {
   drop_source_link();
   source_.reset();
   has_had_data_ = false;
-  data_.begin_history(random_.next() | 1, true);
+  follow_id_grant();
 }
 
 void DataNode::lose_slots(const std::vector<Slot>& slots) {
@@ -291,7 +290,7 @@ void DataNode::lose_slots(const std::vector<Slot>& slots) {
 void DataNode::empty() {
   witness_.on_emptied(host_);
   data_.clear();
-  data_.begin_history(random_.next() | 1, false);
+  ids_->randomize();
 }
 
 // Replication.
@@ -353,7 +352,7 @@ void DataNode::ask_to_take_over(const std::string& ip, std::uint16_t port) {
 void DataNode::link_up(LinkId link) {
   host_.when_running([this, link] {
     migration_.on_link_up(link);
-    if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, 0, 0});
+    if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, {}, 0});
     if (link == link_ && source_) {
       link_is_up_ = true;
       send(link,
@@ -362,7 +361,7 @@ void DataNode::link_up(LinkId link) {
     }
     for (const Flight& flight : flights_) {
       if (flight.link == link)
-        send(link, {MessageKind::kRestore, 0, 0}, {{flight.value, flight.key, flight.slot}});
+        send(link, {MessageKind::kRestore, {}, 0}, {{flight.value, flight.key, flight.slot}});
     }
   });
 }
@@ -423,7 +422,7 @@ void DataNode::packet(const Arrival& arrival) {
     last_heard_ = host_.now().mono;
     if (message.kind == MessageKind::kFullCopy) return on_full_copy(message, changes);
     if (message.kind == MessageKind::kContinue) {
-      data_.join_history(message.history);
+      ids_->on_continued(message.history, {}, data_.offset());
       is_in_sync_ = has_had_data_ = true;
       witness_.on_holds_that_of(host_, source_->primary);
     }
@@ -432,13 +431,15 @@ void DataNode::packet(const Arrival& arrival) {
       if (change.slot == kMarksSlot) migration_.follow_marks(change.value);
     }
     if (message.kind == MessageKind::kPing) return;
-    send(link_, {MessageKind::kAck, 0, data_.offset().value});
+    send(link_, {MessageKind::kAck, {}, data_.offset().value});
     host_.data_has_come();
   });
 }
 
 void DataNode::on_sync(LinkId replica, const Message& message) {
   const ClusterNode& node = host_.node();
+  if (message.source == node.id() && !host_.is_loading())
+    host_.on_sync_request({message.history, ReplOffset{message.offset}});
   const bool gives_alone = source_ && node.gives_data_to_primary();
   // -NOMASTERLINK or -LOADING: asked again later.
   if (host_.is_loading() || message.source != node.id() || (source_ && !gives_alone) ||
@@ -447,6 +448,7 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
     return;
   }
   if (!source_) witness_.writes().on_serving(host_);
+  ids_->release();
   if (auto missing = data_.changes_since(message.history, ReplOffset{message.offset})) {
     send(replica, {MessageKind::kContinue, data_.history(), data_.offset().value}, *missing);
   } else {
@@ -464,11 +466,12 @@ void DataNode::on_full_copy(const Message& message, const std::vector<Change>& c
       fmt::format("loads a full sync: its offset goes from {} to {}", data_.offset().value, message.offset));
   witness_.on_full_copy(host_, source_->primary, data_, contents);
   data_.replace(message.history, ReplOffset{message.offset}, contents);
+  ids_->on_replaced(message.history);
   host_.full_copy_is_saved();
   migration_.follow_marks(message.marks);
   is_in_sync_ = has_had_data_ = true;
   witness_.on_holds_that_of(host_, source_->primary);
-  send(link_, {MessageKind::kAck, 0, message.offset});
+  send(link_, {MessageKind::kAck, {}, message.offset});
   host_.data_has_come();
 }
 
@@ -507,7 +510,7 @@ bool DataNode::may_take_key(Slot slot) const {
 
 // REPLACE: a key that was sent before, and whose answer was lost, is sent again.
 void DataNode::on_restore(LinkId link, const Message&, const Change& key) {
-  if (!may_take_key(key.slot)) return send(link, {MessageKind::kNotRestored, 0, 0});
+  if (!may_take_key(key.slot)) return send(link, {MessageKind::kNotRestored, {}, 0});
   witness_.writes().on_serving(host_);
   change(key);
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});

@@ -8,6 +8,7 @@
 #include <skein/base/random.h>
 #include <skein/cluster/node/node.h>
 #include <skein/replication/commit/commit_machine.h>
+#include <skein/replication/id_keeper.h>
 
 #include <functional>
 #include <list>
@@ -49,7 +50,7 @@ class DataNode final : public Peer, public SlotKeys {
            std::uint64_t seed);
 
   // The process. `saved` is what its disk holds; see host.h.
-  void start(Dataset saved, bool as_primary);
+  void start(Dataset saved);
   void end();
   void tick();
   // A primary that serves holds what its place holds, however soon it stops again.
@@ -60,6 +61,7 @@ class DataNode final : public Peer, public SlotKeys {
   // What the member asks for.
   void replicate_from(const ReplicateFrom& source);
   void stop_replicating();
+  void follow_id_grant();
   void lose_slots(const std::vector<Slot>& slots);
   void empty();
   void pause_writers(MonoTime until) { writers_paused_until_ = until; }
@@ -165,6 +167,8 @@ class DataNode final : public Peer, public SlotKeys {
   Random random_;
 
   Dataset data_;
+  std::optional<IdKeeper> ids_{std::in_place, data_.ids(),
+                               random_};  // It is replaced when the process starts.
   MigrationLink migration_{host_, *this};
   std::uint64_t last_link_ = 0;
 

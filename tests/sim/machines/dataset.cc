@@ -42,33 +42,21 @@ void Dataset::clear() {
   total_ = 0;
 }
 
-void Dataset::begin_history(std::uint64_t name, bool goes_on_from_the_last) {
-  last_history_ = goes_on_from_the_last ? history_ : 0;
-  last_history_end_ = offset_;
-  if (!goes_on_from_the_last) changes_.clear();
-  history_ = name;
-}
-
-void Dataset::join_history(std::uint64_t name) {
-  if (name == history_) return;
-  begin_history(name, true);
-}
-
-bool Dataset::includes(std::uint64_t history, ReplOffset offset) const {
-  if (history == history_) return offset <= offset_;
-  return history != 0 && history == last_history_ && offset <= last_history_end_;
+bool Dataset::includes(const ReplicationId& history, ReplOffset offset) const {
+  return offset <= offset_ && history_.includes(history, offset);
 }
 
 Dataset Dataset::to_file() const {
   Dataset file;
   file.slots_ = slots_;
   file.total_ = total_;
-  file.history_ = history_;
+  file.history_.id = history_.id;
   file.offset_ = offset_;
   return file;
 }
 
-std::optional<std::vector<Change>> Dataset::changes_since(std::uint64_t history, ReplOffset offset) const {
+std::optional<std::vector<Change>> Dataset::changes_since(const ReplicationId& history,
+                                                          ReplOffset offset) const {
   const std::int64_t behind = offset_ - offset;
   const auto missing = static_cast<std::size_t>(behind / kChangeBytes);
   if (!includes(history, offset) || missing > changes_.size()) return std::nullopt;
@@ -83,10 +71,10 @@ std::vector<Change> Dataset::contents() const {
   return all;
 }
 
-void Dataset::replace(std::uint64_t history, ReplOffset offset, const std::vector<Change>& contents) {
+void Dataset::replace(const ReplicationId& history, ReplOffset offset, const std::vector<Change>& contents) {
   *this = {};
   for (const Change& change : contents) put(change);
-  history_ = history;
+  history_.id = history;
   offset_ = offset;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <skein/base/ids.h>
+#include <skein/replication/history.h>
 
 #include <cstdint>
 #include <deque>
@@ -41,22 +42,26 @@ class Dataset {
   void apply(const Change& change);
   void clear();
 
-  [[nodiscard]] std::uint64_t history() const { return history_; }
-  [[nodiscard]] std::uint64_t former_history() const { return last_history_; }
+  [[nodiscard]] const ReplicationId& history() const { return history_.id; }
+  [[nodiscard]] ReplicationId former_history() const {
+    return history_.former ? history_.former->id : ReplicationId{};
+  }
   [[nodiscard]] ReplOffset offset() const { return offset_; }
-  // A new name from here on. A promoted replica still knows the one it had until now.
-  void begin_history(std::uint64_t name, bool goes_on_from_the_last);
-  void join_history(std::uint64_t name);
+  [[nodiscard]] bool is_at_position_of(const Dataset& other) const {
+    return offset_ == other.offset_ && history() == other.history();
+  }
+  // The replication IDs, which the product's IdKeeper changes.
+  [[nodiscard]] History& ids() { return history_; }
   // Whether this dataset has passed through that replication ID and offset.
-  [[nodiscard]] bool includes(std::uint64_t history, ReplOffset offset) const;
+  [[nodiscard]] bool includes(const ReplicationId& history, ReplOffset offset) const;
   // What who holds this much is missing; nothing when it must copy all.
-  [[nodiscard]] std::optional<std::vector<Change>> changes_since(std::uint64_t history,
+  [[nodiscard]] std::optional<std::vector<Change>> changes_since(const ReplicationId& history,
                                                                  ReplOffset offset) const;
 
   // Returns what an RDB or AOF holds: the keys, the replication ID and the offset, but no backlog.
   [[nodiscard]] Dataset to_file() const;
   [[nodiscard]] std::vector<Change> contents() const;
-  void replace(std::uint64_t history, ReplOffset offset, const std::vector<Change>& contents);
+  void replace(const ReplicationId& history, ReplOffset offset, const std::vector<Change>& contents);
 
  private:
   static constexpr std::size_t kKeptChanges = 2000;
@@ -65,10 +70,8 @@ class Dataset {
 
   std::map<Slot, Keys> slots_;
   std::uint64_t total_ = 0;
-  std::uint64_t history_ = 0;
+  History history_;
   ReplOffset offset_;
-  std::uint64_t last_history_ = 0;  // 0: none
-  ReplOffset last_history_end_;
   std::deque<Change> changes_;  // the last ones, up to offset_
 };
 

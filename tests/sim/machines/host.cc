@@ -78,12 +78,11 @@ void Host::start() {
              : "starts");
   started_at_ = world_.queue.now();
   const bool is_empty = saved_data_.total_keys() == 0;
-  const bool is_primary = !saved || saved->topology.self().is_primary();
   had_keys_ = had_keys_ || data_.total_keys() > 0;
   lost_its_data_ = had_keys_ && is_empty;
   world_.data_witness.writes().on_restart(*this, saved_data_);
   is_loading_ = !is_empty && load_time_ > nanoseconds{0};
-  data_.start(saved_data_, is_primary && !is_loading_);
+  data_.start(saved_data_);
   snapshot_ = synced_data_ = saved_data_;
   snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
@@ -108,14 +107,14 @@ void Host::start() {
 void Host::finish_loading() {
   note("has loaded its file");
   is_loading_ = false;
-  data_.start(saved_data_, node_->topology().self().is_primary());
   report_loaded_data();
   settle();
 }
 
 // The server makes the same calls in RoleChanges::guard_against_data_loss.
 void Host::report_loaded_data() {
-  if (saved_data_.total_keys() == 0) {
+  give_data_facts();
+  if (saved_data_.total_keys() == 0 && !VersionedId::decode(saved_data_.history())) {
     node_->hold_back_without_data(now());
   } else if (node_->topology().self().is_primary()) {
     node_->compare_data(DataNode::position_of(saved_data_), now());
@@ -123,6 +122,7 @@ void Host::report_loaded_data() {
 }
 
 void Host::forget_process() {
+  loads_snapshot_ = loads_snapshot_ && is_loading_;
   is_loading_ = false;
   node_.reset();
   is_paused_ = false;
@@ -139,7 +139,7 @@ void Host::forget_process() {
 void Host::kill() {
   if (!is_up()) return;
   note("is killed");
-  saved_data_ = data_.data().offset() == synced_data_.offset() ? synced_data_ : data_.data().to_file();
+  saved_data_ = data_.data().is_at_position_of(synced_data_) ? synced_data_ : data_.data().to_file();
   world_.network.process_ends(machine_);
   forget_process();
 }
@@ -182,11 +182,11 @@ void Host::lose_data() {
 }
 
 void Host::revert_to_snapshot() {
-  if (!is_up()) saved_data_ = snapshot_;
+  if (!is_up()) restore_backup(snapshot_);
 }
 
 void Host::save_snapshot() {
-  if (data_.data().offset() != snapshot_.offset()) snapshot_ = data_.data().to_file();
+  if (!data_.data().is_at_position_of(snapshot_)) snapshot_ = data_.data().to_file();
   snapshot_at_ = world_.queue.now();
 }
 
@@ -200,6 +200,12 @@ void Host::take_request(WriteRequest request) {
 }
 
 void Host::give_data_facts() { node_->on_data(data_.facts(), now()); }
+
+void Host::on_sync_request(const DataPosition& position) {
+  give_data_facts();
+  node_->on_sync_request(position, now());
+  settle();
+}
 
 bool Host::has_migration() const { return world_.data_witness.migrations().is_in_use(); }
 
@@ -346,7 +352,7 @@ void Host::tick_later() {
 
 void Host::tick() {
   journal_().count(EventKind::kTick);
-  if (++ticks_ % kTicksPerSync == 0 && data_.data().offset() != synced_data_.offset())
+  if (++ticks_ % kTicksPerSync == 0 && !data_.data().is_at_position_of(synced_data_))
     synced_data_ = data_.data().to_file();
   if (world_.queue.now() - snapshot_at_ >= kSnapshotInterval) save_snapshot();
   data_.tick();
@@ -398,6 +404,7 @@ void Host::settle() {
         if (life != starts_ || !is_up()) return false;
       }
     }
+    data_.follow_id_grant();
     world_.witness.after_step(*this);
     return true;
   };

@@ -72,7 +72,12 @@ class Host final : public Peer {
   // Makes the next start load the last snapshot, as a server without an AOF does. The host must be down.
   void revert_to_snapshot();
   // Makes the next start load this file. The host must be down.
-  void restore_backup(const Dataset& file) { saved_data_ = file; }
+  void restore_backup(const Dataset& file) {
+    saved_data_ = file;
+    loads_snapshot_ = true;
+  }
+  // Whether the data file is an RDB file, whose version is known while it loads.
+  [[nodiscard]] bool loads_snapshot() const { return loads_snapshot_; }
   // Sets how long each later start takes to load a file that has keys. Meanwhile the node runs its cluster
   // bus, but refuses clients and does not replicate. data().data() already holds the whole file, for the
   // checks.
@@ -110,6 +115,7 @@ class Host final : public Peer {
   void take_request(WriteRequest request);
   // Its data has gone on: a takeover may wait for that.
   void data_has_come();
+  void on_sync_request(const DataPosition& position);
   // All of it, in a file that is on the disk before the old data goes.
   void full_copy_is_saved() { snapshot_ = synced_data_ = data_.data().to_file(); }
   // Processes an input to the SlotMigrator, if the run has migrations.
@@ -247,6 +253,7 @@ class Host final : public Peer {
   Dataset saved_data_;
   Dataset synced_data_;
   Dataset snapshot_;
+  bool loads_snapshot_ = false;
   WorldTime snapshot_at_{};
   nanoseconds load_time_{0};
   bool is_loading_ = false;

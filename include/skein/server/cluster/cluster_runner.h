@@ -69,6 +69,7 @@ class ClusterRunner final : public ClusterActions,
   void on_end_of_turn() { run_effects(false, false); }
   // The data has changed: a member that wants to know is told.
   void tell_data();
+  [[nodiscard]] DataStatus data_facts() const { return owner_.data_facts(); }
   // A change of role, or the loss of a slot, waits for the end of a call that runs long.
   [[nodiscard]] bool has_postponed() const {
     return !postponed_.empty() || router_.would_lose_slots(node_->topology());

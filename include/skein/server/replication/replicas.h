@@ -69,6 +69,9 @@ class Replicas {
     [[nodiscard]] virtual bool has_data() const = 0;
     // No replica has followed for repl-backlog-ttl and the log was closed: a new history begins.
     virtual void on_backlog_freed() = 0;
+    // These two may change the replication ID. They are called before a replica is sent that ID.
+    virtual void on_sync_accepted() = 0;
+    virtual void on_backlog_created() = 0;
     // While the node is handed over nothing of ours may enter the stream.
     [[nodiscard]] virtual bool stream_is_held() const = 0;
   };

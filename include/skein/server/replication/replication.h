@@ -13,6 +13,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/replication/handover.h>
 #include <skein/replication/history.h>
+#include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/log/log.h>
@@ -56,6 +57,15 @@ class Replication final : public ReplicationActions,
   void start();
   // The data set that was loaded at start says where it stands in which history.
   void on_loaded(const RdbFacts& facts, bool as_replica);
+  // Applies the cluster's choice of this primary's replication ID. Call it once the data has been loaded, and
+  // then after each input to the cluster state machine.
+  void follow_id_grant();
+  [[nodiscard]] bool may_expire_keys() const { return ids_.may_expire_keys(); }
+  [[nodiscard]] bool uses_granted_id() const { return ids_.uses_granted_id(); }
+  // Returns the position by which a cluster ranks this node's data (DataStatus::stamp).
+  [[nodiscard]] DataStamp stamp();
+  // Returns the replication ID for a data file that ends at `offset`.
+  [[nodiscard]] ReplicationId file_id(ReplOffset offset);
 
   ReplicationFacts replication_facts() override;
   [[nodiscard]] bool follows_primary() const override { return link_->is_following(); }
@@ -142,14 +152,15 @@ class Replication final : public ReplicationActions,
   void leave_in_sync_set() { link_->leave_in_sync_set(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
-  // The history and the offset, as a snapshot records them.
-  [[nodiscard]] std::optional<RdbFacts::Replication> facts_for_snapshot() const;
+  // Adds the replication ID and the offset to a snapshot's metadata.
+  void describe_snapshot(RdbFacts& facts);
 
  private:
   [[nodiscard]] bool tells_effects() const;
+  [[nodiscard]] bool is_in_cluster() const { return !owner_.own_id().is_none(); }
+  [[nodiscard]] bool has_lost_version() const { return link_->has_diverged() && !link_->token().empty(); }
   void refresh_feed();
   void overwrite_own_dump();
-  void begin_new_history();
   void end_failover(std::string_view why);
   void judge_failover(MonoTime now);
 
@@ -158,12 +169,14 @@ class Replication final : public ReplicationActions,
   void on_replicas_changed() override;
   bool hand_over_to(const SyncRequest& request) override;
   [[nodiscard]] bool has_data() const override;
-  void on_backlog_freed() override { begin_new_history(); }
+  void on_backlog_freed() override;
+  void on_backlog_created() override;
+  void on_sync_accepted() override { ids_.release(); }
   [[nodiscard]] bool stream_is_held() const override;
 
   void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
-  void on_renamed(const ReplicationId& id) override;
-  void on_history_lost() override { begin_new_history(); }
+  void on_continued(const ReplicationId& id, ReplOffset begins_at) override;
+  void on_history_lost() override;
   void on_link_changed() override;
   void on_may_leave() override { stop_following(); }
 
@@ -172,6 +185,11 @@ class Replication final : public ReplicationActions,
   ReplicationOwner& owner_;
   Random random_;
   History history_;
+  IdKeeper ids_{history_, random_};
+  // This ID replaces the primary's in the files and reports of a synchronous replica that has diverged.
+  const ReplicationId diverged_id_ = make_unversioned_id(random_);
+  // Whether the ID was held and keys could expire, as of the last follow_id_grant().
+  std::pair<bool, bool> applied_hold_{false, true};
   ReplicationLog log_;
   EffectFeed feed_;
   Replicas replicas_;

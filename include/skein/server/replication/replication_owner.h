@@ -1,8 +1,10 @@
 // The interface through which Replication queries and notifies the rest of the server.
 #pragma once
 
+#include <optional>
 #include <vector>
 
+#include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/sync_token.h>
@@ -47,6 +49,10 @@ class ReplicationOwner {
   // Returns true during a manual failover or shutdown, when this node must add nothing to the replication
   // stream.
   [[nodiscard]] virtual bool writers_wait() const = 0;
+  // Reports the position from which a replica asks to continue. It is called before refuses_replicas().
+  virtual void on_sync_request(const ReplicationId& id, ReplOffset offset) = 0;
+  // Returns ClusterNode::id_grant(). It is called only in cluster mode.
+  [[nodiscard]] virtual const std::optional<IdGrant>& id_grant() const = 0;
   // Returns true if this node's data must not be replicated now. Replicas are then told to retry later.
   [[nodiscard]] virtual bool refuses_replicas() const = 0;
   // Returns true if this replica may serve a sync even though its link to its primary is down.

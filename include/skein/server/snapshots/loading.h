@@ -61,6 +61,8 @@ class Loading {
   [[nodiscard]] bool is_loading() const { return loading_; }
   // Commands are answered with -LOADING.
   [[nodiscard]] bool shuts_gate() const { return loading_ && !beside_; }
+  // Returns the metadata that has been read so far from the file that is being loaded, or null.
+  [[nodiscard]] const RdbFacts* file_facts() const;
   // Fills the loading_* fields and the last load's figures.
   void fill(PersistenceFacts& facts) const;
 

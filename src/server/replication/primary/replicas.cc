@@ -52,6 +52,8 @@ void Replicas::serve(Session& session, const SyncRequest& request) {
     return;
   }
   if (request.takes_over && !take_over(session, request)) return;
+  if (const auto id = ReplicationId::parse(request.id); id && request.next_byte > 0)
+    parts_.node.on_sync_request(*id, ReplOffset{request.next_byte - 1});
   if (const std::string_view error = why_not_now(session.replica->token); !error.empty()) {
     reply.error(error);
     return;
@@ -68,6 +70,7 @@ void Replicas::serve(Session& session, const SyncRequest& request) {
     return;
   }
   notice(fmt::format("Replica {} asks for synchronization", name_of_replica(session)));
+  owner_.on_sync_accepted();
   Follower& follower = add(session);
   follower.old_protocol = request.old_protocol;
   follower.hands_over = request.takes_over;
@@ -185,9 +188,13 @@ void Replicas::go_on(Follower& follower, ReplOffset at) {
   follower.stream.emplace(parts_.log.read_from(at));
   session.replica->acknowledged = at;
   session.replica->has_told_place = true;
-  follower.head += session.replica->capable_of_psync2
-                       ? fmt::format("+CONTINUE {}\r\n", parts_.history.id.view())
-                       : std::string("+CONTINUE\r\n");
+  follower.head += "+CONTINUE";
+  if (session.replica->capable_of_psync2) {
+    follower.head += fmt::format(" {}", parts_.history.id.view());
+    if (const auto& former = parts_.history.former; former && session.replica->wants_id_offset)
+      follower.head += fmt::format(" {}", former->until.value);
+  }
+  follower.head += "\r\n";
   ++partial_syncs_;
   synchronized(fmt::format(
       "Partial resynchronization request from {} accepted. Sending {} bytes of backlog starting from "

@@ -152,6 +152,7 @@ bool Replicas::begin(const FullSyncPlan::Start& start) {
   // From here on every write must be in the log: the snapshot ends at this offset.
   if (!parts_.log.is_open()) {
     parts_.log.open();
+    owner_.on_backlog_created();
     notice(fmt::format("Replication backlog created, my replication IDs are '{}' and '{}'",
                        parts_.history.id.view(),
                        parts_.history.former ? parts_.history.former->id.view() : ReplicationId{}.view()));

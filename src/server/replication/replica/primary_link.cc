@@ -360,7 +360,7 @@ void PrimaryLink::forget_history() {
 }
 
 void PrimaryLink::carry_out(const link_effect::Continue& effect) {
-  if (effect.id) owner_.on_renamed(*effect.id);
+  owner_.on_continued(effect.id.value_or(parts_.history.id), effect.begins_at);
 }
 
 void PrimaryLink::carry_out(const link_effect::Stream& effect) { stream_.append(effect.bytes); }
