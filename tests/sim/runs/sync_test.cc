@@ -224,7 +224,10 @@ TEST(SyncReplication, APrimaryWithoutAQuorumReportsItAndResumes) {
   EXPECT_FALSE(stage.write(stage.primary, 4s));
   EXPECT_NE(finding_at(stage.primary, "kSyncNoQuorum"), "");
   stage.host(1).resume();
-  EXPECT_TRUE(stage.write(stage.primary, 1s));
+  // The replica gets one more lag limit, but the quorum is back.
+  stage.sim.run_for(500ms);
+  EXPECT_EQ(finding_at(stage.primary, "kSyncNoQuorum"), "");
+  EXPECT_TRUE(stage.write(stage.primary, 2s));
   finish_without_loss(stage);
 }
 

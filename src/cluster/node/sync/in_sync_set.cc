@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "state/mark_store.h"
 
 namespace skein::member {
@@ -11,6 +13,8 @@ namespace {
 constexpr milliseconds kMaxMemberLag{2000};
 // A slow replica's backoff for rejoining the in-sync set is reset once the replica has kept up for this long.
 constexpr seconds kPenaltyLifetime{60};
+// If the acceptors' promises take longer than this, the primary may have been partitioned itself.
+constexpr milliseconds kSlowPromises{500};
 
 bool contains_member(const std::vector<insync::Member>& members, const insync::Member& member) {
   return std::ranges::find(members, member) != members.end();
@@ -129,6 +133,7 @@ void InSyncSet::update(Now now) {
     acceptors_ = uses_.proposals.choose_acceptors(2);
   if (is_serving()) find_joiners(now.mono);
   if (uses_.proposals.is_ready(now.mono)) propose_changes(now);
+  if (uses_.proposals.is_prepared()) confirm_changes(now);
 
   awaited_.clear();
   for (const auto* members :
@@ -142,7 +147,10 @@ void InSyncSet::update(Now now) {
 
 void InSyncSet::follow_record(MonoTime now) {
   const insync::Record* record = uses_.records.record();
-  if (record != nullptr && std::exchange(seen_record_, record->id) != record->id) proposed_.clear();
+  if (record != nullptr && std::exchange(seen_record_, record->id) != record->id) {
+    proposed_.clear();
+    remove_at_.reset();
+  }
   if (is_serving()) served_at_ = now;
   // Restart commit tracking when the term changes. A primary that the shard record has replaced (a fenced
   // one) keeps its last commit offset, so that it can still serve committed keys.
@@ -181,7 +189,10 @@ void InSyncSet::find_joiners(MonoTime now) {
     const auto penalty = penalties_.find(node.id);
     const bool waits = penalty != penalties_.end() && penalty->second.incarnation == member.incarnation &&
                        now < penalty->second.backoff.retry_at();
-    if (!waits || lacks_replicas() || uses_.mf_state.is_yielding()) joining_.push_back(member);
+    // The backoff does not apply while no replica is in sync, because the shard could not fail over
+    // meanwhile.
+    const bool is_needed = count_replicas_in_sync() == 0 || lacks_replicas();
+    if (!waits || is_needed || uses_.mf_state.is_yielding()) joining_.push_back(member);
   });
 }
 
@@ -235,13 +246,50 @@ void InSyncSet::propose_changes(Now now) {
                           ? is_first_record_known(now.mono)
                           : next != record || uses_.proposals.undecided_since();
   if (!is_due) return;
-  for (const insync::Member& member : next.members) {
-    if (!record.has(member) && !contains_member(proposed_, member)) proposed_.push_back(member);
+  track_proposed(next);
+  uses_.proposals.propose(std::move(next), true, now);
+}
+
+// Chooses the next record again when the promises have arrived. To a primary that was partitioned, all its
+// members seem to have failed. If it removed them as soon as its network returned, the only node that may
+// serve the shard would be on the faulty host. After slow promises, the members therefore get one more lag
+// limit.
+void InSyncSet::confirm_changes(Now now) {
+  const insync::Record& record = *uses_.records.record();
+  insync::Record next = choose_next_record();
+  const bool is_doubtful = std::ranges::any_of(record.members, [&](const insync::Member& member) {
+    return !next.has(member) && may_catch_up(member);
+  });
+  if (!remove_at_) {
+    const bool was_slow = now.mono - uses_.proposals.undecided_since().value_or(now.mono) > kSlowPromises;
+    remove_at_ = was_slow ? now.mono + lag_limit() : now.mono;
+    if (was_slow && is_doubtful) {
+      log(EventLevel::kNotice,
+          fmt::format(
+              "The other primaries answered late, so this node may have been partitioned. Writes wait up to {} ms more for its replicas before it removes any from the in-sync set",
+              lag_limit() / milliseconds{1}));
+    }
   }
+  if (is_doubtful && now.mono < *remove_at_) return;
   for (const insync::Member& member : record.members) {
     if (!next.has(member)) delay_rejoin(member, now.mono);
   }
-  uses_.proposals.propose(std::move(next), true, now);
+  track_proposed(next);
+  uses_.proposals.confirm(std::move(next), now);
+}
+
+void InSyncSet::track_proposed(const insync::Record& next) {
+  for (const insync::Member& member : next.members) {
+    if (!uses_.records.record()->has(member) && !contains_member(proposed_, member))
+      proposed_.push_back(member);
+  }
+}
+
+// Returns whether a partition of this node could explain the member's problem. It cannot explain FAIL, which
+// needs a majority of the primaries.
+bool InSyncSet::may_catch_up(const insync::Member& member) const {
+  const NodeIndex index = topology_.find(member.node);
+  return !index.is_none() && !topology_.node(index).has_failed() && !uses_.records.has_restarted(member);
 }
 
 }  // namespace skein::member

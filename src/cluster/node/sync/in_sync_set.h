@@ -76,6 +76,9 @@ class InSyncSet final : public Part {
   void delay_rejoin(const insync::Member& member, MonoTime now);
   [[nodiscard]] insync::Record choose_next_record() const;
   void propose_changes(Now now);
+  void confirm_changes(Now now);
+  void track_proposed(const insync::Record& next);
+  [[nodiscard]] bool may_catch_up(const insync::Member& member) const;
 
   const Uses uses_;
   insync::CommitTracker tracker_;
@@ -88,6 +91,9 @@ class InSyncSet final : public Part {
   std::vector<insync::Member> proposed_;
   std::vector<insync::Incarnation> awaited_;
   std::map<NodeId, Penalty> penalties_;
+  // When a member that may still catch up can be removed. It is set once per record, when the promises
+  // arrive.
+  std::optional<MonoTime> remove_at_;
   // The Paxos acceptors to use if the in-sync set includes a replica. Unset if too few are reachable.
   std::optional<std::vector<NodeId>> acceptors_;
   std::uint64_t acceptors_stamp_ = 0;

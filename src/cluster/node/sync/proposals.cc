@@ -44,7 +44,16 @@ void Proposals::propose(insync::Record next, bool is_forced, Now now) {
   send_request(now);
 }
 
+void Proposals::confirm(insync::Record next, Now now) {
+  is_prepared_ = false;
+  since_ = now.mono;
+  next.id = wanted_.id;
+  proposer_->propose(next);
+  send_request(now);
+}
+
 void Proposals::withdraw() {
+  is_prepared_ = false;
   proposer_.reset();
   uses_.records.set_request(std::nullopt);
 }
@@ -88,7 +97,11 @@ void Proposals::count_votes(Now now) {
     highest_round_ = std::max(highest_round_, vote->promised.round);
     switch (proposer_->on_vote(acceptor, *vote)) {
       case paxos::Step::kWait: break;
-      case paxos::Step::kPrepared: proposer_->propose(wanted_); return send_request(now);
+      case paxos::Step::kPrepared:
+        is_prepared_ = records.leads();
+        if (is_prepared_) break;
+        proposer_->propose(wanted_);
+        return send_request(now);
       case paxos::Step::kChosen: return records.learn(*proposer_->value());
       case paxos::Step::kPreempted:
         failures_ = std::min(failures_ + 1, kMaxRetrySteps);

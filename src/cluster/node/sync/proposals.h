@@ -17,15 +17,20 @@ class Proposals final : public Part {
 
   // Returns whether a proposal can start: none is running, and the delay after a failed one has passed.
   [[nodiscard]] bool is_ready(MonoTime now) const { return !proposer_ && now >= retry_at_; }
-  // Returns when this node first proposed a change to the current shard record, or nullopt if it has not.
+  // Returns since when this node has been waiting for the acceptors to decide on a change to the current
+  // shard record, or nullopt if it has proposed none.
   [[nodiscard]] std::optional<MonoTime> undecided_since() const { return since_; }
   [[nodiscard]] bool is_stalled(MonoTime now) const {
-    return proposer_ && since_ && now - *since_ >= seconds{1};
+    return proposer_ && !is_prepared_ && since_ && now - *since_ >= seconds{1};
   }
   [[nodiscard]] bool is_forced() const { return proposer_ && is_forced_; }
   // Proposes `next` as the shard's next record. The caller must check is_ready() first. Paxos may choose a
   // competing proposal instead.
   void propose(insync::Record next, bool is_forced, Now now);
+  // Returns whether a quorum has promised this primary's ballot. The primary may have changed its mind while
+  // it waited, so its proposal continues only when it calls confirm() with the record that it wants now.
+  [[nodiscard]] bool is_prepared() const { return is_prepared_; }
+  void confirm(insync::Record next, Now now);
   void withdraw();
   // Counts the votes that have arrived, and announces the new shard record once it is chosen. Called after
   // each input.
@@ -51,6 +56,7 @@ class Proposals final : public Part {
   std::optional<paxos::Proposer<insync::Incarnation, std::optional<insync::Record>>> proposer_;
   insync::Record wanted_;
   bool is_forced_ = false;
+  bool is_prepared_ = false;
   std::optional<MonoTime> since_;
   std::uint64_t highest_round_ = 0;
   std::uint64_t failures_ = 0;
