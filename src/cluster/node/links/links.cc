@@ -11,6 +11,7 @@ namespace {
 
 // This matches the limit on inbound bus links from unknown peers.
 constexpr std::size_t kMaxUnknownPeers = 128;
+constexpr milliseconds kHungReconnect{1000};
 
 bool has_address(const Node& node) {
   return !node.flags.has(NodeFlag::kNoAddress) && !node.address.ip.empty() && node.address.bus_port != 0;
@@ -120,6 +121,13 @@ void Links::note_out_link_down(LinkId link, MonoTime now) {
   if (!health(index).ping_pending()) health(index).ping_sent = now;
   // Reconnect immediately if the link was working. A failed attempt is retried on the next tick.
   if (was_up) open_link(index, now);
+}
+
+void Links::detect_hung_reconnect(NodeIndex index, MonoTime now) {
+  NodeLinks& link = links(index);
+  const bool is_reconnecting = !link.out.is_none() && !link.out_is_up && link.out_lost != MonoTime{};
+  if (!is_reconnecting || !link.in.is_none()) return;
+  if (now - std::max(link.out_created, health(index).data_received) >= kHungReconnect) link.refused_at = now;
 }
 
 std::vector<NodeIndex> Links::note_inbound_link_down(LinkId link) {

@@ -37,6 +37,9 @@ class Links final : public Part {
   // pending outbound link.
   [[nodiscard]] NodeIndex note_link_up(LinkId link);
   void note_out_link_down(LinkId link, MonoTime now);
+  // Counts a reconnect as failed if both links to the node have closed and the attempt gets no answer, as
+  // when a container's address vanishes with its process. The attempt itself continues.
+  void detect_hung_reconnect(NodeIndex index, MonoTime now);
   // Handles a closed inbound link, and returns the nodes that were using it.
   [[nodiscard]] std::vector<NodeIndex> note_inbound_link_down(LinkId link);
 

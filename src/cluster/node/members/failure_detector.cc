@@ -78,6 +78,7 @@ void FailureDetector::update_member(NodeIndex index, Now now) {
   if (is_nowhere && !heard.ping_pending()) heard.ping_sent = now.mono;
   const auto& link = links(index);
   probe_inbound_link(index, now);
+  uses_.bus_links.detect_hung_reconnect(index, now.mono);
   const bool retries_out =
       link.out_failing_since &&
       now.mono - std::max(link.out_created, *link.out_failing_since) > settings_.node_timeout;

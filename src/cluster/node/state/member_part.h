@@ -35,7 +35,7 @@ struct NodeLinks {
   MonoTime out_created{};
   LinkId in;
   MonoTime in_created{};
-  MonoTime refused_at{};  // When an outbound link last ended before the member had answered on it.
+  MonoTime refused_at{};  // When an outbound link last ended or hung before the member had answered on it.
   bool out_has_answered = false;
   // This node's answer has reached it by its own link, so that it believes what this node sends.
   bool is_known_there = false;
