@@ -163,7 +163,7 @@ inline constexpr std::array kClusterRows{
     /// Makes a primary fail over to an up-to-date replica before it shuts down. Skein only.
     boolean<&S::cluster_handover_on_shutdown>("cluster-handover-on-shutdown", "yes"),
     /// Lets this replica take over if that spreads the primaries more evenly across hosts; with `restart`,
-    /// only if it gave up the primary role at its own shutdown. Skein only.
+    /// only if it lost the primary role in a quick restart. Skein only.
     choice<&S::cluster_failback>("cluster-failback", "restart", kFailbackWords),
     /// Makes a cluster primary acknowledge a write only when every replica in its in-sync set has it, and
     /// replaces a primary whose process has died without waiting for the node timeout. Skein only.

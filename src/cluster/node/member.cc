@@ -63,7 +63,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   records.restore(saved.sync);
   marks.restore(saved);
   guard.restore(saved.served_ids);
-  failback.restore(saved.handed_over_to);
+  failback.restore(saved);
   forming.restore(saved.forming, now);
   rows.resume(now);
 }
@@ -215,6 +215,7 @@ UnsavedState Member::unsaved_state(Now now) const {
     if (!node.in_handshake() && !unverified.is_evictable(index))
       unsaved.lines[index.value] = views.line_facts(index, now);
   });
+  unsaved.state.was_replaced = failback.was_replaced();
   // A node that is not written must not be named as a primary either.
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.primary.is_none() || unsaved.lines[node.primary.value]) return;

@@ -152,7 +152,7 @@ class Member final : private KnowledgeOwner, public Part {
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records}};
-  Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover}};
+  Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal}};
   Commands commands{owned,
                     {bans, decisions, epochs, following, forgetting, forming, unverified, heartbeats, moves,

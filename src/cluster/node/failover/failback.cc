@@ -9,6 +9,7 @@
 #include "manual_failover.h"
 #include "state/decisions.h"
 #include "state/manual_failover_state.h"
+#include "state/shard_records.h"
 
 #include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/node/rules/host_balance.h>
@@ -32,14 +33,38 @@ void Failback::apply_zone() {
   health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
 }
 
+void Failback::restore(const SavedState& saved) {
+  handed_over_to_ = saved.handed_over_to;
+  was_replaced_ = saved.was_replaced;
+  if (self().is_voter() && uses_.records.is_on()) restarted_in_ = uses_.records.record()->id.shard;
+}
+
+// With synchronous replication, a primary that crashes is replaced even if it restarts at once. In Redis it
+// would have kept its role, so it may fail back like a node that handed over.
+void Failback::remember_replacement(MonoTime now) {
+  if (!restarted_in_ || uses_.records.is_fenced()) return;
+  const insync::ShardId shard = *restarted_in_;
+  restarted_in_.reset();
+  const insync::Record* record = uses_.records.record();
+  if (!settings_.sync_replication || self().primary.is_none() || record == nullptr ||
+      record->id.shard != shard)
+    return;
+  handed_over_to_ = topology_.node(self().primary).id;
+  was_replaced_ = true;
+  followed_at_ = now;
+  save_lazily();
+}
+
 // Records the handover for a later failback only if the new primary runs Skein. A failback must be cancelled
 // if this node is marked FAIL while it is down, and Redis would not report that when this node returns.
 void Failback::remember_handover(MonoTime now) {
+  remember_replacement(now);
   const NodeId& successor = uses_.mf_state.successor();
   if (successor.is_none()) return;
   const NodeIndex index = topology_.find(successor);
   if (index.is_none() || !health(index).marks_packets) return;
   handed_over_to_ = successor;
+  was_replaced_ = false;
   handed_over_at_ = followed_at_ = now;
 }
 
@@ -56,7 +81,9 @@ void Failback::review_handover(Now now) {
     if (settings_.failback == FailbackMode::kRestart) {
       uses_.decisions.decide(
           EventLevel::kNotice, "kNoFailback",
-          "This node was marked FAIL after its shutdown, so it stays a replica. Send it CLUSTER FAILOVER to make it the primary again",
+          fmt::format(
+              "This node was marked FAIL after its {}, so it stays a replica. Send it CLUSTER FAILOVER to make it the primary again",
+              was_replaced_ ? "last run as primary" : "shutdown"),
           now);
     }
     return forget_handover();
@@ -79,7 +106,9 @@ void Failback::review_handover(Now now) {
 FailbackMode Failback::applicable_mode() const {
   if (settings_.failback == FailbackMode::kNo || settings_.replica_no_failover || self().primary.is_none())
     return FailbackMode::kNo;
-  if (topology_.node(self().primary).id == handed_over_to_) return FailbackMode::kRestart;
+  // A node that crashed may crash again, so it waits as long as under `cluster-failback yes`.
+  if (topology_.node(self().primary).id == handed_over_to_)
+    return was_replaced_ ? FailbackMode::kYes : FailbackMode::kRestart;
   return settings_.failback == FailbackMode::kYes ? FailbackMode::kYes : FailbackMode::kNo;
 }
 

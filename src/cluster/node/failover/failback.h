@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <skein/base/backoff.h>
+#include <skein/cluster/node/types/saved_state.h>
 
 #include "state/member_part.h"
 
@@ -18,6 +19,7 @@ class Decisions;
 class Heartbeats;
 class ManualFailoverState;
 class ManualFailover;
+class ShardRecords;
 
 class Failback final : public Part {
  public:
@@ -26,26 +28,31 @@ class Failback final : public Part {
     Heartbeats& heartbeats;
     const ManualFailoverState& mf_state;
     ManualFailover& manual_failover;
+    const ShardRecords& records;
   };
   Failback(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
-  // Records which replica took over in a shutdown handover. Called after each input, before nodes.conf is
-  // saved.
+  // Records which replica took over in a shutdown handover, or while this node restarted. Called after each
+  // input, before nodes.conf is saved.
   void remember_handover(MonoTime now);
   // Applies `availability-zone`. Called at startup and when the settings change.
   void apply_zone();
 
-  // Returns the node that holds the primary role which this node gave up when it shut down, or an empty ID.
+  // Returns the node that holds the primary role which this node had before its restart, or an empty ID.
   // The value is saved in nodes.conf.
   [[nodiscard]] const NodeId& handed_over_to() const { return handed_over_to_; }
-  void restore(const NodeId& handed_over_to) { handed_over_to_ = handed_over_to; }
+  // Returns whether that node took the role without a handover, as after a crash.
+  [[nodiscard]] bool was_replaced() const { return was_replaced_; }
+  // The shard records must have been restored first.
+  void restore(const SavedState& saved);
   // The value of `cluster_failback_state` in INFO.
   [[nodiscard]] std::string_view state_name() const;
 
  private:
   enum class State : std::uint8_t { kNone, kSyncing, kBalanced, kWaiting, kInProgress, kBackoff };
 
+  void remember_replacement(MonoTime now);
   void review_handover(Now now);
   void forget_handover();
   [[nodiscard]] FailbackMode applicable_mode() const;
@@ -58,7 +65,11 @@ class Failback final : public Part {
 
   const Uses uses_;
   State state_ = State::kNone;
+  // The synchronous shard whose slots this node had at startup, until this node serves it again or is
+  // demoted.
+  std::optional<insync::ShardId> restarted_in_;
   NodeId handed_over_to_;
+  bool was_replaced_ = false;
   MonoTime handed_over_at_{};  // When this node handed over; zero if that was before this process started.
   MonoTime followed_at_{};     // When `handed_over_to_` was last seen to be this node's primary.
   std::uint64_t stable_revision_ = 0;

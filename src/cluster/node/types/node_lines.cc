@@ -98,7 +98,9 @@ std::string UnsavedState::text() const {
   text += fmt::format("vars currentEpoch {} lastVoteEpoch {}", state.current_epoch.value,
                       state.last_vote_epoch.value);
   if (state.sure_epoch) text += fmt::format(" sureEpoch {}", state.sure_epoch->value);
-  if (!state.handed_over_to.is_none()) text += fmt::format(" handedOverTo {}", state.handed_over_to.view());
+  if (!state.handed_over_to.is_none())
+    text += fmt::format(" {} {}", state.was_replaced ? "replacedBy" : "handedOverTo",
+                        state.handed_over_to.view());
   if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
   if (state.highest_generation != Generation{}) text += " generation " + state.highest_generation.text();
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);

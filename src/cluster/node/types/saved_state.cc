@@ -183,6 +183,7 @@ struct Vars {
   std::optional<Epoch> sure_epoch;
   forming::FormingState forming;
   NodeId handed_over_to;
+  bool was_replaced = false;
   NodeId shard_id;
   Generation highest_generation;
   insync::SavedRecords sync;
@@ -274,10 +275,11 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       vars.highest_generation = *generation;
       continue;
     }
-    if (fields[i] == "handedOverTo") {
+    if (fields[i] == "handedOverTo" || fields[i] == "replacedBy") {
       const auto id = NodeId::parse(fields[i + 1]);
-      if (!id) return Error(fmt::format("malformed handedOverTo '{}'", fields[i + 1]));
+      if (!id) return Error(fmt::format("malformed {} '{}'", fields[i], fields[i + 1]));
       vars.handed_over_to = *id;
+      vars.was_replaced = fields[i] == "replacedBy";
       continue;
     }
     Epoch* named = nullptr;
@@ -395,6 +397,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.forming = vars.forming;
   state.highest_generation = vars.highest_generation;
   state.handed_over_to = vars.handed_over_to;
+  state.was_replaced = vars.was_replaced;
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.last_votes = vars.last_votes;
   state.served_ids = vars.served_ids;

@@ -164,6 +164,8 @@ TEST(NodesConf, ADoubtAboutEpochsIsKept) {
   EXPECT_EQ(parse_nodes_conf(before + " handedOverTo " + successor + "\n").value().handed_over_to.view(),
             successor);
   EXPECT_EQ(error_of(before + " handedOverTo x\n"), "line 2: malformed handedOverTo 'x'");
+  EXPECT_FALSE(parse_nodes_conf(before + " handedOverTo " + successor + "\n").value().was_replaced);
+  EXPECT_TRUE(parse_nodes_conf(before + " replacedBy " + successor + "\n").value().was_replaced);
 }
 
 TEST(NodesConf, ReadsLastVotesAndServedIds) {

@@ -53,6 +53,7 @@ struct SavedState {
   std::vector<SavedVote> last_votes{};
   ServedIds served_ids{};
   Generation highest_generation{};
+  bool was_replaced = false;  // `handed_over_to` took the role without a handover.
 };
 
 // What a node's line shows that the topology does not hold.
