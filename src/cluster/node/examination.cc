@@ -39,7 +39,9 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),
-                      .not_formed = uses_.forming.obstacle() ? &*uses_.forming.obstacle() : nullptr,
+                      .not_formed = uses_.forming.obstacle() && !uses_.forming.is_waiting_spare()
+                                        ? &*uses_.forming.obstacle()
+                                        : nullptr,
                       .started = shared_.started,
                       .now = now});
 }
@@ -52,8 +54,9 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
     all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
                    std::move(found.text), std::move(found.cure)});
   }
-  for (const auto& more : {uses_.sync_report.findings(now), uses_.handover.findings(now),
-                           uses_.migration_jobs.findings(now), uses_.spare_search.findings(now)}) {
+  for (const auto& more :
+       {uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.migration_jobs.findings(now),
+        uses_.spare_search.findings(now), uses_.forming.findings()}) {
     if (!more.empty()) all = join_findings(more, std::move(all));
   }
   return all;

@@ -140,6 +140,10 @@ bool ClusterNode::prepare_epoch_bump() {
 MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }
 std::string_view ClusterNode::failback_state() const { return member_->failback.state_name(); }
+std::string ClusterNode::forming_wait() const {
+  const auto& obstacle = member_->forming.obstacle();
+  return obstacle ? obstacle->reason : "";
+}
 std::size_t ClusterNode::count_inbound_only_peers() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(member_->knowledge().links, &member::NodeLinks::sends_inbound));

@@ -75,6 +75,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
              gauge("redis_cluster_inbound_only_peers"));
     to.state("cluster_failback_state", from.services.cluster->failback_state(),
              gauge("skein_failback_state"));
+    if (const std::string wait = from.services.cluster->forming_wait(); !wait.empty())
+      to.field("cluster_forming_wait", wait);
     if (from.services.cluster->awaits_replacement(from.now.mono))
       to.field("cluster_shutdown_awaits_replica", 1);
     if (const std::string wait = from.services.cluster->migrator().describe_wait(); !wait.empty())

@@ -46,6 +46,7 @@ enum class SurveyVerdict : std::uint8_t {
   // The following conditions normally clear without intervention.
   kAnotherPlans,
   kInProgress,
+  kReplicaUnheard,
   kLoading,
   kSilent,
   kUnresolved,

@@ -134,6 +134,8 @@ class ClusterNode {
   [[nodiscard]] MonoTime write_lease_end() const;
   [[nodiscard]] LeaseFigures lease_figures() const;
   [[nodiscard]] std::string_view failback_state() const;
+  // Returns why this node cannot form a cluster or take a role in one yet, or an empty string.
+  [[nodiscard]] std::string forming_wait() const;
   // Returns how many members answer only on the link that they have opened.
   [[nodiscard]] std::size_t count_inbound_only_peers() const;
   // Whether what this node says of slots is its own to say. Not without the lease, and not while it

@@ -176,7 +176,7 @@ void Forming::advance(Now now) {
     apply_plan(now);
   } else {
     planner_.stop();
-    note_obstacle(find_own_obstacle(is_alone), now);
+    note_obstacle(find_own_obstacle(is_alone, now.mono), now);
     if (state_.stage == Stage::kJoining) finish_joining(now);
     if (state_.stage == Stage::kSpare) run_as_spare(now);
     if (state_.stage == Stage::kNone && !is_alone) save_state({});
@@ -406,17 +406,17 @@ bool Forming::knows_cluster() const {
   return shared_.state == ClusterState::kOk || topology_.assigned_slots() == kSlotCount;
 }
 
-// Returns whether a recently discovered replica has yet to report which primary it follows. Gossip does not
-// carry that information, so until then its shard wrongly seems to need a replica.
-bool Forming::awaits_replica_answer(MonoTime now) const {
-  bool awaits = false;
+// Returns a recently discovered replica that has yet to report which primary it follows, or kNoNode. Gossip
+// does not carry that information, so until then its shard wrongly seems to need a replica.
+NodeIndex Forming::find_awaited_replica(MonoTime now) const {
+  NodeIndex awaited = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || !node.primary.is_none() || node.has_failed()) return;
     const auto waited = now - health_.at(index).added;
     if (waited < settings_.node_timeout && (links(index).out_is_up || waited < kReplicaConnectTimeout))
-      awaits = true;
+      awaited = index;
   });
-  return awaits;
+  return awaited;
 }
 
 bool Forming::on_replica_needed(const Arrival& arrival) {
@@ -463,7 +463,7 @@ void Forming::run_as_spare(Now now) {
   if (is_used) return save_state({});
   if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
     retry_at_ = now.mono + kDiscoveryDelay;
-  if (now.mono < retry_at_ || !knows_cluster() || awaits_replica_answer(now.mono)) return;
+  if (now.mono < retry_at_ || !knows_cluster() || !find_awaited_replica(now.mono).is_none()) return;
   // The random delay keeps two replicas from both leaving a primary that has only one too many.
   retry_at_ = now.mono + milliseconds(300 + random_.below(1500));
   const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);
@@ -475,12 +475,26 @@ void Forming::run_as_spare(Now now) {
   follow(primary, now.mono);
 }
 
-std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_alone) const {
+std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_alone, MonoTime now) const {
+  const bool is_spare = state_.stage == Stage::kSpare && is_empty_primary() && knows_cluster();
+  if (const NodeIndex replica = is_spare ? find_awaited_replica(now) : kNoNode; !replica.is_none()) {
+    return {
+        {SurveyVerdict::kReplicaUnheard,
+         fmt::format("the replica {} has not reported which primary it follows",
+                     name_node(topology_.node(replica))),
+         "check that replica and its bus port, or send CLUSTER REPLICATE to this node; the wait ends within cluster-node-timeout"}};
+  }
   if (state_.stage == Stage::kJoining)
     return {{SurveyVerdict::kInProgress, "the seeds do not know this node yet", "open its bus port to them"}};
   if (!is_alone || settings_.wish.seeds.empty()) return std::nullopt;
   return {{SurveyVerdict::kNotASeed, "this node has left a cluster, so automatic joining is off",
            "CLUSTER BOOTSTRAP COMMIT"}};
+}
+
+std::vector<Diagnosis> Forming::findings() const {
+  if (!obstacle_ || !is_waiting_spare()) return {};
+  return {{"kSpareWaiting", Severity::kNotice,
+           "This node has not chosen a primary yet, because " + obstacle_->reason, obstacle_->cure}};
 }
 
 void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now now) {
@@ -491,6 +505,10 @@ void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now n
   obstacle_ = std::move(finding);
   if (!obstacle_ || now.mono - obstacle_since_ < kLogDelay || std::exchange(is_obstacle_logged_, true))
     return;
+  for (const Diagnosis& wait : findings())
+    uses_.decisions.decide(EventLevel::kNotice, "kSpareWaiting",
+                           fmt::format("{}. Fix: {}", wait.text, wait.cure), now);
+  if (is_waiting_spare()) return;
   uses_.decisions.decide(EventLevel::kWarning, "kNotFormed",
                          fmt::format("The cluster is not formed yet: {}. Fix: {}", obstacle_->reason,
                                      obstacle_->cure),

@@ -5,8 +5,10 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <skein/cluster/forming/agreement.h>
+#include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/node/types/bootstrap.h>
 
 #include "state/member_part.h"
@@ -47,8 +49,13 @@ class Forming final : public Part {
   // Starts or polls a CLUSTER BOOTSTRAP request. Returns nullopt while it is in progress.
   [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapRequest& order, Now now);
 
-  // Returns why the cluster is not formed yet, or nullopt if this node is not waiting for that.
+  // Returns what this node is waiting for before it can form a cluster or take a role in one, if anything.
   [[nodiscard]] const std::optional<forming::SurveyFinding>& obstacle() const { return obstacle_; }
+  // Returns whether the obstacle only keeps this node from choosing a primary in a cluster that has formed.
+  [[nodiscard]] bool is_waiting_spare() const {
+    return obstacle_ && obstacle_->verdict == forming::SurveyVerdict::kReplicaUnheard;
+  }
+  [[nodiscard]] std::vector<Diagnosis> findings() const;
 
   // Returns whether this node has finished joining its cluster. See ClusterNode::has_joined.
   [[nodiscard]] bool has_joined() const;
@@ -88,14 +95,14 @@ class Forming final : public Part {
   void run_as_spare(Now now);
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
-  [[nodiscard]] bool awaits_replica_answer(MonoTime now) const;
+  [[nodiscard]] NodeIndex find_awaited_replica(MonoTime now) const;
   // Handles the request of a primary that is shutting down and needs a replica. Returns whether this node
   // agrees to replicate it. Replication starts once this node has finished joining the cluster.
   bool on_replica_needed(const Arrival& arrival);
   // Sends MEET to the seeds that match `wanted`. Returns true once they all know this node and it knows them.
   template <typename Wanted>
   bool meet_seeds(Wanted&& wanted, MonoTime now);
-  [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_alone) const;
+  [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_alone, MonoTime now) const;
   void note_obstacle(std::optional<forming::SurveyFinding> finding, Now now);
 
   // Combines the arguments of CLUSTER BOOTSTRAP with the configured defaults.
