@@ -15,6 +15,8 @@ constexpr seconds kSameStart{2};
 // this long before the primary, it counts as manually promoted, and is assumed to have dropped the ID after
 // repl-backlog-ttl. Otherwise the two servers probably restarted together, as after a power failure.
 constexpr seconds kStartedTogether{60};
+// If a replaced primary has restarted and run for this long without being demoted, clients may depend on it.
+constexpr seconds kLongestUnattended{300};
 
 // Returns whether `replica` has all the writes of the other replicas that report the primary role.
 bool has_all_of_others(const Instance& replica) {
@@ -41,6 +43,19 @@ bool promoted_manually(const Instance& replica, const Instance& primary) {
   if (other.previous_id == own.id) return false;
   if (own.previous_id == other.id) return true;
   return replica.started + (own.previous_id.empty() ? kStartedTogether : kSameStart) < primary.started;
+}
+
+// Returns whether `replica` is a replaced primary that has merely booted before its successor, as after a
+// power failure. Demoting it discards its writes since that boot. The operator decides instead if it has run
+// alone for long, or if the successor has restarted with less data than it.
+bool has_only_booted_first(const Instance& replica, const Instance& primary) {
+  const History& own = *replica.history;
+  const History& other = *primary.history;
+  if (replica.past.promoted_manually || own.previous_id.empty()) return false;
+  if (own.previous_id != replica.past.replaced_id) return false;
+  if (other.previous_id.empty() || other.previous_end < own.previous_end) return false;
+  if (replica.info_at > replica.started + kLongestUnattended) return false;
+  return primary.started <= replica.started + kStartedTogether;
 }
 
 // Checks a replica that reports the primary role while the primary is unavailable for comparison. If clients
@@ -81,6 +96,7 @@ Conflict check_conflict(const Instance& replica) {
   if (other.is_blank()) return has_all_of_others(replica) ? Conflict::kHasAll : Conflict::kDiverged;
   if (!promoted_manually(replica, primary)) return Conflict::kNone;
   if (own.holds(other) && has_all_of_others(replica)) return Conflict::kHasAll;
+  if (has_only_booted_first(replica, primary)) return Conflict::kNone;
   return own.has_grown() || replica.past.promoted_manually ? Conflict::kDiverged : Conflict::kNone;
 }
 

@@ -24,8 +24,8 @@ struct RoleHistory {
   std::optional<MonoTime> followed_until;
   bool was_replaced = false;  // The server was the primary until a Sentinel failover replaced it.
   // The replaced primary's last known replication ID. It is saved in the config file, so that a restarted
-  // Sentinel can set `was_replaced` again if the server still reports this ID. A different ID may mean that
-  // an operator has promoted the server since.
+  // Sentinel can set `was_replaced` again if the server still reports this ID. If it is the server's previous
+  // ID, the server has restarted. Any other ID may mean that an operator has promoted the server since.
   std::string replaced_id;
   // The server was promoted manually and has not been a replica since.
   bool promoted_manually = false;

@@ -124,7 +124,9 @@ void ConflictResolver::note(Instance& server, const InfoReport& report) {
     past.followed_until = state_.now.mono;
   } else if (report.history && !report.history->id.empty()) {
     past.was_replaced = past.was_replaced || past.replaced_id == report.history->id;
-    const std::string id = past.was_replaced ? report.history->id : "";
+    std::string id = past.was_replaced ? report.history->id : "";
+    // Keep the ID if the server has only restarted with the data that it had when it was replaced.
+    if (id.empty() && past.replaced_id == report.history->previous_id) id = past.replaced_id;
     if (std::exchange(past.replaced_id, id) != id) state_.save_soon();
   }
   server.history = report.history;
