@@ -243,6 +243,41 @@ plant(cluster/node/sync/succession.cc
   [[!records.has_abandoned_data()]]
   [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
 
+# Faulty hosts.
+plant(cluster/node/sync/in_sync_set.cc
+  [[> kSlowPromises;]]
+  [[> kSlowPromises && !sim::planted.trust_slow_promises;]])
+plant(cluster/node/sync/proposals.cc
+  [[proposer_->propose(next);]]
+  [[proposer_->propose(sim::planted.remove_as_first_planned ? wanted_ : next);]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[is_needed = count_replicas_in_sync() == 0]]
+  [[is_needed = (count_replicas_in_sync() == 0 && !sim::planted.delay_only_replica)]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[!waits || is_needed]]
+  [[!waits || sim::planted.never_delay_rejoin || is_needed]])
+plant(cluster/node/links/links.cc
+  [[if (!is_reconnecting ||]]
+  [[if (sim::planted.ignore_hung_reconnect || !is_reconnecting ||]])
+plant(cluster/node/links/links.cc
+  [[>= kHungReconnect]]
+  [[>= kHungReconnect || sim::planted.fail_any_reconnect]])
+plant(cluster/node/failover/failback.cc
+  [[if (!restarted_in_ ||]]
+  [[if (sim::planted.no_failback_after_crash || !restarted_in_ ||]])
+plant(cluster/node/failover/failback.cc
+  [[= saved.was_replaced;]]
+  [[= saved.was_replaced && !sim::planted.fail_back_early;]])
+plant(cluster/node/failover/failback.cc
+  [[failed_at > handed_over_at_]]
+  [[failed_at > handed_over_at_ && !sim::planted.fail_back_after_fail]])
+plant(cluster/node/failover/failback.cc
+  [[restarted_in_.reset();]]
+  [[if (!sim::planted.fail_back_after_serving || self().is_replica()) restarted_in_.reset();]])
+plant(cluster/node/members/forming.cc
+  [[return awaited;]]
+  [[return sim::planted.ignore_slow_replica ? kNoNode : awaited;]])
+
 # Holding replies until their commit.
 plant(replication/commit/uncommitted_keys.cc
   [[changed_at_[bucket] = latest_ = end;]]

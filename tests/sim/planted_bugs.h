@@ -63,6 +63,19 @@ struct PlantedBugs {
   bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum
   bool count_reachable_acceptors = false;  // 12: counts the quorum among the nodes that it can reach
 
+  // These bugs concern a host that is slow, flaps, vanishes or crashes.
+  bool trust_slow_promises = false;      // gives a member no extra time after slow promises
+  bool remove_as_first_planned = false;  // removes a member that has caught up meanwhile
+  bool delay_only_replica = false;       // applies the rejoin backoff with no replica in sync
+  bool never_delay_rejoin = false;       // applies no rejoin backoff
+  bool ignore_hung_reconnect = false;    // counts only a refused reconnect as failed
+  bool fail_any_reconnect = false;       // counts a reconnect as failed at once
+  bool no_failback_after_crash = false;  // fails back only after a handover
+  bool fail_back_early = false;          // waits no longer after a crash than after a handover
+  bool fail_back_after_fail = false;     // fails back although it was marked FAIL
+  bool fail_back_after_serving = false;  // takes any demotion after a restart for a crash
+  bool ignore_slow_replica = false;      // a spare does not wait to hear from a replica
+
   // These bugs are in the code that holds replies until their commit.
   bool assign_previous_offset = false;    // gives a changed key the offset from before its change
   bool commit_inherited_keys = false;     // holds only the reads of keys that it has changed itself

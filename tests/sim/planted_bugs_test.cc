@@ -11,6 +11,7 @@
 #include "planted_bugs.h"
 #include "runs/forming_stage.h"
 #include "runs/handover_scenarios.h"
+#include "runs/host_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
@@ -195,6 +196,33 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
     EXPECT_THAT(violation, testing::ContainsRegex("lacks|is lost|second record|serves a replica while"))
         << omission.second;
   }
+}
+
+TEST(PlantedHostBug, EachIsCaught) {
+  const Regression regressions[] = {
+      {"acceptors_return_first", &PlantedBugs::trust_slow_promises, "no time to catch up"},
+      {"acceptors_return_first", &PlantedBugs::remove_as_first_planned, "after it had caught up"},
+      {"only_replica_is_slow", &PlantedBugs::delay_only_replica, "had to wait"},
+      {"second_replica_is_slow", &PlantedBugs::never_delay_rejoin, "without a backoff"},
+      {"address_vanishes", &PlantedBugs::ignore_hung_reconnect, "took over 2 s"},
+      {"reconnects_are_slow", &PlantedBugs::fail_any_reconnect, "was replaced"},
+      {"primary_crashes_twice", &PlantedBugs::no_failback_after_crash, "no failback"},
+      {"primary_crashes_twice", &PlantedBugs::fail_back_early, "came early"},
+      {"primary_is_marked_fail", &PlantedBugs::fail_back_after_fail, "marked FAIL"},
+      {"operator_moves_restarted_primary", &PlantedBugs::fail_back_after_serving, "was undone"}};
+  for (const Regression& regression : regressions) {
+    const auto scenario =
+        std::ranges::find(host_scenarios(), std::string_view(regression.story), &SyncScenario::name);
+    ASSERT_NE(scenario, host_scenarios().end());
+    const Planting mistake(regression.bug);
+    EXPECT_THAT(scenario->run(1).value_or("it passes"), testing::HasSubstr(regression.symptom))
+        << regression.story;
+  }
+}
+
+TEST(PlantedHostBug, ASpareReplacesAReplicaThatIsOnlySlow) {
+  const Planting mistake(&PlantedBugs::ignore_slow_replica);
+  EXPECT_TRUE(join_while_replica_is_paused(true).is_replica);
 }
 
 // A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.

@@ -4,10 +4,12 @@ The bridge is in a namespace too, and whoever wants to talk to the hosts runs in
 the machine's own network is touched.
 """
 
+import contextlib
 import os
 import subprocess
 import sys
 
+from .ports import BUS_OFFSET
 from .runner import report_skip
 
 NETWORK = "10.213.77"
@@ -75,6 +77,22 @@ class Namespaces:
     def inside(self, name, *words):
         """The command that runs `words` in there. It has the pid of what it runs."""
         return ["ip", "netns", "exec", name, *words]
+
+
+@contextlib.contextmanager
+def unanswered_connects(server):
+    """Drops new connections to a cluster node, as if its address had vanished. It works only under run_on_hosts()."""
+    if "SKEIN_NAMESPACES" not in os.environ:
+        raise OSError("firewall rules need a private network namespace")
+    rules = [["INPUT", "-d", server.host, "-p", "tcp", "--syn", "--dport", str(port), "-j", "DROP"]
+             for port in (server.port, server.port + BUS_OFFSET)]
+    for rule in rules:
+        subprocess.run(["iptables", "-w", "-A", *rule], check=True)
+    try:
+        yield
+    finally:
+        for rule in rules:
+            subprocess.run(["iptables", "-w", "-D", *rule], check=True)
 
 
 def run_on_hosts(count, run):

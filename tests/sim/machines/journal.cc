@@ -75,6 +75,8 @@ std::string_view fault_name(FaultKind kind) {
     case FaultKind::kPowerCut: return "power cuts of all";
     case FaultKind::kWholeRestart: return "restarts of the whole cluster";
     case FaultKind::kFirewall: return "connections blocked one way";
+    case FaultKind::kVanishedAddress: return "vanished addresses";
+    case FaultKind::kFlapping: return "flapping hosts";
     case FaultKind::kLostNode: return "lasting losses of nodes";
     case FaultKind::kBlankDisk: return "blank disks";
     case FaultKind::kSlowLoad: return "slow loads";

@@ -81,6 +81,8 @@ enum class FaultKind : std::uint8_t {
   kPowerCut,
   kWholeRestart,
   kFirewall,
+  kVanishedAddress,
+  kFlapping,
   kLostNode,
   kBlankDisk,
   kSlowLoad,

@@ -52,6 +52,7 @@ void Network::move_machine(MachineId machine, std::string ip, std::uint16_t bus_
 void Network::process_starts(MachineId machine, Peer& peer) {
   at(machine).peer = &peer;
   at(machine).has_power = true;
+  at(machine).has_address = true;
 }
 
 void Network::process_ends(MachineId machine) {
@@ -104,8 +105,8 @@ void Network::try_connect(ConnectionId id, std::string ip, std::uint16_t bus_por
   }
   const MachineId from = connection->ends[0].machine;
   const auto to = listener_at(ip, bus_port);
-  const bool is_answered =
-      to && is_passable(from, *to) && is_passable(*to, from) && firewall_rule(from, *to) != Firewall::kDrop;
+  const bool is_answered = to && body(*to).has_address && is_passable(from, *to) && is_passable(*to, from) &&
+                           firewall_rule(from, *to) != Firewall::kDrop;
   if (!is_answered) {
     if (attempt + 1 == kConnectAttempts) return drop_end(id, 0);
     queue_.after(seconds{1 << attempt}, [this, id, ip = std::move(ip), bus_port, attempt] {

@@ -68,6 +68,8 @@ class Network {
   void process_starts(MachineId machine, Peer& peer);
   void process_ends(MachineId machine);
   void power_fails(MachineId machine);
+  // Leaves new connections to the machine unanswered until its process starts again, as with a container.
+  void remove_address(MachineId machine) { at(machine).has_address = false; }
 
   // What a process asks for.
   void open(MachineId machine, LinkId link, std::string ip, std::uint16_t bus_port);
@@ -145,6 +147,7 @@ class Network {
     std::vector<MachineId> ports;  // the others it has
     Peer* peer = nullptr;
     bool has_power = true;
+    bool has_address = true;
     std::uint64_t next_inbound = 1;
     Weather weather;
     std::map<LinkId, EndRef> ends;

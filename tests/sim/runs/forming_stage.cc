@@ -64,4 +64,29 @@ bool plans_twice_without_the_planner(std::uint64_t seed) {
   return sim.take_violation().has_value();
 }
 
+SpareRun join_while_replica_is_paused(bool resumes) {
+  Sim sim{Seed{1}};
+  ClusterShape shape{.replicas_each = 2, .node_timeout = 15s, .elections = false, .wish = {.replicas = 1}};
+  for (std::uint32_t i = 0; i < 6; ++i) shape.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
+  sim.set_up_hosts(shape);
+  for (std::uint32_t i = 0; i < 6; ++i) sim.host({i}).start();
+  sim.run_for(15s);
+  Host& replica = sim.host({5});
+  Host& spare = sim.host({6});
+  if (!replica.node().topology().self().is_replica()) sim.journal().violation("host 5 is not a replica");
+  replica.pause();
+  spare.start();
+  if (!sim.run_until([&] { return spare.node().topology().node_count() == 7; }, 10s, 10ms))
+    sim.journal().violation("the spare has not joined");
+  sim.run_for(7s);
+  SpareRun run;
+  run.wait = spare.node().forming_wait();
+  run.doctor = spare.node().doctor_text(spare.now());
+  if (resumes) replica.resume();
+  sim.run_for(15s);
+  run.wait_at_end = spare.node().forming_wait();
+  run.is_replica = spare.node().topology().self().is_replica();
+  return run;
+}
+
 }  // namespace skein::sim

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <string>
 #include <utility>
 
 #include "sim.h"
@@ -32,5 +33,16 @@ void order_majority(Host& host);
 // on.
 inline constexpr std::uint64_t kRunsWithoutPlanner = 5;
 [[nodiscard]] bool plans_twice_without_the_planner(std::uint64_t seed);
+
+// What a joining node reports while a replica is paused, and what it has become in the end.
+struct SpareRun {
+  std::string wait;
+  std::string doctor;
+  std::string wait_at_end;
+  bool is_replica = false;
+};
+// A seventh node joins while host 5, a replica, is paused. If it `resumes`, it does so within the node
+// timeout.
+[[nodiscard]] SpareRun join_while_replica_is_paused(bool resumes);
 
 }  // namespace skein::sim

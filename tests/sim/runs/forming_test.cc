@@ -223,22 +223,12 @@ TEST(Forming, AJoiningNodeRedirectsClientsAtOnceAndHasJoinedOnlyWithItsRole) {
 
 TEST(Forming, ASpareWaitsForASlowReplicaButReplacesASilentOne) {
   for (const bool resumes : {true, false}) {
-    Sim sim{Seed{1}};
-    ClusterShape shape{.replicas_each = 2, .node_timeout = 15s, .elections = false, .wish = {.replicas = 1}};
-    for (std::uint32_t i = 0; i < 6; ++i) shape.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
-    sim.set_up_hosts(shape);
-    for (std::uint32_t i = 0; i < 6; ++i) sim.host({i}).start();
-    sim.run_for(15s);
-    Host& replica = sim.host({5});
-    Host& spare = sim.host({6});
-    ASSERT_TRUE(replica.node().topology().self().is_replica());
-    replica.pause();
-    spare.start();
-    ASSERT_TRUE(sim.run_until([&] { return spare.node().topology().node_count() == 7; }, 10s, 10ms));
-    sim.run_for(4s);
-    if (resumes) replica.resume();
-    sim.run_for(15s);
-    EXPECT_EQ(spare.node().topology().self().is_primary(), resumes);
+    const SpareRun run = join_while_replica_is_paused(resumes);
+    EXPECT_EQ(run.is_replica, !resumes);
+    EXPECT_NE(run.wait.find(address_of(5)), std::string::npos) << run.wait;
+    EXPECT_NE(run.doctor.find(run.wait + " [kSpareWaiting]"), std::string::npos) << run.doctor;
+    EXPECT_NE(run.doctor.find(run.wait + ". Fix: "), std::string::npos) << "the log: " << run.doctor;
+    EXPECT_EQ(run.wait_at_end, "");
   }
 }
 

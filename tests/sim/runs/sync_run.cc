@@ -16,11 +16,28 @@ constexpr nanoseconds kSyncFaultSpan = 12s;
 std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shape) {
   using enum FaultKind;
   std::vector<FaultKind> kinds{kKill, kFailover};
-  for (const FaultKind kind :
-       {kPowerLoss,        kKillAfterVote,  kPause,    kCut,          kOneWayCut,    kPairCut,
-        kBreakLinks,       kStall,          kSlow,     kRepeat,       kSlowDisk,     kFullDisk,
-        kSeveralPrimaries, kLaggingReplica, kHandover, kEmptyRestart, kStaleRestart, kMinority,
-        kReplicationCut,   kFirewall}) {
+  for (const FaultKind kind : {kPowerLoss,
+                               kKillAfterVote,
+                               kPause,
+                               kCut,
+                               kOneWayCut,
+                               kPairCut,
+                               kBreakLinks,
+                               kStall,
+                               kSlow,
+                               kRepeat,
+                               kSlowDisk,
+                               kFullDisk,
+                               kSeveralPrimaries,
+                               kLaggingReplica,
+                               kHandover,
+                               kEmptyRestart,
+                               kStaleRestart,
+                               kMinority,
+                               kReplicationCut,
+                               kFirewall,
+                               kVanishedAddress,
+                               kFlapping}) {
     if (random.one_in(3)) kinds.push_back(kind);
   }
   for (const FaultKind kind :
@@ -40,6 +57,7 @@ ClusterShape draw_sync_shape(Random& random) {
   shape.node_timeout = random.one_in(2) ? 2s : random.one_in(4) ? 5s : 1s;
   shape.sync_replication = true;
   shape.min_sync_replicas = random.one_in(5) ? 1 : 0;
+  if (random.one_in(16)) shape.zones = 3;
   return shape;
 }
 
@@ -58,6 +76,15 @@ void plan_switching(Sim& sim, Random& random) {
     sim.queue().after(on_at + draw_between(random, 0s, 900ms),
                       [&host] { set_sync_replication(*host, true); });
   }
+}
+
+// Crashes and restarts a primary, and runs until just before its failback, so that the faults can interrupt
+// that.
+void approach_failback(Sim& sim) {
+  sim.hosts().front()->kill();
+  sim.run_for(100ms);
+  sim.hosts().front()->start();
+  sim.run_for(60s);
 }
 
 const Host* find_not_in_sync(const Sim& sim) {
@@ -92,6 +119,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test) {
   await_in_sync(sim);
   if (random.one_in(8))
     sim.hosts().back()->configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
+  if (shape.zones > 0) approach_failback(sim);
   Clients clients(sim, random.next(), busy_slots(cluster));
   clients.start(2 * shape.primaries);
   clients.start_readers(shape.primaries);

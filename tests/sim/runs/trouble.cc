@@ -101,6 +101,7 @@ void Trouble::strike(FaultKind kind) {
   sim_.journal().note(fmt::format("fault: {}", fault_name(kind)));
   switch (kind) {
     case FaultKind::kKill:
+    case FaultKind::kVanishedAddress:
     case FaultKind::kPowerLoss:
     case FaultKind::kPause: return stop_for_a_while(kind, any_victim());
     case FaultKind::kTornSave: return lose_power_amid_save();
@@ -134,6 +135,7 @@ void Trouble::strike(FaultKind kind) {
     case FaultKind::kPowerCut: return cut_power();
     case FaultKind::kWholeRestart: return restart_all();
     case FaultKind::kFirewall: return block_connections();
+    case FaultKind::kFlapping: return flap();
     case FaultKind::kCount: return;
   }
 }
@@ -262,6 +264,24 @@ void Trouble::block_connections() {
     sim_.network().block_connections(from, to, rule);
     sim_.queue().after(span, [this, from, to] { sim_.network().allow_connections(from, to); });
   }
+}
+
+// Partitions one host twice within three seconds.
+void Trouble::flap() {
+  sim_.journal().count(FaultKind::kFlapping);
+  const HostId victim = any_victim().id();
+  const auto reconnect = [this, victim] {
+    for (const auto& peer : sim_.hosts()) {
+      sim_.network().mend(sim_.host(victim).machine(), peer->machine());
+      sim_.network().mend(peer->machine(), sim_.host(victim).machine());
+    }
+  };
+  const nanoseconds down = draw_between(random_, 1s, 2s);
+  const nanoseconds up = draw_between(random_, 100ms, 900ms);
+  sim_.cut_off(victim);
+  sim_.queue().after(down, reconnect);
+  sim_.queue().after(down + up, [this, victim] { sim_.cut_off(victim); });
+  sim_.queue().after((2 * down) + up, reconnect);
 }
 
 void Trouble::worsen_weather(FaultKind kind) {

@@ -52,6 +52,7 @@ class Trouble {
   void restart_all();
   void stop_all_for_a_moment();
   void block_connections();
+  void flap();
   void cut_minority();
   void cut_replication();
   void move_replica();

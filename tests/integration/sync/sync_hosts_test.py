@@ -1,0 +1,47 @@
+#!/usr/bin/python3
+"""One host of a synchronous cluster is faulty. The tests run in a network namespace of their own."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed.namespaces import run_on_hosts, unanswered_connects  # noqa: E402
+from testbed.sync import OK, SyncTest, pause, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
+
+
+class FaultyHost(SyncTest):
+    def test_a_primary_whose_address_vanishes_is_replaced_before_the_node_timeout(self):
+        self.start(voters=2)
+        self.primary.ask("CONFIG", "SET", "min-sync-replicas", 1)
+        self.wait_in_sync()
+        self.primary.ask("SET", "key", 1)
+        with unanswered_connects(self.primary):
+            self.primary.kill()
+            wait_reply(self.replica, "INCR key", b":2")
+
+    def test_a_primary_that_heard_no_other_node_gives_its_replica_more_time(self):
+        self.start(voters=2)
+        pause(self.replica, *self.voters)
+        self.send("SET key 1")
+        wait_finding(self.primary, "kSyncNoQuorum")
+        resume(*self.voters)
+        wait_log(self.primary, "this node may have been partitioned")
+        resume(self.replica)
+        wait_reply(self.primary, "SET key 2", OK)
+        self.kill_primary()
+        wait_reply(self.replica, "INCR key", b":3")
+
+    def test_a_primary_that_crashed_plans_to_fail_back(self):
+        """The simulator covers the failback itself, which comes a minute later."""
+        self.start(voters=2, cluster_failback="restart")
+        for server, zone in zip(self.servers, "abbc"):
+            server.options["availability-zone"] = zone
+            server.ask("CONFIG", "SET", "availability-zone", zone)
+        crashed = self.kill_primary().start()
+        wait_info(crashed, role="slave", cluster_failback_state="waiting")
+
+
+if __name__ == "__main__":
+    sys.exit(run_on_hosts(0, lambda namespaces: unittest.main() if namespaces else 0))
