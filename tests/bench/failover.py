@@ -81,13 +81,15 @@ def settled(cluster):
         wait_until(lambda: replica_offset(server) >= offset(primary) - 100, 60, "its data")
 
 
-def trial(cluster, random_source, number):
+def trial(cluster, random_source, number, before_kill=None):
     primaries = [server for server in cluster.servers if nodes(server)[own_id(server)]["slots"]]
     victim = primaries[number % len(primaries)]
     key = key_in(nodes(victim)[own_id(victim)]["slots"])
     victim.ask("SET", key, "before")
     probes = [Probe(server, request_bytes("SET", key, "after")) for server in cluster.servers if server is not victim]
     time.sleep(random_source.random())  # the moment of the kill within the rhythm of pings
+    if before_kill:
+        before_kill(victim)
     victim.kill()
     killed = time.monotonic()
     try:

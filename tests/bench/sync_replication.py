@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Measures synchronous replication. All parts together take up to 2.5 minutes and need two idle cores.
+"""Measures synchronous replication. All parts together take up to 3 minutes and need two idle cores.
 
   sync_replication.py [PART...]
 
   failover     the time from kill -9 of a primary to the first write on its replica, in a cluster of six nodes
+  vanished     the same if new connections to the primary get no answer. It needs root, for a network namespace
   replica      the writers' longest delay when a replica is killed, and when it is stopped
   throughput   SET over 50 connections at pipeline 16
   sweep        SET with other numbers of connections, pipeline depths and value sizes
@@ -34,13 +35,14 @@ from sizes import WARMUP
 from testbed import Cluster, Server, wait_until
 from testbed.clusters import nodes, own_id
 from testbed.families import release
+from testbed.namespaces import run_on_hosts, unanswered_connects
 from testbed.replication import offset, replica_offset
 from testbed.shards import Roles, Shard, find_shards, healthy_roles
 from testbed.writers import ClusterWriter
 
 # For each part, the seconds that its rounds may take.
-PARTS = {"failover": 20, "replica": 30, "throughput": 28, "sweep": 36, "latency": 14}
-FAILOVER_TARGET = 0.5
+PARTS = {"failover": 20, "vanished": 40, "replica": 30, "throughput": 28, "sweep": 36, "latency": 14}
+FAILOVER_TARGETS = {"failover": 0.4, "vanished": 2.0}
 DELAY_TARGETS = {signal.SIGKILL: 0.5, signal.SIGSTOP: 3.0}
 REPLICA_CORE = "2" if 2 in os.sched_getaffinity(0) else CLIENT_CORE
 WRITERS = 4
@@ -96,16 +98,21 @@ def wait_healthy(cluster: Cluster, synchronous: bool) -> list[Shard]:
     return shards
 
 
-def measure_failover(cluster: Cluster, synchronous: bool, limit: int) -> bool:
+def measure_failover(part: str, cluster: Cluster, synchronous: bool, limit: int) -> bool:
     samples = []
     rng = random.Random(1)
-    for number in rounds("failover", limit):
+    for number in rounds(part, limit):
         wait_healthy(cluster, synchronous)
-        seconds, victim = trial(cluster, rng, number)
+        with contextlib.ExitStack() as firewall:
+            def remove_address(server: Server) -> None:
+                firewall.enter_context(unanswered_connects(server))
+
+            seconds, victim = trial(cluster, rng, number, remove_address if part == "vanished" else None)
         samples.append(seconds)
         victim.start()
-    print(f"Seconds from kill -9 of a primary to the first write: {spread(samples, '.3f')}")
-    return report_target(f"a median of at most {FAILOVER_TARGET} s", statistics.median(samples) <= FAILOVER_TARGET)
+    primary = "a primary whose address vanishes" if part == "vanished" else "a primary"
+    print(f"Seconds from kill -9 of {primary} to the first write: {spread(samples, '.3f')}")
+    return report_target(f"a median of at most {FAILOVER_TARGETS[part]} s", statistics.median(samples) <= FAILOVER_TARGETS[part])
 
 
 def longest_delay(shard: Shard, synchronous: bool, fault: signal.Signals) -> float:
@@ -234,9 +241,11 @@ def measure_faults(args: argparse.Namespace) -> bool:
     print(f"Six nodes, cluster-node-timeout {args.node_timeout}, sync-replication {'yes' if synchronous else 'no'}\n", flush=True)
     with Cluster([skein_binary()] * 6, cluster_node_timeout=args.node_timeout, **directives(synchronous)) as cluster:
         cluster.create()
-        for part, measure in (("failover", measure_failover), ("replica", measure_replica_faults)):
+        for part in FAILOVER_TARGETS:
             if part in args.parts:
-                met &= measure(cluster, synchronous, args.rounds)
+                met &= measure_failover(part, cluster, synchronous, args.rounds)
+        if "replica" in args.parts:
+            met &= measure_replica_faults(cluster, synchronous, args.rounds)
         for server in cluster.servers:
             server.kill()  # A graceful shutdown would wait for handovers.
     return met
@@ -248,7 +257,7 @@ def main() -> int:
     parser.add_argument("--valkey", default=release("valkey-9.1").binary, help="the valkey-server to compare with")
     parser.add_argument("--rounds", type=int, default=15, help="the maximum number of samples for each figure")
     parser.add_argument("--seconds", type=float, default=0.5, help="the duration of a throughput or latency sample")
-    parser.add_argument("--node-timeout", type=int, default=15000, help="in milliseconds, for failover and replica")
+    parser.add_argument("--node-timeout", type=int, default=15000, help="in milliseconds, for failover, vanished and replica")
     parser.add_argument("--control", action="store_true", help="leave the setting off, to see the baseline and the noise")
     args = parser.parse_args()
     parts = set(args.parts)
@@ -256,15 +265,21 @@ def main() -> int:
         parser.error(f"the parts are {', '.join(PARTS)}")
     if args.rounds < 1:
         parser.error("--rounds must be at least 1")
-    cost_parts = parts - {"failover", "replica"}
+    cost_parts = parts - {*FAILOVER_TARGETS, "replica"}
     if cost_parts:
         args.valkey = os.path.abspath(shutil.which(args.valkey) or parser.error(f"cannot find {args.valkey}: use --valkey"))
-    met = True
-    if parts - cost_parts:
-        met &= measure_faults(args)
-    if cost_parts:
-        met &= measure_cost(args)
-    return 0 if met else 1
+
+    def measure() -> int:
+        met = True
+        if parts - cost_parts:
+            met &= measure_faults(args)
+        if cost_parts:
+            met &= measure_cost(args)
+        return 0 if met else 1
+
+    if "vanished" not in parts:
+        return measure()
+    return int(run_on_hosts(0, lambda namespaces: measure() if namespaces else parser.error("vanished needs root: name the other parts")))
 
 
 if __name__ == "__main__":
