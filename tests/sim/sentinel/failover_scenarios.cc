@@ -138,4 +138,71 @@ SentinelRun run_stalled_comparison(std::uint64_t seed) {
   return heal_and_finish(world);
 }
 
+std::size_t fail_over_and_cut_power(SentinelWorld& world) {
+  const std::size_t replaced = world.primary();
+  world.kill(replaced);
+  if (!world.run_until([&] { return world.primary() != replaced; }, seconds{300})) world.fail("no failover");
+  world.run_for(seconds{15});
+  for (std::size_t machine = 0; machine < world.machines(); ++machine) {
+    if (world.runs(machine)) world.kill(machine);
+  }
+  return replaced;
+}
+
+void boot_first(SentinelWorld& world, std::size_t server, nanoseconds head_start) {
+  world.start(server);
+  world.server(server).write();
+  world.run_for(head_start);
+  for (std::size_t machine = 0; machine < world.machines(); ++machine) {
+    if (!world.runs(machine)) world.start(machine);
+  }
+}
+
+SentinelRun run_replaced_primary_boots_first(std::uint64_t seed) {
+  SentinelWorld world(seed, {.servers = 2});
+  world.run_for(seconds{30});
+  const std::size_t replaced = fail_over_and_cut_power(world);
+  boot_first(world, replaced, milliseconds(4000 + world.random().below(50'000)));
+  world.run_for(seconds{40});
+  if (world.server(replaced).is_primary()) world.fail("the replaced primary was not demoted");
+  world.kill(1);
+  if (!world.run_until([&] { return world.primary() == replaced; }, seconds{120}))
+    world.fail("no second failover");
+  world.start(1);
+  return heal_and_finish(world);
+}
+
+SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
+  enum Reason : std::uint8_t {
+    kEmptySuccessor,
+    kStaleSuccessor,
+    kLateSuccessor,
+    kLateSentinels,
+    kPromoted,
+    kReasons
+  };
+  const std::uint64_t reason = seed % kReasons;
+  SentinelWorld world(seed, {.servers = 2});
+  world.run_for(seconds{20});
+  world.server(1).save();
+  world.run_for(seconds{10});
+  fail_over_and_cut_power(world);
+  world.start(0);
+  if (reason == kPromoted) {
+    world.decide(0, 1);
+    world.promote_by_hand(0);
+  }
+  world.server(0).write();
+  world.run_for(seconds{reason == kLateSuccessor ? 70 : 6});
+  const auto left = reason == kStaleSuccessor ? Server::Left::kWhatWasSaved : Server::Left::kAll;
+  world.start(1, reason == kEmptySuccessor ? Server::Left::kNothing : left);
+  world.server(1).write();
+  if (reason == kLateSentinels) world.run_for(seconds{300});
+  for (std::size_t machine = world.servers(); machine < world.machines(); ++machine) world.start(machine);
+  world.run_for(seconds{40});
+  if (!world.server(0).is_primary()) world.fail("the replaced primary's data was discarded");
+  if (!world.decide_what_is_left()) world.fail("DOCTOR does not report the two primaries");
+  return heal_and_finish(world);
+}
+
 }  // namespace skein::sim

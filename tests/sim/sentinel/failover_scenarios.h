@@ -10,6 +10,10 @@ namespace skein::sim {
 
 // In a world with two servers, kills the primary and two Sentinels, and promotes the replica manually.
 void promote_after_site_loss(SentinelWorld& world);
+// Kills the primary, waits for the failover, and then kills all other machines. Returns the replaced primary.
+std::size_t fail_over_and_cut_power(SentinelWorld& world);
+// Starts the server, writes to it, and starts all other machines after `head_start`.
+void boot_first(SentinelWorld& world, std::size_t server, nanoseconds head_start);
 
 // The leader stalls and is partitioned with one replica. The other Sentinels promote the other replica.
 [[nodiscard]] SentinelRun run_stalled_leader(std::uint64_t seed);
@@ -25,5 +29,10 @@ void promote_after_site_loss(SentinelWorld& world);
 [[nodiscard]] SentinelRun run_failure_after_aborted_attempt(std::uint64_t seed);
 // The leader stalls while it compares the primary with a manually promoted replica, and CLIENT PAUSE expires.
 [[nodiscard]] SentinelRun run_stalled_comparison(std::uint64_t seed);
+// After a failover, all machines lose power. The replaced primary boots first and accepts a write. It must be
+// demoted, and be promoted in the next failover.
+[[nodiscard]] SentinelRun run_replaced_primary_boots_first(std::uint64_t seed);
+// As above, but the replaced primary has data that only an operator may discard. The seed chooses the reason.
+[[nodiscard]] SentinelRun run_replaced_primary_is_needed(std::uint64_t seed);
 
 }  // namespace skein::sim

@@ -63,5 +63,20 @@ plant(sentinel/parts/conflict_resolver.cc
 plant(sentinel/conflict.cc
   [[if (past.was_replaced) return false;]]
   [[if (past.was_replaced) return sim::sentinel_bugs.keep_replaced_primary;]])
+plant(sentinel/conflict.cc
+  [[if (has_only_booted_first(replica, primary))]]
+  [[if (!sim::sentinel_bugs.protect_first_to_boot && has_only_booted_first(replica, primary))]])
+plant(sentinel/conflict.cc
+  [[other.previous_end < own.previous_end) return false;]]
+  [[other.previous_end < own.previous_end) return sim::sentinel_bugs.trust_stale_successor;]])
+plant(sentinel/conflict.cc
+  [[return primary.started <=]]
+  [[return sim::sentinel_bugs.ignore_head_start || primary.started <=]])
+plant(sentinel/conflict.cc
+  [[+ kLongestUnattended) return false;]]
+  [[+ kLongestUnattended) return sim::sentinel_bugs.ignore_unattended_time;]])
+plant(sentinel/conflict.cc
+  [[!= replica.past.replaced_id)]]
+  [[!= replica.past.replaced_id && !sim::sentinel_bugs.ignore_replaced_id)]])
 
 write_planted()

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "failover_scenarios.h"
 #include "world.h"
 
 namespace skein::sim {
@@ -63,6 +64,12 @@ SentinelRun run_sentinels(std::uint64_t seed) {
                              .sentinels = sentinels,
                              .quorum = static_cast<unsigned>(1 + chance.below(sentinels))});
   world.run_for(seconds{15});
+  // The random faults begin just after the Sentinels have demoted a replaced primary that has booted first.
+  if (seed % 8 == 0) {
+    const std::size_t replaced = fail_over_and_cut_power(world);
+    boot_first(world, replaced, milliseconds(chance.below(50'000)));
+    world.run_for(seconds{15});
+  }
   world.let_crash(chance.one_in(2) ? 5000 : 0);
   for (int round = 0; round < 14 && world.broken().empty(); ++round) {
     const std::size_t one = chance.below(world.machines());

@@ -21,6 +21,11 @@ struct SentinelBugs {
   bool trust_any_sync = false;             // a sync from any server counts as having the data
   bool compare_after_pause = false;        // INFO replies are used after CLIENT PAUSE expired
   bool keep_replaced_primary = false;      // a replaced primary counts as manually promoted
+  bool protect_first_to_boot = false;      // a replaced primary that boots first is not demoted
+  bool trust_stale_successor = false;      // it is demoted although its successor lost data
+  bool ignore_head_start = false;          // it is demoted however early it booted
+  bool ignore_unattended_time = false;     // it is demoted however long it has run
+  bool ignore_replaced_id = false;         // it is demoted although it was promoted manually
 };
 
 inline SentinelBugs sentinel_bugs;

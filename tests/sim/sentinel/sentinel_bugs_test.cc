@@ -63,7 +63,17 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"compare_after_pause", &SentinelBugs::compare_after_pause, run_stalled_comparison,
                             "lacks some of its writes"},
                     Planted{"keep_replaced_primary", &SentinelBugs::keep_replaced_primary, run_sentinels,
-                            "two primaries remain"}),
+                            "two primaries remain"},
+                    Planted{"protect_first_to_boot", &SentinelBugs::protect_first_to_boot,
+                            run_replaced_primary_boots_first, "not demoted"},
+                    Planted{"trust_stale_successor", &SentinelBugs::trust_stale_successor,
+                            run_replaced_primary_is_needed, "was discarded"},
+                    Planted{"ignore_head_start", &SentinelBugs::ignore_head_start,
+                            run_replaced_primary_is_needed, "was discarded"},
+                    Planted{"ignore_unattended_time", &SentinelBugs::ignore_unattended_time,
+                            run_replaced_primary_is_needed, "was discarded"},
+                    Planted{"ignore_replaced_id", &SentinelBugs::ignore_replaced_id,
+                            run_replaced_primary_is_needed, "was discarded"}),
     [](const auto& test) { return std::string(test.param.name); });
 
 }  // namespace

@@ -57,6 +57,12 @@ void expect_scenario_passes(SentinelRun (*scenario)(std::uint64_t), std::uint64_
 
 TEST(Sentinels, AbandonAnElectionAfterAStall) { expect_scenario_passes(run_stalled_leader); }
 
+TEST(ReplacedPrimary, IsDemotedIfItBootsFirst) { expect_scenario_passes(run_replaced_primary_boots_first); }
+
+TEST(ReplacedPrimary, IsLeftToTheOperatorIfItsDataMayBeNeeded) {
+  expect_scenario_passes(run_replaced_primary_is_needed);
+}
+
 TEST(Sentinels, RetryAnAbandonedElectionWhenTiltEnds) {
   using enum sentinel::FailoverStep;
   for (const auto step : {kWaitStart, kSelectReplica, kSendPromotion}) {
