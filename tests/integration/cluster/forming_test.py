@@ -89,6 +89,7 @@ class ByItself(Forming):
         reason = f"1 of 6 seeds do not answer at their bus port: {self.seeds[5]}"
         wait_until(lambda: reason in first.log(), 15, "the reason in the log")
         self.assertIn(reason, obstacle(first))
+        self.assertIn(reason, first.info("cluster")["cluster_forming_wait"])
         self.assertEqual("1", info(first)["cluster_known_nodes"])
         self.start(self.places[5:])
         self.wait_formed()

@@ -180,7 +180,8 @@ void Trouble::stop_for_a_while(FaultKind kind, Host& victim) {
     sim_.queue().after(span, [&victim] { victim.resume(); });
     return;
   }
-  if (kind == FaultKind::kKill) victim.kill();
+  if (kind == FaultKind::kKill || kind == FaultKind::kVanishedAddress) victim.kill();
+  if (kind == FaultKind::kVanishedAddress) sim_.network().remove_address(victim.machine());
   if (kind == FaultKind::kPowerLoss) victim.lose_power();
   start_later(victim, span);
 }
