@@ -136,6 +136,9 @@ void Trouble::strike(FaultKind kind) {
     case FaultKind::kWholeRestart: return restart_all();
     case FaultKind::kFirewall: return block_connections();
     case FaultKind::kFlapping: return flap();
+    case FaultKind::kLostNode:
+    case FaultKind::kBlankDisk:
+    case FaultKind::kSlowLoad:
     case FaultKind::kCount: return;
   }
 }
