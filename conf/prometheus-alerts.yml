@@ -9,6 +9,19 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
+      # Every node reports these two, and none does during a routine failover.
+      - alert: SkeinShardDown
+        expr: max without (instance) (skein_shards_down) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Shards that accept no writes: {{ $value }}. CLUSTER DOCTOR gives the cause and the fix."
+      - alert: SkeinShardWithoutQuorum
+        expr: max without (instance) (skein_shards_without_quorum) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Shards that cannot fail over: {{ $value }}. CLUSTER DOCTOR names the missing nodes."
       # One minute is longer than a failover takes.
       - alert: SkeinCriticalFinding
         expr: sum by (instance, name) (skein_doctor_finding{severity="critical"}) > 0

@@ -207,6 +207,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kPlacement)) {
     packet.placement = decode_placement(value);
     return packet.placement.has_value();
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
+    packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
     packet.forming = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync)) {

@@ -209,6 +209,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_extension(bytes, wire::Extension::kMigration, extensions.migration);
     ++count;
   }
+  if (!extensions.outage.empty()) {
+    append_extension(bytes, wire::Extension::kOutage, extensions.outage);
+    ++count;
+  }
   if (extensions.placement) {
     append_placement(bytes, *extensions.placement);
     ++count;

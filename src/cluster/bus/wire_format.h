@@ -211,7 +211,8 @@ enum class Extension : std::uint16_t {
   kForming = 0x5307,
   kPlacement = 0x5308,
   kSync = 0x5309,
-  kMigration = 0x530a
+  kMigration = 0x530a,
+  kOutage = 0x5310
 };
 
 // Bits of the first message flag byte.

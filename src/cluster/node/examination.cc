@@ -4,6 +4,7 @@
 #include "members/spare_search.h"
 #include "migration/handover.h"
 #include "migration/migration_jobs.h"
+#include "outages.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
 #include "sync/sync_report.h"
@@ -55,11 +56,15 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
                    std::move(found.text), std::move(found.cure)});
   }
   for (const auto& more :
-       {uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.migration_jobs.findings(now),
-        uses_.spare_search.findings(now), uses_.forming.findings()}) {
+       {uses_.outages.findings(now), uses_.sync_report.findings(now), uses_.handover.findings(now),
+        uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings()}) {
     if (!more.empty()) all = join_findings(more, std::move(all));
   }
   return all;
+}
+
+ShardOutages Examination::shard_outages(MonoTime now) const {
+  return uses_.removal_check.is_removed() ? ShardOutages{} : uses_.outages.shards(now);
 }
 
 FindingCounts Examination::count_own_findings(MonoTime now) const {

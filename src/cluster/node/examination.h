@@ -13,6 +13,7 @@ class Decisions;
 class Forming;
 class Handover;
 class MigrationJobs;
+class Outages;
 class RemovalCheck;
 class SpareSearch;
 class SyncReport;
@@ -28,11 +29,14 @@ class Examination final : public Part {
     const MigrationJobs& migration_jobs;
     const RemovalCheck& removal_check;
     const SpareSearch& spare_search;
+    const Outages& outages;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] DoctorReport doctor_report(MonoTime now) const;
   [[nodiscard]] FindingCounts count_own_findings(MonoTime now) const;
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
   void watch_ports(Now now);  // port_watch.cc, each tick
 
  private:
@@ -43,7 +47,6 @@ class Examination final : public Part {
   [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
   template <typename Look>
   auto look_at_self(MonoTime now, Look&& look) const;
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;
 
   const Uses uses_;

@@ -91,6 +91,7 @@ void Member::on_tick(Now now) {
   failback.on_tick(now);
   guard.update(now);
   examination.watch_ports(now);
+  outages.on_tick([&] { return examination.findings(now.mono); }, now);
   messages.on_tick(now);
   owners.forget_emptied_slots();
   if (records.is_in_use()) {

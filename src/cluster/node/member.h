@@ -41,6 +41,7 @@
 #include "members/spare_search.h"
 #include "migration/handover.h"
 #include "migration/migration_jobs.h"
+#include "outages.h"
 #include "packets.h"
 #include "restart_guard/restart_guard.h"
 #include "slots/owners.h"
@@ -146,9 +147,10 @@ class Member final : private KnowledgeOwner, public Part {
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
+  Outages outages{owned, {heartbeats, proposals, records, sync_report}};
   Examination examination{owned,
                           {guard_state, decisions, forming, sync_report, handover, migration_jobs,
-                           removal_check, spare_search}};
+                           removal_check, spare_search, outages}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records}};

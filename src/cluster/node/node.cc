@@ -195,6 +195,9 @@ DoctorReport ClusterNode::doctor_report(Now now) const {
 FindingCounts ClusterNode::count_findings(Now now) const {
   return member_->examination.count_own_findings(now.mono);
 }
+ShardOutages ClusterNode::shard_outages(MonoTime now) const {
+  return member_->examination.shard_outages(now);
+}
 std::string ClusterNode::doctor_text(Now now) const { return format_report(doctor_report(now)); }
 UnsavedState ClusterNode::unsaved_state(Now now) const { return member_->unsaved_state(now); }
 void ClusterNode::save_config(Now now) {

@@ -63,6 +63,7 @@ void Member::register_packet_handlers() {
   packets.on(kVerifiedHeartbeat, guard, &RestartGuard::learn_held_data);
   packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);
   packets.on(kVerifiedHeartbeat, marks, &MarkStore::on_heartbeat);

@@ -1,5 +1,7 @@
 #include "dashboard.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -150,6 +152,7 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
     if (!owner.is_none()) ranges[owner.value].push_back({first, end - 1});
     first = end;
   }
+  const ShardOutages outages = cluster.shard_outages(now);
   std::string list;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
@@ -163,6 +166,8 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
         {"health", node.has_failed()     ? "down"
                    : node.is_suspected() ? "suspected"
                                          : "up"},
+        {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
+        {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
         {"is_replica", node.is_replica()},
         {"primary_id",
          node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : ""},

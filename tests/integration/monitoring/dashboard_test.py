@@ -149,6 +149,14 @@ class InBrowser(MigrationTest):
         self.wait_text('[data-node="10.0.0.3:7002"]', "unknown format")
         self.check_appearance("troubled", [("dark", 1280)])
 
+    def test_shards_that_are_down_or_lack_a_quorum(self):
+        status = made_up_status(3, 3)
+        status["nodes"][1]["is_shard_down"] = status["nodes"][2]["lacks_quorum"] = True
+        self.open(self.enterContext(Server()), status)
+        self.wait_text("#verdict", "Some requests fail.*1 shard down: 10.0.0.2:7001.*1 shard without a quorum: 10.0.0.3:7002.*already down")
+        self.wait_text('[data-node="10.0.0.2:7001"]', "shard down")
+        self.wait_text('[data-node="10.0.0.3:7002"]', "no quorum")
+
     def test_200_nodes(self):
         self.open(self.enterContext(Server()), made_up_status(100, 20))
         self.wait_text("#totals", "200 of 200")

@@ -24,6 +24,9 @@
 
 namespace skein {
 
+// The decoder truncates a longer description of an outage.
+inline constexpr std::size_t kMaxOutageBytes = 1600;
+
 inline constexpr std::size_t kHeaderBytes = 2256;
 inline constexpr std::size_t kGossipBytes = 104;
 inline constexpr std::size_t kMaxHostname = 255;
@@ -209,6 +212,7 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
+  std::string_view outage;     // Why the sender's shard is down, and on a second line the fix.
   std::string_view sync;       // Encoded by cluster/node/shard_record/message.h.
   std::string_view migration;  // Encoded by cluster/node/types/migration_marks.h.
   std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
@@ -258,6 +262,7 @@ struct Extensions {
   std::string_view forming{};
   std::optional<Placement> placement{};
   std::string_view valkey_zone{};  // Valkey 9.1 takes the zone in an extension of its own.
+  std::string_view outage{};
   std::string_view sync{};
   std::string_view migration{};
 };

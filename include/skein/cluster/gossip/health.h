@@ -47,6 +47,7 @@ struct NodeHealth {
   // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
   std::string zone;
   FailbackMode failback = FailbackMode::kNo;
+  std::string outage;  // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;

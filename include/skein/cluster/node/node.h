@@ -197,6 +197,7 @@ class ClusterNode {
   [[nodiscard]] DoctorReport doctor_report(Now now) const;
   [[nodiscard]] std::string doctor_text(Now now) const;
   [[nodiscard]] FindingCounts count_findings(Now now) const;
+  [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
 
   // The state that a save would write if it began now.
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;

@@ -98,6 +98,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                         .forming = extras.forming,
                         .placement = placement,
                         .valkey_zone = valkey_zone_for(to),
+                        .outage = placement ? health(kSelf).outage : std::string_view{},
                         .sync = sync,
                         .migration = migration},
                        settings_.mark_packets);

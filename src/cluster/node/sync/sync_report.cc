@@ -184,25 +184,46 @@ void SyncReport::check_other_shards(Findings& found) const {
   });
 }
 
+Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
+  const ShardRecords& records = uses_.records;
+  std::vector<NodeId> missing;
+  std::ranges::copy_if(record.acceptors, std::back_inserter(missing),
+                       [&](const NodeId& id) { return records.is_unreachable(id); });
+  const insync::Member& primary = record.primary();
+  const auto& status = records.peer(primary.node).status;
+  const bool is_intact = primary == records.me() || (status && status->incarnation == primary.incarnation);
+  const std::string last_resort =
+      is_intact && !records.is_unreachable(primary.node) &&
+              topology_.node(topology_.find(primary.node)).is_primary()
+          ? fmt::format(
+                "If they are gone for good, promote their replicas first. Then, unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
+                name(primary.node))
+          : std::string(kSyncOverride);
+  return {
+      "kSyncNoQuorum", Severity::kCritical,
+      fmt::format("The shard of {} cannot change its primary or in-sync set, because too few of these nodes "
+                  "answer: {}. It can neither fail over nor continue without a failed replica",
+                  name(primary.node), names(record.acceptors)),
+      missing.empty()
+          ? "Check the network between these nodes, and that they can write their cluster-config-file"
+          : fmt::format("Bring back {}. {}", names(missing), last_resort)};
+}
+
 void SyncReport::check_quorum(Findings& found, MonoTime now) const {
   const insync::Record* record = uses_.records.record();
-  if (record == nullptr || !uses_.proposals.is_stalled(now)) return;
-  std::vector<NodeId> missing;
-  std::ranges::copy_if(record->acceptors, std::back_inserter(missing),
-                       [&](const NodeId& id) { return uses_.records.is_unreachable(id); });
-  found.push_back(
-      {"kSyncNoQuorum", Severity::kCritical,
-       fmt::format(
-           "This node cannot change its shard's primary or in-sync set, because too few of these nodes have "
-           "agreed: {}. The shard can neither fail over nor continue without a failed replica",
-           names(record->acceptors)),
-       missing.empty()
-           ? "Check the network between these nodes, and that they can write their cluster-config-file"
-           : fmt::format(
-                 "Bring back {}. {}", names(missing),
-                 uses_.records.leads() && self().is_primary()
-                     ? "If they are gone for good and no replica has replaced this node, run CLUSTER FAILOVER TAKEOVER here, which then loses no write"
-                     : kSyncOverride)});
+  if (record != nullptr && uses_.proposals.is_stalled(now)) found.push_back(describe_lost_quorum(*record));
+}
+
+std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
+  const ShardRecords& records = uses_.records;
+  Findings found;
+  // A stalled proposal of the primary blocks writes only if they wait for a member that has failed.
+  if (!records.leads() || uses_.in_sync.count_replicas_in_sync() + 1 < records.record()->members.size())
+    check_quorum(found, now);
+  check_own_primary(found, now);
+  if (self().is_voter() && uses_.in_sync.lacks_replicas()) check_replicas(found);
+  if (found.empty()) return std::nullopt;
+  return std::move(found.front());
 }
 
 void SyncReport::check_replicas(Findings& found) const {

@@ -21,6 +21,10 @@ class SyncReport final : public Part {
 
   [[nodiscard]] SyncInfo info() const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  // Returns the finding that explains why this node's shard commits no writes, if that is the case.
+  [[nodiscard]] std::optional<Diagnosis> own_outage(MonoTime now) const;
+  // Returns the finding for a shard whose acceptors are unreachable or do not answer a proposal.
+  [[nodiscard]] Diagnosis describe_lost_quorum(const insync::Record& record) const;
   // Logs changes to the shard's primary and in-sync set. Called after each input.
   void log_record(Now now);
   // Logs each finding once, when it has lasted for some seconds. Called once a second.

@@ -71,9 +71,9 @@ function drawMap(status) {
   const owners = status.nodes.filter(({slots}) => slots.length > 0).sort((a, b) => a.slots[0][0] - b.slots[0][0]);
   const unowned = SLOTS - sum(owners.map(slotCount));
   /** @param {ClusterNode} node */
-  const describe = node => plural(slotCount(node), 'slot') + (node.health === 'up' ? '' : ', unreachable');
+  const describe = node => plural(slotCount(node), 'slot') + (node.health !== 'up' ? ', unreachable' : node.is_shard_down ? ', down' : '');
   const ranges = owners.map(node => svg('path', {
-    class: node.health, fill: colourOf(node), 'data-owner': node.address,
+    class: node.is_shard_down ? 'down' : node.health, fill: colourOf(node), 'data-owner': node.address,
     d: node.slots.map(([first, last]) => `M${first} 0H${last + 1}V1H${first}Z`).join(''),
   }, svg('title', {}, `${node.address}: ${describe(node)}`)));
   return [element('h2', 'Slots'), element('div.card',
@@ -128,6 +128,8 @@ function describeRole(status, node, primary) {
 function describeState(status, node) {
   const summary = freshSummary(status, node);
   if (node.health !== 'up') return ['critical', node.health];
+  if (node.is_shard_down) return ['critical', 'shard down'];
+  if (node.lacks_quorum) return ['critical', 'no quorum'];
   if (!summary) return ['unknown', node.summary ? 'stale' : 'no figures'];
   if (summary.readiness !== 'ready') return ['warning', summary.readiness];
   if (summary.primary && summary.primary.link !== 'up') return ['warning', `link ${summary.primary.link}`];

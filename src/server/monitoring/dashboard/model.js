@@ -28,6 +28,8 @@
  * @property {string} hostname
  * @property {string} host Its availability zone or IP address.
  * @property {'up' | 'suspected' | 'down'} health
+ * @property {boolean} [is_shard_down] It owns slots, and its shard accepts no writes.
+ * @property {boolean} [lacks_quorum] It owns slots, and its shard cannot fail over.
  * @property {boolean} is_replica
  * @property {string} primary_id
  * @property {[number, number][]} slots
@@ -109,10 +111,14 @@ export function judgeHealth(status) {
   const warnings = findings.filter(({severity}) => severity === 'warning').length;
   const down = status.nodes.filter(({health}) => health !== 'up').map(({address}) => address);
   const unheard = status.nodes.filter(node => node.health === 'up' && node.problem).map(({address}) => address);
-  const served = sum(status.nodes.filter(({health}) => health === 'up').map(slotCount));
+  const served = sum(status.nodes.filter(node => node.health === 'up' && !node.is_shard_down).map(slotCount));
+  const stopped = status.nodes.filter(node => node.is_shard_down).map(({address}) => address);
+  const stuck = status.nodes.filter(node => node.lacks_quorum).map(({address}) => address);
   const lacksSlots = status.mode === 'cluster' && served < SLOTS;
   const detail = [
-    lacksSlots && `${plural(SLOTS - served, 'slot')} without a reachable primary.`,
+    lacksSlots && `${plural(SLOTS - served, 'slot')} without a working primary.`,
+    stopped.length > 0 && `${plural(stopped.length, 'shard')} down: ${listNames(stopped)}.`,
+    stuck.length > 0 && `${plural(stuck.length, 'shard')} without a quorum: ${listNames(stuck)}.`,
     down.length > 0 && `Unreachable: ${listNames(down)}.`,
     unheard.length > 0 && `No figures from ${listNames(unheard)}.`,
     critical > 0 && `${plural(critical, 'critical finding')}.`,
@@ -156,6 +162,9 @@ export function judgeHostLoss(status) {
   const hosts = knownHosts(status);
   if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: 'The cluster has not formed.'};
   if (hosts.length <= 1) return {level: 'warning', headline: 'No', detail: 'All nodes run on one host.'};
+  const troubled = status.nodes.find(node => node.is_shard_down || node.lacks_quorum);
+  if (troubled)
+    return {level: 'warning', headline: 'No', detail: `The shard of ${troubled.address} ${troubled.is_shard_down ? 'is already down' : 'cannot fail over'}.`};
   const fatal = hosts.filter(host => findOutage(status, host));
   if (fatal.length === 0)
     return {level: 'good', headline: 'Yes', detail: `If any one of the ${hosts.length} hosts fails, replicas on the others take over.`};

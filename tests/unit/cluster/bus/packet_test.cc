@@ -600,6 +600,15 @@ TEST(Frame, TellsByTheFirstBytesWhatNobodyWants) {
   EXPECT_EQ(judge_frame(head(kBare + 104 * 30'000, 0, 30'000), stranger).kind, Kind::kTooLarge);
 }
 
+TEST(OutageExtension, ALongReportIsTruncated) {
+  const auto slots = some_slots();
+  for (const std::string& report : {std::string("cause\nfix"), std::string(3 * kMaxOutageBytes, 'x')}) {
+    const std::string bytes = encode_heartbeat(header_of(MessageType::kPing, slots), {},
+                                               {.hostname = {}, .forgotten = {}, .outage = report}, true);
+    EXPECT_EQ(decoded(bytes).outage, report.substr(0, kMaxOutageBytes));
+  }
+}
+
 TEST(Addresses, OnlyWhatTheyAre) {
   EXPECT_TRUE(is_ip_address("127.0.0.1"));
   EXPECT_TRUE(is_ip_address("fe80::1"));

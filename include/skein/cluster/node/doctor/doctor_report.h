@@ -31,6 +31,12 @@ struct DoctorReport {
   std::vector<Decision> decisions;  // the last ones, oldest first
 };
 
+// The shards that need an operator's attention, each identified by the owner of its slots.
+struct ShardOutages {
+  std::vector<NodeId> down;            // These accept no writes.
+  std::vector<NodeId> without_quorum;  // These cannot fail over, but may still serve.
+};
+
 // For people.
 [[nodiscard]] std::string format_report(const DoctorReport& report);
 

@@ -1,0 +1,188 @@
+#include "outages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/doctor/doctor.h>
+
+#include "doctor/doctor_parts.h"
+
+namespace skein::member {
+
+namespace {
+
+// Six checks in a row span five seconds, which is longer than an election or a routine restart takes.
+constexpr std::uint64_t kTicksPerOutageCheck = 10;
+constexpr int kChecksBeforeOutage = 6;
+
+// Returns the finding's text and fix as two lines that fit in a heartbeat.
+std::string encode_outage(const Diagnosis& cause) {
+  constexpr std::size_t kMaxLine = kMaxOutageBytes / 2 - 1;
+  const std::string text = cause.name.empty() ? cause.text : fmt::format("{}: {}", cause.name, cause.text);
+  return text.substr(0, kMaxLine) + '\n' + cause.cure.substr(0, kMaxLine);
+}
+
+// Another node wrote the text, so it must not send control characters to the operator's terminal.
+std::string quote_outage_line(std::string_view line) {
+  std::string text(line);
+  std::ranges::replace_if(
+      text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return fmt::format("\"{}\"", text);
+}
+
+}  // namespace
+
+bool Outages::reaches_majority() const {
+  const Census& all = topology_.census();
+  return all.reachable_voters > all.voters / 2;
+}
+
+// The FAIL flag alone is not enough: it outlasts a primary's return, and a minority cannot set it.
+bool Outages::is_absent(NodeIndex node, MonoTime now) const {
+  const Node& row = topology_.node(node);
+  const MonoTime heard = health_.at(node).data_received;
+  return (row.has_failed() || (row.is_suspected() && !reaches_majority())) &&
+         (heard == MonoTime{} || now - heard >= settings_.node_timeout);
+}
+
+bool Outages::lacks_quorum(const NodeId& owner) const {
+  const insync::Record* record = uses_.records.record_of(owner);
+  if (record == nullptr) return !reaches_majority();
+  // A sole member is its own acceptor. If it is unreachable, the shard lacks its data rather than votes.
+  if (record->members.size() == 1) return false;
+  return !record->is_quorum([&](const NodeId& id) { return !uses_.records.is_unreachable(id); });
+}
+
+bool Outages::is_blocked(MonoTime now) const {
+  return (self().is_voter() &&
+          (shared_.state != ClusterState::kOk || data_.is_loading || lease_.end() <= now)) ||
+         uses_.sync_report.own_outage(now).has_value();
+}
+
+// Returns nullopt if this node refuses clients only because slots of other shards are not served.
+std::optional<Diagnosis> Outages::find_own_cause(const Examine& examine, MonoTime now) const {
+  if (auto cause = uses_.sync_report.own_outage(now)) return cause;
+  if (data_.is_loading) {
+    return Diagnosis{"", Severity::kCritical, "This primary is loading its data",
+                     "Wait for the load to finish. INFO persistence shows its progress"};
+  }
+  const Census& all = topology_.census();
+  const bool lacks_coverage =
+      settings_.require_full_coverage && (all.assigned_slots < kSlotCount || all.failed_owners > 0);
+  const std::vector<Diagnosis> found = examine();
+  for (const Ailment ailment :
+       {Ailment::kMinority, Ailment::kHoldingBack, Ailment::kNoWriteLease, Ailment::kStateFail}) {
+    const auto cause = std::ranges::find(found, ailment_name(ailment), &Diagnosis::name);
+    if (cause != found.end() && (ailment != Ailment::kStateFail || !lacks_coverage)) return *cause;
+  }
+  return std::nullopt;
+}
+
+void Outages::on_tick(const Examine& examine, Now now) {
+  const bool is_due = shared_.ticks % kTicksPerOutageCheck == 0;
+  if (is_due) check_owners(now);
+  if (!is_due && blocked_streak_ < kChecksBeforeOutage) return;
+  if (!is_blocked(now.mono)) {
+    blocked_streak_ = 0;
+    publish(std::nullopt, now);
+  } else if (is_due && ++blocked_streak_ >= kChecksBeforeOutage) {
+    publish(find_own_cause(examine, now.mono), now);
+  }
+}
+
+void Outages::check_owners(Now now) {
+  std::map<NodeId, Streaks> before = std::exchange(streaks_, {});
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_voter()) return;
+    if (is_absent(index, now.mono)) streaks_[node.id].absent = before[node.id].absent + 1;
+    const bool has_quorum = !lacks_quorum(node.id);
+    if (!has_quorum) streaks_[node.id].without_quorum = before[node.id].without_quorum + 1;
+    // In a large cluster, two nodes rarely exchange heartbeats, so the report or the record may be outdated.
+    const NodeHealth& heard = health(index);
+    if ((!has_quorum || !heard.outage.empty()) && !heard.ping_pending() &&
+        now.mono - heard.data_received > seconds{kChecksBeforeOutage / 2})
+      ping(index, now);
+  });
+}
+
+// Pings all nodes when an outage begins or ends. They learn a changed text from later heartbeats.
+void Outages::publish(const std::optional<Diagnosis>& cause, Now now) {
+  const bool was_reported = !health(kSelf).outage.empty();
+  health(kSelf).outage = cause ? encode_outage(*cause) : std::string{};
+  if (was_reported != cause.has_value()) each_other([&](NodeIndex index) { ping(index, now); });
+}
+
+void Outages::ping(NodeIndex index, Now now) {
+  if (index != kSelf && health(index).marks_packets && links(index).can_send() &&
+      !topology_.node(index).in_handshake())
+    uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
+}
+
+// A broadcast PONG has neither the placement nor the outage, and so does not show that an outage has ended.
+void Outages::on_heartbeat(const Arrival& arrival) {
+  if (arrival.packet.placement || !arrival.packet.marked)
+    health(arrival.sender).outage = arrival.packet.outage;
+}
+
+ShardOutages Outages::shards(MonoTime now) const {
+  ShardOutages found;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_voter()) return;
+    const auto entry = streaks_.find(node.id);
+    const Streaks streaks = entry == streaks_.end() ? Streaks{} : entry->second;
+    if (!health_.at(index).outage.empty() || (streaks.absent >= kChecksBeforeOutage && is_absent(index, now)))
+      found.down.push_back(node.id);
+    if (streaks.without_quorum >= kChecksBeforeOutage && lacks_quorum(node.id))
+      found.without_quorum.push_back(node.id);
+  });
+  return found;
+}
+
+Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
+  const std::string primary = name_node(topology_.node(owner));
+  Diagnosis found{"kShardDown", Severity::kCritical,
+                  fmt::format("The shard of {} with slots {} is down", primary,
+                              describe_slots(topology_.slots_of(owner))),
+                  fmt::format("Start {} or fix the network. If it is gone for good, follow {}", primary,
+                              ailment_name(topology_.node(owner).has_failed() ? Ailment::kFailedPrimary
+                                                                              : Ailment::kMinority))};
+  if (is_absent(owner, now)) found.text += ": that primary is unreachable, and no replica has replaced it";
+  std::vector<NodeIndex> nodes = topology_.replicas_of(owner);
+  nodes.insert(nodes.begin(), owner);
+  const auto reporter = std::ranges::find_if(nodes, [&](NodeIndex node) {
+    return !health_.at(node).outage.empty() && !is_absent(node, now);
+  });
+  if (reporter == nodes.end()) return found;
+  const std::string name = name_node(topology_.node(*reporter));
+  const std::string_view report = health_.at(*reporter).outage;
+  const std::size_t line_end = report.find('\n');
+  found.text += fmt::format(". {} reports {}", name, quote_outage_line(report.substr(0, line_end)));
+  if (line_end != std::string_view::npos)
+    found.cure = fmt::format("{} suggests {}", name, quote_outage_line(report.substr(line_end + 1)));
+  return found;
+}
+
+std::vector<Diagnosis> Outages::findings(MonoTime now) const {
+  ShardOutages all = shards(now);
+  // kMinority covers the asynchronous shards, and SyncReport a proposal of this node that has stalled.
+  std::erase_if(all.without_quorum, [&](const NodeId& owner) {
+    const insync::Record* record = uses_.records.record_of(owner);
+    return record == nullptr || (record == uses_.records.record() && uses_.proposals.is_stalled(now));
+  });
+  std::vector<Diagnosis> found;
+  const auto add = [&](const std::vector<NodeId>& owners, const auto& describe) {
+    for (std::size_t i = 0; i < std::min(owners.size(), doctor::kNamed); ++i)
+      found.push_back(describe(owners[i]));
+    if (owners.size() > doctor::kNamed)
+      found.back().text += fmt::format(". {} more shards are affected", owners.size() - doctor::kNamed);
+  };
+  add(all.down, [&](const NodeId& owner) { return describe_down(topology_.find(owner), now); });
+  add(all.without_quorum, [&](const NodeId& owner) {
+    return uses_.sync_report.describe_lost_quorum(*uses_.records.record_of(owner));
+  });
+  return found;
+}
+
+}  // namespace skein::member
