@@ -4,10 +4,12 @@ Each client stays with one node and ignores redirections. Both nodes of a shard 
 getting requests while its replacement gets them too.
 """
 
+import contextlib
 import datetime
+import functools
 import random
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 
 from history import History
@@ -17,13 +19,13 @@ from testbed.resp import Closed
 SCRIPT = "local n for _, token in ipairs(ARGV) do n = redis.call('APPEND', KEYS[1], token) end return n"
 WAIT_TIMEOUT_MS = 500
 RETRY_SECONDS = 0.1
-MAX_CLIENTS = 32
+MAX_CLIENTS = 64
 # Any other error fails the run, because it could mean that one kind of write is never tested.
 EXPECTED_ERRORS = (b"MOVED", b"CLUSTERDOWN", b"TRYAGAIN", b"LOADING", b"MASTERDOWN", b"READONLY", b"NOREPLICAS", b"MISCONF",
                    b"EXECABORT", b"UNBLOCKED", b"WAIT cannot be used with replica")
 
 # Sends one request, and returns whether the node served it.
-Operation = Callable[[Connection, Server, History, random.Random], bool]
+Operation = Callable[[Connection, random.Random], bool]
 
 
 def timestamp() -> str:
@@ -65,6 +67,7 @@ class Workload:
         self._stop = threading.Event()
         self._pool = ThreadPoolExecutor(MAX_CLIENTS)
         self._clients: list[Future[None]] = []
+        self._without_writers: Server | None = None
 
     def __enter__(self) -> "Workload":
         return self
@@ -78,22 +81,34 @@ class Workload:
     def add_clients(self, server: Server, history: History, writers: int, interval: float) -> None:
         """Starts the writers and one reader. Each pauses for an average of `interval` seconds between requests."""
         for operation in [self._write] * writers + [self._read]:
-            assert len(self._clients) < MAX_CLIENTS
-            rng = random.Random(self._random.random())
-            self._clients.append(self._pool.submit(self._run, operation, server, history, rng, interval))
+            self.add_client(server, functools.partial(operation, server, history), interval, writes=operation == self._write)
 
-    def _run(self, operation: Operation, server: Server, history: History, rng: random.Random, interval: float) -> None:
+    def add_client(self, server: Server, operation: Operation, interval: float, writes: bool) -> None:
+        assert len(self._clients) < MAX_CLIENTS
+        rng = random.Random(self._random.random())
+        self._clients.append(self._pool.submit(self._run, operation, server, rng, interval, writes))
+
+    @contextlib.contextmanager
+    def without_writers(self, server: Server | None) -> Iterator[None]:
+        """Suspends the writers of this node, if one is given."""
+        self._without_writers = server
+        try:
+            yield
+        finally:
+            self._without_writers = None
+
+    def _run(self, operation: Operation, server: Server, rng: random.Random, interval: float, writes: bool) -> None:
         while not self._stop.is_set():
             try:
                 # The connection's timeout is longer than any fault, so that late acknowledgements are recorded too.
                 with server.connect() as connection:
                     while not self._stop.is_set():
-                        served = operation(connection, server, history, rng)
+                        served = not (writes and server is self._without_writers) and operation(connection, rng)
                         self._stop.wait(rng.uniform(0, 2 * interval) + (0 if served else RETRY_SECONDS))
             except (OSError, Closed):
                 self._stop.wait(RETRY_SECONDS)
 
-    def _write(self, connection: Connection, server: Server, history: History, rng: random.Random) -> bool:
+    def _write(self, server: Server, history: History, connection: Connection, rng: random.Random) -> bool:
         kind = rng.choice(("single", "pipeline", "MULTI", "script"))
         commands = make_write(kind, history)
         connection.send(b"".join(command for command, _ in commands))
@@ -112,7 +127,7 @@ class Workload:
                 history.record_acknowledged(succeeded, f"{kind}, acknowledged by {server.host} at {timestamp()}")
         return bool(succeeded)
 
-    def _read(self, connection: Connection, server: Server, history: History, rng: random.Random) -> bool:
+    def _read(self, server: Server, history: History, connection: Connection, rng: random.Random) -> bool:
         connection.send(request_bytes("GET", history.key))
         kind, value = parse_reply(receive(connection))
         if kind != "$":
