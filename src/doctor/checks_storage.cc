@@ -94,6 +94,18 @@ std::optional<Problem> kept_copy_is_unwritten(const NodeCondition& node) {
                   node.folder)};
 }
 
+std::optional<Problem> newer_data_was_discarded(const NodeCondition& node) {
+  if (!node.discarded) return std::nullopt;
+  const auto& [keys, copy, error] = *node.discarded;
+  return Problem{
+      fmt::format(
+          "after a restart, this shard continued from older data than this node had, so writes may be lost; this node's {} keys {}",
+          keys, copy.empty() ? "could not be copied: " + error : "are kept in " + copy),
+      copy.empty()
+          ? "restore the missing writes from a backup, or from the files that kKeptCopies lists"
+          : "load the copy into a separate server, restore the keys that you need, and then move or delete it"};
+}
+
 std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
   if (!node.cluster_state_unsaved) return std::nullopt;
   return Problem{
@@ -112,6 +124,7 @@ constexpr Check kStorageChecks[] = {
     {"kRestoreUnfinished", Severity::kWarning, restore_is_unfinished},
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
     {"kKeptCopyUnwritten", Severity::kWarning, kept_copy_is_unwritten},
+    {"kNewerDataDiscarded", Severity::kWarning, newer_data_was_discarded},
     {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},
 };

@@ -44,6 +44,7 @@
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
+#include "life/discarded_data.h"
 #include "life/final_save.h"
 #include "life/role.h"
 #include "life/role_changes.h"
@@ -175,6 +176,7 @@ struct Components final : private ClosingListener {
                                   import_saver, leftover_keys}};
 
   // These components start, stop, configure and monitor the node.
+  DiscardedData discarded_data{{config, log, keyspace, role, snapshots, replication}};
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
                         append_only, sentinels, loaded_keys}};
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
@@ -204,7 +206,8 @@ struct Components final : private ClosingListener {
   LongCall long_call{{loop, config, log, keyspace, role, facts, gates, dispatcher, turns, wait_clock, turn,
                       loading, replication, stopping}};
   ProcessReport process_report{{process, facts, gates, long_call, sentinels, cron, status, stopping}};
-  KeyspaceReport keyspace_report{{config, keyspace, memory_limit, lazy_free, expiry, defrag, loaded_keys}};
+  KeyspaceReport keyspace_report{
+      {config, keyspace, memory_limit, lazy_free, expiry, defrag, loaded_keys, discarded_data}};
   NetworkReport network_report{{config, role, access, acceptor, turns, migrations, certificates}};
   DurabilityReport durability_report{
       {config, role, facts, loading, snapshots, replication, append_only, sync_commit}};

@@ -46,7 +46,8 @@ struct RdbFacts {
   }
   std::vector<std::string> functions;  // libraries' code, kept as it came
   bool aof_base = false;
-  std::string slot_migration{};  // The marks of atomic slot migration, for a replica's full sync.
+  std::string slot_migration{};   // The marks of atomic slot migration, for a replica's full sync.
+  std::string recovery_points{};  // The shard's latest recoveries, for a replica's full sync.
 };
 
 struct RdbWriteOptions {

@@ -59,6 +59,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   shared_.highest_generation = saved.highest_generation;
   if (!saved.shard_id.is_none() && !self().primary.is_none())
     shared_.shard_id_source = topology_.node(self().primary).id;
+  recovery_log.restore(saved.recovery_points);
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
@@ -191,6 +192,7 @@ void Member::settle_input(Now now) {
   service.refresh_state(now.mono);
   guard.update_served_ids();
   following.refresh_replication();
+  recovery_log.update();
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);
   failback.remember_handover(now.mono);
@@ -211,6 +213,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                         records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
                         epochs.votes_to_save(), guard.served_ids(), shared_.highest_generation},
                        {}};
+  unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.in_handshake() && !unverified.is_evictable(index))

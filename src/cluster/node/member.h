@@ -56,6 +56,7 @@
 #include "state/node_editor.h"
 #include "state/open_slots.h"
 #include "state/open_votes.h"
+#include "state/recovery_log.h"
 #include "state/versions.h"
 #include "state/views.h"
 #include "sync/sync_report.h"
@@ -99,6 +100,7 @@ class Member final : private KnowledgeOwner, public Part {
   Views views{owned};
   ShardRecords records{owned, {mf_state}};
   Versions versions{owned, {records}};
+  RecoveryLog recovery_log{owned, {versions}};
   Decisions decisions{owned, {open_slots}};
   Epochs epochs{owned, {mf_state}};
   OwnAddress own_address{owned, {rows}};

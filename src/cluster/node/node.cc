@@ -82,7 +82,10 @@ Result<void> ClusterNode::forget(std::string_view id, Now now) {
 }
 Result<void> ClusterNode::reset(Args args, Now now) {
   Result<void> outcome = member_->commands.reset(args, now);
-  if (outcome) member_->versions.on_new_shard();
+  if (outcome) {
+    member_->versions.on_new_shard();
+    member_->recovery_log.replace({});
+  }
   return settled(*member_, now, std::move(outcome));
 }
 Result<void> ClusterNode::set_config_epoch(std::string_view epoch, Now now) {
@@ -129,6 +132,13 @@ void ClusterNode::on_sync_request(const DataPosition& position, Now now) {
   member_->settle_input(now);
 }
 const std::optional<IdGrant>& ClusterNode::id_grant() const { return member_->versions.grant(); }
+RecoveryPoints ClusterNode::recovery_points() const { return member_->recovery_log.points(); }
+bool ClusterNode::is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const {
+  return member_->recovery_log.is_discarded_by(own, origin);
+}
+void ClusterNode::follow_recovery_points(RecoveryPoints points) {
+  member_->recovery_log.replace(std::move(points));
+}
 const NodeId& ClusterNode::shard_id() const { return member_->heartbeats.own_shard_id(); }
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 bool ClusterNode::may_assign_slots(bool holds_lease, MonoTime now) const {

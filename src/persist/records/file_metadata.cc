@@ -48,6 +48,8 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
     const auto id = ReplicationId::parse(value.substr(0, ReplicationId::kSize));
     const auto offset = id ? offset_of(value.substr(ReplicationId::kSize)) : std::nullopt;
     if (id && offset) facts_.unsealed_end = RdbFacts::Replication{*id, ReplOffset{*offset}};
+  } else if (name == "skein-recoveries") {
+    facts_.recovery_points = value;
   } else if (name == "skein-slot-migration") {
     facts_.slot_migration = value;
   }

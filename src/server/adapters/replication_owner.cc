@@ -24,6 +24,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   void on_acknowledged() override { node_->shutdown.update(); }
 
+  MissedWrites keep_newer_data(const RdbFacts& incoming) override {
+    return node_->discarded_data.before_full_sync(incoming);
+  }
+
   void before_new_data(const DataReplacement& by) override { node_->append_only.before_new_data(by); }
 
   void on_stream_restarts() override { node_->append_only.on_stream_restarts(); }
@@ -34,6 +38,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     node_->append_only.on_new_data();
     if (!node_->role.is_in_cluster()) return;
     node_->role.cluster().node().forget_followed_moves();
+    node_->role.cluster().node().follow_recovery_points(RecoveryPoints::parse(facts.recovery_points));
     node_->slot_migrations.follow_marks(facts.slot_migration);
   }
 

@@ -16,8 +16,10 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     facts.used_memory = allocated_bytes();
     facts.functions = node_->keyspace.libraries().texts();
     node_->replication.describe_snapshot(facts);
-    if (node_->role.is_in_cluster())
+    if (node_->role.is_in_cluster()) {
       facts.slot_migration = encode(node_->role.cluster().node().migrator().marks());
+      facts.recovery_points = node_->role.cluster().node().recovery_points().text();
+    }
     return facts;
   }
 

@@ -10,6 +10,7 @@
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
+#include "life/discarded_data.h"
 #include "reports.h"
 #include "resharding/loaded_keys.h"
 
@@ -59,6 +60,7 @@ void KeyspaceReport::fill(InfoFacts& facts) {
 }
 
 void KeyspaceReport::fill(NodeCondition& node) const {
+  node.discarded = parts_.discarded_data.condition();
   node.kept_copy_error = parts_.loaded_keys.error();
   if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
     node.restore_marker = backup::kRestoreMarker;

@@ -20,6 +20,7 @@ class ClientAcceptor;
 class ClientTurns;
 class Config;
 class Cron;
+class DiscardedData;
 class GateMask;
 class Keyspace;
 class LazyFree;
@@ -72,6 +73,7 @@ class KeyspaceReport {
     ActiveExpiry& expiry;
     ActiveDefrag& defrag;
     const LoadedKeys& loaded_keys;
+    const DiscardedData& discarded_data;
   };
   explicit KeyspaceReport(Parts parts) : parts_(parts) {}
 

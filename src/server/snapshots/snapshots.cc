@@ -121,7 +121,7 @@ Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_i
   partial.encoded = encoded;
   if (auto written = write_snapshot_file(partial, copy); !written) return written.error();
   // The copies of one process have different slots, so one must not displace another.
-  if (!std::exchange(has_kept_slots_, true)) limit_copies(place.file());
+  if (slots.empty() || !std::exchange(has_kept_slots_, true)) limit_copies(place.file());
   dump_.note_copy(copy);
   return copy;
 }

@@ -31,6 +31,10 @@ const std::vector<Sick>& all_that_is_known() {
        [](NodeCondition& node) { node.last_snapshot_failed = node.refuses_for_snapshots = true; }},
       {"kRestoreUnfinished", [](NodeCondition& node) { node.restore_marker = "skein:restore-in-progress"; }},
       {"kLastSnapshotFailed", [](NodeCondition& node) { node.last_snapshot_failed = true; }},
+      {"kNewerDataDiscarded",
+       [](NodeCondition& node) {
+         node.discarded = {{3, "dump.rdb.kept-20261223-101500", ""}};
+       }},
       {"kKeptCopyUnwritten", [](NodeCondition& node) { node.kept_copy_error = "the disk is full"; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},

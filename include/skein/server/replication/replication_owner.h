@@ -23,6 +23,9 @@ struct DataReplacement {
   bool is_emptier = false;
 };
 
+// Says whether the dataset that a full sync replaces has writes that the shard's recovery has missed.
+enum class MissedWrites : std::uint8_t { kNone, kCopied, kNotCopied };
+
 class ReplicationOwner {
  public:
   virtual ~ReplicationOwner() = default;
@@ -36,6 +39,9 @@ class ReplicationOwner {
   // Called when a replica acknowledges a replication offset.
   virtual void on_acknowledged() = 0;
 
+  // Called when a full sync with the metadata `incoming` has been received, while the old keys are still in
+  // memory. Keeps a copy of them if they have writes that the shard's recovery has missed.
+  [[nodiscard]] virtual MissedWrites keep_newer_data(const RdbFacts& incoming) = 0;
   // A full sync calls these three in order as it replaces the dataset. At on_stream_restarts() the
   // replication stream is about to jump to another offset, so all its readers must detach. At on_new_data()
   // the RDB metadata in `facts` describes this node's data.

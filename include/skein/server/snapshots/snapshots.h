@@ -117,7 +117,7 @@ class Snapshots final : public SnapshotActions {
   [[nodiscard]] Result<void> keep_original(const std::string& path);
   // Makes a kept copy with the keys of these slots, and returns its path. If `is_in_rdb`, the copy is a link
   // to the RDB file. Otherwise the keys are written to a new file before this function returns. If they have
-  // been deleted, `encoded` must be the earlier result of `encode_slots`.
+  // been deleted, `encoded` must be the earlier result of `encode_slots`. Without slots, all keys are kept.
   [[nodiscard]] Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb,
                                                std::span<const std::string> encoded);
   [[nodiscard]] std::vector<std::string> encode_slots(std::span<const Slot> slots);

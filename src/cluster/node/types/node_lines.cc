@@ -103,6 +103,7 @@ std::string UnsavedState::text() const {
                         state.handed_over_to.view());
   if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
   if (state.highest_generation != Generation{}) text += " generation " + state.highest_generation.text();
+  if (!state.recovery_points.empty()) text += " recoveries " + state.recovery_points.text();
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);
   if (!state.migration.shard.is_none()) text += " slotMigration " + encode(state.migration);
   if (state.is_migration_unclaimed) text += " slotMigrationUnclaimed 1";

@@ -186,6 +186,7 @@ struct Vars {
   bool was_replaced = false;
   NodeId shard_id;
   Generation highest_generation;
+  RecoveryPoints recovery_points;
   insync::SavedRecords sync;
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
@@ -269,6 +270,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
     }
     if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
     if (fields[i] == "shardId") vars.shard_id = NodeId::parse(fields[i + 1]).value_or(NodeId{});
+    if (fields[i] == "recoveries") vars.recovery_points = RecoveryPoints::parse(fields[i + 1]);
     if (fields[i] == "generation") {
       const auto generation = Generation::parse(fields[i + 1]);
       if (!generation) return Error(fmt::format("malformed generation '{}'", fields[i + 1]));
@@ -395,6 +397,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
+  state.recovery_points = vars.recovery_points;
   state.highest_generation = vars.highest_generation;
   state.handed_over_to = vars.handed_over_to;
   state.was_replaced = vars.was_replaced;

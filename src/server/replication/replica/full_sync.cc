@@ -252,14 +252,24 @@ bool FullSync::has_old_data() const {
 
 // The old files may be the only copy of a fuller data set.
 Result<void> FullSync::keep_old_files(const std::string& dump) {
-  const NewDataSet fresh{.keys = loader_->loaded(), .has_ours = has_old_data()};
+  NewDataSet fresh{.keys = loader_->loaded(), .has_ours = has_old_data()};
   const std::uint64_t keys = way_ == Way::kEmpty ? 0 : parts_.keyspace.total_keys();
   is_emptier_ = !fresh.has_ours && has_more_data({.keys = keys}, {.keys = fresh.keys});
+  const bool may_be_newer = !fresh.has_ours && keys > 0 && source_.ours;
+  const MissedWrites newer =
+      may_be_newer ? parts_.node.keep_newer_data(loader_->facts()) : MissedWrites::kNone;
   if (is_emptier_) {
     parts_.logger.warning(fmt::format(
-        "A full sync is replacing this replica's {} keys with {} keys from a different replication history. "
-        "Old data that was not saved to disk is lost.",
-        keys, fresh.keys));
+        "A full sync is replacing this replica's {} keys with {} keys from a different replication history.{}",
+        keys, fresh.keys,
+        newer == MissedWrites::kCopied ? "" : " Old data that was not saved to disk is lost."));
+  }
+  // A copy of the older RDB file could displace the complete copy.
+  if (newer == MissedWrites::kCopied) fresh.has_ours = true;
+  // Without a complete copy, keep the files whatever the key counts. That takes no free disk space.
+  if (newer == MissedWrites::kNotCopied) {
+    fresh.keys = 0;
+    is_emptier_ = true;
   }
   if (parts_.config->dbfilename.empty()) return {};
   return parts_.snapshots.make_room(dump, keys, fresh);

@@ -15,6 +15,7 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
+#include <skein/cluster/node/rules/recovery_points.h>
 #include <skein/cluster/node/rules/served_ids.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/migration_marks.h>
@@ -54,6 +55,7 @@ struct SavedState {
   ServedIds served_ids{};
   Generation highest_generation{};
   bool was_replaced = false;  // `handed_over_to` took the role without a handover.
+  RecoveryPoints recovery_points{};
 };
 
 // What a node's line shows that the topology does not hold.

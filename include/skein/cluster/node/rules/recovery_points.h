@@ -1,0 +1,51 @@
+// The positions from which a shard has continued after its latest recoveries. A full sync carries them, so
+// that a node that missed a recovery can tell whether the shard has continued without some of its writes.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <skein/base/data_version.h>
+
+namespace skein {
+
+class RecoveryPoints {
+ public:
+  static constexpr std::size_t kMaxPoints = 8;
+
+  struct Point {
+    ReplicationId id;  // The position of the data that won the recovery.
+    ReplOffset offset;
+    Generation next;  // The generation that the winner took.
+
+    friend bool operator==(const Point&, const Point&) = default;
+  };
+
+  // Adds the newest point, and drops the oldest if there are too many.
+  void add(const Point& point);
+  [[nodiscard]] bool empty() const { return points_.empty(); }
+
+  // Returns whether a recovery has continued from data that has all writes of `data`.
+  [[nodiscard]] bool include(const DataStamp& data) const;
+  // Returns whether `data` predates a recovery whose winner had a lower version, or could not be compared.
+  [[nodiscard]] bool skip_writes_of(const DataStamp& data) const;
+
+  // The text has no spaces. It is only used to decide on a kept copy, so parse() skips malformed points.
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] static RecoveryPoints parse(std::string_view encoded);
+
+  friend bool operator==(const RecoveryPoints&, const RecoveryPoints&) = default;
+
+ private:
+  std::vector<Point> points_;
+};
+
+// What the metadata of a full sync says about the origin of its data.
+struct SyncOrigin {
+  ReplicationId former_id;  // The sender's previous replication ID, or none.
+  RecoveryPoints recoveries;
+};
+
+}  // namespace skein

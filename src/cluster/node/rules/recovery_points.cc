@@ -1,0 +1,56 @@
+#include <skein/cluster/node/rules/recovery_points.h>
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/base/text.h>
+
+namespace skein {
+
+void RecoveryPoints::add(const Point& point) {
+  if (points_.size() == kMaxPoints) points_.erase(points_.begin());
+  points_.push_back(point);
+}
+
+bool RecoveryPoints::include(const DataStamp& data) const {
+  return std::ranges::any_of(points_, [&](const Point& point) {
+    return point.id == data.id && data.last_write <= point.offset;
+  });
+}
+
+bool RecoveryPoints::skip_writes_of(const DataStamp& data) const {
+  const auto own = VersionedId::decode(data.id);
+  if (!own) return !empty() && !include(data);
+  return std::ranges::any_of(points_, [&](const Point& point) {
+    if (own->generation >= point.next) return false;
+    const auto winner = VersionedId::decode(point.id);
+    return !winner || winner->shard_hash != own->shard_hash ||
+           DataVersion{own->generation, data.last_write} > DataVersion{winner->generation, point.offset};
+  });
+}
+
+std::string RecoveryPoints::text() const {
+  std::string encoded;
+  for (const Point& point : points_)
+    encoded += fmt::format("{},{},{},", point.id.view(), point.offset.value, point.next.text());
+  return encoded;
+}
+
+RecoveryPoints RecoveryPoints::parse(std::string_view encoded) {
+  const auto take_field = [&encoded] {
+    const std::string_view field = encoded.substr(0, encoded.find(','));
+    encoded.remove_prefix(std::min(encoded.size(), field.size() + 1));
+    return field;
+  };
+  RecoveryPoints parsed;
+  while (!encoded.empty()) {
+    const auto id = ReplicationId::parse(take_field());
+    const auto offset = parse_int64(take_field());
+    const auto next = Generation::parse(take_field());
+    if (id && offset && next) parsed.add({*id, ReplOffset{*offset}, *next});
+  }
+  return parsed;
+}
+
+}  // namespace skein

@@ -1,0 +1,42 @@
+// Records from which data this shard's recoveries have continued, and decides whether a full sync discards
+// writes that one of them has missed. The server then keeps a copy of the discarded data.
+#pragma once
+
+#include <optional>
+
+#include <skein/cluster/node/rules/recovery_points.h>
+
+#include "member_part.h"
+#include "versions.h"
+
+namespace skein::member {
+
+class RecoveryLog final : public Part {
+ public:
+  struct Uses {
+    const Versions& versions;
+  };
+  RecoveryLog(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void restore(const RecoveryPoints& saved);
+  // Adopts the points of the dataset that replaces this node's, after a full sync or a reset.
+  void replace(RecoveryPoints points);
+  // Called after each Versions::update().
+  void update();
+
+  [[nodiscard]] RecoveryPoints points() const;
+  // Returns whether the data at `own` may have writes that are lost because of a recovery, if a full sync
+  // replaces it. Writes that an ordinary failover has lost do not count.
+  [[nodiscard]] bool is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const;
+
+ private:
+  const Uses uses_;
+  RecoveryPoints points_;
+  // This node's own recovery, until it has taken the generation. An open recovery can still be abandoned.
+  std::optional<RecoveryPoints::Point> pending_;
+  // Since its restart, this node has neither taken a generation nor synced as a replica.
+  bool is_restarted_ = false;
+  bool was_primary_ = false;
+};
+
+}  // namespace skein::member
