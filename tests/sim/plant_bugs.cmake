@@ -6,6 +6,32 @@ plant(cluster/node/rules/role_check.cc
   [[if (!std::all_of(replicas.begin(), replicas.end(), answered)) return false;]]
   [[if (!sim::planted.trust_the_silent && !std::all_of(replicas.begin(), replicas.end(), answered)) return false;]])
 
+plant(cluster/node/state/versions.cc
+  [[decoded->shard_hash != shard_hash()]]
+  [[(decoded->shard_hash != shard_hash() && !sim::planted.ignore_shard_hash)]])
+plant(cluster/node/state/versions.cc
+  [[next_series(self().config_epoch,]]
+  [[next_series(sim::planted.generation_without_epoch ? Epoch{} : self().config_epoch,]])
+plant(cluster/node/member.cc
+  [[= saved.highest_generation;]]
+  [[= sim::planted.forget_generation ? Generation{} : saved.highest_generation;]])
+plant(cluster/node/state/versions.cc
+  [[outbox_.is_saved(unsaved_->ticket)]]
+  [[outbox_.is_saved(unsaved_->ticket) || sim::planted.use_unsaved_generation]])
+plant(cluster/node/state/shard_records.cc
+  [[& highest = shared_.highest_generation;]]
+  [[ highest = sim::planted.series_ignores_generations ? Generation{} : shared_.highest_generation;]])
+plant(cluster/node/state/versions.cc
+  [[id.founder, id.number]]
+  [[id.founder, sim::planted.generation_ignores_term ? 0 : id.number]])
+plant(cluster/node/state/versions.cc
+  [[const bool is_new_shard =]]
+  [[if (sim::planted.generation_at_start) progress = RecoveryProgress::kFinished;
+  const bool is_new_shard =]])
+plant(cluster/node/state/versions.cc
+  [[if (heard &&]]
+  [[if (!sim::planted.ignore_rival_generation && heard &&]])
+
 plant(cluster/gossip/judgement.cc
   [[words < fail_quorum(topology)]]
   [[words < fail_quorum(topology) && !sim::planted.no_quorum_for_fail]])

@@ -76,6 +76,16 @@ struct PlantedBugs {
   bool fail_back_after_serving = false;  // takes any demotion after a restart for a crash
   bool ignore_slow_replica = false;      // a spare does not wait to hear from a replica
 
+  // Each of these leaves out a part of one rule of docs/internals/dataset-versions.md.
+  bool ignore_shard_hash = false;           // R1
+  bool generation_without_epoch = false;    // R2
+  bool forget_generation = false;           // R2
+  bool use_unsaved_generation = false;      // R2
+  bool series_ignores_generations = false;  // R2
+  bool generation_ignores_term = false;     // R2
+  bool generation_at_start = false;         // R3
+  bool ignore_rival_generation = false;     // R4
+
   // These bugs are in the code that holds replies until their commit.
   bool assign_previous_offset = false;    // gives a changed key the offset from before its change
   bool commit_inherited_keys = false;     // holds only the reads of keys that it has changed itself

@@ -16,6 +16,7 @@
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
 #include "runs/twice_told.h"
+#include "runs/version_scenarios.h"
 
 namespace skein::sim {
 
@@ -163,6 +164,15 @@ TEST(PlantedBug, WithoutMarksWritesAreHidden) {
   }
   EXPECT_GT(sum.count(EventKind::kLostWrite), 0u);
   fmt::print("slots moved while live ends were replaced, and replicas told nothing: {}\n", sum.line());
+}
+
+TEST(PlantedVersionBug, EachOmittedRuleIsCaught) {
+  for (const VersionScenario& scenario : version_scenarios()) {
+    const Planting mistake(scenario.omission);
+    const auto violation = scenario.run();
+    fmt::print("{}: {}\n", scenario.name, violation.value_or("not caught"));
+    EXPECT_THAT(violation, testing::Optional(testing::HasSubstr(scenario.symptom))) << scenario.name;
+  }
 }
 
 TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {

@@ -243,6 +243,7 @@ void DataNode::look_again() {
 void DataNode::change(const Change& change) {
   data_.apply(change);
   ids_->update(data_.offset());
+  if (!source_) witness_.versions().on_id_used(host_);
   migration_.on_change(change);
   if (commit_->is_on()) {
     uncommitted_.add(hash_of_key(change.slot, change.key));
@@ -449,6 +450,7 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   }
   if (!source_) witness_.writes().on_serving(host_);
   ids_->release();
+  if (!source_) witness_.versions().on_sync_served(host_, message.history);
   if (auto missing = data_.changes_since(message.history, ReplOffset{message.offset})) {
     send(replica, {MessageKind::kContinue, data_.history(), data_.offset().value}, *missing);
   } else {

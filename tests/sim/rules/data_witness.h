@@ -25,6 +25,7 @@
 #include "machines/event_queue.h"
 #include "machines/journal.h"
 #include "migration_rules.h"
+#include "version_rules.h"
 
 namespace skein::sim {
 
@@ -69,6 +70,7 @@ class DataWitness {
   void on_key_moved() { journal_.count(EventKind::kKeyMoved); }
   [[nodiscard]] MigrationRules& migrations() { return migrations_; }
   [[nodiscard]] const MigrationRules& migrations() const { return migrations_; }
+  [[nodiscard]] VersionRules& versions() { return versions_; }
   void on_operated(Slot slot) { operated_.insert(slot); }
   [[nodiscard]] const std::set<Slot>& operated() const { return operated_; }
 
@@ -118,6 +120,7 @@ class DataWitness {
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds
   std::set<Slot> operated_;
   MigrationRules migrations_;
+  VersionRules versions_{journal_};
   std::map<SlotKey, KeyValue> resting_;
   bool allows_key_loss_ = false;
   std::map<const Host*, WorldTime> last_acknowledgement_;

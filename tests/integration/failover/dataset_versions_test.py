@@ -1,0 +1,178 @@
+#!/usr/bin/python3
+"""The versions in a cluster node's replication IDs and files, and the copy of data that a recovery has missed."""
+
+import os
+import shutil
+import signal
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # noqa: E402
+from testbed.clusters import info, own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
+
+MARKER = "5ce1"
+
+
+def replid(server):
+    return server.info("replication")["master_replid"]
+
+
+def generation(server):
+    """The digits sort like the generations. An unversioned ID has none."""
+    return replid(server)[10:34] if replid(server).startswith(MARKER) else None
+
+
+class DatasetVersions(unittest.TestCase):
+    def start_primary(self, **options):
+        """The cluster has one shard, so no failover happens by itself."""
+        cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, **options})
+        self.addCleanup(cluster.stop)
+        self.primary, self.replica = cluster.start().servers
+        self.primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        self.primary.ask("CLUSTER", "MEET", self.replica.host, self.replica.port)
+        cluster.wait_agreed()
+        self.write("old")
+
+    def add_replica(self):
+        self.replica.ask("CLUSTER", "REPLICATE", own_id(self.primary))
+        self.wait_synced()
+        self.replica.wait_rewritten()
+        wait_until(lambda: " slave " in (self.primary.folder / "nodes.conf").read_text(), 20, "the primary to save its replica")
+
+    def wait_synced(self):
+        wait_until(lambda: replid(self.replica) == replid(self.primary), 20, "the replica to take the primary's ID")
+        wait_link_up(self.replica)
+        wait_caught_up(self.primary, self.replica)
+
+    def write(self, value):
+        wait_until(lambda: info(self.primary)["cluster_state"] == "ok", 30, "the primary to serve")
+        self.primary.ask("SET", "key", value)
+
+    def restart_primary(self):
+        self.primary.kill()
+        self.primary.start()
+
+    def check_kept_copy(self, value):
+        self.wait_synced()
+        [copy] = self.replica.folder.glob("dump.rdb.kept-*")
+        self.assertRegex(self.replica.log(), f"continued from older data.*{copy.name}")
+        self.assertIn(copy.name, findings(self.replica)["kNewerDataDiscarded"]["text"])
+        reader = Server(server_binary())
+        self.addCleanup(reader.stop)
+        shutil.move(copy, reader.folder / "dump.rdb")
+        reader.start()
+        self.assertEqual(value, reader.ask_text("GET", "key"))
+        self.assertNotIn("kNewerDataDiscarded", findings(self.replica))
+
+    @beyond_redis
+    def test_a_late_replica_keeps_data_that_was_only_in_memory(self):
+        self.start_primary()
+        self.add_replica()
+        self.primary.ask("SAVE")
+        self.write("newer")
+        self.wait_synced()
+        self.replica.signal(signal.SIGSTOP)
+        for _ in range(2):
+            self.restart_primary()
+            self.write("after the restart")
+            self.primary.ask("SET", "one more key", 1)
+            self.primary.ask("SAVE")
+        self.replica.signal(signal.SIGCONT)
+        self.check_kept_copy("newer")
+
+    @beyond_redis
+    def test_an_edited_aof_has_no_version_and_the_late_replica_keeps_a_copy(self):
+        self.start_primary(appendonly="yes")
+        self.add_replica()
+        self.write("newer")
+        self.wait_synced()
+        self.replica.terminate()
+        self.primary.ask("CONFIG", "SET", "shutdown-timeout", 0)
+        self.primary.terminate()
+        [aof] = self.primary.folder.glob("appendonlydir/*.incr.aof")
+        aof.write_bytes(aof.read_bytes().replace(b"$5\r\nnewer", b"$6\r\nedited"))
+        self.primary.start()
+        self.assertIsNone(generation(self.primary))
+        self.write("after the restart")
+        self.replica.start()
+        self.check_kept_copy("newer")
+
+    @beyond_redis
+    def test_ordinary_syncs_keep_no_copy(self):
+        self.start_primary()
+        self.add_replica()
+        before = generation(self.primary)
+        self.primary.ask("SAVE")
+        self.restart_primary()
+        self.write("after the restart")
+        self.wait_synced()
+        self.assertGreater(generation(self.primary), before)
+        self.assertEqual("0", self.primary.info("stats")["sync_full"])
+
+        self.replica.ask("SAVE")
+        self.replica.kill()
+        self.write("while the replica is down")
+        self.primary.ask("DEBUG", "CHANGE-REPL-ID")
+        self.replica.start()
+        self.wait_synced()
+        self.assertEqual("1", self.primary.info("stats")["sync_full"])
+        self.assertEqual("0", self.replica.info("persistence")["kept_copies"])
+
+    @beyond_redis
+    def test_writes_without_a_backlog_are_ordered(self):
+        self.start_primary()
+        self.primary.ask("SAVE")
+        saved = generation(self.primary)
+        self.write("newer")
+        self.add_replica()
+        synced = generation(self.primary)
+        self.assertGreater(synced, saved)
+        self.replica.kill()
+        self.primary.ask("CONFIG", "SET", "repl-backlog-ttl", 1)
+        wait_until(lambda: generation(self.primary) > synced, 20, "the backlog to be freed")
+        self.restart_primary()
+        self.assertEqual(saved, generation(self.primary))
+        self.assertEqual("0", self.primary.info("replication")["repl_backlog_active"])
+
+    @beyond_redis
+    def test_synchronous_generations(self):
+        self.start_primary(appendonly="yes", **{"shutdown-timeout": 0})
+        self.add_replica()
+        before = generation(self.primary)
+        for server in (self.replica, self.primary):
+            server.options["sync-replication"] = "yes"
+            server.ask("CONFIG", "SET", "sync-replication", "yes")
+        wait_until(lambda: self.primary.info("everything")["sync_replicas_in_sync"] == "1", 20, "the replica to be in sync")
+        self.assertGreater(generation(self.primary), before)
+        self.assertEqual("1", self.primary.info("stats")["sync_full"])
+        loaded = replid(self.primary)
+        [aof] = self.primary.folder.glob("appendonlydir/*.incr.aof")
+        wait_until(lambda: loaded.encode() in aof.read_bytes(), 20, "the AOF to record the ID without a write")
+
+        # The restarted primary waits for its member, and changes nothing meanwhile.
+        self.primary.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+        self.primary.ask("SET", "expired", 1, "PX", 1)
+        self.primary.signal(signal.SIGSTOP)
+        self.replica.kill()
+        self.restart_primary()
+        wait_until(lambda: int(self.primary.info("server")["uptime_in_seconds"]) >= 2, 20, "several expiry cycles")
+        self.assertEqual("0", self.primary.info("stats")["expired_keys"])
+        self.assertEqual(loaded[10:34], generation(self.primary))
+        self.replica.start()
+        wait_until(lambda: self.primary.info("stats")["expired_keys"] == "1", 30, "the key to expire after the recovery")
+        self.wait_synced()
+
+        self.replica.ask("CONFIG", "SET", "replica-read-only", "no")
+        self.replica.wait_rewritten()
+        self.primary.kill()
+        self.replica.terminate()
+        self.replica.start()
+        self.assertIsNone(generation(self.replica), "a replica that may have diverged has no version")
+
+
+if __name__ == "__main__":
+    unittest.main()

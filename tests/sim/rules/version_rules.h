@@ -1,0 +1,31 @@
+// Checks the rules of docs/internals/dataset-versions.md whenever a primary writes or serves a sync.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include <skein/base/data_version.h>
+
+#include "machines/journal.h"
+
+namespace skein::sim {
+
+class Host;
+
+class VersionRules {
+ public:
+  explicit VersionRules(Journal& journal) : journal_(journal) {}
+
+  // Only one process extends a replication ID. Its generation exceeds that of the data which it continues,
+  // and a node never takes an asynchronous series twice.
+  void on_id_used(const Host& primary);
+  // An asynchronous primary does not lower the generation of a replica, unless that is of a later epoch.
+  void on_sync_served(const Host& primary, const ReplicationId& replica_id);
+
+ private:
+  Journal& journal_;
+  std::map<ReplicationId, std::pair<const Host*, std::uint64_t>> writers_;  // The host, and its start count.
+  std::map<const Host*, VersionedId> last_series_;
+};
+
+}  // namespace skein::sim
