@@ -171,6 +171,9 @@ inline constexpr std::array kClusterRows{
     /// With `sync-replication yes`, refuses writes while fewer than this many replicas are in sync. Skein
     /// only.
     integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),
+    /// With `sync-replication yes`, how many milliseconds a restarted shard waits for a missing member of its
+    /// in-sync set before it continues and may lose acknowledged writes; 0 waits forever. Skein only.
+    integer<&S::sync_recovery_timeout>("sync-recovery-timeout", "0", 0, kLongMax),
     /// The zone of this node; clients read it from `HELLO`, `INFO` and `CLUSTER SLOTS`, and
     /// `cluster-failback` and
     /// `CLUSTER DOCTOR` treat the nodes of one zone as one host. From Valkey.

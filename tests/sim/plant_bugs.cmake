@@ -36,14 +36,6 @@ plant(cluster/gossip/judgement.cc
   [[words < fail_quorum(topology)]]
   [[words < fail_quorum(topology) && !sim::planted.no_quorum_for_fail]])
 
-plant(cluster/node/rules/cautious_start.cc
-  [[if (!situation.has_majority || has_heirs)]]
-  [[if (!sim::planted.empty_primary_tires && (!situation.has_majority || has_heirs))]])
-
-plant(cluster/node/restart_guard/restart_guard.cc
-  [[if (!has_something_to_lose || uses_.guard_state.is_active()]]
-  [[if (sim::planted.empty_primary_serves || !has_something_to_lose || uses_.guard_state.is_active()]])
-
 plant(cluster/node/elections/roles.cc
   [[successor == Successor::kHeir ?]]
   [[successor == Successor::kHeir || sim::planted.keep_data_of_others ?]])
@@ -174,9 +166,6 @@ plant(cluster/forming/agreement.cc
 plant(cluster/node/rules/takeover.cc
   [[processed < offset_]]
   [[(processed < offset_ && !sim::planted.skip_catch_up)]])
-plant(cluster/node/restart_guard/old_data.cc
-  [[if (!self().is_voter() || uses_.guard_state.is_active()) return;]]
-  [[if (sim::planted.skip_data_comparison || !self().is_voter() || uses_.guard_state.is_active()) return;]])
 plant(cluster/node/failover/promotion.cc
   [[  if (others.empty()) return;]]
   [[  if (sim::planted.drop_keys_on_promotion) topology_.slots_of(kSelf).for_each([&](Slot slot) { others.push_back(slot); });
@@ -184,12 +173,6 @@ plant(cluster/node/failover/promotion.cc
 plant(cluster/node/failover/claims.cc
   [[if (!was_just_assigned(about,]]
   [[if (!sim::planted.update_keeps_old_slots && !was_just_assigned(about,]])
-plant(cluster/node/restart_guard/restart_guard.cc
-  [[if (may_be_of_shard(index))]]
-  [[if (sim::planted.ignore_former_siblings ? node.primary == kSelf || may_be_predecessor(index) : may_be_of_shard(index))]])
-plant(cluster/node/restart_guard/restart_guard.cc
-  [[.has_left = ]]
-  [[.has_left = (sim::planted.ignore_sub_replicas && !node.primary.is_none() && was_heard(node.primary)) || ]])
 plant(cluster/node/rules/voting.cc
   [[if (vote == nullptr || vote->candidate == primary]]
   [[if (sim::planted.ignore_epoch_ties || vote == nullptr || vote->candidate == primary]])
@@ -247,10 +230,6 @@ plant(cluster/node/sync/commit_tracker.cc
     auto& old = old_acks[replica.incarnation ^ reinterpret_cast<std::uintptr_t>(this)];
     replica.acknowledged = old = std::max(old, replica.acknowledged);
   }]=])
-plant(cluster/node/sync/succession.cc
-  [=[return has_member ?]=]
-  [=[if (sim::planted.give_up_silent_member && records.has_restarted(records.record()->primary()) && now.mono - *vacant_since_ > seconds{20}) return Action::kRecover;
-  return has_member ?]=])
 plant(cluster/node/sync/proposals.cc
   [=[on_vote(acceptor, *vote)]=]
   [=[on_vote(acceptor, sim::planted.ignore_accepted_value ? insync::Vote{vote->promised, vote->accepted, {}} : *vote)]=])
@@ -303,6 +282,58 @@ plant(cluster/node/failover/failback.cc
 plant(cluster/node/members/forming.cc
   [[return awaited;]]
   [[return sim::planted.ignore_slow_replica ? kNoNode : awaited;]])
+
+# Restart recovery.
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[if (peers_.empty()) return;]]
+  [[if (peers_.empty() || (keys_.total_keys() == 0 ? sim::planted.empty_primary_serves : sim::planted.skip_data_comparison)) return;]])
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[  if (!state.is_silent()) ask_replicas(now);]]
+  [[  if (sim::planted.empty_primary_tires && now.mono - begun_at_ > Recovery::long_wait(settings_.node_timeout)) return end(now);
+  if (!state.is_silent()) ask_replicas(now);]])
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[if (may_be_of_shard(index))]]
+  [[if (sim::planted.ignore_former_siblings ? node.primary == kSelf || may_be_predecessor(index) : may_be_of_shard(index))]])
+plant(cluster/node/restart_guard/replica_reports.cc
+  [[  return topology_.node(primary).is_primary() &&]]
+  [[  if (sim::planted.ignore_sub_replicas && primary != index) return true;
+  return topology_.node(primary).is_primary() &&]])
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[if (skipped.is_none())]]
+  [[if (skipped.is_none() || sim::planted.close_recovery_at_once)]])
+plant(cluster/node/rules/recovery.cc
+  [[if (version.offset <= ReplOffset{})]]
+  [[if (version.offset <= ReplOffset{} || sim::planted.ignore_version_in_psync)]])
+plant(cluster/node/rules/recovery.cc
+  [[is_newer_data(*copy.version, copy.last_write, *other.version)]]
+  [[(sim::planted.rank_by_offset ? copy.version->offset > other.version->offset : is_newer_data(*copy.version, copy.last_write, *other.version))]])
+plant(cluster/node/rules/recovery.cc
+  [[copy->is_owner,]]
+  [[copy->is_owner != sim::planted.owner_loses_ties,]])
+plant(cluster/node/rules/recovery.cc
+  [[&& has_synced_replica &&]]
+  [[&& (has_synced_replica || sim::planted.skip_loading_nodes) &&]])
+plant(cluster/node/rules/recovery.cc
+  [[return !is_known ||]]
+  [[return !is_known || (sim::planted.await_older_files && copy.state == CopyState::kLoading) ||]])
+plant(cluster/node/rules/recovery.cc
+  [[copy.is_failed ? kShortWait]]
+  [[copy.is_failed || sim::planted.skip_late_nodes ? kShortWait]])
+plant(cluster/node/rules/recovery.cc
+  [[if (copy.is_member && !survey.has_proof)]]
+  [[if (copy.is_member && !survey.has_proof && !sim::planted.give_up_silent_member)]])
+plant(cluster/node/rules/recovery.cc
+  [[highest >= copy.sealed]]
+  [[!sim::planted.ignore_proof && (highest >= copy.sealed || sim::planted.ignore_sealed_version)]])
+plant(cluster/node/sync/succession.cc
+  [[seal->incarnation == member->incarnation]]
+  [[(seal->incarnation == member->incarnation || sim::planted.ignore_sealed_incarnation)]])
+plant(cluster/node/rules/recovery.cc
+  [[survey.has_restarted_member;]]
+  [[(survey.has_restarted_member || sim::planted.time_out_without_member);]])
+plant(cluster/node/sync/succession.cc
+  [[copy.ignores_versions = !report]]
+  [[copy.ignores_versions = !report || sim::planted.rank_like_older_release || sim::planted.compare_any_file]])
 
 # Holding replies until their commit.
 plant(replication/commit/uncommitted_keys.cc

@@ -47,17 +47,32 @@ struct PlantedBugs {
   bool bump_unknown_epoch = false;   // a primary takes an epoch above one that only a minority knows
 
   // Each of these leaves out one rule of docs/internals/sync-replication.md.
-  bool commit_without_members = false;     // 1: commits without the members
-  bool show_inherited_data = false;        // 2: counts inherited data as committed
-  bool remove_before_chosen = false;       // 3: stops waiting for a member before its removal is chosen
-  bool add_lagging_replica = false;        // 4: adds a replica that lacks committed writes
-  bool ignore_joiners = false;             // 5: does not wait for a replica that it has proposed
-  bool promote_non_member = false;         // 6: promotes a replica that is not a member
-  bool keep_incarnation = false;           // 7: keeps its incarnation over a restart
-  bool accept_any_token = false;           // 8: serves replicas of another term or incarnation
-  bool keep_old_acks = false;              // 9: counts acknowledgements of an earlier term
-  bool give_up_silent_member = false;      // 10: recovers without a member that is only silent
-  bool compare_any_file = false;           // 10: compares the offset of a file from before a full sync
+  bool commit_without_members = false;  // 1: commits without the members
+  bool show_inherited_data = false;     // 2: counts inherited data as committed
+  bool remove_before_chosen = false;    // 3: stops waiting for a member before its removal is chosen
+  bool add_lagging_replica = false;     // 4: adds a replica that lacks committed writes
+  bool ignore_joiners = false;          // 5: does not wait for a replica that it has proposed
+  bool promote_non_member = false;      // 6: promotes a replica that is not a member
+  bool keep_incarnation = false;        // 7: keeps its incarnation over a restart
+  bool accept_any_token = false;        // 8: serves replicas of another term or incarnation
+  bool keep_old_acks = false;           // 9: counts acknowledgements of an earlier term
+  bool give_up_silent_member = false;   // 10: recovers without a member that is only silent
+  bool compare_any_file = false;        // 10: compares the offset of a file from before a full sync
+
+  // Restart recovery.
+  bool close_recovery_at_once = false;
+  bool ignore_version_in_psync = false;
+  bool rank_by_offset = false;
+  bool owner_loses_ties = false;
+  bool skip_loading_nodes = false;
+  bool await_older_files = false;
+  bool skip_late_nodes = false;
+  bool ignore_proof = false;
+  bool ignore_sealed_version = false;
+  bool ignore_sealed_incarnation = false;
+  bool time_out_without_member = false;
+  bool rank_like_older_release = false;  // Not a bug: synchronous recovery does this in a rolling upgrade.
+
   bool ignore_accepted_value = false;      // 11: does not adopt an accepted value
   bool vote_before_saving = false;         // 11: reports a vote before it is saved
   bool break_any_tie = false;              // 12: takes any half of the acceptors for a quorum

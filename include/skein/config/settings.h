@@ -347,6 +347,7 @@ struct ClusterSettings {
   std::string availability_zone;
   bool sync_replication{};
   int min_sync_replicas{};
+  milliseconds sync_recovery_timeout{};
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};
   std::uint64_t cluster_link_sendbuf_limit{};

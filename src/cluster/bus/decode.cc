@@ -179,6 +179,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
                                 .is_ahead = (flags & wire::kDataIsAhead) != 0,
                                 .is_loading = (flags & wire::kDataIsLoading) != 0,
                                 .keys = wire::number(held.keys)};
+    if ((flags & wire::kDataHasLastWrite) != 0)
+      packet.held_data->last_write = ReplOffset{static_cast<std::int64_t>(wire::number(held.last_write))};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPosition)) {
     if (value.size() < sizeof(wire::DataPosition)) return false;
     const auto& place = wire::view<wire::DataPosition>(value);

@@ -239,7 +239,9 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     const unsigned flags =
         (held.is_lost ? wire::kDataIsLost : 0u) | (held.is_whole ? wire::kDataIsWhole : 0u) |
         (held.is_current ? wire::kDataIsCurrent : 0u) | (held.is_ahead ? wire::kDataIsAhead : 0u) |
-        (held.is_loading ? wire::kDataIsLoading : 0U);
+        (held.is_loading ? wire::kDataIsLoading : 0U) | (held.last_write ? wire::kDataHasLastWrite : 0U);
+    wire::set_number(value.last_write,
+                     static_cast<std::uint64_t>(held.last_write.value_or(ReplOffset{}).value));
     wire::set_number(value.flags, flags);
     wire::set_number(value.keys, held.keys);
     append_extension(bytes, wire::Extension::kHeldData,

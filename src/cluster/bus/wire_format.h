@@ -124,7 +124,7 @@ static_assert(sizeof(OpenSlots) == 48);
 
 struct HeldData {
   Bytes<1> flags;
-  Bytes<7> unused;
+  Bytes<7> last_write;
   Bytes<8> keys;
 };
 static_assert(sizeof(HeldData) == 16);
@@ -244,6 +244,7 @@ inline constexpr std::uint8_t kDataIsWhole = 2;
 inline constexpr std::uint8_t kDataIsCurrent = 4;
 inline constexpr std::uint8_t kDataIsAhead = 8;
 inline constexpr std::uint8_t kDataIsLoading = 16;
+inline constexpr std::uint8_t kDataHasLastWrite = 32;
 // Bits of an answer about heirs.
 inline constexpr std::uint8_t kKnowsHeir = 1;
 inline constexpr std::uint8_t kStands = 2;

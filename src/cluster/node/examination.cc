@@ -5,6 +5,7 @@
 #include "migration/handover.h"
 #include "migration/migration_jobs.h"
 #include "outages.h"
+#include "restart_guard/restart_guard.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
 #include "sync/sync_report.h"
@@ -36,7 +37,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .voted_out = lease_.voted_out(),
                       .holding_back = uses_.guard_state.is_active(),
                       .has_old_data = uses_.guard_state.has_old_data(),
-                      .compares_data = uses_.guard_state.has_position(),
+                      .recovery_wait = uses_.guard.wait_text(),
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),

@@ -15,12 +15,14 @@ class Handover;
 class MigrationJobs;
 class Outages;
 class RemovalCheck;
+class RestartGuard;
 class SpareSearch;
 class SyncReport;
 
 class Examination final : public Part {
  public:
   struct Uses {
+    const RestartGuard& guard;
     const GuardState& guard_state;
     Decisions& decisions;
     const Forming& forming;

@@ -63,7 +63,6 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
-  guard.restore(saved.served_ids);
   failback.restore(saved);
   forming.restore(saved.forming, now);
   rows.resume(now);
@@ -185,12 +184,9 @@ void Member::settle_input(Now now) {
   open_votes.close_decided();
   write_lease.update_lease(now);
   open_votes.log_wait(now);
-  versions.update(guard.refuses_replicas() || data_.is_loading || shared_.ticks == 0
-                      ? RecoveryProgress::kWaiting
-                      : RecoveryProgress::kFinished,
+  versions.update(data_.is_loading || shared_.ticks == 0 ? RecoveryProgress::kWaiting : guard.progress(),
                   now.mono);
   service.refresh_state(now.mono);
-  guard.update_served_ids();
   following.refresh_replication();
   recovery_log.update();
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
@@ -211,7 +207,7 @@ UnsavedState Member::unsaved_state(Now now) const {
   UnsavedState unsaved{{topology_, voter_.current_epoch, voter_.last_vote_epoch, open_votes.all(),
                         write_lease.sure_epoch(), forming.memory(), failback.handed_over_to(),
                         records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
-                        epochs.votes_to_save(), guard.served_ids(), shared_.highest_generation},
+                        epochs.votes_to_save(), shared_.highest_generation},
                        {}};
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());

@@ -92,7 +92,6 @@ class Member final : private KnowledgeOwner, public Part {
   Bans bans;
   HandshakePlaces places;  // of handshakes that strangers have begun
 
-  GuardState guard_state{owned};
   OpenSlots open_slots{owned};
   MarkStore marks{owned};
   NodeEditor rows{owned};
@@ -101,6 +100,7 @@ class Member final : private KnowledgeOwner, public Part {
   ShardRecords records{owned, {mf_state}};
   Versions versions{owned, {records}};
   RecoveryLog recovery_log{owned, {versions}};
+  GuardState guard_state{owned, {versions}};
   Decisions decisions{owned, {open_slots}};
   Epochs epochs{owned, {mf_state}};
   OwnAddress own_address{owned, {rows}};
@@ -121,14 +121,16 @@ class Member final : private KnowledgeOwner, public Part {
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners, marks}};
-  RestartGuard guard{owned, {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records}};
+  RestartGuard guard{owned,
+                     {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records, versions}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats}};
-  StateTracker service{owned, {guard, guard_state, in_sync, versions}};
+  StateTracker service{owned, {guard_state, in_sync, versions}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state}};
   Succession succession{owned,
-                        {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles}};
+                        {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
+                         versions}};
   SyncReport sync_report{owned, {decisions, in_sync, proposals, records, succession}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
@@ -151,7 +153,7 @@ class Member final : private KnowledgeOwner, public Part {
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report}};
   Examination examination{owned,
-                          {guard_state, decisions, forming, sync_report, handover, migration_jobs,
+                          {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
                            removal_check, spare_search, outages}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,

@@ -116,11 +116,11 @@ void ClusterNode::abandon_handover(Now now) {
   member_->settle_input(now);
 }
 void ClusterNode::hold_back_without_data(Now now) {
-  member_->guard.on_empty_start(now);
+  member_->guard.begin(std::nullopt, now);
   member_->settle_input(now);
 }
 void ClusterNode::compare_data(const DataPosition& place, Now now) {
-  member_->guard.compare_data(place, now);
+  member_->guard.begin(place, now);
   member_->settle_input(now);
 }
 bool ClusterNode::refuses_replicas() const {
@@ -129,6 +129,7 @@ bool ClusterNode::refuses_replicas() const {
 }
 void ClusterNode::on_sync_request(const DataPosition& position, Now now) {
   member_->versions.hear(position.history);
+  member_->guard.on_sync_request(position, now);
   member_->settle_input(now);
 }
 const std::optional<IdGrant>& ClusterNode::id_grant() const { return member_->versions.grant(); }
@@ -164,7 +165,11 @@ bool ClusterNode::is_holding_back() const {
 }
 std::string_view ClusterNode::restart_guard_state() const {
   if (member_->guard_state.is_active()) return "waiting-for-replica";
-  return state() != ClusterState::kOk && member_->guard.refuses_replicas() ? "comparing" : "inactive";
+  return member_->guard_state.refuses_clients() ? "comparing" : "inactive";
+}
+std::string_view ClusterNode::recovery_state() const {
+  if (const RecoveryDecision* decision = member_->succession.recovery()) return decision->state_name();
+  return member_->guard.state_name();
 }
 bool ClusterNode::awaits_epoch() const { return member_->epochs.awaits_epoch(); }
 bool ClusterNode::gives_data_to_primary() const {

@@ -45,6 +45,7 @@ void Member::register_packet_handlers() {
 
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
   packets.on(kAnswer, records, &ShardRecords::on_answer);
+  packets.on(kAnswer, guard, &RestartGuard::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
   packets.on(kAnswer, removal_check, &RemovalCheck::on_answer);
@@ -60,7 +61,7 @@ void Member::register_packet_handlers() {
     health(arrival.sender).is_valkey = arrival.packet.is_of_valkey;
     learn_placement(health(arrival.sender), arrival.packet);
   });
-  packets.on(kVerifiedHeartbeat, guard, &RestartGuard::learn_held_data);
+  packets.on(kVerifiedHeartbeat, guard_state, &GuardState::learn_loss);
   packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
   packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);

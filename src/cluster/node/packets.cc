@@ -135,10 +135,6 @@ void Packets::learn_header(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   uses_.epochs.learn_current_epoch(packet.current_epoch);
   health(arrival.sender).offset = packet.offset;
-  if (!packet.replica_of.is_none()) {
-    links(arrival.sender).offset_as_replica =
-        packet.offset > DataStatus::kUnknownOffset ? std::optional(packet.offset) : std::nullopt;
-  }
   health(arrival.sender).has_functions = packet.has_functions;
   health(arrival.sender).migrates_slots = packet.migrates_slots;
   health(arrival.sender).disk_fails = packet.disk_fails;

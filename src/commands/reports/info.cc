@@ -36,6 +36,7 @@ void write_lease(const InfoSource& from, InfoText& to) {
            gauge("redis_cluster_epoch_wait"));
   to.state("restart_guard_state", from.services.cluster->restart_guard_state(),
            gauge("skein_restart_guard_state"));
+  to.state("recovery_state", from.services.cluster->recovery_state(), gauge("skein_recovery_state"));
 }
 
 void write_sync_replication(const InfoSource& from, InfoText& to) {

@@ -57,6 +57,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.availability_zone = s.availability_zone;
   node.sync_replication = s.sync_replication;
   node.min_sync_replicas = static_cast<std::size_t>(s.min_sync_replicas);
+  node.sync_recovery_timeout = capped(s.sync_recovery_timeout);
   node.migration_barrier = s.cluster_migration_barrier;
   node.replica_validity_factor = s.cluster_replica_validity_factor;
   node.replica_ping_period = s.repl_ping_replica_period;

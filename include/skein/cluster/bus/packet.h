@@ -105,8 +105,9 @@ struct HeldData {
   bool is_current = false;  // of a replica: it has come from the shard's primary since this node was started
   bool is_ahead =
       false;  // of a replica: it goes on where the data of the primary end that asked (DataPosition)
-  bool is_loading = false;  // The replica cannot compare its data until it has loaded it.
-  std::uint64_t keys = 0;   // in the shard's slots
+  bool is_loading = false;                 // The replica cannot compare its data until it has loaded it.
+  std::uint64_t keys = 0;                  // in the shard's slots
+  std::optional<ReplOffset> last_write{};  // As in DataStamp. Older releases do not send it.
   friend bool operator==(const HeldData&, const HeldData&) = default;
 };
 

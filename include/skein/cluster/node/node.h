@@ -152,7 +152,7 @@ class ClusterNode {
   // Grows whenever writes may go on that could not before.
   [[nodiscard]] std::uint64_t lease_renewals() const;
   // The owner has found no data to load, before the first tick or once that is known. With slots
-  // and replicas the node lets itself be replaced (rules/cautious_start.h); else nothing.
+  // and replicas the node lets itself be replaced (rules/recovery.h); else nothing.
   void hold_back_without_data(Now now);
   // The owner has loaded data that end there. A replica that has more of the same history is offered
   // this node's place, instead of copying the older data.
@@ -172,6 +172,7 @@ class ClusterNode {
   // This node holds back now: no replica is served, no client's keys.
   [[nodiscard]] bool is_holding_back() const;
   [[nodiscard]] std::string_view restart_guard_state() const;
+  [[nodiscard]] std::string_view recovery_state() const;
   // Returns whether a new config epoch has to wait until other nodes acknowledge the current epoch.
   [[nodiscard]] bool awaits_epoch() const;
   // A replica's primary has lost the data that this node has, and may copy them from it.

@@ -4,7 +4,7 @@
 
 #include <skein/cluster/forming/survey.h>
 #include <skein/cluster/gossip/health.h>
-#include <skein/cluster/node/rules/cautious_start.h>
+#include <skein/cluster/node/rules/recovery.h>
 
 #include "doctor_parts.h"
 
@@ -35,11 +35,12 @@ Findings state_fail(const Patient& p) {
   }
   const bool lacks_slots_only = why.size() == 1 && (unowned > 0 || failed_slots > 0) && !p.holding_back;
   if (p.holding_back) why.push_back("this primary restarted with missing data and refuses clients");
-  if (why.empty() && p.compares_data) {
+  if (why.empty() && !p.recovery_wait.cause.empty()) {
     return {
         {Ailment::kStateFail,
-         "cluster_state is fail: this primary has restarted, and is checking whether a replica has newer data",
-         "none: service resumes when the replicas answer or time out. If that takes over 2 s, check whether a replica is still loading its data, and check the network and the disks"}};
+         "cluster_state is fail: this primary has restarted, and is checking whether a replica has newer data: " +
+             p.recovery_wait.cause,
+         p.recovery_wait.fix}};
   }
   if (why.empty()) {
     return {
@@ -147,17 +148,21 @@ Findings holding_back(const Patient& p) {
   const std::string head = p.has_old_data
                                ? "this primary has started with older data than a replica and refuses clients"
                                : "this primary has started without its data and refuses clients";
+  const WaitText& wait = p.recovery_wait;
   if (with_data.empty() && !p.has_old_data) {
-    return {{Ailment::kHoldingBack, head + ": a replica that has the data may still come back",
+    return {{Ailment::kHoldingBack,
+             head + ": a replica that has the data may still come back" +
+                 (wait.cause.empty() ? "" : "; " + wait.cause),
              fmt::format(
                  "start its replicas. Without them it serves its slots EMPTY once most primaries have been "
                  "reachable for {}. To use a backup, stop it, restore its RDB file and start it again",
-                 span_text(CautiousStart::longest_wait(p.settings.node_timeout)))}};
+                 span_text(Recovery::long_wait(p.settings.node_timeout)))}};
   }
+  if (!wait.cause.empty()) return {{Ailment::kHoldingBack, head + ": " + wait.cause, wait.fix}};
   if (with_data.empty()) {
     return {{Ailment::kHoldingBack, head + ": that replica is no longer available",
              fmt::format("start the replica. Without it this node serves the older data after {}",
-                         span_text(CautiousStart::longest_wait(p.settings.node_timeout)))}};
+                         span_text(Recovery::long_wait(p.settings.node_timeout)))}};
   }
   const std::string there = cli_at(p.topology.node(with_data.front()));
   return {

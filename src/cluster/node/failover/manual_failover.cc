@@ -45,6 +45,7 @@ Result<void> ManualFailover::failover(Args options, Now now) {
     override_record(now);
     return {};
   }
+  if (takeover && self().is_primary() && uses_.guard.stop_waiting(now)) return {};
   if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
   if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
   if (force && !takeover && uses_.records.is_on() && !uses_.records.is_member()) {
@@ -224,7 +225,7 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
   // Ignore the offer if this replica has no data either, because it cannot catch up from an empty primary.
-  if (has_no_data && !uses_.guard_state.has_shard_data()) return;
+  if (has_no_data && !uses_.guard_state.can_supply_data()) return;
   // Redis sets PAUSED in packets to every node. Skein sets it only for the chosen replica, so from Skein the
   // flag is an offer to take over.
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;

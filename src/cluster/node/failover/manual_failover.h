@@ -21,7 +21,7 @@ class ShardRecords;
 class ManualFailover final : public Part {
  public:
   struct Uses {
-    const RestartGuard& guard;
+    RestartGuard& guard;
     const GuardState& guard_state;
     Decisions& decisions;
     Elections& elections;

@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include "restart_guard/restart_guard.h"
 #include "state/guard_state.h"
 #include "state/versions.h"
 #include "state_tracker.h"
@@ -47,8 +46,7 @@ void StateTracker::refresh_state(MonoTime now) {
 }
 
 ClusterState StateTracker::compute_state(MonoTime now) {
-  if (uses_.guard_state.is_active() || uses_.guard.is_comparing(now) || uses_.in_sync.refuses_clients(now))
-    return ClusterState::kFail;
+  if (uses_.guard_state.refuses_clients() || uses_.in_sync.refuses_clients(now)) return ClusterState::kFail;
   // Skip the startup delay on a new node that has no slots and has just learned every slot's owner through
   // its seeds, because its view cannot be stale. Nodes that are joined by hand keep the delay, because
   // scripts written for Redis rely on it.

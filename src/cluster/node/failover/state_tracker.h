@@ -5,7 +5,6 @@
 
 namespace skein::member {
 
-class RestartGuard;
 class GuardState;
 class InSyncSet;
 class Versions;
@@ -13,7 +12,6 @@ class Versions;
 class StateTracker final : public Part {
  public:
   struct Uses {
-    const RestartGuard& guard;
     const GuardState& guard_state;
     const InSyncSet& in_sync;
     const Versions& versions;

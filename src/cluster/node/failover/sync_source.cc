@@ -54,8 +54,6 @@ void SyncSource::refresh_replication() {
 void SyncSource::note_data(MonoTime now) {
   if (const NodeIndex primary = self().primary; !primary.is_none()) {
     note_progress(health(kSelf), data_.offset, uses_.views.shown_offset(primary), now);
-    if (!source_is_pending_ && data_.primary_silence != milliseconds::max())
-      links(primary).offset_as_replica.reset();
   }
   const bool is_synced = !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
                          data_.primary_silence != milliseconds::max();

@@ -78,30 +78,27 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   // The receiver counts any PONG on the link that it opened as an answer, even an unsolicited one.
   const bool is_answer = type == MessageType::kPong && (link.is_inbound() || extras.answers_ping);
   header.answers_ping = is_answer && !link.is_inbound() && settings_.mark_packets;
-  // A replica's answer describes its data only if the ping asked, because its primary may have restarted.
-  const bool is_replica_answer = extras.answers_ping && self().is_replica();
   // The hostname is sent to every node, as Redis 7.0 does. A Redis 7.0 node without a hostname of its own
   // understands extensions, although it never says so.
-  auto bytes =
-      encode_heartbeat(header, gossip,
-                       {.hostname = self().hostname,
-                        .forgotten = forgotten,
-                        .open_slots = open_slots,
-                        .held_data = is_replica_answer ? extras.held : uses_.guard_state.held_data_for(to),
-                        .data_position = extras.held ? uses_.guard_state.own_position()
-                                                     : uses_.guard_state.position_for(to),
-                        .heir_question = extras.question,
-                        .heir_answer = extras.answer,
-                        .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
-                        .shard = shard_id_for(to),
-                        .identity = identity_for(to),
-                        .forming = extras.forming,
-                        .placement = placement,
-                        .valkey_zone = valkey_zone_for(to),
-                        .outage = placement ? health(kSelf).outage : std::string_view{},
-                        .sync = sync,
-                        .migration = migration},
-                       settings_.mark_packets);
+  auto bytes = encode_heartbeat(header, gossip,
+                                {.hostname = self().hostname,
+                                 .forgotten = forgotten,
+                                 .open_slots = open_slots,
+                                 .held_data = extras.held ? extras.held : uses_.guard_state.held_data_for(to),
+                                 .data_position = extras.held ? uses_.guard_state.own_position()
+                                                              : uses_.guard_state.position_for(to),
+                                 .heir_question = extras.question,
+                                 .heir_answer = extras.answer,
+                                 .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
+                                 .shard = shard_id_for(to),
+                                 .identity = identity_for(to),
+                                 .forming = extras.forming,
+                                 .placement = placement,
+                                 .valkey_zone = valkey_zone_for(to),
+                                 .outage = placement ? health(kSelf).outage : std::string_view{},
+                                 .sync = sync,
+                                 .migration = migration},
+                                settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), send_deadline(now.mono));

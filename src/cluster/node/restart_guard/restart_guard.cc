@@ -1,9 +1,7 @@
-// Activates and ends the restart guard, which lets a replica take over from a primary that restarted empty.
-// failover_offers.cc has the steps after the primary rejoins the cluster bus.
+// Moves a restarted primary through the phases of its recovery (GuardPhase).
 //
-// At first the primary is silent: it sends no packet under its own ID (heartbeats.h). It pings the known
-// nodes anonymously instead, and so learns who owns its slots even if they cannot connect to it. Clients are
-// refused until the guard ends (state_tracker.h).
+// An empty primary is silent at first: it sends no packet under its own ID (heartbeats.h). It pings the known
+// nodes anonymously instead, and so learns who owns its slots even if they cannot connect to it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,154 +15,166 @@
 #include "slots/slot_moves.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
+#include "state/manual_failover_state.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
 
+namespace {
+
+// A silent primary has heard from its running replicas within this time.
+constexpr milliseconds kReplicasAppear{3000};
+constexpr seconds kWaitLogInterval{60};
+
+}  // namespace
+
+bool RestartGuard::has_slots() const { return self().is_voter() || uses_.moves.has_only_arrived_keys(); }
+
+bool RestartGuard::has_majority() const {
+  return topology_.census().reachable_voters > topology_.census().voters / 2;
+}
+
+std::string RestartGuard::name(const NodeId& node) const {
+  const NodeIndex index = topology_.find(node);
+  return index.is_none() ? node.str() : name_node(topology_.node(index));
+}
+
 void RestartGuard::follow_record(Now now) {
   if (!uses_.records.is_on()) {
     if (!std::exchange(is_deferred_, false)) return;
-    if (const auto position = uses_.records.loaded_position()) return compare_data(*position, now);
-    if (keys_.total_keys() == 0) on_empty_start(now);
+    if (const auto loaded = uses_.records.loaded_position(); loaded || keys_.total_keys() == 0)
+      begin(loaded, now);
     return;
   }
-  const bool is_running = uses_.guard_state.is_active() || uses_.guard_state.has_position();
-  if (is_running) end_guard(CautionVerdict::kHoldBack, now);
-  is_deferred_ = (is_deferred_ || is_running) && uses_.records.is_fenced();
+  is_deferred_ = (is_deferred_ || recovery_) && uses_.records.is_fenced();
+  if (recovery_) end(now);
 }
 
-void RestartGuard::on_empty_start(Now now) {
-  has_loaded_ = true;
+void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
+  if (loaded && self().is_primary()) uses_.records.set_loaded_position(loaded);
   is_deferred_ = uses_.records.is_on();
-  if (is_deferred_) return;
-  const bool has_something_to_lose = self().is_voter() || uses_.moves.has_only_arrived_keys();
-  if (!has_something_to_lose || uses_.guard_state.is_active()) return;
-  std::vector<NodeId> candidates;
+  if (is_deferred_ || recovery_ || !has_slots()) return;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (may_be_of_shard(index)) candidates.push_back(node.id);
+    if (may_be_of_shard(index)) peers_.try_emplace(node.id);
   });
-  if (candidates.empty()) return;
+  if (peers_.empty()) return;
+  recovery_.emplace(now.mono);
+  begun_at_ = logged_at_ = now.mono;
+  // A file can have a version but no keys.
+  const bool is_empty = !loaded || (keys_.total_keys() == 0 && uses_.versions.own());
+  uses_.guard_state.set_position(is_empty ? std::nullopt : loaded);
+  uses_.guard_state.set_phase(is_empty ? GuardPhase::kSilent : GuardPhase::kComparing);
+  if (!is_empty) return update(now);
   uses_.decisions.decide(
-      EventLevel::kWarning, name_of(CautionVerdict::kHoldBack),
+      EventLevel::kWarning, "kHoldBack",
       fmt::format(
           "This primary owns slots but starts without data, and {} other node(s) may have the data. Refusing clients and full syncs while waiting for one of them to take over",
-          candidates.size()),
+          peers_.size()),
       now);
-  uses_.guard_state.start().begin(std::move(candidates), now.mono);
-  reports_.clear();
-  offered_to_ = {};
-  copies_from_ = {};
-  compared_at_ = logged_at_ = now.mono;
+  update(now);
 }
 
-// Returns whether the node may be the primary that this node replaced just before restarting. That node has
-// all the data, although nodes.conf does not list it as a replica yet. A node with epoch 0 is taken to be new
-// unless it has failed, since one primary of a manually created cluster also has epoch 0. Other primaries
-// without slots match too, but their heartbeats soon rule them out.
-bool RestartGuard::may_be_predecessor(NodeIndex index) const {
-  const Node& node = topology_.node(index);
-  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
-  return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
-         node.config_epoch < self().config_epoch;
-}
-
-// Returns whether the node is, or may soon become, a replica of this node. That includes sub-replicas, the
-// primary that this node replaced, and that primary's replicas.
-bool RestartGuard::may_be_of_shard(NodeIndex index) const {
-  if (index == kSelf) return false;
-  // The walk is bounded because stale heartbeats can make the replica-of relation cyclic.
-  for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
-    if (index == kSelf || may_be_predecessor(index)) return true;
-    index = topology_.node(index).primary;
-  }
-  return false;
-}
-
-std::vector<FormerReplica> RestartGuard::former_replicas(Now now) const {
-  const auto was_heard = [&](NodeIndex index) {
-    return health_.at(index).data_received >= uses_.guard_state.start().begun_at();
-  };
-  const auto stays_primary = [&](NodeIndex index) {
-    return !index.is_none() && was_heard(index) && topology_.node(index).is_primary() &&
-           links(index).claim_stamp != 0;
-  };
-  std::vector<FormerReplica> known;
-  const auto add = [&](NodeIndex index) {
-    const Node& node = topology_.node(index);
-    const auto report = std::find_if(reports_.begin(), reports_.end(),
-                                     [&](const Report& replica) { return replica.replica == node.id; });
-    const NodeHealth& heard = health_.at(index);
-    known.push_back({.index = index,
-                     .was_heard = was_heard(index),
-                     .answers = was_heard(index) && now.mono - heard.data_received <= settings_.node_timeout,
-                     .still_follows = node.is_replica() && node.primary == kSelf,
-                     .may_stand = !node.flags.has(NodeFlag::kNoFailover),
-                     .takes_offers = settings_.mark_packets && heard.marks_packets,
-                     .has_left = stays_primary(node.is_primary() ? index : node.primary),
-                     .offset = heard.offset,
-                     .held = report == reports_.end() ? std::nullopt : report->held,
-                     .refusals = report == reports_.end() ? 0 : report->refusals});
-  };
-  for (const NodeId& id : uses_.guard_state.start().replicas()) {
-    if (const NodeIndex index = topology_.find(id); !index.is_none()) add(index);
-  }
-  // Also include replicas that attached after the guard was activated, if they have reported on their data.
-  for (const Report& report : reports_) {
-    if (uses_.guard_state.has_old_data() && !report.is_ahead) continue;
-    const auto& named = uses_.guard_state.start().replicas();
-    const bool is_new = std::find(named.begin(), named.end(), report.replica) == named.end();
-    if (const NodeIndex index = topology_.find(report.replica); is_new && !index.is_none()) add(index);
-  }
-  return known;
-}
-
-CautiousStart::Situation RestartGuard::situation(std::span<const FormerReplica> known, Now now) const {
-  const Census& all = topology_.census();
-  const std::size_t needed = all.voters / 2 + 1;
-  const std::size_t own = self().is_voter() ? 1 : 0;
-  const bool may_stand =
-      std::any_of(known.begin(), known.end(), [](const FormerReplica& replica) { return replica.may_stand; });
-  return {.has_place = self().is_voter() || uses_.moves.has_only_arrived_keys(),
-          .has_majority = all.reachable_voters >= needed,
-          .has_electors = may_stand && all.reachable_voters >= needed + own,
-          .has_copied = has_copied(),
-          .now = now.mono,
-          .node_timeout = settings_.node_timeout};
+void RestartGuard::on_sync_request(const DataPosition& position, Now now) {
+  if (!recovery_) return;
+  if (const auto version = uses_.versions.version_of(position.history, position.offset))
+    recovery_->on_sync_request(*version, now.mono);
+  update(now);
 }
 
 void RestartGuard::update(Now now) {
-  const MonoTime previous = std::exchange(updated_at_, now.mono);
-  if (!uses_.guard_state.is_active()) return update_comparison(now);
-  // After a stall, the replicas look silent only because their packets have not been read yet.
-  constexpr seconds kStall{1};
-  const nanoseconds gap = now.mono - std::max(previous, uses_.guard_state.start().begun_at());
-  if (gap > kStall) uses_.guard_state.start().on_stall(gap - kStall);
-  const std::vector<FormerReplica> known = former_replicas(now);
-  const CautionVerdict verdict = uses_.guard_state.start().judge(situation(known, now), known);
-  switch (verdict) {
-    case CautionVerdict::kHoldBack:
-      if (!uses_.guard_state.is_silent()) offer_failover(known, now);
-      return log_waiting(known, now);
-    case CautionVerdict::kSpeakAgain:
+  if (!recovery_) return;
+  const GuardState& state = uses_.guard_state;
+  const bool is_open = state.phase() == GuardPhase::kOpen;
+  if (is_open && uses_.versions.has_taken_generation()) return end(now);
+  if (!has_slots()) {
+    // This node becomes a replica of the new owner only after nodes.conf is saved. Keep the guard until then,
+    // or a replica could still full-sync from this node.
+    if (outbox_.has_barrier()) return;
+    if (state.is_active()) {
       uses_.decisions.decide(
-          EventLevel::kNotice, name_of(verdict),
-          "Not waiting any longer for an automatic failover: rejoining the cluster bus to ask a replica with data to take over. Clients are still refused",
+          EventLevel::kNotice, "kReplaced",
+          fmt::format("Another node has taken over the slots of this node, which started {}",
+                      state.has_old_data() ? "with old data" : "without data"),
           now);
-      return rejoin_bus(now);
-    case CautionVerdict::kReplaced:
-      // This node becomes a replica of the new owner only after nodes.conf is saved. Keep the guard until
-      // then, or a replica could still full-sync from this node.
-      if (outbox_.has_barrier()) return;
-      break;
-    case CautionVerdict::kNobodyHasData:
-    case CautionVerdict::kCopied:
-    case CautionVerdict::kTimeIsOver: break;
+    }
+    return end(now);
   }
-  end_guard(verdict, now);
+
+  const std::vector<ShardCopy> copies = collect_copies(now.mono);
+  const RecoveryDecision& decision = recovery_->update(
+      {.now = now.mono, .node_timeout = settings_.node_timeout, .has_majority = has_majority()}, copies);
+  if (!state.is_silent()) ask_replicas(now);
+  if (!copies_from_.is_none()) return update_restore(copies, now);
+  if (uses_.mf_state.is_yielding()) return;
+  note_refusal(now);
+
+  const bool is_best = decision.winner == self().id;
+  if (is_best && decision.wait == RecoveryWait::kNone) return start_serving(now);
+  // Only evidence of newer data interrupts the service of an open recovery.
+  const bool may_be_outdated =
+      !is_best || decision.expects_newer || (expects_report() && shared_.state != ClusterState::kOk);
+  if (!is_open || may_be_outdated) hold_back(copies, now);
 }
 
-void RestartGuard::rejoin_bus(Now now) {
-  uses_.guard_state.start().speak_again();
+void RestartGuard::hold_back(Copies copies, Now now) {
+  GuardState& state = uses_.guard_state;
+  const RecoveryDecision& decision = recovery_->decision();
+  if (state.phase() == GuardPhase::kOpen)
+    state.set_phase(state.position() ? GuardPhase::kComparing : GuardPhase::kOffering);
+  if (state.is_silent()) {
+    if (now.mono - begun_at_ < longest_silence(copies)) return;
+    uses_.decisions.decide(
+        EventLevel::kNotice, "kSpeakAgain",
+        "Not waiting any longer for an automatic failover: rejoining the cluster bus to ask a replica with data to take over. Clients are still refused",
+        now);
+    return enter(GuardPhase::kOffering, now);
+  }
+  if (state.phase() == GuardPhase::kComparing && decision.winner != self().id && !expects_report()) {
+    state.set_phase(GuardPhase::kOffering);
+    logged_at_ = now.mono;
+    uses_.decisions.decide(
+        EventLevel::kWarning, "kHoldBack",
+        fmt::format(
+            "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
+            name(decision.winner)),
+        now);
+  }
+  if (decision.wait == RecoveryWait::kNone) offer_failover(decision.winner, now);
+  log_waiting(now);
+}
+
+// Silence leads to an election after a node timeout, unless the replicas have restarted too. A handover is
+// faster, but open votes do not protect its forced votes (lease.h). So silence is tried where it costs
+// little.
+milliseconds RestartGuard::longest_silence(Copies copies) const {
+  bool has_electable = false;
+  bool has_data = false;
+  bool needs_election = false;
+  bool has_unheard = false;
+  for (const ShardCopy& copy : copies) {
+    if (copy.is_owner) continue;
+    const NodeIndex index = topology_.find(copy.node);
+    has_electable = has_electable || copy.can_be_elected;
+    has_unheard = has_unheard || !was_heard(index);
+    if (copy.state == ShardCopy::State::kSilent || !copy.has_data) continue;
+    has_data = true;
+    needs_election = needs_election || !can_report(index);
+  }
+  const Census& all = topology_.census();
+  const bool can_elect =
+      has_electable && all.reachable_voters > (all.voters / 2) + (self().is_voter() ? 1 : 0);
+  const milliseconds timeout = settings_.node_timeout;
+  const milliseconds most = can_elect ? Recovery::long_wait(timeout) : timeout;
+  if (!has_data) return std::min(most, kReplicasAppear);
+  if (needs_election) return most;
+  if (timeout <= kReplicasAppear) return std::min(most, timeout + kReplicasAppear);
+  return has_unheard ? kReplicasAppear : milliseconds{0};
+}
+
+void RestartGuard::enter(GuardPhase phase, Now now) {
+  const bool was_silent = uses_.guard_state.is_silent();
+  uses_.guard_state.set_phase(phase);
+  if (!was_silent) return;
   rejoined_at_ = now.mono;
   each_other([&](NodeIndex index) {
     // Close the link so that a reply to an anonymous ping is not mistaken for a reply to a regular one.
@@ -175,40 +185,117 @@ void RestartGuard::rejoin_bus(Now now) {
   });
 }
 
-void RestartGuard::end_guard(CautionVerdict verdict, Now now) {
-  const bool was_silent = uses_.guard_state.is_silent();
-  const bool was_old = uses_.guard_state.has_old_data();
-  uses_.guard_state.start().end();
-  uses_.guard_state.set_position(std::nullopt);
-  copies_from_ = {};
-  if (was_silent) rejoin_bus(now);
-  const auto say = [&](EventLevel level, std::string text) {
-    uses_.decisions.decide(level, name_of(verdict), std::move(text), now);
-  };
-  switch (verdict) {
-    case CautionVerdict::kHoldBack:
-    case CautionVerdict::kSpeakAgain: return;
-    case CautionVerdict::kReplaced:
-      return say(EventLevel::kNotice,
-                 fmt::format("Another node has taken over the slots of this node, which started {}",
-                             was_old ? "with old data" : "without data"));
-    case CautionVerdict::kNobodyHasData:
-      return say(
-          EventLevel::kNotice,
-          was_old
+void RestartGuard::start_serving(Now now) {
+  const GuardState& state = uses_.guard_state;
+  const NodeId skipped = recovery_->decision().skipped;
+  if (skipped.is_none()) {
+    if (state.is_active()) {
+      uses_.decisions.decide(
+          EventLevel::kNotice, "kNobodyHasData",
+          state.has_old_data()
               ? "No replica has newer data than this node any more, so this node starts serving its slots"
-              : "This node started without data and its replicas have none either, so it starts serving its slots");
-    case CautionVerdict::kCopied:
-      return say(EventLevel::kNotice,
-                 "This node has restored its lost data from a replica and starts serving its slots");
-    case CautionVerdict::kTimeIsOver:
-      if (was_old) return say(EventLevel::kWarning, old_data_warning());
-      return say(
-          EventLevel::kWarning,
-          fmt::format(
-              "This node started without data, and no replica with data responded within {} ms: it now serves its slots EMPTY. A replica that returns will resync and lose its data. To keep that data, stop this node before starting the replica",
-              CautiousStart::longest_wait(settings_.node_timeout).count()));
+              : "This node started without data and its replicas have none either, so it starts serving its slots",
+          now);
+    }
+    return end(now);
   }
+  if (state.phase() == GuardPhase::kOpen) return;
+  const auto waited = Recovery::long_wait(settings_.node_timeout).count();
+  std::string event = "This node now serves its slots without having compared its data with every replica";
+  if (state.has_old_data()) {
+    event = fmt::format(
+        "A replica with newer data has not responded for {} ms: this node now serves its slots with the OLD data",
+        waited);
+  } else if (state.is_active()) {
+    event = fmt::format(
+        "This node started without data, and no replica with data responded within {} ms: it now serves its slots EMPTY",
+        waited);
+  }
+  uses_.decisions.decide(
+      EventLevel::kWarning, state.is_active() ? "kTimeIsOver" : "kRecoveryOpen",
+      fmt::format(
+          "{}. If {} returns with newer data before this node's first write, expiry or sync, it takes over. Otherwise it resyncs and keeps a copy of its files",
+          event, name(skipped)),
+      now);
+  enter(GuardPhase::kOpen, now);
+}
+
+bool RestartGuard::stop_waiting(Now now) {
+  if (!uses_.guard_state.refuses_clients() || !copies_from_.is_none() || uses_.mf_state.is_yielding())
+    return false;
+  const RecoveryDecision& decision = recovery_->decision();
+  const bool is_winner_loading = decision.wait == RecoveryWait::kLoad && decision.awaited == decision.winner;
+  if (decision.winner != self().id && !is_winner_loading) return false;
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kTakeover",
+      fmt::format(
+          "TAKEOVER ends the wait for {}. This node serves its own data, and writes that it lacks are lost",
+          name(decision.awaited)),
+      now);
+  end(now);
+  return true;
+}
+
+void RestartGuard::end(Now now) {
+  enter(GuardPhase::kInactive, now);
+  uses_.guard_state.set_position(std::nullopt);
+  recovery_.reset();
+  peers_.clear();
+  offered_to_ = copies_from_ = {};
+}
+
+// Returns whether a running node is about to report data that may be the newest.
+bool RestartGuard::expects_report() const {
+  const RecoveryWait wait = recovery_ ? recovery_->decision().wait : RecoveryWait::kNone;
+  return wait == RecoveryWait::kReport || wait == RecoveryWait::kLoad;
+}
+
+bool RestartGuard::refuses_replicas() const {
+  return uses_.guard_state.refuses_clients() || expects_report();
+}
+
+RecoveryProgress RestartGuard::progress() const {
+  if (uses_.guard_state.refuses_clients()) return RecoveryProgress::kWaiting;
+  return recovery_ ? RecoveryProgress::kOpen : RecoveryProgress::kFinished;
+}
+
+std::string_view RestartGuard::state_name() const {
+  if (!recovery_) return "none";
+  return uses_.guard_state.refuses_clients() ? recovery_->decision().state_name() : "open";
+}
+
+WaitText RestartGuard::wait_text() const {
+  if (!uses_.guard_state.refuses_clients()) return {};
+  const RecoveryDecision& decision = recovery_->decision();
+  // A silent primary has not asked for any report.
+  if (uses_.guard_state.is_silent() && expects_report()) return {};
+  WaitText text = describe_wait(decision, name(decision.awaited));
+  if (decision.wait == RecoveryWait::kLoad) text.fix += ". To serve without that data, stop the replica";
+  return text;
+}
+
+// Logs why clients are still refused and what the operator can do, for each new cause and then periodically.
+void RestartGuard::log_waiting(Now now) {
+  const RecoveryDecision& decision = recovery_->decision();
+  const bool is_new_cause = decision.wait != logged_wait_ && decision.wait != RecoveryWait::kNone;
+  if (now.mono - logged_at_ < (is_new_cause ? Recovery::kShortWait : kWaitLogInterval)) return;
+  logged_at_ = now.mono;
+  logged_wait_ = decision.wait;
+  const WaitText wait = wait_text();
+  std::string text = fmt::format("Refusing clients after a restart, because {}. {}", wait.cause, wait.fix);
+  if (decision.wait == RecoveryWait::kLoad) {
+    text =
+        "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. " +
+        wait.fix;
+  } else if (decision.wait == RecoveryWait::kNone) {
+    text = fmt::format(
+        "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. On that replica, run CLUSTER FAILOVER TAKEOVER to promote it, or CLUSTER RESET to discard the data",
+        name(decision.winner));
+  } else if (!has_majority()) {
+    text =
+        "This node has restarted and is still refusing clients: too few primaries are reachable to determine whether it was replaced. Start the other primaries";
+  }
+  uses_.decisions.decide(EventLevel::kWarning, "kHoldBack", std::move(text), now);
 }
 
 }  // namespace skein::member

@@ -1,23 +1,23 @@
-// The restart guard keeps a primary that restarted with missing data from wiping its replicas. The primary
-// refuses clients and full syncs so that a replica with the data can take over.
+// Runs Recovery on a restarted primary with asynchronous replication. The primary refuses clients and syncs
+// while it collects its replicas' reports, and hands over if one of them has newer data.
+// See docs/internals/recovery.md.
 #pragma once
 
 #include <map>
 
-#include <skein/cluster/node/rules/cautious_start.h>
-#include <skein/cluster/node/rules/served_ids.h>
+#include <skein/cluster/node/rules/recovery.h>
 
+#include "state/guard_state.h"
 #include "state/member_part.h"
+#include "state/versions.h"
 
 namespace skein::member {
 
-class GuardState;
 class Decisions;
 class Heartbeats;
 class Links;
 class SlotMoves;
 class ManualFailoverState;
-class ShardRecords;
 
 class RestartGuard final : public Part {
  public:
@@ -29,25 +29,27 @@ class RestartGuard final : public Part {
     const SlotMoves& moves;
     ManualFailoverState& mf_state;
     ShardRecords& records;
+    Versions& versions;
   };
   RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void restore(const ServedIds& saved) { served_ids_ = saved; }
-  [[nodiscard]] const ServedIds& served_ids() const { return served_ids_; }
-  void update_served_ids();  // Call it after the cluster state is updated, before any client can write.
-
-  void on_empty_start(Now now);
+  // Starts recovery when the server has loaded its files. `loaded` is unset if they had no data.
+  void begin(const std::optional<DataPosition>& loaded, Now now);
   // A shard record replaces the guard. If the record turns out to be off before this node has served, the
   // guard starts after all.
   void follow_record(Now now);
-  // Starts asking the replicas whether they have newer data than this node loaded from disk (old_data.cc).
-  void compare_data(const DataPosition& place, Now now);
-  // Returns whether clients must be refused because a replica has newer data or has yet to answer.
-  [[nodiscard]] bool is_comparing(MonoTime now) const;
-  [[nodiscard]] bool refuses_replicas() const;
-  void update(Now now);  // Advances the guard. Called for each tick and each packet.
+  void update(Now now);  // Called for each tick and each packet.
+  void on_answer(const Arrival& arrival);
+  void on_sync_request(const DataPosition& position, Now now);
+  // Ends a wait because of CLUSTER FAILOVER TAKEOVER. Returns false if there is no wait, or if a replica is
+  // ready to take over with newer data.
+  bool stop_waiting(Now now);
 
-  void learn_held_data(const Arrival& arrival);
+  [[nodiscard]] bool refuses_replicas() const;
+  [[nodiscard]] RecoveryProgress progress() const;
+  // Returns the INFO field recovery_state.
+  [[nodiscard]] std::string_view state_name() const;
+  [[nodiscard]] WaitText wait_text() const;
   // Returns whether `replica` may take over by manual failover. While the guard is active, only the replica
   // that this primary has chosen may.
   [[nodiscard]] bool may_yield_to(NodeIndex replica) const;
@@ -55,61 +57,58 @@ class RestartGuard final : public Part {
   [[nodiscard]] NodeIndex copies_from() const;
 
  private:
-  static constexpr const char* kLoadWarning =
-      "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. To serve without that data, stop the replica";
-
-  // What a replica reported about its data, and how many failover offers it has ignored.
-  struct Report {
-    NodeId replica;
+  // A node that may have this shard's data, with its last report.
+  struct Peer {
     std::optional<HeldData> held;
-    bool is_ahead = false;      // The replica has newer data than this primary loaded from disk.
-    bool has_compared = false;  // It has answered a ping that carried the loaded position.
-    std::optional<DataPosition> position{};
-    int refusals = 0;
+    std::optional<DataPosition> position;
+    LinkId link;  // The report came on this link. Once that closes, the node may have restarted.
+    MonoTime pinged_at{};
+    std::optional<MonoTime> asked_since;
+    int refusals = 0;  // The number of failover offers and sync requests that it has ignored.
   };
+  using Copies = std::span<const ShardCopy>;
 
+  // replica_reports.cc
   [[nodiscard]] bool may_be_predecessor(NodeIndex index) const;
   [[nodiscard]] bool may_be_of_shard(NodeIndex index) const;
-  [[nodiscard]] std::vector<FormerReplica> former_replicas(Now now) const;
-  [[nodiscard]] CautiousStart::Situation situation(std::span<const FormerReplica> known, Now now) const;
-  void rejoin_bus(Now now);
-  void end_guard(CautionVerdict verdict, Now now);
-  [[nodiscard]] std::string old_data_warning() const;
-  void update_comparison(Now now);
-  [[nodiscard]] bool has_missed_replica() const;
-  [[nodiscard]] bool has_compared(NodeIndex replica) const;
-  void on_old_data(Now now);
-  [[nodiscard]] bool is_replica_ahead() const;
-  [[nodiscard]] bool waits_for_unheard() const;
-  [[nodiscard]] bool waits_for_answers(MonoTime now) const;
-
-  [[nodiscard]] bool waits_for_load(MonoTime now) const;
-  [[nodiscard]] bool lacks_writes_of(const std::optional<DataPosition>& position,
-                                     const std::optional<DataPosition>& other) const;
-  [[nodiscard]] std::vector<FormerReplica> without_diverged(std::span<const FormerReplica> known) const;
-  Report& report_of(const NodeId& replica);
+  [[nodiscard]] bool was_heard(NodeIndex index) const;
+  [[nodiscard]] bool has_left(NodeIndex index) const;
+  [[nodiscard]] bool can_report(NodeIndex index) const;
+  [[nodiscard]] ShardCopy own_copy() const;
+  [[nodiscard]] ShardCopy copy_of(NodeIndex index, const Peer& peer, const ShardCopy& own,
+                                  MonoTime now) const;
+  [[nodiscard]] std::vector<ShardCopy> collect_copies(MonoTime now);
   void ask_replicas(Now now);
-  void offer_failover(std::span<const FormerReplica> known, Now now);
+
+  // restart_guard.cc
+  [[nodiscard]] bool has_slots() const;
+  [[nodiscard]] bool has_majority() const;
+  [[nodiscard]] bool expects_report() const;
+  [[nodiscard]] std::string name(const NodeId& node) const;
+  [[nodiscard]] milliseconds longest_silence(Copies copies) const;
+  void hold_back(Copies copies, Now now);
+  void start_serving(Now now);
+  void enter(GuardPhase phase, Now now);  // Rejoins the cluster bus if this node was silent.
+  void end(Now now);
+  void log_waiting(Now now);
+
+  // failover_offers.cc
+  void offer_failover(const NodeId& winner, Now now);
   void note_refusal(Now now);
-  void copy_from(const FormerReplica& replica, Now now);
-  void update_restore(std::span<const FormerReplica> known, Now now);
-  [[nodiscard]] bool has_copied() const;
-  void log_waiting(std::span<const FormerReplica> known, Now now);
+  void update_restore(Copies copies, Now now);
 
   const Uses uses_;
   bool is_deferred_ = false;
-  bool has_loaded_ = false;
-  ServedIds served_ids_;
-  MonoTime compared_at_{};
-  std::map<NodeId, MonoTime> first_asked_;  // When each replica was first sent the loaded position.
-  std::vector<Report> reports_;
+  std::optional<Recovery> recovery_;  // Set in every phase except kInactive.
+  std::map<NodeId, Peer> peers_;
+  MonoTime begun_at_{};
   MonoTime rejoined_at_{};
-  MonoTime asked_at_{};
   MonoTime next_offer_{};
   NodeId offered_to_;
   NodeId copies_from_;
+  MonoTime copy_progressed_at_{};
+  RecoveryWait logged_wait_ = RecoveryWait::kNone;
   MonoTime logged_at_{};
-  MonoTime updated_at_{};
 };
 
 }  // namespace skein::member

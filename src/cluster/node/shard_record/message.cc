@@ -25,6 +25,8 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, DataPosition>) return std::tie(s.history, s.offset);
   if constexpr (std::is_same_v<T, Generation>) return std::tie(s.epoch, s.series, s.founder, s.number);
   if constexpr (std::is_same_v<T, DataVersion>) return std::tie(s.generation, s.offset);
+  if constexpr (std::is_same_v<T, DataStamp>) return std::tie(s.id, s.offset, s.last_write);
+  if constexpr (std::is_same_v<T, VersionReport>) return std::tie(s.stamp);
   if constexpr (std::is_same_v<T, Seal>) return std::tie(s.incarnation, s.version);
   if constexpr (std::is_same_v<T, Candidacy>)
     return std::tie(s.offset, s.has_data, s.is_loading, s.is_comparable, s.can_be_elected, s.is_recovering,
@@ -37,7 +39,7 @@ auto fields_of(Struct& s) {
 }
 
 // Returns the fields that follow those of fields_of(). A message from an older release ends before them.
-auto appended_fields_of(auto& message) { return std::tie(message.seal); }
+auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version); }
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;

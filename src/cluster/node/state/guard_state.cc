@@ -1,6 +1,9 @@
 #include <algorithm>
 
+#include <skein/cluster/node/rules/recovery.h>
+
 #include "guard_state.h"
+#include "versions.h"
 
 namespace skein::member {
 
@@ -8,15 +11,16 @@ namespace {
 
 // A primary that is down for the node timeout plus this long has normally been replaced.
 constexpr seconds kLongestAbsence{10};
-constexpr std::size_t kMaxKnownIds = 16;
 
 }  // namespace
 
+bool GuardState::asks(NodeIndex to) const {
+  return phase_ != GuardPhase::kInactive && !to.is_none() && settings_.mark_packets &&
+         health_.at(to).marks_packets && topology_.node(to).primary == kSelf;
+}
+
 std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
-  if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
-  if (is_active() && topology_.node(to).primary == kSelf) return HeldData{.is_lost = true};
-  if (self().primary == to && is_primary_lost()) return own_held_data();
-  return std::nullopt;
+  return is_active() && asks(to) ? std::optional(HeldData{.is_lost = true}) : std::nullopt;
 }
 
 // Counts only keys in the primary's slots, because a replica that changed shards may still hold other keys.
@@ -30,12 +34,17 @@ HeldData GuardState::own_held_data() const {
   return {.is_whole = data_.is_whole,
           .is_current = data_age_.at(shared_.last_tick) != milliseconds::max(),
           .is_loading = data_.is_loading && !data_.is_whole,
-          .keys = keys};
+          .keys = keys,
+          .last_write = data_.stamp.last_write};
 }
 
 bool GuardState::has_shard_data() const {
   const HeldData held = own_held_data();
   return held.is_whole && held.keys > 0;
+}
+
+bool GuardState::can_supply_data() const {
+  return has_shard_data() || (data_.is_whole && uses_.versions.own());
 }
 
 void GuardState::learn_loss(const Arrival& arrival) {
@@ -48,64 +57,48 @@ void GuardState::learn_loss(const Arrival& arrival) {
 }
 
 std::optional<DataPosition> GuardState::position_for(NodeIndex to) const {
-  if (!position_ || to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets)
-    return std::nullopt;
-  if (topology_.node(to).primary != kSelf) return std::nullopt;
-  DataPosition place = *position_;
+  if (!asks(to)) return std::nullopt;
+  // An empty primary that serves no longer reports a loss, so it asks with the position of its empty dataset.
+  std::optional<DataPosition> loaded = position_ || is_active() ? position_ : own_position();
   const MonoTime now = std::max(shared_.last_tick, shared_.started);
-  place.running = std::chrono::duration_cast<milliseconds>(now - shared_.started);
-  return place;
+  if (loaded) loaded->running = std::chrono::duration_cast<milliseconds>(now - shared_.started);
+  return loaded;
 }
 
 void GuardState::on_data(bool is_synced) {
-  if (is_synced && !self().primary.is_none()) {
-    synced_id_ = data_.replication_id;
+  if (self().primary.is_none()) {
+    synced_primary_ = {};
+  } else if (is_synced) {
     synced_primary_ = topology_.node(self().primary).id;
   }
-  for (const ReplicationId& id : {data_.former_replication_id, data_.replication_id}) {
-    if (id.is_none() || std::ranges::find(known_ids_, id) != known_ids_.end()) continue;
-    if (known_ids_.size() == kMaxKnownIds) known_ids_.erase(known_ids_.begin());
-    known_ids_.push_back(id);
-  }
 }
 
-bool GuardState::predates_last_sync(const ReplicationId& id) const {
-  return synced_id_ == data_.replication_id && id != synced_id_ &&
-         std::ranges::find(known_ids_, id) != known_ids_.end();
+// Without versions, a higher offset counts only if this replica continues the replication ID that its primary
+// has loaded, or was replicating from that primary until the restart.
+bool GuardState::is_ahead_of_primary(const DataPosition& loaded) const {
+  const auto own = uses_.versions.own();
+  if (const auto theirs = uses_.versions.version_of(loaded.history, loaded.offset); own && theirs)
+    return is_newer_data(*own, data_.stamp.last_write, *theirs);
+  const bool was_replicating =
+      synced_primary_ == topology_.node(self().primary).id &&
+      data_age_.at(shared_.last_tick) - loaded.running <= settings_.node_timeout + kLongestAbsence;
+  return keys_.is_ahead_of(loaded) ||
+         (was_replicating && data_.last_write.value_or(data_.offset) > loaded.offset);
 }
 
-// Builds this replica's answer to a restarted primary that asks whether the replica has newer data.
-// Replication IDs alone cannot tell, because only one previous ID is kept and several promotions may have
-// followed the primary's last save. So a replica with a higher offset also counts as ahead if it was
-// replicating until the primary went down, or if the primary has loaded a replication ID that the replica
-// used before its last sync.
 std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
-  const auto& place = arrival.packet.data_position;
-  if (!arrival.sender_is_settled || self().primary != arrival.sender) return std::nullopt;
-  if (!place) return arrival.packet.held_data ? held_data_for(arrival.sender) : std::nullopt;
+  const auto& loaded = arrival.packet.data_position;
+  if (!arrival.sender_is_settled || self().primary != arrival.sender || !settings_.mark_packets ||
+      (!loaded && !arrival.packet.held_data))
+    return std::nullopt;
   HeldData held = own_held_data();
-  const milliseconds silence = data_age_.at(shared_.last_tick);
-  // If this replica has not synced since its primary was promoted, the two nodes' offsets beyond the
-  // promotion refer to different writes and cannot be compared.
-  const std::optional<ReplOffset> promoted_at = links(arrival.sender).offset_as_replica;
-  const bool has_diverged = promoted_at && place->offset >= *promoted_at;
-  // A restarted replica does not know the offset of the promotion, so it checks instead whether its last sync
-  // was from a different primary.
-  const bool has_other_source = !promoted_at && !synced_primary_.is_none() &&
-                                synced_primary_ != arrival.packet.sender &&
-                                data_.primary_silence == milliseconds::max();
-  const bool followed_to_the_end =
-      !has_other_source && silence - place->running <= settings_.node_timeout + kLongestAbsence;
-  const bool has_later_writes = !has_diverged && silence != milliseconds::max() &&
-                                data_.last_write.value_or(data_.offset) > place->offset &&
-                                (followed_to_the_end || predates_last_sync(place->history));
-  held.is_ahead = held.is_whole && held.keys > 0 && (has_later_writes || keys_.is_ahead_of(*place));
+  held.is_ahead = loaded && held.is_whole && held.keys > 0 && is_ahead_of_primary(*loaded);
   return held;
 }
 
 std::optional<DataPosition> GuardState::own_position() const {
-  if (data_.replication_id.is_none() || data_.offset == DataStatus::kUnknownOffset) return std::nullopt;
-  return DataPosition{data_.replication_id, data_.offset};
+  if (data_.stamp.id.is_none()) return std::nullopt;
+  return DataPosition{data_.stamp.id, data_.stamp.offset};
 }
 
 }  // namespace skein::member

@@ -1,59 +1,71 @@
-// The state of the restart guard, and the heartbeat extensions in which a restarted primary and its replicas
+// The phase of the restart guard, and the heartbeat extensions in which a restarted primary and its replicas
 // describe their data. Heartbeats, voting and the write lease read this state; restart_guard.h drives it.
 #pragma once
-
-#include <skein/cluster/node/rules/cautious_start.h>
 
 #include "member_part.h"
 
 namespace skein::member {
 
+class Versions;
+
+enum class GuardPhase : std::uint8_t {
+  kInactive,
+  kComparing,  // The primary has loaded data, and collects its replicas' versions.
+  kSilent,     // It is empty, and stays off the cluster bus so that a replica is elected.
+  kOffering,   // It is empty or outdated, and needs a replica to take over or to supply the data.
+  kOpen,       // It serves without having heard from every replica, and has not taken its generation yet.
+};
+
 class GuardState final : public Part {
  public:
-  using Part::Part;
+  struct Uses {
+    const Versions& versions;
+  };
+  GuardState(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  [[nodiscard]] CautiousStart& start() { return start_; }
-  [[nodiscard]] bool has_position() const { return position_.has_value(); }
+  [[nodiscard]] GuardPhase phase() const { return phase_; }
+  void set_phase(GuardPhase next) { phase_ = next; }
+  // The position of the data that this primary loaded from disk. It is unset if the primary started empty.
   [[nodiscard]] const std::optional<DataPosition>& position() const { return position_; }
-  void set_position(const std::optional<DataPosition>& place) { position_ = place; }
+  void set_position(const std::optional<DataPosition>& loaded) { position_ = loaded; }
 
-  [[nodiscard]] bool is_active() const { return start_.is_holding_back(); }
-  [[nodiscard]] bool is_silent() const { return start_.is_silent(); }
+  // Returns whether this primary knows or assumes that it has lost data.
+  [[nodiscard]] bool is_active() const { return is_silent() || phase_ == GuardPhase::kOffering; }
+  [[nodiscard]] bool is_silent() const { return phase_ == GuardPhase::kSilent; }
   [[nodiscard]] bool has_old_data() const { return is_active() && position_.has_value(); }
+  [[nodiscard]] bool refuses_clients() const { return is_active() || phase_ == GuardPhase::kComparing; }
 
-  // Returns the description of this node's data for a heartbeat to `to`. Only a primary that has lost data
-  // and its replicas exchange these descriptions.
+  // Returns whether a ping to `to` asks for a report. It then carries one or both of the next two values.
+  [[nodiscard]] bool asks(NodeIndex to) const;
   [[nodiscard]] std::optional<HeldData> held_data_for(NodeIndex to) const;
   [[nodiscard]] std::optional<DataPosition> position_for(NodeIndex to) const;
+  // These two values form a replica's report.
   [[nodiscard]] std::optional<HeldData> answer_about_data(const Arrival& arrival) const;
   [[nodiscard]] std::optional<DataPosition> own_position() const;
-  // Remembers the replication IDs that the server has reported.
+
   void on_data(bool is_synced);
   // Records whether this replica's primary reports in its heartbeat that it has lost data.
   void learn_loss(const Arrival& arrival);
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
   [[nodiscard]] bool has_shard_data() const;
-  // Returns whether this replica's primary has lost data that this replica has, and so may full-sync from
-  // this replica.
-  [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && has_shard_data(); }
+  // Returns whether this replica may replace or restore a primary that has lost data. Versioned data needs no
+  // keys for that, because the lost writes may have deleted them.
+  [[nodiscard]] bool can_supply_data() const;
+  [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && can_supply_data(); }
 
  private:
   [[nodiscard]] bool is_primary_lost() const {
     return !self().primary.is_none() && topology_.node(self().primary).id == lost_primary_;
   }
   [[nodiscard]] HeldData own_held_data() const;
-  [[nodiscard]] bool predates_last_sync(const ReplicationId& id) const;
+  [[nodiscard]] bool is_ahead_of_primary(const DataPosition& loaded) const;
 
-  CautiousStart start_;
-  // The replication position of the data that this primary loaded from disk. Cleared once it serves clients.
+  const Uses uses_;
+  GuardPhase phase_ = GuardPhase::kInactive;
   std::optional<DataPosition> position_;
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
-  // The latest replication IDs that this node's data has had since it started.
-  std::vector<ReplicationId> known_ids_;
-  // The replication ID when this node was last in sync with a primary.
-  ReplicationId synced_id_;
-  NodeId synced_primary_;
+  NodeId synced_primary_;  // The primary with which this replica was last in sync.
 };
 
 }  // namespace skein::member

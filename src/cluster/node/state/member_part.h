@@ -46,8 +46,6 @@ struct NodeLinks {
   // The last links in each direction by which a packet with Skein's checksum came.
   LinkId marked_in;
   LinkId marked_out;
-  // The last replication offset that it reported as a replica. Cleared once this node has synced from it.
-  std::optional<ReplOffset> offset_as_replica;
   // The claim that changed nothing when it was last compared, with what it was compared to.
   SlotRuns claim;
   Epoch claim_epoch;

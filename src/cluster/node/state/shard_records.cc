@@ -103,6 +103,7 @@ std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
     if (theirs->vote.promised != insync::Ballot{} && is_vote_saved(id)) message.vote = theirs->vote;
     if (theirs == own_) {
       message.status.candidacy = candidacy_;
+      if (candidacy_) message.version = version_report_;
       if (candidacy_) message.seal = loaded_seal_;
     } else if (!has_record(receiver.status, theirs->record.id)) {
       message.your_record = theirs->record;
@@ -131,6 +132,7 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
   sender.status = status;
   sender.vote = std::move(message->vote);
   sender.seal = message->seal;
+  sender.version = message->version;
   sender.is_unsupported = false;
   sender.asked_at.reset();
   // An in-sync member that reports a different incarnation than the shard record lists has restarted.

@@ -22,6 +22,7 @@ class ShardRecords final : public Part {
     std::optional<insync::PeerStatus> status;
     std::optional<insync::Vote> vote;
     std::optional<insync::Seal> seal;
+    std::optional<insync::VersionReport> version;
     bool is_unsupported = false;    // The peer is a Redis or an older Skein.
     bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
     // When this node sent the oldest message that the peer has not answered.
@@ -132,6 +133,8 @@ class ShardRecords final : public Part {
   void vote_on_own_request();
   [[nodiscard]] const std::optional<insync::Candidacy>& candidacy() const { return candidacy_; }
   void set_candidacy(const std::optional<insync::Candidacy>& candidacy) { candidacy_ = candidacy; }
+  [[nodiscard]] const insync::VersionReport& version_report() const { return version_report_; }
+  void set_version_report(const insync::VersionReport& report) { version_report_ = report; }
 
  private:
   [[nodiscard]] insync::ShardId shard_of(const NodeId& node) const;
@@ -156,6 +159,7 @@ class ShardRecords final : public Part {
   std::optional<insync::Request> request_;
   std::optional<insync::Seal> loaded_seal_;
   std::optional<insync::Candidacy> candidacy_;
+  insync::VersionReport version_report_;
   std::optional<DataPosition> loaded_position_;
   SyncToken synced_token_;
   std::uint64_t barrier_ = 0;

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/node/doctor/doctor.h>
-#include <skein/cluster/node/rules/cautious_start.h>
 
 namespace skein::member {
 
@@ -17,9 +16,6 @@ namespace {
 // for each replica that ranks above it.
 constexpr milliseconds kMemberOffsetWait{200};
 constexpr milliseconds kMemberRankDelay{500};
-// After all members of the in-sync set have restarted, the shard waits this long to hear from its other
-// nodes, which may have newer data.
-constexpr milliseconds kNonMemberWait{2000};
 // If this node's role disagrees with the shard record for this long, align_roles corrects the mismatch. The
 // slot claims in heartbeats normally do so sooner.
 constexpr milliseconds kAlignmentDelay{2000};
@@ -59,7 +55,8 @@ void Succession::update(Now now) {
   const bool has_restarted = record != nullptr && records.has_restarted(record->primary());
   const bool is_vacant = has_restarted || (record != nullptr && records.is_down(record->primary().node));
   if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
-    vacant_since_ = recovering_since_ = std::nullopt;
+    vacant_since_.reset();
+    recovery_.reset();
     copy_source_.reset();
     records.set_candidacy(std::nullopt);
     forgotten_.clear();
@@ -77,10 +74,12 @@ void Succession::update(Now now) {
 Succession::Action Succession::fill_vacancy(Now now) {
   ShardRecords& records = uses_.records;
   vacant_since_ = vacant_since_.value_or(now.mono);
-  awaited_ = {};
   for (const insync::Member& member : records.record()->members) {
     if (is_forgotten(member.node, now.mono)) forgotten_.insert(member.node);
   }
+  const bool has_version =
+      uses_.versions.own() && !data_.has_diverged && (data_.is_whole || data_.is_loading);
+  records.set_version_report({has_version ? std::optional(data_.stamp) : std::nullopt});
   records.set_candidacy(own_candidacy(now.mono));
   uses_.proposals.ping_shard(now);
   if (copy_source_) {
@@ -93,9 +92,11 @@ Succession::Action Succession::fill_vacancy(Now now) {
     copy_source_.reset();
   }
   const bool has_member = std::ranges::any_of(records.record()->members, [&](const insync::Member& member) {
-    return may_be_intact(member, now.mono);
+    return may_be_intact(member, now.mono) && answers(member.node, now.mono);
   });
-  return has_member ? choose_among_members(now) : choose_after_restarts(now);
+  if (!has_member) return recover(now);
+  recovery_.reset();
+  return choose_among_members(now);
 }
 
 std::optional<Succession::Candidate> Succession::candidate(const NodeId& node) const {
@@ -135,17 +136,16 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
     const auto other = member.node == self().id ? std::nullopt : candidate(member.node);
     const bool is_unheard = member.node != self().id && !other && records.is_in_shard(member.node) &&
                             !is_forgotten(member.node, now);
-    if (may_be_intact(member, now) || is_unheard || (other && other->data.is_loading)) {
+    if (may_be_intact(member, now) || is_unheard || (other && other->data.is_loading))
       own.is_recovering = false;
-      awaited_ = member.node;
-    }
     if (other && other->data.loaded_position && other->data.is_comparable &&
         keys_.is_ahead_of(*other->data.loaded_position))
       own.is_comparable = true;
   }
   own.is_comparable = own.is_comparable && !data_.has_diverged && !records.has_abandoned_data() &&
                       (has_shard_keys_ || !records.has_foreign_data());
-  own.has_data = data_.is_whole && (has_shard_keys_ || (own.is_comparable && own.offset != ReplOffset{}));
+  const bool is_of_shard = own.is_comparable || records.version_report().stamp;
+  own.has_data = data_.is_whole && (has_shard_keys_ || (is_of_shard && own.offset != ReplOffset{}));
   return own;
 }
 
@@ -174,45 +174,71 @@ Succession::Action Succession::choose_among_members(Now now) {
   return Action::kWait;
 }
 
-// Chooses the node with the newest data as primary after all in-sync members have restarted. Each member had
-// all acknowledged writes when it stopped. If any member's files still have those writes, so does every
-// dataset with the same history and at least the same offset.
-Succession::Action Succession::choose_after_restarts(Now now) {
+// FAIL is ignored here, because a primary that has returned keeps that flag for two node timeouts.
+bool Succession::answers(const NodeId& node, MonoTime now) const {
+  const NodeIndex index = topology_.find(node);
+  if (index.is_none() || index == kSelf) return index == kSelf;
+  const MonoTime heard = health_.at(index).data_received;
+  const bool is_refused = links(index).in.is_none() && links(index).refused_at > heard;
+  return heard > shared_.started && now - heard <= settings_.node_timeout && !is_refused;
+}
+
+ShardCopy Succession::copy_of(const NodeId& node, MonoTime now) const {
+  using State = ShardCopy::State;
   const ShardRecords& records = uses_.records;
-  Candidate best{records.me(), *records.candidacy()};
-  if (!best.data.is_recovering || best.data.is_loading) return Action::kWait;
-  recovering_since_ = recovering_since_.value_or(now.mono);
-  // On a tie the owner of the slots wins, so that a restart of the whole cluster moves no role.
-  const auto merit = [&](const Candidate& one) {
-    const insync::Candidacy& data = one.data;
-    return std::tuple(data.has_data, data.has_data && data.is_comparable,
-                      data.has_data ? data.offset : ReplOffset{},
-                      topology_.node(topology_.find(one.member.node)).is_primary(), data.can_be_elected,
-                      one.member.node);
-  };
-  NodeId unheard;
-  bool is_loading = false;
-  each_other([&](NodeIndex index) {
-    const NodeId& id = topology_.node(index).id;
-    if (!records.is_in_shard(id)) return;
-    const auto other = candidate(id);
-    const bool counts = other && (records.record()->find(id) != nullptr || !records.is_unreachable(id));
-    if (!counts || other->data.is_loading || (!other->data.is_recovering && !other->data.is_comparable))
-      unheard = id;
-    is_loading = is_loading || (counts && other->data.is_loading);
-    if (counts && merit(*other) > merit(best)) best = *other;
-  });
-  // If no node has reported any data, wait longer for the missing nodes. A replica that returned later would
-  // full-sync from the empty primary and lose its data.
-  const milliseconds wait =
-      best.data.has_data ? kNonMemberWait : CautiousStart::longest_wait(settings_.node_timeout);
-  if (!unheard.is_none() && (now.mono - *recovering_since_ < wait || (is_loading && !best.data.has_data))) {
-    awaited_ = unheard;
-    return Action::kWait;
+  const insync::Member* member = records.record()->find(node);
+  const bool is_up = answers(node, now);
+  ShardCopy copy{.node = node,
+                 .state = is_up ? State::kUnreported : State::kSilent,
+                 .is_member = member != nullptr};
+  const NodeIndex index = topology_.find(node);
+  if (index.is_none()) return copy;
+  copy.is_owner = topology_.node(index).is_primary();
+  copy.is_failed = topology_.node(index).has_failed();
+
+  // An intact member may have acknowledged more writes since its last report.
+  const auto reported = candidate(node);
+  if (!reported || (member != nullptr ? !records.has_restarted(*member) : !is_up)) return copy;
+  const insync::Candidacy& data = reported->data;
+  if (is_up) copy.state = data.is_loading ? State::kLoading : State::kLoaded;
+  copy.can_be_elected = data.can_be_elected;
+  copy.has_reported = !data.is_loading;
+  copy.has_data = data.has_data;
+  copy.fallback = {data.is_comparable ? 1 : 0, data.offset};
+  copy.is_fallback_pending = !data.is_recovering && !data.is_comparable;
+  const auto report = index == kSelf ? records.version_report() : records.peer(node).version;
+  copy.ignores_versions = !report;
+  if (report && report->stamp) {
+    copy.version = uses_.versions.version_of(report->stamp->id, report->stamp->offset);
+    copy.last_write = report->stamp->last_write;
   }
-  if (best.member == records.me()) return best.data.can_be_elected ? Action::kRecover : Action::kWait;
-  awaited_ = best.member.node;
-  copy_from(best, now);
+  if (const auto seal = records.seal_of(node);
+      seal && member != nullptr && seal->incarnation == member->incarnation)
+    copy.sealed = seal->version;
+  return copy;
+}
+
+// Every node of the shard runs Recovery on the same reports, and the winner proposes itself.
+Succession::Action Succession::recover(Now now) {
+  const ShardRecords& records = uses_.records;
+  std::vector<ShardCopy> copies;
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    if (records.is_in_shard(node.id)) copies.push_back(copy_of(node.id, now.mono));
+  });
+  for (const insync::Member& member : records.record()->members) {
+    if (may_be_intact(member, now.mono) && std::ranges::count(copies, member.node, &ShardCopy::node) == 0)
+      copies.push_back(copy_of(member.node, now.mono));
+  }
+  if (!recovery_) recovery_.emplace(now.mono);
+  const RecoveryDecision& decision = recovery_->update({.now = now.mono,
+                                                        .node_timeout = settings_.node_timeout,
+                                                        .is_synchronous = true,
+                                                        .member_timeout = settings_.sync_recovery_timeout},
+                                                       copies);
+  const auto winner = candidate(decision.winner);
+  if (decision.wait != RecoveryWait::kNone || !winner) return Action::kWait;
+  if (winner->member == records.me()) return winner->data.can_be_elected ? Action::kRecover : Action::kWait;
+  copy_from(*winner, now);
   return Action::kWait;
 }
 
@@ -240,23 +266,52 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
   insync::Record next = *records.record();
   next.term = records.random_number();
+  const bool drops_members = action == Action::kRecover && recovery_ && recovery_->decision().drops_members;
   std::erase_if(next.members, [&](const insync::Member& member) {
     const auto& status = std::as_const(records).peer(member.node).status;
-    return member.node == self().id || !may_be_intact(member, now.mono) || (status && status->is_leaving);
+    return member.node == self().id || drops_members || !may_be_intact(member, now.mono) ||
+           (status && status->is_leaving);
   });
   next.members.insert(next.members.begin(), records.me());
   next.acceptors = uses_.proposals.choose_acceptors(next.members.size()).value_or(next.acceptors);
-  if (!uses_.proposals.undecided_since()) {
-    uses_.decisions.decide(
-        EventLevel::kWarning, action == Action::kRecover ? "kSyncRecovery" : "kSyncFailover",
-        action == Action::kRecover
-            ? "Every member of the in-sync set has restarted, and this node has the newest data, so it proposes "
-              "itself as primary. Acknowledged writes may be lost, unless a member saved at shutdown or uses "
-              "'appendfsync always'"
-            : "This node has every acknowledged write and proposes itself as the shard's primary",
+  if (!uses_.proposals.undecided_since()) log_proposal(action, now);
+  uses_.proposals.propose(std::move(next), is_forced, now);
+}
+
+void Succession::log_proposal(Action action, Now now) {
+  if (action != Action::kRecover || !recovery_) {
+    return uses_.decisions.decide(
+        EventLevel::kWarning, "kSyncFailover",
+        "This node has every acknowledged write and proposes itself as the shard's primary", now);
+  }
+  const auto& members = uses_.records.record()->members;
+  std::string missing;
+  for (const insync::Member& member : members) {
+    if (answers(member.node, now.mono)) continue;
+    const NodeIndex index = topology_.find(member.node);
+    missing += (missing.empty() ? "" : ", ") +
+               (index.is_none() ? member.node.str() : name_node(topology_.node(index)));
+  }
+  const RecoveryDecision& decision = recovery_->decision();
+  if (decision.drops_members) {
+    return uses_.decisions.decide(
+        EventLevel::kWarning, "kSyncRecoveryTimeout",
+        fmt::format(
+            "sync-recovery-timeout has passed, so this node proposes itself as primary without the missing members of the in-sync set ({}). Acknowledged writes that only they have are lost",
+            missing),
         now);
   }
-  uses_.proposals.propose(std::move(next), is_forced, now);
+  const std::string event = missing.empty() || !decision.has_proof
+                                ? "Every member of the in-sync set has restarted"
+                                : "The in-sync set has restarted without " + missing;
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kSyncRecovery",
+      fmt::format(
+          "{}, and this node has the newest data, so it proposes itself as primary. {}", event,
+          decision.has_proof
+              ? "A member's seal proves that it has every acknowledged write"
+              : "Acknowledged writes may be lost, unless a member saved at shutdown or uses 'appendfsync always'"),
+      now);
 }
 
 void Succession::align_roles(Now now) {

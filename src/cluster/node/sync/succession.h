@@ -1,9 +1,11 @@
 // Decides when this node proposes itself as its shard's primary under synchronous replication: in a failover
-// if it is in the in-sync set (rule 6), or after all members of that set have restarted (rule 10). Also
+// if it is in the in-sync set (rule 6), or as the winner of a recovery (rule 10). Also
 // corrects this node's role if it disagrees with the agreed shard record.
 #pragma once
 
 #include <set>
+
+#include <skein/cluster/node/rules/recovery.h>
 
 #include "elections/elections.h"
 #include "elections/roles.h"
@@ -12,6 +14,7 @@
 #include "slots/slot_moves.h"
 #include "state/bans.h"
 #include "state/decisions.h"
+#include "state/versions.h"
 
 namespace skein::member {
 
@@ -27,6 +30,7 @@ class Succession final : public Part {
     Proposals& proposals;
     ShardRecords& records;
     Roles& roles;
+    const Versions& versions;
   };
   Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -45,9 +49,11 @@ class Succession final : public Part {
   [[nodiscard]] bool accepts(const SyncToken& token) const;
   // Returns whether the member may still have every acknowledged write in memory.
   [[nodiscard]] bool may_be_intact(const insync::Member& member, MonoTime now) const;
-  // Returns the node whose data the shard is waiting for after all in-sync members have restarted, or an
-  // empty ID.
-  [[nodiscard]] const NodeId& awaited_node() const { return awaited_; }
+  // Returns the state of the shard's recovery, or null if the shard has a primary or an intact member
+  // answers.
+  [[nodiscard]] const RecoveryDecision* recovery() const {
+    return recovery_ ? &recovery_->decision() : nullptr;
+  }
 
  private:
   struct Candidate {
@@ -62,7 +68,10 @@ class Succession final : public Part {
   [[nodiscard]] insync::Candidacy own_candidacy(MonoTime now);
   [[nodiscard]] Action fill_vacancy(Now now);
   [[nodiscard]] Action choose_among_members(Now now);
-  [[nodiscard]] Action choose_after_restarts(Now now);
+  [[nodiscard]] bool answers(const NodeId& node, MonoTime now) const;
+  [[nodiscard]] ShardCopy copy_of(const NodeId& node, MonoTime now) const;
+  [[nodiscard]] Action recover(Now now);
+  void log_proposal(Action action, Now now);
   void copy_from(const Candidate& source, Now now);
   void propose_self(Action action, bool is_forced, Now now);
   void align_roles(Now now);
@@ -70,10 +79,9 @@ class Succession final : public Part {
   const Uses uses_;
   insync::RecordId seen_record_;
   std::optional<MonoTime> vacant_since_;
-  std::optional<MonoTime> recovering_since_;
+  std::optional<Recovery> recovery_;
   std::optional<MonoTime> misaligned_since_;
   std::optional<insync::Member> copy_source_;
-  NodeId awaited_;
   // In-sync members that were removed with CLUSTER FORGET. They are remembered here because their ban can
   // expire before the shard has a new primary.
   std::set<NodeId> forgotten_;

@@ -138,7 +138,25 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
     found.push_back({"kSyncNoPrimary", Severity::kCritical,
                      fmt::format("This node's shard has no primary: {}", cause), std::move(fix)});
   };
-  if (!up.empty()) {
+  const RecoveryDecision* recovery = uses_.succession.recovery();
+  const bool has_restarted_member = up.size() + down.size() < records.record()->members.size();
+  if (recovery != nullptr && has_restarted_member && recovery->wait != RecoveryWait::kNone) {
+    const bool misses_several = recovery->wait == RecoveryWait::kMember && down.size() > 1;
+    const WaitText wait = describe_wait(*recovery, misses_several ? names(down) : name(recovery->awaited));
+    std::string fix = wait.fix;
+    if (!recovery->limit) fix += fmt::format(". {}", kSyncOverride);
+    if (recovery->wait == RecoveryWait::kMember && !recovery->limit)
+      fix +=
+          ". If the shard may lose writes, as a cache may, sync-recovery-timeout ends this wait automatically";
+    add((up.empty() && down.empty() ? "all members of its in-sync set have restarted, and " : "") +
+            wait.cause,
+        fix);
+  } else if (recovery != nullptr && recovery->wait == RecoveryWait::kNone) {
+    add(fmt::format("{} has the newest data after a restart, but has not been promoted yet",
+                    name(recovery->winner)),
+        fmt::format("Make sure that it can reach the shard's other nodes and a majority of the primaries. {}",
+                    kSyncOverride));
+  } else if (!up.empty()) {
     add(fmt::format("{} has every acknowledged write, but has not been promoted yet", name(up.front())),
         "Make sure that it can reach a majority of the primaries. If it has cluster-replica-no-failover, run "
         "CLUSTER FAILOVER FORCE there, which loses no write");
@@ -146,10 +164,6 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
     add(fmt::format("the newest acknowledged writes may exist only on {}, which cannot be reached",
                     names(down)),
         fmt::format("Bring back {}. {}", names(down), kSyncOverride));
-  } else if (const NodeId& awaited = uses_.succession.awaited_node(); !awaited.is_none()) {
-    add(fmt::format("all members of its in-sync set have restarted, and {} may have the newest data",
-                    name(awaited)),
-        fmt::format("Bring back {}, or wait until it has loaded its data. {}", name(awaited), kSyncOverride));
   } else {
     add("all members of its in-sync set have restarted, and this node has not been promoted yet",
         fmt::format("Wait until it has loaded its data, and start the other nodes of the cluster. {}",

@@ -113,10 +113,6 @@ std::string UnsavedState::text() const {
   }
   for (const SavedVote& vote : state.last_votes)
     text += fmt::format(" lastVote {},{},{}", vote.primary.view(), vote.candidate.view(), vote.epoch.value);
-  for (const ServedIds::Entry& entry : state.served_ids.entries()) {
-    text += fmt::format(" servedId {}", entry.id.view());
-    if (entry.idle_until) text += fmt::format(",{}", entry.idle_until->value);
-  }
   text += forming::encode(state.forming) + '\n';
   return text;
 }

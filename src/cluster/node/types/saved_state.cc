@@ -192,7 +192,6 @@ struct Vars {
   bool is_migration_unclaimed = false;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
   std::vector<SavedVote> last_votes;
-  ServedIds served_ids;
 };
 
 std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) {
@@ -213,16 +212,6 @@ std::optional<SavedVote> parse_last_vote(std::string_view text) {
   return SavedVote{nodes->first, nodes->second, *epoch};
 }
 
-std::optional<ServedIds::Entry> parse_served_id(std::string_view text) {
-  const auto comma = text.find(',');
-  const auto id = ReplicationId::parse(text.substr(0, comma));
-  if (!id) return std::nullopt;
-  if (comma == std::string_view::npos) return ServedIds::Entry{*id};
-  const auto offset = parse_int64(text.substr(comma + 1));
-  if (!offset || *offset < 0) return std::nullopt;
-  return ServedIds::Entry{*id, ReplOffset{*offset}};
-}
-
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   Vars vars;
   if (fields.size() % 2 == 0) return Error("a variable without a value");
@@ -241,12 +230,6 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       const auto vote = parse_last_vote(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed lastVote '{}'", fields[i + 1]));
       vars.last_votes.push_back(*vote);
-      continue;
-    }
-    if (fields[i] == "servedId") {
-      const auto entry = parse_served_id(fields[i + 1]);
-      if (!entry) return Error(fmt::format("malformed servedId '{}'", fields[i + 1]));
-      vars.served_ids.add(*entry);
       continue;
     }
     if (fields[i] == "syncRecords") {
@@ -403,7 +386,6 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.was_replaced = vars.was_replaced;
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.last_votes = vars.last_votes;
-  state.served_ids = vars.served_ids;
   state.sync = vars.sync;
   state.migration = vars.migration;
   state.is_migration_unclaimed = vars.is_migration_unclaimed;

@@ -168,27 +168,22 @@ TEST(NodesConf, ADoubtAboutEpochsIsKept) {
   EXPECT_TRUE(parse_nodes_conf(before + " replacedBy " + successor + "\n").value().was_replaced);
 }
 
-TEST(NodesConf, ReadsLastVotesAndServedIds) {
+TEST(NodesConf, ReadsLastVotesAndIgnoresServedIds) {
   const std::string before = own_line(" 0-16383") + "vars currentEpoch 6 lastVoteEpoch 5";
   const SavedState old_file = parse_nodes_conf(before + "\n").value();
   EXPECT_TRUE(old_file.last_votes.empty());
-  EXPECT_TRUE(old_file.served_ids.entries().empty());
 
   const SavedState voted = parse_nodes_conf(before + " lastVote " + kB + "," + kC + ",5\n").value();
   ASSERT_EQ(voted.last_votes.size(), 1U);
   EXPECT_EQ(voted.last_votes[0].candidate.view(), kC);
   EXPECT_EQ(voted.last_votes[0].epoch, Epoch{5});
   EXPECT_EQ(error_of(before + " lastVote x\n"), "line 2: malformed lastVote 'x'");
-  EXPECT_EQ(error_of(before + " servedId x,1\n"), "line 2: malformed servedId 'x,1'");
-  EXPECT_FALSE(parse_nodes_conf(before + " servedId " + kB + ",-5\n"));
-  EXPECT_TRUE(parse_nodes_conf(before + " servedId " + kB + "\n"));
 
-  std::string many = before;
-  for (const char digit : std::string_view("123456789"))
-    many += " servedId " + std::string(40, digit) + "," + digit;
-  const ServedIds served = parse_nodes_conf(many + "\n").value().served_ids;
-  ASSERT_EQ(served.entries().size(), ServedIds::kMaxEntries);
-  EXPECT_EQ(served.entries().front().idle_until, ReplOffset{2});
+  // Older releases wrote servedId, with or without an offset.
+  const std::string served = " servedId " + kB + ",100 servedId " + kC;
+  EXPECT_EQ(
+      parse_nodes_conf(before + served + " lastVote " + kB + "," + kC + ",5\n").value().last_votes.size(),
+      1U);
 }
 
 TEST(NodesConf, NoDamageCrashesOrLosesSlotsSilently) {

@@ -14,6 +14,7 @@
 
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/rules/recovery.h>
 #include <skein/cluster/node/types/inputs.h>
 #include <skein/cluster/node/types/settings.h>
 #include <skein/cluster/topology/topology.h>
@@ -108,8 +109,8 @@ struct Patient {
   MonoTime write_lease_end = MonoTime::max();
   std::span<const NodeIndex> voted_out = {};  // rules/lease.h
   bool holding_back = false;
-  bool has_old_data = false;   // and not none at all
-  bool compares_data = false;  // The node has restarted, and asks whether its replicas have newer data.
+  bool has_old_data = false;  // and not none at all
+  WaitText recovery_wait{};   // Why a restarted primary cannot choose the newest data yet.
   std::function<LinkFacts(NodeIndex)> links;
   std::span<const LostHandshake> lost_handshakes;
   std::span<const TwinSighting> twins;

@@ -30,6 +30,13 @@ struct Candidacy {
   friend bool operator==(const Candidacy&, const Candidacy&) = default;
 };
 
+// Accompanies a Candidacy, and shows that its sender ranks datasets by their versions.
+struct VersionReport {
+  std::optional<DataStamp> stamp;  // Unset if the sender has no version of this shard's data.
+
+  friend bool operator==(const VersionReport&, const VersionReport&) = default;
+};
+
 struct PeerStatus {
   Incarnation incarnation = 0;
   bool is_enabled = false;             // The sender has `sync-replication yes`.
@@ -60,6 +67,7 @@ struct Message {
   std::optional<Vote> vote;        // The sender's vote on the next record of the receiver's shard.
   // Older releases do not send the fields below.
   std::optional<Seal> seal{};  // The seal that the sender found at startup. Sent with `status.candidacy`.
+  std::optional<VersionReport> version{};
 
   friend bool operator==(const Message&, const Message&) = default;
 };

@@ -16,7 +16,6 @@
 #include <skein/base/time.h>
 #include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/node/rules/recovery_points.h>
-#include <skein/cluster/node/rules/served_ids.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/migration_marks.h>
 #include <skein/cluster/topology/topology.h>
@@ -52,7 +51,6 @@ struct SavedState {
   bool is_migration_unclaimed = false;  // See MarkStore::set_unclaimed.
   NodeId shard_id{};                    // It is empty while the shard's ID is this node's ID.
   std::vector<SavedVote> last_votes{};
-  ServedIds served_ids{};
   Generation highest_generation{};
   bool was_replaced = false;  // `handed_over_to` took the role without a handover.
   RecoveryPoints recovery_points{};

@@ -1,0 +1,132 @@
+// Decides from which copy of its data a shard continues after a restart, and how long it waits for the other
+// copies. Does no I/O. RestartGuard (asynchronous replication) and Succession (synchronous replication)
+// describe the copies and move the primary role. See docs/internals/recovery.md.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <skein/base/data_version.h>
+#include <skein/base/ids.h>
+#include <skein/base/time.h>
+
+namespace skein {
+
+// What is known about one node's copy of the shard's data.
+struct ShardCopy {
+  enum class State : std::uint8_t {
+    kSilent,
+    kUnreported,  // The node answers pings, but has not described its present data.
+    kLoading,
+    kLoaded,
+  };
+  // Ranks the copy where versions cannot be compared. The higher value wins.
+  struct Fallback {
+    int trust = 0;
+    ReplOffset offset{};
+    std::uint64_t keys = 0;
+
+    friend auto operator<=>(const Fallback&, const Fallback&) = default;
+  };
+
+  NodeId node{};
+  State state = State::kSilent;
+  bool is_owner = false;   // The node is the shard's primary on the cluster bus.
+  bool is_member = false;  // The shard record lists the node in the in-sync set.
+  bool is_failed = false;  // The node is marked FAIL.
+  bool is_synced = false;  // This asynchronous replica has synced since its start.
+  bool can_be_elected = true;
+  int failed_handovers = 0;
+
+  bool has_reported = false;  // The node has described its loaded data, even if it has fallen silent since.
+  bool has_data = false;
+  std::optional<DataVersion> version{};  // While the node is loading, this comes from its RDB file's header.
+  ReplOffset last_write{};
+  std::optional<DataVersion> sealed{};  // The version in the seal of the incarnation that the record lists.
+  Fallback fallback{};
+  bool is_fallback_pending = false;  // `fallback` may still rise when the node hears from the members.
+  bool ignores_versions = false;     // The node runs a release that chooses the winner by `fallback` alone.
+};
+
+// Returns whether a dataset has writes, or a generation, that a dataset of version `other` lacks.
+[[nodiscard]] inline bool is_newer_data(const DataVersion& version, ReplOffset last_write,
+                                        const DataVersion& other) {
+  return version > other && DataVersion{version.generation, last_write} > other;
+}
+
+// If there are several reasons to wait, the last one in this list is reported.
+enum class RecoveryWait : std::uint8_t { kNone, kSilentNode, kSyncRequester, kReport, kLoad, kMember };
+
+struct RecoveryDecision {
+  NodeId winner{};  // The node with the best copy so far. It is final if `wait` is kNone.
+  RecoveryWait wait = RecoveryWait::kNone;
+  NodeId awaited{};
+  std::optional<milliseconds> limit{};  // The length of the wait, if it has a limit.
+  NodeId skipped{};                     // A node that may have newer data, but is not waited for any more.
+  bool expects_newer = false;           // A PSYNC has shown a higher version than any report.
+  bool has_proof = false;               // A seal shows that the winner has every acknowledged write (R6).
+  bool drops_members = false;           // sync-recovery-timeout has ended the wait for a member.
+
+  // Returns the value of the INFO field recovery_state.
+  [[nodiscard]] std::string_view state_name() const;
+};
+
+// The cause of a wait and its fix, for the log and DOCTOR. Both are empty if there is no wait.
+struct WaitText {
+  std::string cause;
+  std::string fix;
+};
+[[nodiscard]] WaitText describe_wait(const RecoveryDecision& decision, std::string_view awaited_name);
+
+class Recovery {
+ public:
+  // A running node connects to the cluster bus within this time.
+  static constexpr milliseconds kShortWait{2000};
+  // This is long enough for a node to be marked FAIL, and for the election that follows.
+  [[nodiscard]] static milliseconds long_wait(milliseconds node_timeout) {
+    return 2 * node_timeout + seconds{10};
+  }
+
+  struct Situation {
+    MonoTime now{};
+    milliseconds node_timeout{0};
+    bool is_synchronous = false;
+    bool has_majority = true;        // An asynchronous primary can reach most voters.
+    milliseconds member_timeout{0};  // sync-recovery-timeout
+  };
+
+  explicit Recovery(MonoTime now) : begun_(now), held_at_(now), updated_at_(now) {}
+
+  // Records the version in a PSYNC, which can arrive before its sender's report on the bus.
+  void on_sync_request(const DataVersion& version, MonoTime now);
+  // Call this at each tick and whenever a copy changes. `copies` must include this node's own.
+  const RecoveryDecision& update(const Situation& situation, std::span<const ShardCopy> copies);
+  [[nodiscard]] const RecoveryDecision& decision() const { return decision_; }
+
+ private:
+  struct Survey;
+  struct SyncRequest {
+    DataVersion version;
+    MonoTime first_at;
+  };
+
+  void exclude_stall(MonoTime now);
+  // Each of these returns whether recovery still waits for the copy.
+  bool await(RecoveryWait reason, const ShardCopy& copy, MonoTime since, std::optional<milliseconds> limit);
+  bool await_copy(const Survey& survey, const ShardCopy& copy);
+  bool await_unproven_member(const Survey& survey, const ShardCopy& copy);
+  bool await_silent_node(const Survey& survey, const ShardCopy& copy);
+
+  MonoTime begun_;
+  // When something other than a silent non-member last kept the shard from serving.
+  MonoTime held_at_;
+  MonoTime updated_at_;
+  MonoTime stall_ends_{};
+  std::optional<MonoTime> unreported_since_;
+  std::optional<SyncRequest> request_;
+  RecoveryDecision decision_;
+};
+
+}  // namespace skein

@@ -1,0 +1,162 @@
+// Finds the nodes that may have a restarted primary's data, asks them about it, and describes their copies
+// for Recovery.
+#include <limits>
+
+#include "links/heartbeats.h"
+#include "restart_guard.h"
+#include "state/guard_state.h"
+
+namespace skein::member {
+
+namespace {
+
+// The interval between the pings that ask replicas what data they have.
+constexpr milliseconds kReportInterval{500};
+
+// The ranks of unversioned data. A synced replica comes first, because a file's offset may count other
+// writes.
+constexpr int kTrustInOwner = 1;
+constexpr int kTrustInNewerFile = 2;
+constexpr int kTrustInSyncedReplica = 3;
+
+}  // namespace
+
+// Returns whether the node may be the primary that this node replaced just before restarting. That node has
+// all the data, although nodes.conf does not list it as a replica yet. A node with epoch 0 is taken to be new
+// unless it has failed, since one primary of a manually created cluster also has epoch 0. Other primaries
+// without slots match too, but their heartbeats soon rule them out.
+bool RestartGuard::may_be_predecessor(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
+  return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
+         node.config_epoch < self().config_epoch;
+}
+
+// Returns whether the node is, or may soon become, a replica of this node. That includes sub-replicas, the
+// primary that this node replaced, and that primary's replicas.
+bool RestartGuard::may_be_of_shard(NodeIndex index) const {
+  if (index == kSelf) return false;
+  // The walk is bounded because stale heartbeats can make the replica-of relation cyclic.
+  for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
+    if (index == kSelf || may_be_predecessor(index)) return true;
+    index = topology_.node(index).primary;
+  }
+  return false;
+}
+
+bool RestartGuard::was_heard(NodeIndex index) const {
+  return health_.at(index).data_received > shared_.started;
+}
+
+// Returns whether the node is, or replicates from, another primary with a valid slot claim.
+bool RestartGuard::has_left(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  const NodeIndex primary = node.is_primary() ? index : node.primary;
+  if (!was_heard(index) || primary.is_none() || primary == kSelf || !was_heard(primary)) return false;
+  return topology_.node(primary).is_primary() && links(primary).claim_stamp != 0;
+}
+
+bool RestartGuard::can_report(NodeIndex index) const {
+  return settings_.mark_packets && health_.at(index).marks_packets;
+}
+
+void RestartGuard::ask_replicas(Now now) {
+  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    if (!links(index).can_send()) continue;
+    Peer& peer = peers_[topology_.node(index).id];
+    const bool is_first_question = !peer.asked_since && uses_.guard_state.asks(index);
+    if (!is_first_question && now.mono - peer.pinged_at < kReportInterval) continue;
+    if (is_first_question) peer.asked_since = now.mono;
+    peer.pinged_at = now.mono;
+    uses_.heartbeats.ping(index, now);
+  }
+}
+
+// Only an answer counts as a report. Other heartbeats may react to what this node sent before its restart.
+void RestartGuard::on_answer(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  if (!recovery_ || !arrival.sender_is_settled || !packet.held_data || packet.replica_of != self().id) return;
+  Peer& peer = peers_[packet.sender];
+  peer.held = packet.held_data;
+  peer.position = packet.data_position;
+  peer.link = arrival.origin.link;
+  if (peer.position) uses_.versions.hear(peer.position->history);
+}
+
+ShardCopy RestartGuard::own_copy() const {
+  ShardCopy own{.node = self().id,
+                .state = ShardCopy::State::kLoaded,
+                .is_owner = true,
+                .has_reported = true};
+  if (!data_.is_whole) return own;
+  const auto& loaded = uses_.guard_state.position();
+  own.has_data = loaded.has_value();
+  own.version = loaded ? uses_.versions.version_of(loaded->history, loaded->offset) : uses_.versions.own();
+  if (own.version) own.last_write = own.version->offset;
+  own.fallback.trust = kTrustInOwner;
+  return own;
+}
+
+ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCopy& own, MonoTime now) const {
+  using State = ShardCopy::State;
+  const Node& node = topology_.node(index);
+  const NodeHealth& heard = health_.at(index);
+  // One ignored offer can be a lost packet, which is no reason to settle for older data.
+  ShardCopy copy{.node = node.id,
+                 .is_failed = node.has_failed(),
+                 .can_be_elected = !node.flags.has(NodeFlag::kNoFailover),
+                 .failed_handovers = peer.refusals / 2};
+  // A node counts as silent until it replicates from this one, because only then does it report.
+  if (!was_heard(index) || node.primary != kSelf) return copy;
+
+  if (peer.held) {
+    const HeldData& held = *peer.held;
+    // Older releases send no `last_write`, and the oldest show a load only as incomplete data with an offset.
+    const bool is_older = !held.last_write;
+    const bool is_loading = held.is_loading || (is_older && !held.is_whole && heard.offset != ReplOffset{});
+    copy.state = is_loading ? State::kLoading : State::kLoaded;
+    if (peer.link != links(index).out && peer.link != links(index).in) copy.state = State::kUnreported;
+    copy.has_reported = !is_loading;
+    copy.has_data = held.is_whole && held.keys > 0;
+    copy.is_synced = held.is_current;
+    if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {
+      copy.version = uses_.versions.version_of(peer.position->history, peer.position->offset);
+      copy.last_write =
+          held.last_write.value_or(held.is_ahead || !own.has_data ? peer.position->offset : ReplOffset{});
+    }
+    const bool is_ahead = copy.version && own.version
+                              ? is_newer_data(*copy.version, copy.last_write, *own.version)
+                              : held.is_ahead;
+    if (is_ahead || !own.has_data)
+      copy.fallback = {held.is_current ? kTrustInSyncedReplica : kTrustInNewerFile, heard.offset, held.keys};
+  } else {
+    // Redis and the first Skein releases never report. The offset in their heartbeats shows only whether they
+    // have any data. They also refuse to sync their primary.
+    const bool never_reports =
+        !can_report(index) ||
+        (peer.asked_since && lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
+    copy.has_data = !own.has_data && heard.offset != ReplOffset{};
+    copy.has_reported = never_reports || (!own.has_data && !copy.has_data);
+    copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;
+    copy.fallback = {kTrustInSyncedReplica, heard.offset};
+    if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();
+  }
+  if (now - heard.data_received > settings_.node_timeout) copy.state = State::kSilent;
+  return copy;
+}
+
+std::vector<ShardCopy> RestartGuard::collect_copies(MonoTime now) {
+  for (const NodeIndex index : topology_.replicas_of(kSelf)) peers_.try_emplace(topology_.node(index).id);
+  std::erase_if(peers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });
+  const ShardCopy own = own_copy();
+  std::vector<ShardCopy> copies{own};
+  for (auto& [id, peer] : peers_) {
+    const NodeIndex index = topology_.find(id);
+    // An answer to a ping without the question must not count as an ignored question.
+    if (!links(index).can_send() || !uses_.guard_state.asks(index)) peer.asked_since.reset();
+    if (!has_left(index)) copies.push_back(copy_of(index, peer, own, now));
+  }
+  return copies;
+}
+
+}  // namespace skein::member
