@@ -174,6 +174,10 @@ inline constexpr std::array kClusterRows{
     /// With `sync-replication yes`, how many milliseconds a restarted shard waits for a missing member of its
     /// in-sync set before it continues and may lose acknowledged writes; 0 waits forever. Skein only.
     integer<&S::sync_recovery_timeout>("sync-recovery-timeout", "0", 0, kLongMax),
+    /// With `sync-replication yes` and `appendfsync always`, also fsyncs the seal file before acknowledging
+    /// writes, so that a shard can restart after a power loss without all of its nodes. With `no`, only a
+    /// clean shutdown writes the seal. Skein only.
+    boolean<&S::sync_seal_writes>("sync-seal-writes", "yes"),
     /// The zone of this node; clients read it from `HELLO`, `INFO` and `CLUSTER SLOTS`, and
     /// `cluster-failback` and
     /// `CLUSTER DOCTOR` treat the nodes of one zone as one host. From Valkey.

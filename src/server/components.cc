@@ -71,6 +71,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions, resharding);
   gatekeeper.set(GateCause::kInCluster, config->cluster_enabled);
   turns.tell_of_closing(*this);
+  append_only.set_progress_listener([this] { seal.on_data_changed(); });
   tls.on_link_failed = [this](std::string_view peer, std::string_view why) {
     log.rate_limited("failed TLS connections to other servers", LogLevel::kWarning,
                      fmt::format("Could not establish a TLS connection with {}: {}", peer, why));
@@ -124,6 +125,7 @@ Result<void> Components::add_cluster_member() {
   role.set_cluster(*cluster);
   lease.set_cluster(cluster->node());
   sync_commit.set_cluster(cluster->node());
+  seal.load();
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
   services.slot_migrations = resharding.get();
@@ -163,6 +165,7 @@ void Components::finish_shutdown() {
   // If a replica has taken over, save nodes.conf before exiting, so that this node restarts as a replica of
   // the new primary.
   if (stopping.handed_over) role.cluster().carry_out_effects(true);
+  seal.finish();
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");
   log.warning(role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."

@@ -48,6 +48,7 @@
 #include "life/final_save.h"
 #include "life/role.h"
 #include "life/role_changes.h"
+#include "life/seal_keeper.h"
 #include "life/service_status.h"
 #include "life/shutdown.h"
 #include "life/shutdown_state.h"
@@ -148,6 +149,7 @@ struct Components final : private ClosingListener {
   ShutdownState stopping;
   LeaseWatch lease{{gates, turns, waiting}};
   SyncCommit sync_commit;
+  SealKeeper seal{{loop, config.settings(), log, role, turn, loading, replication, append_only}};
   ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
   HttpServer http{{loop, config.settings(), log, tls},
                   [this](const HttpRequest& request, const HttpPeer& peer) {

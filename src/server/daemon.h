@@ -17,7 +17,7 @@ class Daemon {
   // Loads the data and serves until it is told to stop; the exit code.
   int run();
   // Behind `run`: a disk that does not answer keeps a thread, and this object could not go before that ends.
-  [[nodiscard]] bool is_stuck() const { return node_.append_only.is_stuck(); }
+  [[nodiscard]] bool is_stuck() const { return node_.append_only.is_stuck() || node_.seal.is_stuck(); }
 
  private:
   void become_ready();

@@ -188,6 +188,35 @@ plant(cluster/node/packet_handlers.cc
 
 # The rules of synchronous replication.
 plant(cluster/node/sync/commit_tracker.cc
+  [=[common = std::min(common, std::optional(sealed));]=]
+  [=[if (!sim::planted.commit_before_seal) common = std::min(common, std::optional(sealed));]=])
+plant(cluster/node/shard_record/seal_machine.cc
+  [=[if (!seals && !may_be_on_disk_)]=]
+  [=[if (!seals && (!may_be_on_disk_ || sim::planted.ack_before_erasure))]=])
+plant(cluster/node/shard_record/seal_machine.cc
+  [=[: fsynced >= covered_;]=]
+  [=[: fsynced >= covered_ || sim::planted.seal_below_earlier_acks;]=])
+plant(cluster/node/shard_record/seal_machine.cc
+  [=[generation_ == covered_->generation]=]
+  [=[(generation_ == covered_->generation || sim::planted.seal_covers_any_generation)]=])
+plant(cluster/node/shard_record/seal_machine.cc
+  [=[must_erase_ = !outcome;]=]
+  [=[must_erase_ = !outcome;
+  if (!done.write.seal && sim::planted.trust_failed_erasure) may_be_on_disk_ = false;]=])
+plant(cluster/node/state/shard_records.cc
+  [=[status.fsynced && is_member()]=]
+  [=[status.fsynced && (sim::planted.seal_as_non_member ? is_on() : is_member())]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[return data_.is_stopping &&]=]
+  [=[return !sim::planted.remove_members_at_shutdown && data_.is_stopping &&]=])
+plant(cluster/node/state/shard_records.cc
+  [=[std::vector<NodeId> dependents;]=]
+  [=[std::vector<NodeId> dependents;
+  if (sim::planted.exit_while_acceptor) return dependents;]=])
+plant(cluster/node/shard_record/seal_machine.cc
+  [=[(*status.fsynced)]=]
+  [=[(sim::planted.seal_before_aof ? status.data : *status.fsynced)]=])
+plant(cluster/node/sync/commit_tracker.cc
   [=[if (replica.is_awaited) common]=]
   [=[if (replica.is_awaited && !(sim::planted.commit_without_members && replica.acknowledged)) common]=])
 plant(cluster/node/sync/commit_tracker.cc

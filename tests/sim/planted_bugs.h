@@ -108,6 +108,17 @@ struct PlantedBugs {
   bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue
   bool read_without_replicas = false;     // serves uncommitted keys while it has too few replicas
 
+  // These bugs break the rules of docs/internals/seal.md and of clean stops.
+  bool commit_before_seal = false;
+  bool seal_before_aof = false;
+  bool ack_before_erasure = false;
+  bool seal_below_earlier_acks = false;
+  bool seal_covers_any_generation = false;
+  bool trust_failed_erasure = false;
+  bool seal_as_non_member = false;
+  bool remove_members_at_shutdown = false;
+  bool exit_while_acceptor = false;
+
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;
 };

@@ -12,6 +12,7 @@
 #include "runs/forming_stage.h"
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
+#include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
@@ -233,6 +234,27 @@ TEST(PlantedHostBug, EachIsCaught) {
 TEST(PlantedHostBug, ASpareReplacesAReplicaThatIsOnlySlow) {
   const Planting mistake(&PlantedBugs::ignore_slow_replica);
   EXPECT_TRUE(join_while_replica_is_paused(true).is_replica);
+}
+
+TEST(PlantedSealBug, EachOmittedRuleIsCaught) {
+  const std::pair<bool PlantedBugs::*, std::string_view> omissions[] = {
+      {&PlantedBugs::commit_before_seal, "sealed_primary_returns_alone"},
+      {&PlantedBugs::seal_before_aof, "power_fails_during_fsync"},
+      {&PlantedBugs::ack_before_erasure, "fsync_always_is_turned_off"},
+      {&PlantedBugs::seal_below_earlier_acks, "fsync_always_is_turned_on"},
+      {&PlantedBugs::seal_covers_any_generation, "failover_changes_the_generation"},
+      {&PlantedBugs::trust_failed_erasure, "seal_cannot_be_erased"},
+      {&PlantedBugs::seal_as_non_member, "restarts_again_during_recovery"},
+      {&PlantedBugs::remove_members_at_shutdown, "stopped_replica_returns_alone"},
+      {&PlantedBugs::exit_while_acceptor, "handovers_outrun_an_acceptor"}};
+  for (const auto& [bug, name] : omissions) {
+    const auto scenario = std::ranges::find(seal_scenarios(), name, &SyncScenario::name);
+    ASSERT_NE(scenario, seal_scenarios().end());
+    const Planting mistake(bug);
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 4 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or(""), testing::ContainsRegex("seal that lacks|does not serve")) << name;
+  }
 }
 
 // A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.

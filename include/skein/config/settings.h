@@ -348,6 +348,7 @@ struct ClusterSettings {
   bool sync_replication{};
   int min_sync_replicas{};
   milliseconds sync_recovery_timeout{};
+  bool sync_seal_writes{};
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};
   std::uint64_t cluster_link_sendbuf_limit{};

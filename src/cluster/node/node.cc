@@ -187,6 +187,28 @@ bool ClusterNode::accepts_replica(const SyncToken& token) const { return member_
 
 SyncInfo ClusterNode::sync_info() const { return member_->sync_report.info(); }
 
+bool ClusterNode::is_needed_as_acceptor() const { return !member_->records.find_dependents().empty(); }
+
+void ClusterNode::on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded) {
+  member_->records.on_seal_loaded(loaded);
+}
+
+std::optional<insync::SealWrite> ClusterNode::update_seal(const insync::SealStatus& status, MonoTime now) {
+  return member_->records.update_seal(status, now);
+}
+
+void ClusterNode::on_seal_written(const Result<void>& outcome, MonoTime now) {
+  member_->records.on_seal_written(outcome, now);
+}
+
+const insync::SealMachine& ClusterNode::seal() const { return member_->records.seal(); }
+
+std::optional<insync::Seal> ClusterNode::final_seal(const DataStamp& data) const {
+  const auto version = insync::version_to_seal(data);
+  if (!version || !member_->records.is_member()) return std::nullopt;
+  return insync::Seal{member_->records.me().incarnation, *version};
+}
+
 const insync::Record* ClusterNode::shard_record() const { return member_->records.newest(); }
 
 const insync::Record* ClusterNode::shard_record(const NodeId& node) const {

@@ -46,6 +46,7 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
   to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
   to.field("sync_unready_nodes", sync.unready_nodes, gauge("skein_sync_unready_nodes"));
   to.field("sync_record", sync.record_number);
+  to.state("sync_seal_state", sync.seal_state, gauge("skein_sync_seal_state"));
   for (std::size_t i = 0; i < sync.nodes.size(); ++i) {
     const SyncInfo::Node& node = sync.nodes[i];
     to.field(fmt::format("sync_node{}", i),

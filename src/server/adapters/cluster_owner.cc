@@ -61,7 +61,10 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     node_->role_changes.route_key_notices();
   }
 
-  void on_sync_input() override { node_->sync_commit.on_cluster_input(); }
+  void on_sync_input() override {
+    node_->seal.update();
+    node_->sync_commit.on_cluster_input();
+  }
 
   void after_input() override {
     if (node_->role_changes.has_begun()) node_->replication.follow_id_grant();
@@ -93,6 +96,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
     facts.stamp = stamp;
+    facts.is_stopping = node_->stopping.ending.is_under_way() || node_->stopping.is_final;
     facts.uses_granted_id = node_->replication.uses_granted_id();
     // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.
     // Report kUnknownOffset in that case. Otherwise a primary that has lost its data would consider this

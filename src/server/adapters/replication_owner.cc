@@ -84,6 +84,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->role.is_in_cluster() && node_->role.cluster().node().accepts_replica(token);
   }
 
+  [[nodiscard]] ReplOffset seal_limit(const SyncToken& token) const override {
+    return node_->role.cluster().node().seal().limit(token.replica, node_->replication.stamp().id);
+  }
+
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
   [[nodiscard]] NodeId source_id() const override {

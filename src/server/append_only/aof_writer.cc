@@ -76,6 +76,7 @@ void AofWriter::record_new_id(bool syncs) {
 void AofWriter::take_file(std::unique_ptr<IncrFile> file) {
   use_file(std::move(file));
   begins_at_ = written_ = stream_->at();
+  synced_record_ = {};
   base_end_ = synced_ = {};
 }
 
@@ -226,6 +227,7 @@ void AofWriter::run(std::shared_ptr<AofJob>& running, std::unique_ptr<JobThread>
                    on_end_of_turn();
                    // Release the clients that wrote during the job, whose data may just have been written.
                    if (is_on() && error_.empty()) report_commit();
+                   owner_.on_job_finished();
                  });
 }
 
@@ -278,6 +280,7 @@ void AofWriter::finish_job(AofJob& job) {
     if (!job.synced) return abandon_file(job.synced.error());
     if (is_always()) parts_.events.add("aof-fsync-always", job.sync_took, now);
     synced_ = std::max(synced_, job.end.offset);
+    if (job.writes) synced_record_ = job.end;
     if (job.writes) parts_.turns.gate().keys(Commit::kDurable).commit(job.end.offset);
   }
   report_commit();
@@ -399,6 +402,17 @@ void AofWriter::on_cron(MonoTime now, bool may_sync) {
 void AofWriter::start_fsync() {
   on_end_of_turn();
   if (stream_ && !is_busy() && error_.empty() && synced_ != written_) checkpoint(true);
+}
+
+std::optional<DataStamp> AofWriter::fsynced_position() const {
+  if (!is_on() || !is_always() || waits_for_base_ || !error_.empty()) return std::nullopt;
+  return DataStamp{synced_record_.id, synced_record_.offset, synced_record_.offset};
+}
+
+void AofWriter::fsync_position() {
+  if (is_busy() || !fsynced_position()) return;
+  const IncrFile::Position end = position_at(end_of_stream());
+  if (end.id != synced_record_.id || end.offset != synced_record_.offset) write_async(true);
 }
 
 Result<void> AofWriter::flush(bool sync) {

@@ -20,6 +20,7 @@
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/data_version.h>
 #include <skein/config/settings.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/replication/log.h>
@@ -52,6 +53,7 @@ class AofWriter final : public CommitSource {
     virtual void on_error_changed() = 0;
     // Reports that the stream is fsynced up to offset `until`. nullopt means that the AOF is off.
     virtual void on_fsynced(std::optional<ReplOffset> until) = 0;
+    virtual void on_job_finished() = 0;
     // Reports that the writer has abandoned the file, because it is unknown which parts reached the disk.
     virtual void on_sync_failed() = 0;
     // Returns true if this node is a replica, so the stream comes from its primary and not from its own
@@ -97,6 +99,9 @@ class AofWriter final : public CommitSource {
   void on_cron(MonoTime now, bool may_sync);
   // Starts a background fsync of all pending data under any policy, unless a job is already running.
   void start_fsync();
+  // See the functions of the same names in AppendOnly.
+  [[nodiscard]] std::optional<DataStamp> fsynced_position() const;
+  void fsync_position();
   // Applies a change of `appendfsync`.
   void apply_settings();
 
@@ -180,6 +185,7 @@ class AofWriter final : public CommitSource {
   ReplOffset begins_at_;                  // The current file starts at this stream offset.
   ReplOffset written_;
   ReplOffset synced_;
+  IncrFile::Position synced_record_;  // The last checksum record that one job has both written and fsynced.
   // The stream offset at which the base file ends. WAITAOF counts all earlier writes as durable, because a
   // base file is fsynced under every `appendfsync` policy.
   ReplOffset base_end_;

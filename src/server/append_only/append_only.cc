@@ -36,6 +36,7 @@ class AppendOnly::State final : private AofWriter::Owner {
 
   Parts parts;
   std::function<void()> changed;
+  std::function<void()> progress_listener = [] {};
   AofFiles files;
   AofWriter stream;  // The writer is destroyed before `files` releases the directory lock.
   RewriteRunner rewriting;
@@ -48,6 +49,7 @@ class AppendOnly::State final : private AofWriter::Owner {
   void on_fsynced(std::optional<ReplOffset> until) override {
     parts.replication.on_file_kept(parts.config->appendonly ? until : std::nullopt);
   }
+  void on_job_finished() override { progress_listener(); }
   void on_sync_failed() override { rewriting.run(machine().schedule_restart()); }
   [[nodiscard]] bool follows_primary() const override { return parts.replication.follows_primary(); }
 };
@@ -109,6 +111,16 @@ void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().schedul
 void AppendOnly::on_end_of_turn() { state_->files.stream().on_end_of_turn(); }
 
 void AppendOnly::start_fsync() { state_->files.stream().start_fsync(); }
+
+void AppendOnly::set_progress_listener(std::function<void()> listener) {
+  state_->progress_listener = std::move(listener);
+}
+
+std::optional<DataStamp> AppendOnly::fsynced_position() const {
+  return state_->files.stream().fsynced_position();
+}
+
+void AppendOnly::fsync_position() { state_->files.stream().fsync_position(); }
 
 void AppendOnly::flush_if_due(MonoTime now) {
   const Parts& parts = state_->parts;

@@ -28,6 +28,8 @@ struct EndingFacts {
   milliseconds timeout{};     // shutdown-timeout; zero: wait for nobody
   // A cluster primary has no replica to hand over to, but a spare or a replica may connect soon.
   bool expects_replica = false;
+  // This node is no longer a primary, but another shard still needs its vote for synchronous replication.
+  bool is_needed_as_acceptor = false;
 };
 
 // Whether the node may end though the disk has not taken all of its data: whoever asked for the end said so,
@@ -36,7 +38,7 @@ struct EndingFacts {
 
 class Ending {
  public:
-  enum class Stage : std::uint8_t { kNone, kHandingOver, kWaitingForReplicas };
+  enum class Stage : std::uint8_t { kNone, kHandingOver, kWaitingForReplicas, kWaitingAsAcceptor };
   enum class Step : std::uint8_t { kNothing, kHandOver, kWait, kEnd };
 
   // Returns the first step. The stage stays kNone with kEnd.
@@ -46,6 +48,8 @@ class Ending {
   // As time goes and replicas tell how far they are. kWait: the handover has come to nothing. kHandOver:
   // there was nobody to hand over to, and now there is.
   [[nodiscard]] Step judge(const EndingFacts& facts, MonoTime now);
+  // Returns whether the last step must wait until no shard needs this node's vote. judge() ends that wait.
+  [[nodiscard]] bool wait_as_acceptor(const EndingFacts& facts, MonoTime now);
   // The ending is over, or called off.
   void end() { *this = {}; }
 

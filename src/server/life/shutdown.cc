@@ -82,7 +82,12 @@ Result<void> Shutdown::take_step(Ending::Step step) {
       parts_.handover.begin();
       return {};
     case Ending::Step::kWait: parts_.wait.begin(); return {};
-    case Ending::Step::kEnd: return end(parts_.stopping.ending.request());
+    case Ending::Step::kEnd:
+      if (!parts_.stopping.ending.wait_as_acceptor(ending_facts(), read_boot_clock()))
+        return end(parts_.stopping.ending.request());
+      parts_.log.notice(
+          "Waiting until the other shards no longer need this node's vote before shutting down.");
+      return {};
   }
   return {};
 }
@@ -99,7 +104,8 @@ void Shutdown::take_step_later(Ending::Step step) {
 }
 
 void Shutdown::update() {
-  if (!parts_.stopping.ending.is_under_way() || parts_.stopping.has_new_primary()) return;
+  const bool is_acceptor = parts_.stopping.ending.stage() == Ending::Stage::kWaitingAsAcceptor;
+  if (!parts_.stopping.ending.is_under_way() || (parts_.stopping.has_new_primary() && !is_acceptor)) return;
   parts_.wait.update();
   const bool hands_over = parts_.stopping.is_handing_over();
   const Ending::Step step = parts_.stopping.ending.judge(ending_facts(), read_boot_clock());
@@ -118,7 +124,7 @@ void Shutdown::on_handover_done(const Result<void>& outcome) {
   asio::post(parts_.loop, [this] {
     asio::post(parts_.loop, [this] {
       parts_.turn.begin();
-      if (parts_.stopping.ending.is_under_way()) (void)end(parts_.stopping.ending.request());
+      if (parts_.stopping.ending.is_under_way()) (void)take_step(Ending::Step::kEnd);
     });
   });
 }

@@ -22,6 +22,8 @@ bool HandoverInCluster::owns_slots() const {
 }
 
 void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
+  facts.is_needed_as_acceptor =
+      parts_.role.is_in_cluster() && parts_.role.cluster().node().is_needed_as_acceptor();
   if (!(parts_.config->cluster_handover_on_shutdown || is_requested) || !owns_slots()) return;
   ClusterNode& node = parts_.role.cluster().node();
   const bool is_up = node.state() == ClusterState::kOk;
@@ -80,13 +82,13 @@ void HandoverInCluster::on_cluster_changed() {
 }
 
 // Continues the shutdown after a replica has taken over the slots. This node stops sending on the cluster
-// bus, so that the other nodes remember it as a primary that went down. It also ends the write pause, so that
-// blocked clients are redirected before it exits.
+// bus, so that the other nodes remember it as a primary that went down, unless they still need its vote. It
+// also ends the write pause, so that blocked clients are redirected before it exits.
 void HandoverInCluster::on_handed_over() {
   if (std::exchange(parts_.stopping.handed_over, true)) return;
   handover_begun_ = false;
   takeover_request_.reset();
-  parts_.role.cluster().fall_silent(true);
+  parts_.role.cluster().fall_silent(!parts_.role.cluster().node().is_needed_as_acceptor());
   parts_.log.notice("A replica owns the slots of this node now. Continuing the shutdown.");
   parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
   // Also end the shutdown's own write pause, which is active if the node waited for its replicas before the

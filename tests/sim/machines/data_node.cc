@@ -94,8 +94,8 @@ void DataNode::end() {
 
 DataStatus DataNode::facts() const {
   DataStatus facts;
-  if (!host_.is_loading() || host_.loads_snapshot())
-    facts.stamp = ids_->stamp(data_.offset(), data_.offset());
+  if (!host_.is_loading() || host_.loads_snapshot()) facts.stamp = stamp();
+  facts.is_stopping = host_.is_shutting_down();
   facts.uses_granted_id = ids_->uses_granted_id();
   if (host_.is_loading()) {
     facts.is_loading = true;
@@ -220,13 +220,17 @@ void DataNode::release(Commit commit, ReplOffset committed) {
 
 void DataNode::update_commit() {
   if (!host_.node().uses_sync_replication()) return;
+  is_in_sync() && !source_->token.empty() ? send_ack() : host_.seal().update();
   std::vector<ReplicaAck> links;
   std::erase_if(acks_, [&](const auto& entry) { return !replicas_.contains(entry.first); });
   for (const auto& [link, ack] : acks_) links.push_back(ack);
   auto end = source_ ? std::nullopt : std::optional(data_.offset());
   // A server that loads has an empty stream, and does not replicate yet.
   if (host_.is_loading()) end = ReplOffset{};
-  commit_->apply(host_.commit(links, end), !end, false);
+  const CommitState next = host_.commit(links, end);
+  if (next.offset && next.offset != commit_->state().offset)
+    host_.seal().on_acknowledged(host_.node().sync_identity().incarnation, *next.offset);
+  commit_->apply(next, !end, false);
   commit_->settle(host_.node(), host_.now().mono, false, false);
 }
 
@@ -301,7 +305,19 @@ void DataNode::connect() {
   link_ = LinkId::outbound(++last_link_);
   link_is_up_ = is_in_sync_ = false;
   link_opened_ = host_.now().mono;
+  sent_ack_.reset();
   network_.open(machine_, link_, source_->ip, source_->port);
+}
+
+void DataNode::send_ack() {
+  ReplOffset offset = data_.offset();
+  if (const SyncToken& token = source_->token; !token.empty()) {
+    host_.seal().update();
+    offset = std::min(offset, host_.node().seal().limit(token.replica, stamp().id));
+    if (std::exchange(sent_ack_, offset) == offset) return;
+    host_.seal().on_acknowledged(token.replica, offset);
+  }
+  send(link_, {MessageKind::kAck, {}, offset.value});
 }
 
 void DataNode::drop_source_link() {
@@ -432,7 +448,7 @@ void DataNode::packet(const Arrival& arrival) {
       if (change.slot == kMarksSlot) migration_.follow_marks(change.value);
     }
     if (message.kind == MessageKind::kPing) return;
-    send(link_, {MessageKind::kAck, {}, data_.offset().value});
+    send_ack();
     host_.data_has_come();
   });
 }
@@ -473,7 +489,7 @@ void DataNode::on_full_copy(const Message& message, const std::vector<Change>& c
   migration_.follow_marks(message.marks);
   is_in_sync_ = has_had_data_ = true;
   witness_.on_holds_that_of(host_, source_->primary);
-  send(link_, {MessageKind::kAck, {}, message.offset});
+  send_ack();
   host_.data_has_come();
 }
 

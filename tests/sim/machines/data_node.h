@@ -68,6 +68,7 @@ class DataNode final : public Peer, public SlotKeys {
   void resume_writers() { writers_paused_until_ = {}; }
   void ask_to_take_over(const std::string& ip, std::uint16_t port);
   [[nodiscard]] DataStatus facts() const;
+  [[nodiscard]] DataStamp stamp() const { return ids_->stamp(data_.offset(), data_.offset()); }
 
   // What clients and operators ask for.
   void write(WriteRequest request);
@@ -153,6 +154,7 @@ class DataNode final : public Peer, public SlotKeys {
   void on_restored(LinkId link, bool is_done);
   void release_restores();
   void update_commit();
+  void send_ack();
   // Returns whether the reply has to wait for the in-sync set, and holds it if so.
   bool hold_uncommitted(const std::shared_ptr<Reply>& reply);
   void release(Commit commit, ReplOffset committed);
@@ -180,6 +182,7 @@ class DataNode final : public Peer, public SlotKeys {
   bool has_had_data_ = false;
   MonoTime link_opened_{};
   MonoTime last_heard_{};
+  std::optional<ReplOffset> sent_ack_;  // The last acknowledgement on `link_`.
 
   // As a primary.
   std::map<LinkId, ReplOffset> replicas_;  // in sync, and what they have acknowledged

@@ -38,6 +38,13 @@ void Disk::sync_directory() {
   steps_.clear();
 }
 
+void Disk::sync_entry(std::string_view name) {
+  const auto found = current_.find(name);
+  SKEIN_ASSERT(found != current_.end());
+  durable_.insert(*found);
+  for (Directory& step : steps_) step.insert(*found);
+}
+
 std::optional<std::string> Disk::read(std::string_view name) const {
   const auto found = current_.find(name);
   if (found == current_.end()) return std::nullopt;

@@ -46,6 +46,8 @@ class Disk {
   // Durable only after sync_directory. Creating a file is the same.
   void rename(std::string_view from, std::string_view to);
   void sync_directory();
+  // Makes only the creation of this file durable, so that the renames of other files stay at risk.
+  void sync_entry(std::string_view name);
 
   // What a process would read now.
   [[nodiscard]] std::optional<std::string> read(std::string_view name) const;

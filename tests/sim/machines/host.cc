@@ -87,6 +87,7 @@ void Host::start() {
   snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
   node_id_ = node_->id();
+  seal_.on_start();
   journal_().detail(fmt::format("{} has the ID {}", name(), node_id_.view()));
   if (is_loading_) {
     world_.queue.after(load_time_, [this, life = starts_] {
@@ -147,7 +148,9 @@ void Host::kill() {
 void Host::lose_power() {
   if (!is_up()) return;
   note("loses power");
-  saved_data_ = synced_data_;
+  // The fsyncs of `appendfsync always` are simulated only while there is a seal. Otherwise they take no time.
+  saved_data_ =
+      seal_.is_fsync_always() && !node_->seal().may_be_on_disk() ? data_.data().to_file() : synced_data_;
   world_.network.power_fails(machine_);
   disk_.lose_power(random_);
   forget_process();
@@ -158,9 +161,10 @@ void Host::shut_down() {
   if (is_loading_) return kill();
   note("is told to end");
   is_shutting_down_ = true;
+  give_data_facts();
   node_->begin_handover(now());
   world_.queue.after(kHandoverLimit, [this, life = starts_] {
-    if (life == starts_ && is_up()) kill();
+    if (life == starts_ && is_up()) is_running() ? stop_cleanly() : kill();
   });
   settle();
 }
@@ -170,9 +174,19 @@ void Host::carry_out(const HandoverEnded& effect) {
   if (!is_shutting_down_) return;
   if (effect.handed_over) journal_().count(EventKind::kHandedOver);
   // Not from in here: the process may not end under its own feet.
-  world_.queue.after(microseconds{100}, [this, life = starts_] {
-    if (life == starts_ && is_up()) kill();
+  stop_when_released(microseconds{100});
+}
+
+void Host::stop_when_released(nanoseconds delay) {
+  world_.queue.after(delay, [this, life = starts_] {
+    if (life != starts_ || !is_up()) return;
+    node_->is_needed_as_acceptor() ? stop_when_released(kClusterTick) : stop_cleanly();
   });
+}
+
+void Host::stop_cleanly() {
+  if (is_up() && !is_loading_) seal_.on_clean_stop();
+  kill();
 }
 
 void Host::lose_data() {

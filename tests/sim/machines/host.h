@@ -23,6 +23,7 @@
 #include "network.h"
 #include "rules/data_witness.h"
 #include "rules/wire.h"
+#include "seal_store.h"
 
 namespace skein::sim {
 
@@ -67,6 +68,10 @@ class Host final : public Peer {
   void lose_power();  // what was not synced is forgotten
   // TERM: hands over first if there is a replica to hand over to, and then ends.
   void shut_down();
+  // SHUTDOWN NOW: saves the data, writes the seal and exits.
+  void stop_cleanly();
+  [[nodiscard]] SealStore& seal() { return seal_; }
+  [[nodiscard]] const SealStore& seal() const { return seal_; }
   // Its keys are not on disk any more; its nodes.conf is. Only while it is down.
   void lose_data();
   // Makes the next start load the last snapshot, as a server without an AOF does. The host must be down.
@@ -182,6 +187,7 @@ class Host final : public Peer {
   void packet(const Arrival& arrival) override;
 
  private:
+  friend class SealStore;
   struct Save {
     SaveTicket ticket;
     Content content;
@@ -193,6 +199,7 @@ class Host final : public Peer {
   void finish_loading();
   void report_loaded_data();
   void forget_process();
+  void stop_when_released(nanoseconds delay);
   void tick();
   void tick_later();
   void receive(const Arrival& arrival);
@@ -238,6 +245,7 @@ class Host final : public Peer {
   MachineId machine_;
   Disk disk_;
   DataNode data_;
+  SealStore seal_{*this};
 
   std::unique_ptr<ClusterNode> node_;
   bool is_paused_ = false;

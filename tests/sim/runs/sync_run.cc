@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "runs/clients.h"
+#include "runs/seal_scenarios.h"
 
 namespace skein::sim {
 
@@ -126,6 +127,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test) {
   sim.run_for(500ms);
   for (const auto& host : sim.hosts()) host->save_snapshot();
 
+  plan_seal_events(sim, random.next(), kSyncFaultSpan);
   trouble.plan(static_cast<std::uint32_t>(5 + random.below(14)), kSyncFaultSpan);
   for (auto rounds = random.one_in(4) ? 1 + random.below(2) : 0; rounds > 0; --rounds)
     plan_switching(sim, random);

@@ -27,6 +27,7 @@
 #include <skein/cluster/node/doctor/doctor_report.h>
 #include <skein/cluster/node/migration/migrator.h>
 #include <skein/cluster/node/rules/lease.h>
+#include <skein/cluster/node/shard_record/seal_machine.h>
 #include <skein/cluster/node/sync/commit.h>
 #include <skein/cluster/node/types/bootstrap.h>
 #include <skein/cluster/node/types/effects.h>
@@ -193,6 +194,20 @@ class ClusterNode {
   [[nodiscard]] const insync::Record* shard_record() const;
   [[nodiscard]] const insync::Record* shard_record(const NodeId& node) const;
   [[nodiscard]] insync::Member sync_identity() const;
+
+  // Returns whether this former primary should delay its exit, because another shard's record still lists it.
+  [[nodiscard]] bool is_needed_as_acceptor() const;
+
+  // The seal; see shard_record/seal_machine.h. Report the file's contents before the first tick. Call
+  // update_seal() before commit() after every other input, and when the replication ID or the AOF's position
+  // changes. A replica must keep its acknowledgements within seal().limit().
+  void on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded);
+  [[nodiscard]] std::optional<insync::SealWrite> update_seal(const insync::SealStatus& status, MonoTime now);
+  void on_seal_written(const Result<void>& outcome, MonoTime now);
+  [[nodiscard]] const insync::SealMachine& seal() const;
+  // Returns the seal to write at a clean stop. The node must not acknowledge anything beyond `data`
+  // afterwards.
+  [[nodiscard]] std::optional<insync::Seal> final_seal(const DataStamp& data) const;
 
   // Atomic slot migration; see migration/migrator.h. `advance_migration` can also produce effects.
   [[nodiscard]] SlotMigrator& migrator();

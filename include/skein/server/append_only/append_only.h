@@ -46,6 +46,8 @@ class AppendOnly final : public AppendOnlyActions {
   };
   // `changed` is called when an AOF error starts or stops causing writes to be refused.
   AppendOnly(Parts parts, std::function<void()> changed);
+  // Sets a function to call after each background write or fsync.
+  void set_progress_listener(std::function<void()> listener);
   ~AppendOnly() override;
 
   struct Loaded {
@@ -84,6 +86,12 @@ class AppendOnly final : public AppendOnlyActions {
   // Starts a background fsync under any `appendfsync` policy, unless a background write or fsync is already
   // running.
   void start_fsync();
+  // Returns a position that the AOF is known to reach even after a power loss; its ID is none at first.
+  // Returns nullopt unless the AOF is complete and writable, with `appendfsync always`.
+  [[nodiscard]] std::optional<DataStamp> fsynced_position() const;
+  // Starts bringing that position up to date, which otherwise takes a write. Does nothing while a background
+  // job is running.
+  void fsync_position();
   // Returns the AOF error that causes writes to be refused, or an empty string if there is none.
   [[nodiscard]] const std::string& write_error() const;
   // Returns true if reads of changed keys must be refused because the changes cannot be written to the AOF.

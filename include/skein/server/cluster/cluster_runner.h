@@ -100,6 +100,7 @@ class ClusterRunner final : public ClusterActions,
   Result<void> follow_directory();
   // The configuration file on disk says so too.
   void on_config_rewritten() { file_->leave_first_place(); }
+  [[nodiscard]] const std::string& config_path() const { return file_->path(); }
   // The bus is closed and the last state saved; nothing happens after it.
   void stop();
 

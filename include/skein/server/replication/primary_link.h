@@ -111,6 +111,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void acknowledge();
   // This node's append-only file is on the disk up to there, or there is none: the primary is told, too.
   void on_file_kept(std::optional<ReplOffset> until);
+  // Sends an acknowledgement if the offset that counts for synchronous commits has changed.
+  void acknowledge_progress();
   void on_cron(Now now);
   // In its place while the stream is not read: the primary hears from this node, and its silence does not
   // count.
@@ -175,7 +177,6 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void execute();
   void execute_later();
   [[nodiscard]] std::optional<ReplOffset> safe_offset() const;
-  void acknowledge_progress();
   void tell_changes();
   void begin_session();
   void end_session();

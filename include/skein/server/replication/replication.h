@@ -150,6 +150,7 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool lacks_writes() const { return link_->lacks_writes(); }
   [[nodiscard]] bool has_diverged() const { return link_->has_diverged(); }
   void leave_in_sync_set() { link_->leave_in_sync_set(); }
+  void acknowledge_progress() { link_->acknowledge_progress(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
   // Adds the replication ID and the offset to a snapshot's metadata.

@@ -59,6 +59,8 @@ class ReplicationOwner {
   virtual void on_sync_request(const ReplicationId& id, ReplOffset offset) = 0;
   // Returns ClusterNode::id_grant(). It is called only in cluster mode.
   [[nodiscard]] virtual const std::optional<IdGrant>& id_grant() const = 0;
+  // Returns the offset up to which this replica's seal lets it acknowledge writes on the link with `token`.
+  [[nodiscard]] virtual ReplOffset seal_limit(const SyncToken& token) const = 0;
   // Returns true if this node's data must not be replicated now. Replicas are then told to retry later.
   [[nodiscard]] virtual bool refuses_replicas() const = 0;
   // Returns true if this replica may serve a sync even though its link to its primary is down.

@@ -36,7 +36,8 @@ class ManualFailoverState final : public Part {
     return yield_.is_under_way() ? std::optional(yield_.begun_in()) : std::nullopt;
   }
   [[nodiscard]] bool is_handing_over() const { return yield_.is_handover(); }
-  // Returns the replica that took over in a shutdown handover. While it is set, this node sends no packets.
+  // Returns the replica that took over in a shutdown handover. While it is set, this node sends no packets,
+  // unless another shard still needs it as an acceptor.
   [[nodiscard]] const NodeId& successor() const { return successor_; }
 
  private:

@@ -85,6 +85,42 @@ bool ShardRecords::is_unreachable(const NodeId& node) const {
   return is_down(node) || topology_.node(topology_.find(node)).is_suspected();
 }
 
+void ShardRecords::on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded) {
+  if (loaded) {
+    loaded_seal_ = *loaded;
+    return;
+  }
+  seal_load_error_ = loaded.error().message();
+  log(EventLevel::kWarning, "Ignoring the seal file: " + seal_load_error_);
+}
+
+// Only a member writes a seal. The seal from before a restart therefore stays until recovery has ended.
+std::optional<insync::SealWrite> ShardRecords::update_seal(const insync::SealStatus& status, MonoTime now) {
+  const bool is_needed = status.fsynced && is_member() &&
+                         (own_->record.members.size() > 1 || !topology_.replicas_of(kSelf).empty());
+  return seal_.update(incarnation_, is_needed, status, now);
+}
+
+std::vector<NodeId> ShardRecords::find_dependents() const {
+  std::vector<NodeId> dependents;
+  if (saved_.shards.empty() || self().is_voter() || leads()) return dependents;
+  const auto is_up = [&](const NodeId& id) { return !is_unreachable(id); };
+  // If most primaries are down, as when the whole cluster stops, no shard can choose new acceptors.
+  std::size_t voters_up = 0;
+  topology_.for_each_node(
+      [&](NodeIndex, const Node& node) { voters_up += node.is_voter() && is_up(node.id) ? 1 : 0; });
+  if (2 * voters_up <= topology_.voter_count()) return dependents;
+  for (const insync::ShardState& state : saved_.shards) {
+    const insync::Record& record = state.record;
+    if (&state == own_ || !record.is_on || !record.has_acceptor(self().id) || !record.is_quorum(is_up))
+      continue;
+    for (const insync::Member& member : record.members) {
+      if (shard_of(member.node) == record.id.shard && is_up(member.node)) dependents.push_back(member.node);
+    }
+  }
+  return dependents;
+}
+
 std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
   if (!is_in_use()) return {};
   insync::Message message{{incarnation_, settings_.sync_replication, uses_.mf_state.is_handing_over()}};
@@ -225,6 +261,12 @@ void ShardRecords::update() {
   if (settings_.sync_replication && !is_in_use()) renew_incarnation();
   if (!is_in_use()) return;
   if (!std::exchange(has_diverged_, data_.has_diverged) && has_diverged_) renew_incarnation();
+  if (seal_.is_abandoned(incarnation_)) {
+    log(EventLevel::kWarning,
+        "The seal file can be neither written nor erased. This node leaves the in-sync set and rejoins it without a seal");
+    renew_incarnation();
+  }
+  if (is_member()) seal_load_error_.clear();
   if (!is_on() && !self().primary.is_none() && record_of(topology_.node(self().primary).id) != nullptr)
     join_shard_of_primary();
 }

@@ -7,6 +7,7 @@
 
 #include <skein/base/sync_token.h>
 #include <skein/cluster/node/shard_record/message.h>
+#include <skein/cluster/node/shard_record/seal_machine.h>
 
 #include "manual_failover_state.h"
 #include "member_part.h"
@@ -94,7 +95,15 @@ class ShardRecords final : public Part {
   [[nodiscard]] std::optional<insync::Seal> seal_of(const NodeId& node) const {
     return node == self().id ? loaded_seal_ : peer(node).seal;
   }
-  void set_loaded_seal(const std::optional<insync::Seal>& seal) { loaded_seal_ = seal; }
+  void on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded);
+  // Returns why the seal file could not be read at startup, until this node is a member again.
+  [[nodiscard]] const std::string& seal_load_error() const { return seal_load_error_; }
+  [[nodiscard]] const insync::SealMachine& seal() const { return seal_; }
+  [[nodiscard]] std::optional<insync::SealWrite> update_seal(const insync::SealStatus& status, MonoTime now);
+  void on_seal_written(const Result<void>& outcome, MonoTime now) { seal_.on_written(outcome, now); }
+  // Returns the reachable members of the shards that still list this former primary as an acceptor, and that
+  // can be expected to replace it. Such a shard could lose its quorum if this node stopped.
+  [[nodiscard]] std::vector<NodeId> find_dependents() const;
   // Returns whether the node is marked FAIL, refuses connections or is unknown.
   [[nodiscard]] bool is_down(const NodeId& node) const;
   // Like is_down(), but PFAIL counts too.
@@ -158,6 +167,8 @@ class ShardRecords final : public Part {
   insync::Incarnation incarnation_ = 0;
   std::optional<insync::Request> request_;
   std::optional<insync::Seal> loaded_seal_;
+  std::string seal_load_error_;
+  insync::SealMachine seal_;
   std::optional<insync::Candidacy> candidacy_;
   insync::VersionReport version_report_;
   std::optional<DataPosition> loaded_position_;

@@ -29,7 +29,8 @@ void CommitTracker::set_awaited(std::span<const Incarnation> awaited, MonoTime n
   for (const Incarnation incarnation : awaited) find_or_add(incarnation, now).is_awaited = true;
 }
 
-void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, MonoTime now) {
+void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed,
+                           MonoTime now) {
   const nanoseconds stall = std::max<nanoseconds>(now - updated_ - kOwnStall, nanoseconds{0});
   updated_ = now;
   end_ = end;
@@ -52,6 +53,7 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Mo
     replica.last_lag = now - std::exchange(replica.goal_since, now);
     replica.goal = end;
   }
+  common = std::min(common, std::optional(sealed));
   if (common >= inherited_) committed_ = std::max(committed_, common);
 }
 

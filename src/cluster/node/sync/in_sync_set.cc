@@ -29,7 +29,7 @@ CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<R
   if (!self().is_primary()) return {};
   const bool lacks = lacks_replicas();
   if (is_serving() && end) {
-    tracker_.update(links, *end, now);
+    tracker_.update(links, *end, uses_.records.seal().limit(), now);
     has_admitted_writes_ = has_admitted_writes_ || (!lacks && tracker_.committed());
   }
   const insync::Record* newest = uses_.records.newest();
@@ -41,7 +41,8 @@ bool InSyncSet::refuses_clients(MonoTime now) const {
 }
 
 bool InSyncSet::has_pending_commits() const {
-  return is_serving() && !tracker_.is_all_committed() && !lacks_replicas();
+  return is_serving() && !tracker_.is_all_committed() && !lacks_replicas() &&
+         !uses_.records.seal().is_stalled();
 }
 
 bool InSyncSet::is_connected(const NodeId& replica) const {
@@ -110,9 +111,11 @@ bool InSyncSet::is_first_record_known(MonoTime now) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const bool knows = index == kSelf || records.knows_record(node.id);
     voters += knows && node.is_voter() ? 1 : 0;
-    if (!knows && node.primary == kSelf && !node.has_failed() && !node.is_suspected() &&
-        !records.peer(node.id).is_unsupported)
-      replicas_know = false;
+    if (knows || node.primary != kSelf || records.is_unreachable(node.id) ||
+        records.peer(node.id).is_unsupported)
+      return;
+    // A manual failover needs the next record, and cannot wait until a silent replica is marked PFAIL.
+    if (!uses_.mf_state.is_yielding() || is_connected(node.id)) replicas_know = false;
   });
   return replicas_know && voters > topology_.voter_count() / 2 && is_serving() && lease_.is_good(now);
 }
@@ -205,6 +208,14 @@ void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
   if (now >= penalty.backoff.retry_at()) penalty.backoff.on_failure(now);
 }
 
+// When a whole cluster is stopped, the replicas exit first. If their primary removed them, the shard could
+// not restart without it. A stopping primary therefore removes a member only to commit a write or to hand
+// over.
+bool InSyncSet::keeps_members_at_shutdown() const {
+  return data_.is_stopping && has_committed(data_.last_write.value_or(data_.offset)) &&
+         (!uses_.mf_state.is_yielding() || count_replicas_in_sync() == 0);
+}
+
 insync::Record InSyncSet::choose_next_record() const {
   insync::Record next = *uses_.records.record();
   // Even if sync-replication was turned off, keep it on until this node owns the slots and has committed the
@@ -226,7 +237,8 @@ insync::Record InSyncSet::choose_next_record() const {
       has_admitted_writes_ && settings_.sync_replication ? settings_.min_sync_replicas : 0;
   for (std::size_t i = next.members.size() - 1; i > 0; --i) {
     const Problem problem = problem_of(next.members[i]);
-    if (problem == Problem::kForgotten || (problem != Problem::kNone && next.members.size() - 1 > minimum))
+    if (problem == Problem::kForgotten ||
+        (problem != Problem::kNone && next.members.size() - 1 > minimum && !keeps_members_at_shutdown()))
       next.members.erase(next.members.begin() + static_cast<std::ptrdiff_t>(i));
   }
   if (next.members.size() == 1) {

@@ -74,6 +74,7 @@ class InSyncSet final : public Part {
   void follow_record(MonoTime now);
   void find_joiners(MonoTime now);
   void delay_rejoin(const insync::Member& member, MonoTime now);
+  [[nodiscard]] bool keeps_members_at_shutdown() const;
   [[nodiscard]] insync::Record choose_next_record() const;
   void propose_changes(Now now);
   void confirm_changes(Now now);

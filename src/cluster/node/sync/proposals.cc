@@ -134,6 +134,11 @@ bool Proposals::needs_ping(NodeIndex index) const {
 
 void Proposals::on_tick(Now now) {
   if (!settings_.mark_packets) return;
+  // A stopping node waits for the next records of these shards, which come with the answers.
+  if (data_.is_stopping) {
+    for (const NodeId& dependent : uses_.records.find_dependents())
+      ping_if_due(topology_.find(dependent), now);
+  }
   each_other([&](NodeIndex index) {
     if (needs_ping(index)) ping_if_due(index, now);
   });

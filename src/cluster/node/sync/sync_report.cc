@@ -101,6 +101,7 @@ SyncInfo SyncReport::info() const {
   if (uses_.succession.vacant_since() || primary.is_none() || !topology_.node(primary).is_primary())
     info.state = SyncInfo::State::kNoPrimary;
   info.record_number = record->id.number;
+  info.seal_state = records.seal_load_error().empty() ? records.seal().state_name() : "unreadable";
   info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
   info.awaits_membership = self().is_replica() && !records.is_member();
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -122,6 +123,8 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   check_quorum(found, now);
   check_replicas(found);
   check_activation(found);
+  check_seal(found);
+  check_dependents(found);
   return found;
 }
 
@@ -288,6 +291,41 @@ void SyncReport::check_activation(Findings& found) const {
          "Synchronous replication does not protect this shard yet, so a failover can lose acknowledged writes",
          "It starts by itself once the cluster state is ok and the primary can reach its replicas and the other primaries"});
   }
+}
+
+void SyncReport::check_seal(Findings& found) const {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_on()) return;
+  constexpr std::string_view kConsequence =
+      "If all members of the in-sync set restart, the shard may have to wait for each of them";
+  if (records.seal().is_stalled()) {
+    found.push_back(
+        {"kSyncSeal", self().is_primary() ? Severity::kCritical : Severity::kWarning,
+         "This node acknowledges no writes, because an fsync of its AOF or its seal file has not returned",
+         "Check the disks that hold the AOF and the cluster-config-file. If this node is a primary, run CLUSTER FAILOVER on one of its replicas"});
+  } else if (!records.seal().error().empty()) {
+    found.push_back({"kSyncSeal", Severity::kWarning,
+                     fmt::format("This node cannot write its seal file ({}), and continues without it. {}",
+                                 records.seal().error(), kConsequence),
+                     "Free disk space or correct the file's permissions. The node retries by itself"});
+  } else if (!records.seal_load_error().empty()) {
+    found.push_back(
+        {"kSyncSeal", Severity::kWarning,
+         fmt::format("This node could not read its seal file at startup ({}). {}", records.seal_load_error(),
+                     kConsequence),
+         "Start the other nodes of the shard. Do not restore the file from a backup; the node replaces it by itself"});
+  }
+}
+
+void SyncReport::check_dependents(Findings& found) const {
+  const auto dependents = data_.is_stopping ? uses_.records.find_dependents() : std::vector<NodeId>{};
+  if (dependents.empty()) return;
+  found.push_back(
+      {"kSyncStillAcceptor", Severity::kNotice,
+       fmt::format(
+           "This former primary delays its shutdown until 'shutdown-timeout', because these nodes still need its vote to change their in-sync set: {}",
+           names(dependents)),
+       "Check that these nodes respond. SHUTDOWN NOW ends the wait, but their shards may then need this node back"});
 }
 
 void SyncReport::log_findings(Now now) {

@@ -43,6 +43,8 @@ class SyncReport final : public Part {
   void check_quorum(Findings& found, MonoTime now) const;
   void check_replicas(Findings& found) const;
   void check_activation(Findings& found) const;
+  void check_seal(Findings& found) const;
+  void check_dependents(Findings& found) const;
 
   const Uses uses_;
   insync::Record logged_;

@@ -136,9 +136,9 @@ void PrimaryLink::select_db(int db) {
 // has synced, so that the write also survives a crash of every member.
 std::optional<ReplOffset> PrimaryLink::safe_offset() const {
   if (token().empty() || has_diverged()) return std::nullopt;
-  if (!parts_.config->appendonly || parts_.config->appendfsync != AppendFsync::kAlways)
-    return parts_.log.end();
-  return file_kept_ == kNothingKept ? std::nullopt : std::min(file_kept_, std::optional(parts_.log.end()));
+  const ReplOffset end = std::min(parts_.log.end(), parts_.node.seal_limit(token()));
+  if (!parts_.config->appendonly || parts_.config->appendfsync != AppendFsync::kAlways) return end;
+  return file_kept_ == kNothingKept ? std::nullopt : std::min(file_kept_, std::optional(end));
 }
 
 // The primary's clients are waiting, so a member does not wait to be asked.

@@ -57,6 +57,7 @@ struct SyncInfo {
   std::size_t unready_nodes = 0;   // Nodes that have sync-replication off or do not support it.
   bool awaits_membership = false;  // This node is a replica that is not in its shard's in-sync set.
   std::vector<Node> nodes;
+  std::string_view seal_state = "shutdown";  // When this node writes its seal, or what is wrong with it.
 };
 
 [[nodiscard]] std::string_view name_of(SyncInfo::State state);

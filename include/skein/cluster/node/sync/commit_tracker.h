@@ -22,7 +22,8 @@ class CommitTracker {
   void set_awaited(std::span<const Incarnation> awaited, MonoTime now);
   // Recomputes the commit offset and each replica's lag. `end` is the primary's replication offset. Its value
   // in the first call marks the end of the inherited data, which the node had when it became the primary.
-  void update(std::span<const ReplicaAck> links, ReplOffset end, MonoTime now);
+  // The commit offset does not pass `sealed`, the limit that the primary's own seal sets.
+  void update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed, MonoTime now);
 
   // Returns the commit offset, or nullopt until the awaited replicas have all the data that this node had
   // when it became the primary (rule 2).

@@ -77,6 +77,7 @@ struct DataStatus {
   // a generation or syncs. While an RDB file is loading at startup, it is the position in the file's header.
   DataStamp stamp{};
   bool uses_granted_id = false;  // This primary has switched to an ID from ClusterNode::id_grant().
+  bool is_stopping = false;      // A shutdown has begun.
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in
