@@ -130,7 +130,8 @@ AofParser::Step AofParser::take_record(std::string_view line, const Find& find) 
   }
   edits_.note_record(offset_ + line.size(), seal->synced);
   // A record for an empty block marks a closed file. Skein writes a `begin` record before it appends again.
-  if (seal->size == 0) is_ours_ = false;
+  // Older releases did not always do so, but their next checksum record shows that they appended.
+  is_ours_ = seal->size != 0;
   last_record_ = std::move(seal);
   return Step::kGoOn;
 }

@@ -57,6 +57,7 @@ using VisitRecord = std::function<bool(std::size_t at, const ChecksumRecord&)>;
 class Block {
  public:
   void add(std::string_view bytes);
+  [[nodiscard]] std::uint64_t size() const { return size_; }
   // Returns the checksum record for the current block, and starts a new block.
   [[nodiscard]] std::string seal(std::string_view secret, std::string_view replid, ReplOffset offset,
                                  std::uint64_t synced = 0);

@@ -51,6 +51,8 @@ Result<void> IncrFile::write(std::vector<std::string_view>& pieces, const Positi
   }
   const bool is_exact = end_offset_ && *end_offset_ + length == end.offset && end_id_ == end.id;
   checksums = checksums || (keeps_offset_exact_ && length > 0 && !is_exact);
+  // A record for an empty block marks the file as closed, so the next write needs a new #SKEIN:begin line.
+  const bool closes = checksums && block.size() == 0;
   std::string seal;
   if (checksums) {
     seal = block.seal(secret_, end.id.view(), end.offset, synced_.load());
@@ -64,7 +66,8 @@ Result<void> IncrFile::write(std::vector<std::string_view>& pieces, const Positi
   has_checksum_ = checksums;
   if (checksums) end_id_ = end.id;
   if (checksums || length > 0) end_offset_ = end.offset;
-  has_begun_ = true;
+  has_begun_ = !closes;
+  select_.clear();
   return {};
 }
 
@@ -73,7 +76,6 @@ Result<void> IncrFile::record_position(const Position& end) {
   if (auto written = write(nothing, end, true); !written) return written;
   // If more data is appended later, it must start with a new #SKEIN:begin line.
   has_begun_ = false;
-  select_.clear();
   return {};
 }
 

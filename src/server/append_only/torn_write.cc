@@ -70,11 +70,14 @@ Result<void> copy_tail(const std::string& path, std::uint64_t from) {
 Result<std::optional<std::uint64_t>> find_torn_end(const std::string& path) {
   const auto file = read_up_to(path, UINT64_MAX);
   if (!file) return file.error();
-  // If another server, such as Redis, appended to the file, zeros in its data do not indicate a torn write.
-  if (!file->reader().is_ours() && file->offset() > 0) return std::optional<std::uint64_t>();
   const std::uint64_t block = file->reader().block_begin();
+  // If another server, such as Redis, appended to the file, zeros in its data do not indicate a torn write.
+  // Zeros at the start of the block are not data: they have replaced Skein's `begin` record.
+  const bool may_be_foreign = !file->reader().is_ours() && file->offset() > 0;
+  if (may_be_foreign && !file->reader().is_broken()) return std::optional<std::uint64_t>();
   const auto lost = find_lost_sector(path, block);
   if (!lost) return lost.error();
+  if (may_be_foreign && *lost != block) return std::optional<std::uint64_t>();
   if (!file->reader().is_broken() && !*lost) return std::optional<std::uint64_t>();
   // If a later checksum record shows that this block was fsynced, the damage is not a torn write.
   const auto was_synced = [&](std::uint64_t, const append_only::ChecksumRecord& seal) {

@@ -95,6 +95,13 @@ TEST_F(Increments, ClosingAddsASealOfNoBytesAndWhatFollowsBeginsAnew) {
   EXPECT_EQ(read_file("incr").substr(sealed), seal_of("") + begin_ + "two" + seal_of("two", closed));
 }
 
+TEST_F(Increments, AWriteAfterAnEmptyBlockStartsWithABeginLine) {
+  open();
+  ASSERT_TRUE(write("", true));
+  ASSERT_TRUE(write("one", false));
+  EXPECT_EQ(read_file("incr"), begin_ + seal_of("") + begin_ + "one");
+}
+
 class PowerCuts : public InFolder {
  protected:
   static constexpr std::uint64_t kNowhere = UINT64_MAX;
@@ -130,6 +137,16 @@ TEST_F(PowerCuts, ATransactionWithALostSectorGoesAsAWhole) {
 TEST_F(PowerCuts, ZerosAtTheEndAreWhatTheDiskHadNotTaken) {
   text_.block("SET a 1");
   EXPECT_EQ(torn_end_of(text_.bytes() + std::string(40, '\0')), text_.size());
+}
+
+TEST_F(PowerCuts, ZerosInPlaceOfTheFirstWriteToAClosedFileAreTorn) {
+  text_.block("SET a 1").block("");
+  EXPECT_EQ(torn_end_of(text_.bytes() + std::string(40, '\0')), text_.size());
+}
+
+TEST_F(PowerCuts, AnEarlierEmptyBlockDoesNotHideATornWrite) {
+  const std::string intact = text_.block("").block("SET a 1").bytes() + as_arrays("SET b 2");
+  EXPECT_EQ(torn_end_of(intact + std::string(40, '\0')), intact.size());
 }
 
 TEST_F(PowerCuts, AFileOfNothingButZerosIsTornAtItsBeginning) {
