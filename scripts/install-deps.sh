@@ -49,6 +49,7 @@ all      clang-format        14     version clang-format
 all      clang-tidy-22       22     version clang-tidy-22
 all      libclang-rt-dev     -      none
 all      libbenchmark-dev    1.7    library benchmark benchmark/benchmark.h
+all      e2fsprogs           -      command mkfs.ext4
 all      git                 -      command git
 all      iptables            -      command iptables
 all      lintian             -      command lintian

@@ -149,6 +149,12 @@ deep_faults() {
   /usr/bin/python3 tests/integration/sync_faults/run.py
 }
 
+# 40 schedules of ordinary failures, in which Skein must serve wherever Redis does unless the guide gives a reason.
+deep_availability() {
+  build release skein-server
+  /usr/bin/python3 tests/integration/sync_faults/availability.py
+}
+
 # Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.
 deep_migration() {
   build release skein-server
@@ -253,7 +259,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim fuzz)
-serving=(fresh asan tsan threads trials faults migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
+serving=(fresh asan tsan threads trials faults availability migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -49,18 +49,27 @@ class Namespaces:
             run_ip("-n", self.bridge, "addr", "add", f"{self.network}.254/24", "dev", "br0")
             run_ip("-n", self.bridge, "link", "set", "br0", "up")
             for number in range(1, self.count + 1):
-                run_ip("netns", "add", self.host(number))
-                run_ip("-n", self.host(number), "link", "set", "lo", "up")
-                run_ip("-n", self.bridge, "link", "add", f"port{number}", "type", "veth", "peer", "name", "eth0", "netns",
-                       self.host(number))
-                run_ip("-n", self.bridge, "link", "set", f"port{number}", "master", "br0")
-                run_ip("-n", self.bridge, "link", "set", f"port{number}", "up")
-                run_ip("-n", self.host(number), "addr", "add", f"{self.address(number)}/24", "dev", "eth0")
-                run_ip("-n", self.host(number), "link", "set", "eth0", "up")
+                self.add_host(number)
         except OSError:
             self.remove()
             raise
         return self
+
+    def add_host(self, number):
+        """Creates a host. Its MAC address is fixed, so that the peers' ARP caches stay valid if it is created again."""
+        run_ip("netns", "add", self.host(number))
+        run_ip("-n", self.host(number), "link", "set", "lo", "up")
+        run_ip("-n", self.bridge, "link", "add", f"port{number}", "type", "veth", "peer", "name", "eth0",
+               "address", f"02:00:00:00:00:{number:02x}", "netns", self.host(number))
+        run_ip("-n", self.bridge, "link", "set", f"port{number}", "master", "br0")
+        run_ip("-n", self.bridge, "link", "set", f"port{number}", "up")
+        run_ip("-n", self.host(number), "addr", "add", f"{self.address(number)}/24", "dev", "eth0")
+        run_ip("-n", self.host(number), "link", "set", "eth0", "up")
+
+    def remove_host(self, number):
+        """Removes a host with its TCP connections, without notifying the peers."""
+        run_ip("-n", self.bridge, "link", "del", f"port{number}")
+        run_ip("netns", "del", self.host(number))
 
     def remove(self):
         """Its interfaces go with it."""

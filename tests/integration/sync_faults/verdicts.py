@@ -1,0 +1,221 @@
+"""Decides whether the guide allows an outage or a lost write of the availability run. Does no I/O.
+
+A reason must follow from the faults that the run injected and from what its clients saw. The server's own explanation is
+never used. Every shard has two nodes. Times are in seconds.
+"""
+
+import collections
+import dataclasses
+import enum
+import math
+from collections.abc import Sequence
+from typing import NamedTuple
+
+NODE_TIMEOUT = 5.0
+# How much longer than Redis a shard may be down without a reason. This covers a failover that only Skein needs, or the
+# guide's short waits, on a busy machine.
+TOLERANCE = 2 * NODE_TIMEOUT
+NO_DATA_WAIT = 2 * NODE_TIMEOUT + 10
+SHORTEST_OUTAGE = 0.5
+REPLICATION_LAG = 1.0
+EVERYSEC_LAG = 2.0
+
+
+class Persistence(enum.StrEnum):
+    ALWAYS = "appendfsync always"
+    EVERYSEC = "appendfsync everysec"
+    SNAPSHOTS = "snapshots"
+    NONE = "no files"
+
+
+class Cause(enum.Enum):
+    SHUTDOWN = enum.auto()
+    CRASH = enum.auto()
+    POWER_CUT = enum.auto()
+    UNREACHABLE = enum.auto()  # The process keeps running, but is partitioned or busy.
+
+
+class Reason(NamedTuple):
+    name: str
+    limit: int  # The percentage of one server's events that may need this reason.
+
+
+# The rows of docs/guide/availability.md.
+NO_QUORUM = Reason("No quorum", 8)
+OUTDATED_REPLICA = Reason("Outdated replica", 4)
+UNPROVEN_FILES = Reason("Unproven files", 12)
+LOADING = Reason("Loading", 5)
+NO_DATA = Reason("No data", 8)
+OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA)
+
+# The losses that docs/guide/data-safety.md allows.
+NO_COPY = Reason("No node kept the write", 30)
+COPY_ABSENT = Reason("Only an absent node kept the write", 12)
+NOT_REPLICATED = Reason("The replica had not received the write", 10)
+
+
+class Write(NamedTuple):
+    node: int
+    sent: float
+    acknowledged: float
+
+
+@dataclasses.dataclass
+class Downtime:
+    """A period in which the run kept a node absent."""
+
+    node: int
+    cause: Cause
+    start: float
+    end: float = math.inf
+    keeps_until: float = math.inf  # The node must keep the writes that it had and that were acknowledged until then.
+
+
+@dataclasses.dataclass
+class Observation:
+    """What happened to one shard in one stage of an event."""
+
+    synchronous: bool
+    persistence: Persistence
+    # The roles when the nodes were last seen in sync, and the faults and acknowledged writes since then.
+    primary: int
+    replica: int
+    downtimes: list[Downtime]
+    writes: list[Write]
+    seconds_down: float = 0
+    lost: list[Write] = dataclasses.field(default_factory=list)
+    # The state at the end of the stage.
+    serves: bool = True
+    owner: int | None = None
+    loading: Sequence[int] = ()  # The nodes whose load the run has slowed down, and that are still loading.
+    absent_primaries: int = 0  # Of the cluster's three.
+    failback_was_due: bool = False
+
+    def partner(self, node: int) -> int:
+        return self.replica if node == self.primary else self.primary
+
+    def downtimes_of(self, node: int) -> list[Downtime]:
+        return [each for each in self.downtimes if each.node == node]
+
+    def is_absent(self, node: int) -> bool:
+        return any(each.end == math.inf for each in self.downtimes_of(node))
+
+    def has_restarted(self, node: int) -> bool:
+        return not self.is_absent(node) and any(each.cause != Cause.UNREACHABLE for each in self.downtimes_of(node))
+
+    def keeps_until(self, node: int) -> float:
+        return min((each.keeps_until for each in self.downtimes_of(node)), default=math.inf)
+
+    def wrote_alone(self, node: int, before: float = math.inf) -> bool:
+        """Returns whether the node acknowledged a write while its partner was absent."""
+        return any(write.node == node and away.start < write.acknowledged < min(away.end, before)
+                   and (away.cause == Cause.SHUTDOWN or away.start < write.sent)
+                   for away in self.downtimes_of(self.partner(node)) for write in self.writes)
+
+
+def seconds_down(acknowledgements: Sequence[float], start: float, end: float) -> float:
+    """Returns the total length of the gaps between acknowledgements that count as outages."""
+    times = [start, *sorted(each for each in acknowledgements if start < each < end), end]
+    return sum(later - earlier for earlier, later in zip(times, times[1:]) if later - earlier > SHORTEST_OUTAGE)
+
+
+def durable_until(persistence: Persistence, cause: Cause, stopped: float, last_snapshot: float) -> float:
+    """Implements the table "What one server keeps" of data-safety.md."""
+    if persistence == Persistence.NONE:
+        return -math.inf
+    if persistence == Persistence.ALWAYS or cause == Cause.SHUTDOWN:
+        return math.inf
+    return last_snapshot if persistence == Persistence.SNAPSHOTS else stopped - EVERYSEC_LAG
+
+
+def needs_reason(skein: Observation, redis: Observation) -> bool:
+    return redis.serves and (not skein.serves or skein.seconds_down > redis.seconds_down + TOLERANCE)
+
+
+def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
+    if seen.absent_primaries >= 2:
+        return None if seen.failback_was_due else NO_QUORUM
+    for node in (seen.primary, seen.replica):
+        other = seen.partner(node)
+        if seen.is_absent(node):
+            continue
+        restarted = seen.has_restarted(node)
+        if restarted and other in seen.loading and seen.keeps_until(other) > -math.inf:
+            if seen.persistence != Persistence.SNAPSHOTS or seen.keeps_until(other) > seen.keeps_until(node):
+                return LOADING
+        if not seen.is_absent(other):
+            continue
+        if seen.serves:
+            # The other reasons last while the node is absent, so they cannot explain a wait that has ended.
+            is_in_time = seen.seconds_down <= redis.seconds_down + NO_DATA_WAIT + TOLERANCE
+            return NO_DATA if seen.keeps_until(node) == -math.inf and is_in_time else None
+        handed_over = node == seen.primary and any(each.cause == Cause.SHUTDOWN for each in seen.downtimes_of(node))
+        if seen.owner == other and (seen.synchronous or restarted) and (handed_over or seen.wrote_alone(other)):
+            return OUTDATED_REPLICA
+        if seen.synchronous and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
+            return UNPROVEN_FILES
+    return None
+
+
+def explain_loss(seen: Observation, write: Write) -> Reason | None:
+    if not seen.downtimes:
+        return None
+    first = min(seen.downtimes, key=lambda each: each.start)
+    lag = 0 if seen.synchronous or first.cause == Cause.SHUTDOWN else REPLICATION_LAG
+    # The partner must have the write, unless a fault had begun that can keep it from the partner.
+    is_replicated = write.acknowledged < first.start - lag or (
+        not seen.downtimes_of(seen.partner(write.node)) and (seen.synchronous or first.cause == Cause.SHUTDOWN))
+    holders = (seen.primary, seen.replica) if is_replicated else (write.node,)
+
+    def erasures(node: int) -> list[Downtime]:
+        return [each for each in seen.downtimes_of(node) if each.keeps_until < write.acknowledged < each.end]
+
+    keepers = [node for node in holders if not erasures(node)]
+    if not keepers:
+        return NO_COPY
+    if not seen.synchronous and not is_replicated:
+        if any(each.cause != Cause.SHUTDOWN and write.sent < each.end + REPLICATION_LAG for each in seen.downtimes_of(write.node)):
+            return NOT_REPLICATED
+    if len(keepers) == 1:
+        other = seen.partner(keepers[0])
+        for erasure in erasures(other):
+            # A synchronous shard must wait for the absent node, unless that node had left the in-sync set.
+            if seen.is_absent(keepers[0]) and (not seen.synchronous or seen.wrote_alone(other, before=erasure.start)):
+                return COPY_ABSENT
+    return None
+
+
+class Stage(NamedTuple):
+    event: int
+    name: str
+    shards: list[Observation]
+
+
+@dataclasses.dataclass
+class Verdict:
+    failures: list[str] = dataclasses.field(default_factory=list)
+    reasons: set[tuple[int, Reason]] = dataclasses.field(default_factory=set)  # Each with an event that needed it.
+
+
+def check_schedule(skein: Sequence[Stage], redis: Sequence[Stage]) -> Verdict:
+    """Checks the stages that both servers have completed."""
+    verdict = Verdict()
+    for stage, reference in zip(skein, redis):
+        for shard, (seen, expected) in enumerate(zip(stage.shards, reference.shards, strict=True)):
+            losses = collections.Counter(explain_loss(seen, write) for write in seen.lost)
+            findings = [(reason, f"lost {count} acknowledged writes") for reason, count in losses.items()]
+            if needs_reason(seen, expected):
+                state = "was down for" if seen.serves else "was still down after"
+                findings.append((explain_outage(seen, expected),
+                                 f"{state} {seen.seconds_down:.1f} s (Redis: {expected.seconds_down:.1f} s)"))
+            for reason, text in findings:
+                if reason:
+                    verdict.reasons.add((stage.event, reason))
+                else:
+                    verdict.failures.append(f"{stage.name}: shard {shard} {text}")
+    return verdict
+
+
+def allowed_uses(reason: Reason, events: int) -> int:
+    """The minimum is for short runs, in which a few events are a large share."""
+    return max(3, math.ceil(events * reason.limit / 100))

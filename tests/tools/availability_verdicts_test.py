@@ -1,0 +1,148 @@
+#!/usr/bin/python3
+"""The rules of the availability run in tests/integration/sync_faults, on observations whose verdict is known."""
+
+import dataclasses
+import itertools
+import pathlib
+import sys
+import unittest
+from math import inf
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests" / "integration" / "sync_faults")]
+
+import verdicts  # noqa: E402
+from events import EVENTS, schedules  # noqa: E402
+from verdicts import Cause, Downtime, Observation, Persistence, Stage, Write  # noqa: E402
+
+PRIMARY, REPLICA = 0, 3
+HEALTHY = Observation(True, Persistence.EVERYSEC, PRIMARY, REPLICA, [], [], owner=PRIMARY)
+FAILS = "fails"
+
+
+def absent(node, keeps_until=inf):
+    return Downtime(node, Cause.POWER_CUT, 100, keeps_until=keeps_until)
+
+
+def restarted(node, keeps_until=inf, at=100, cause=Cause.CRASH):
+    return Downtime(node, cause, at, at + 5, keeps_until)
+
+
+def write(at, node=PRIMARY):
+    return Write(node, at - 0.01, at)
+
+
+def judge(downtimes, redis=HEALTHY, **fields):
+    """Returns FAILS, the reason that was needed, or None."""
+    seen = dataclasses.replace(HEALTHY, downtimes=list(downtimes), **fields)
+    verdict = verdicts.check_schedule([Stage(0, "stage", [seen])], [Stage(0, "stage", [redis])])
+    return FAILS if verdict.failures else next((reason for _, reason in verdict.reasons), None)
+
+
+class Outages(unittest.TestCase):
+    def expect(self, expected, *downtimes, **fields):
+        self.assertEqual(judge(downtimes, **{"serves": False, "seconds_down": 40} | fields), expected)
+
+    def test_only_long_gaps_count_as_down(self):
+        self.assertEqual(verdicts.seconds_down([1, 10.25, 10.5, 14, 14.25, 30], 10, 20), 3.5 + 5.75)
+
+    def test_skein_is_compared_with_redis(self):
+        self.expect(FAILS, absent(PRIMARY))
+        self.expect(None, absent(PRIMARY), redis=dataclasses.replace(HEALTHY, serves=False))
+        slow = dataclasses.replace(HEALTHY, seconds_down=8)
+        self.expect(None, absent(PRIMARY), serves=True, seconds_down=17, redis=slow)
+        self.expect(FAILS, absent(PRIMARY), serves=True, seconds_down=19, redis=slow)
+
+    def test_no_quorum_needs_two_absent_primaries_that_could_not_fail_back(self):
+        self.expect(verdicts.NO_QUORUM, absent_primaries=2)
+        self.expect(FAILS, absent_primaries=1)
+        self.expect(FAILS, absent_primaries=2, failback_was_due=True)
+
+    def test_a_replica_is_outdated_only_if_it_missed_a_write(self):
+        partitioned = Downtime(REPLICA, Cause.UNREACHABLE, 90, 95)
+        self.expect(verdicts.OUTDATED_REPLICA, partitioned, absent(PRIMARY), writes=[write(93)])
+        self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(89), write(96)])
+        self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(93)], synchronous=False)
+        self.expect(FAILS, Downtime(PRIMARY, Cause.UNREACHABLE, 90, 95), absent(PRIMARY), writes=[write(93)])
+
+    def test_a_stopped_primary_is_outdated_only_after_a_handover(self):
+        faults = restarted(PRIMARY, cause=Cause.SHUTDOWN), absent(REPLICA)
+        self.expect(verdicts.OUTDATED_REPLICA, *faults, owner=REPLICA)
+        self.expect(FAILS, *faults)
+
+    def test_files_are_unproven_only_if_they_may_lack_writes_of_an_absent_member(self):
+        self.expect(verdicts.UNPROVEN_FILES, restarted(PRIMARY, 98), absent(REPLICA))
+        self.expect(FAILS, restarted(PRIMARY), absent(REPLICA))
+        self.expect(FAILS, restarted(PRIMARY, 98), restarted(REPLICA, 98))
+        self.expect(FAILS, restarted(PRIMARY, 98), absent(REPLICA), synchronous=False)
+        self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, 108, at=110), writes=[write(105)])
+
+    def test_a_load_counts_only_if_it_may_have_newer_data(self):
+        older, newer = restarted(REPLICA, 80), restarted(REPLICA, 95)
+        self.expect(verdicts.LOADING, restarted(PRIMARY, 90), older, loading=[REPLICA])
+        self.expect(FAILS, older, loading=[REPLICA])
+        self.expect(verdicts.LOADING, restarted(PRIMARY, 90), newer, loading=[REPLICA], persistence=Persistence.SNAPSHOTS)
+        self.expect(FAILS, restarted(PRIMARY, 90), older, loading=[REPLICA], persistence=Persistence.SNAPSHOTS)
+
+    def test_the_wait_of_an_empty_primary_is_limited(self):
+        faults = restarted(PRIMARY, -inf), absent(REPLICA)
+        self.expect(verdicts.NO_DATA, *faults, synchronous=False, serves=True, seconds_down=21)
+        self.expect(FAILS, *faults, synchronous=False, serves=True, seconds_down=35)
+        self.expect(FAILS, *faults, synchronous=False)
+        self.expect(FAILS, restarted(PRIMARY, 90), absent(REPLICA), synchronous=False, serves=True, seconds_down=21)
+
+    def test_the_guide_lists_exactly_these_reasons(self):
+        table = (ROOT / "docs" / "guide" / "availability.md").read_text().split("\n| Reason |")[1].split("\n\n")[0]
+        self.assertEqual([row.split("|")[1].strip() for row in table.splitlines()[2:]],
+                         [reason.name for reason in verdicts.OUTAGE_REASONS])
+
+
+class Losses(unittest.TestCase):
+    def expect(self, synchronous, asynchronous, at, *downtimes, **fields):
+        self.assertEqual([judge(downtimes, lost=[write(at)], synchronous=mode, **fields) for mode in (True, False)],
+                         [synchronous, asynchronous])
+
+    def test_nothing_is_lost_without_a_fault_of_the_primary(self):
+        self.expect(FAILS, FAILS, 99.9)
+        self.expect(FAILS, FAILS, 99.9, absent(REPLICA, -inf))
+
+    def test_a_failover_loses_only_the_latest_asynchronous_writes(self):
+        self.expect(FAILS, verdicts.NOT_REPLICATED, 99.9, absent(PRIMARY))
+        self.expect(FAILS, FAILS, 90, absent(PRIMARY))
+        self.expect(FAILS, FAILS, 90, restarted(PRIMARY, -inf))
+
+    def test_a_handover_loses_nothing(self):
+        self.expect(FAILS, FAILS, 100.1, restarted(PRIMARY, -inf, cause=Cause.SHUTDOWN))
+
+    def test_the_newer_file_must_win(self):
+        faults = restarted(PRIMARY, 80), restarted(REPLICA, 90)
+        self.expect(FAILS, FAILS, 85, *faults)
+        self.expect(verdicts.NO_COPY, verdicts.NO_COPY, 95, *faults)
+
+    def test_a_restart_does_not_explain_the_loss_of_a_later_write(self):
+        self.expect(FAILS, FAILS, 110, restarted(PRIMARY, -inf), restarted(REPLICA, -inf))
+
+    def test_a_synchronous_shard_gives_up_only_a_node_that_has_left_the_set(self):
+        faults = absent(REPLICA), restarted(PRIMARY, 80, at=110)
+        self.expect(FAILS, verdicts.COPY_ABSENT, 90, *faults, writes=[write(120)])
+        self.expect(verdicts.COPY_ABSENT, verdicts.COPY_ABSENT, 90, *faults, writes=[write(105)])
+
+    def test_what_one_server_keeps(self):
+        for cause, expected in (Cause.POWER_CUT, [inf, 98, 50, -inf]), (Cause.SHUTDOWN, [inf, inf, inf, -inf]):
+            self.assertEqual([verdicts.durable_until(each, cause, 100, 50) for each in Persistence], expected)
+
+
+class Schedules(unittest.TestCase):
+    def test_a_round_is_repeatable_and_has_every_event_with_every_persistence(self):
+        first, again, other = (list(itertools.islice(schedules(seed), 20)) for seed in (1, 1, 2))
+        self.assertEqual(first, again)
+        self.assertNotEqual(first, other)
+        self.assertCountEqual([(name, each.persistence) for each in first for name in each.events],
+                              itertools.product(EVENTS, Persistence))
+
+    def test_a_limit_grows_with_the_run(self):
+        self.assertEqual([verdicts.allowed_uses(verdicts.Reason("", 5), events) for events in (6, 120)], [3, 6])
+
+
+if __name__ == "__main__":
+    unittest.main()
