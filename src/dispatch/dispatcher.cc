@@ -143,7 +143,9 @@ Dispatched Dispatcher::resume(Session& session, const std::string_view* ready_ke
   request.ready_key = ready_key;
   prepare(request, session.db);
   begin_batch();
+  resumes_key_wait_ = call->reason == SuspendReason::kKeys;
   const Dispatched outcome = dispatch(session, request);
+  resumes_key_wait_ = false;
   if (session.suspended != nullptr) node_->waiting.take_place_of(*call, *session.suspended);
   return outcome;
 }

@@ -135,6 +135,16 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     node_->waiting.admit(session, SuspendReason::kNoLease, command, request.arguments);
     return Passed::kSuspended;
   }
+  // A command that was blocked on keys passed this gate when it first ran.
+  if ((shut & gate::kReadLease) != 0 && !resumes_key_wait_) {
+    switch (parts_.facts.admit_command(session)) {
+      case ReadVerdict::kRun: break;
+      case ReadVerdict::kRefuse: redirect(session, command, errors::kNoReadLease); return Passed::kAnswered;
+      case ReadVerdict::kWait:
+        node_->waiting.admit(session, SuspendReason::kReadLease, command, request.arguments);
+        return Passed::kSuspended;
+    }
+  }
   if ((shut & gate::kUnwritten) != 0 && shows_unwritten(session, request))
     return parts_.facts.file_trouble.empty() ? refuse(errors::kUncommittedRead)
                                              : refuse(errors::file_lacks_change(parts_.facts.file_trouble));
@@ -153,6 +163,14 @@ bool Dispatcher::touches_flight(const Session& session, const Prepared& request)
 }
 
 bool Dispatcher::shows_unwritten(const Session& session, const Prepared& request) {
+  // An aborted EXEC reveals that a watched key has changed.
+  const auto is_unwritten = [&](const WatchedKey& watched) {
+    const std::string_view arguments[] = {"watch", watched.key};
+    return parts_.facts.shows_unwritten(watched.db, *parts_.commands.resolve_original(arguments), arguments);
+  };
+  if (request.command->traits.executes && session.dirty_watch &&
+      std::ranges::any_of(session.watched, is_unwritten))
+    return true;
   return any_call(session, *request.command, request.arguments,
                   [&](const Command& command, std::span<const std::string_view> arguments) {
                     return (command.gates & gate::kUnwritten) != 0 &&

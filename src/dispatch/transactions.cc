@@ -29,7 +29,10 @@ void queue_in_transaction(Session& session, const Command& command,
 
 std::uint32_t judged_by_calls(const Session& session, const Command& command, std::uint32_t shut) {
   if (!command.traits.executes) return shut;
-  const std::uint32_t calls = session.transaction != nullptr ? session.transaction->gates : 0;
+  std::uint32_t calls = session.transaction != nullptr ? session.transaction->gates : 0;
+  // EXEC also reads the watched keys.
+  if (session.transaction != nullptr && !session.watched.empty())
+    calls |= gate::kReadLease | gate::kUnwritten;
   return shut & (calls | ~std::uint32_t{gate::kJudgedByCalls});
 }
 

@@ -109,12 +109,14 @@ std::size_t ClientConnection::unread() const {
 
 void ClientConnection::consume(std::size_t bytes) {
   begin_ += bytes;
+  consumed_ += bytes;
   if (asides_ == nullptr) [[likely]]
     return;
   auto& list = asides_->list;
   const auto kept =
       std::find_if(list.begin(), list.end(), [&](const SetAside& each) { return each.at >= bytes; });
   for (auto each = list.begin(); each != kept; ++each) {
+    consumed_ += each->received;
     asides_->received -= each->received;
     asides_->memory -= each->bytes.capacity();
     count(0, each->bytes.capacity());

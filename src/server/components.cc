@@ -93,6 +93,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {
     return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);
   };
+  facts.admit_command = std::bind_front(&ReadLeaseGate::admit, &read_lease);
   facts.run_import = std::bind_front(&JobLink::run_import, &job_link);
   process.run_id = Random::from_system().hex(40);
   const bool renamed = rename_commands(commands, loaded.renamed_commands).has_value();
@@ -124,6 +125,7 @@ Result<void> Components::add_cluster_member() {
   cluster = std::move(*runner);
   role.set_cluster(*cluster);
   lease.set_cluster(cluster->node());
+  read_lease.set_cluster(cluster->node());
   sync_commit.set_cluster(cluster->node());
   seal.load();
   services.cluster = &cluster->node();

@@ -22,6 +22,7 @@
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/clients/gates/lease_watch.h>
+#include <skein/server/clients/gates/read_lease_gate.h>
 #include <skein/server/clients/gates/sync_commit.h>
 #include <skein/server/clients/wait_clock.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -127,7 +128,8 @@ struct Components final : private ClosingListener {
   Access access;
   Dispatcher dispatcher{{commands, keyspace, stats, slowlog, facts, call_listeners}};
   ClientTurns turns;
-  WaitClock wait_clock{loop, waiting};
+  ReadLeaseGate read_lease{{config, facts, gates, turns, waiting}};
+  WaitClock wait_clock{loop, waiting, std::bind_front(&ReadLeaseGate::admit_timeout, &read_lease)};
   Tls& tls = Tls::of(loop.get_executor());
 
   // These components persist, replicate, migrate, evict and expire data.
@@ -212,7 +214,7 @@ struct Components final : private ClosingListener {
       {config, keyspace, memory_limit, lazy_free, expiry, defrag, loaded_keys, discarded_data}};
   NetworkReport network_report{{config, role, access, acceptor, turns, migrations, certificates}};
   DurabilityReport durability_report{
-      {config, role, facts, loading, snapshots, replication, append_only, sync_commit}};
+      {config, role, facts, loading, snapshots, replication, append_only, sync_commit, read_lease}};
   NodeHistory history{stats};
   Dashboard dashboard{{loop, services, keyspace, history, status}};
   HttpEndpoints endpoints{{services, keyspace, access, status, dashboard}};

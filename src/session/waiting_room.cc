@@ -49,8 +49,12 @@ bool WaitingRoom::has(SuspendReason reason) const {
   return first != places_.end() && first->first.reason == reason;
 }
 
-void WaitingRoom::give_up_overdue(MonoTime now) {
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now) give_up(*deadlines_.begin()->second);
+void WaitingRoom::give_up_overdue(MonoTime now, const TimeoutFilter& may_end) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    SuspendedCall& wait = *deadlines_.begin()->second;
+    deadlines_.erase(deadlines_.begin());
+    if (!may_end || may_end(wait)) give_up(wait);
+  }
 }
 
 void WaitingRoom::enter(SuspendedCall& wait) {

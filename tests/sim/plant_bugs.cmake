@@ -224,9 +224,9 @@ plant(cluster/node/sync/commit_tracker.cc
   [=[if (!inherited_ && sim::planted.show_inherited_data) committed_ = end;
   if (!inherited_) inherited_ = end;]=])
 plant(cluster/node/sync/in_sync_set.cc
-  [=[if (member != records.me())]=]
-  [=[if (sim::planted.remove_before_chosen && problem_of(member) != Problem::kNone) continue;
-  if (member != records.me())]=])
+  [=[awaited_.push_back(]=]
+  [=[if (sim::planted.remove_before_chosen && problem_of(member) != Problem::kNone) return;
+  awaited_.push_back(]=])
 plant(cluster/node/sync/in_sync_set.cc
   [=[  if (next.members.size() == 1) {]=]
   [=[  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
@@ -236,9 +236,8 @@ plant(cluster/node/sync/in_sync_set.cc
   }
   if (next.members.size() == 1) {]=])
 plant(cluster/node/sync/in_sync_set.cc
-  [=[for (const insync::Member& member : *members) {]=]
-  [=[for (const insync::Member& member : *members) {
-  if (sim::planted.ignore_joiners && !records.record()->has(member)) continue;]=])
+  [=[awaited_.push_back(]=]
+  [=[if (!sim::planted.ignore_joiners || records.record()->has(member)) awaited_.push_back(]=])
 plant(cluster/node/sync/succession.cc
   [=[if (records.is_member() && own]=]
   [=[if ((records.is_member() || sim::planted.promote_non_member) && own]=])
@@ -363,6 +362,31 @@ plant(cluster/node/rules/recovery.cc
 plant(cluster/node/sync/succession.cc
   [[copy.ignores_versions = !report]]
   [[copy.ignores_versions = !report || sim::planted.rank_like_older_release || sim::planted.compare_any_file]])
+
+# The read lease.
+plant(cluster/node/sync/lease_grants.cc
+  [[if (!request.gives_up) promised_until_ = now + kLeasePromiseTime;]]
+  [[if (!request.gives_up && !(sim::planted.grant_without_promise && now < promised_until_))
+    promised_until_ = now + (sim::planted.promise_without_margin ? kReadLeaseTime : kLeasePromiseTime);]])
+plant(cluster/node/sync/read_lease.cc
+  [[end = std::min(end, granted_until(member));]]
+  [[end = sim::planted.lease_from_any_member && end != MonoTime::max() ? std::max(end, granted_until(member)) : std::min(end, granted_until(member));]])
+plant(cluster/node/sync/read_lease.cc
+  [[exchange.granted = sent;]]
+  [[exchange.granted = sim::planted.lease_from_answer ? arrival.now.mono : sent;]])
+plant(cluster/node/sync/lease_grants.cc
+  [[awaits_predecessor_ = records.leads()]]
+  [[awaits_predecessor_ = !sim::planted.ignore_predecessor && records.leads()]])
+plant(cluster/node/sync/read_lease.cc
+  [[if (gives_up_) given_up_at_]]
+  [[if (gives_up_ && !sim::planted.keep_given_up_lease) given_up_at_]])
+plant(cluster/node/sync/read_lease.cc
+  [[last_arrival_ = std::max(]]
+  [[if (sim::planted.reuse_clock_reading && last_arrival_ && std::exchange(*last_arrival_, arrived) < status_.end) return ReadVerdict::kRun;
+  last_arrival_ = std::max(]])
+plant(cluster/node/sync/read_lease.cc
+  [[return confirmed(id) >= time;]]
+  [[return confirmed(id) >= time || sim::planted.confirm_without_quorum;]])
 
 # Holding replies until their commit.
 plant(replication/commit/uncommitted_keys.cc

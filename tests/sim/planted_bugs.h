@@ -101,6 +101,16 @@ struct PlantedBugs {
   bool generation_at_start = false;         // R3
   bool ignore_rival_generation = false;     // R4
 
+  // Each of these breaks one rule of docs/internals/read-lease.md.
+  bool grant_without_promise = false;   // L1: does not extend its promise when it renews a lease
+  bool promise_without_margin = false;  // L1: assumes that all clocks have the same rate
+  bool lease_from_any_member = false;   // L2: needs the grant of only one member
+  bool lease_from_answer = false;       // L2: counts the lease from the arrival of the grant
+  bool ignore_predecessor = false;      // L3: serves as soon as it is promoted
+  bool keep_given_up_lease = false;     // L3: uses a lease that it has given up
+  bool reuse_clock_reading = false;     // L4: checks a command against the time of the previous one
+  bool confirm_without_quorum = false;  // L5: needs the confirmation of only one acceptor
+
   // These bugs are in the code that holds replies until their commit.
   bool assign_previous_offset = false;    // gives a changed key the offset from before its change
   bool commit_inherited_keys = false;     // holds only the reads of keys that it has changed itself

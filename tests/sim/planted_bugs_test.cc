@@ -12,6 +12,7 @@
 #include "runs/forming_stage.h"
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
+#include "runs/lease_scenarios.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
@@ -254,6 +255,29 @@ TEST(PlantedSealBug, EachOmittedRuleIsCaught) {
     std::optional<std::string> violation;
     for (std::uint64_t seed = 1; seed <= 4 && !violation; ++seed) violation = scenario->run(seed);
     EXPECT_THAT(violation.value_or(""), testing::ContainsRegex("seal that lacks|does not serve")) << name;
+  }
+}
+
+// Whether a failover ends before the lease depends on the phases of the nodes' ticks, and so on the seed.
+TEST(PlantedLeaseBug, EachOmittedRuleIsCaught) {
+  const std::pair<bool PlantedBugs::*, std::string_view> omissions[] = {
+      {&PlantedBugs::grant_without_promise, "leaseholder_is_replaced"},
+      {&PlantedBugs::promise_without_margin, "leaseholder_is_replaced"},
+      {&PlantedBugs::lease_from_any_member, "one_member_keeps_granting"},
+      {&PlantedBugs::lease_from_answer, "paused_primary_is_replaced"},
+      {&PlantedBugs::ignore_predecessor, "leaseholder_is_replaced"},
+      {&PlantedBugs::keep_given_up_lease, "handover_outcome_is_lost"},
+      {&PlantedBugs::reuse_clock_reading, "paused_primary_is_replaced"},
+      {&PlantedBugs::confirm_without_quorum, "leaseholder_is_replaced"}};
+  for (const auto& omission : omissions) {
+    const auto scenario = std::ranges::find(lease_scenarios(), omission.second, &SyncScenario::name);
+    ASSERT_NE(scenario, lease_scenarios().end());
+    const Planting mistake(omission.first);
+    std::optional<std::string> violation;
+    std::uint64_t seed = 0;
+    while (!violation && seed < 20) violation = scenario->run(++seed);
+    fmt::print("{}, seed {}: {}\n", omission.second, seed, violation.value_or("not caught"));
+    EXPECT_THAT(violation.value_or(""), testing::HasSubstr("stale read")) << "bug " << &omission - omissions;
   }
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <skein/base/ids.h>
+#include <skein/base/read_verdict.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/time.h>
 
@@ -62,6 +63,8 @@ struct NodeFacts {
   // shut.
   std::function<bool(int db, const Command& command, std::span<const std::string_view> arguments)>
       shows_unwritten;
+  // Decides about the session's current command while gate::kReadLease is closed.
+  std::function<ReadVerdict(Session& session)> admit_command;
   // Runs a request of a session that shuts gate::kImport. Returns false if it has suspended the request.
   std::function<bool(Session& session, std::span<const std::string_view> arguments)> run_import;
   // Of the replicas that are connected, and of theirs.

@@ -155,8 +155,8 @@ class Dispatcher {
   // Writes make room for what they keep; whoever else keeps arguments, or keeps the whole call for later,
   // copies them.
   [[nodiscard]] static bool copies_arguments(const Command& command, std::uint32_t shut) {
-    constexpr std::uint32_t kKept =
-        gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kFlight | gate::kBusy;
+    constexpr std::uint32_t kKept = gate::kMulti | gate::kPauseAll | gate::kPauseWrite | gate::kLease |
+                                    gate::kReadLease | gate::kFlight | gate::kBusy;
     return (command.gates & gate::kMemory) == 0 || (shut & kKept) != 0;
   }
   struct Setting {
@@ -192,6 +192,7 @@ class Dispatcher {
   int depth_ = 0;  // of NestedCalls
   bool has_stopped_nesting_ = false;
   bool holds_redirects_ = false;
+  bool resumes_key_wait_ = false;
   Ticks ticks_ = 0;
 };
 

@@ -50,6 +50,8 @@ class ClientConnection {
   // The memory of a whole argument that was set aside, or nothing.
   [[nodiscard]] OwnedBytes take(std::string_view argument);
   void consume(std::size_t bytes);
+  // Returns the bytes consumed since the connection was opened, including the arguments that were set aside.
+  [[nodiscard]] std::uint64_t consumed() const { return consumed_; }
   // To be called when a turn is over: what is left moves out of the shared block. Views of the input end
   // here. An argument of `large` bytes or more whose beginning stands at `at` is set aside: memory for it is
   // taken as its bytes come. False when there is no memory for what is left: it can only be closed.
@@ -178,6 +180,7 @@ class ClientConnection {
   char* data_ = nullptr;             // in a shared block, or of its own
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
+  std::uint64_t consumed_ = 0;
   std::size_t own_capacity_ = 0;  // 0: data_ is not its own
   ReadBlock* block_ = nullptr;    // that data_ is in
   std::unique_ptr<Asides> asides_;

@@ -96,6 +96,8 @@ inline constexpr std::string_view kTryAgain = "TRYAGAIN Multiple keys request du
 inline constexpr std::string_view kSlotHandover = "TRYAGAIN The slot is being handed over to another node";
 inline constexpr std::string_view kHandoverStalled =
     "CLUSTERDOWN The migration of this hash slot is stalled. See CLUSTER DOCTOR on this node";
+inline constexpr std::string_view kNoReadLease =
+    "CLUSTERDOWN This node cannot confirm that it is the primary. See CLUSTER DOCTOR on this node";
 inline constexpr std::string_view kEpochNotRaised =
     "CLUSTERDOWN The command was not executed, because this node lost its write lease and may have been replaced. See CLUSTER DOCTOR on this node";
 inline constexpr std::string_view kClusterDown = "CLUSTERDOWN The cluster is down";

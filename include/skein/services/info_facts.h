@@ -23,6 +23,8 @@ struct CommitFigures {
   std::size_t held_clients = 0;
   std::size_t held_bytes = 0;
   std::uint64_t dropped_clients = 0;
+  std::size_t lease_waiting_clients = 0;
+  std::uint64_t lease_waits = 0;
 };
 
 struct DefragFigures {

@@ -89,6 +89,7 @@ enum class SuspendReason : std::uint8_t {
   kReplicas,      // WAIT
   kDisks,         // WAITAOF
   kNoLease,       // a write, while this primary may have been replaced
+  kReadLease,     // any use of the data, until this synchronous primary has confirmed its role
   kEpoch,         // a command that raises the config epoch, until other nodes know the current one
   kKeysInFlight,  // a key of the call is on its way to another node
   kMigrating,     // MIGRATE itself

@@ -79,7 +79,9 @@ class WaitingRoom {
   [[nodiscard]] MonoTime next_deadline() const {
     return deadlines_.empty() ? MonoTime{} : deadlines_.begin()->first;
   }
-  void give_up_overdue(MonoTime now);
+  // Ends the waits whose time is over. If `may_end` returns false for one, ending it is left to the caller.
+  using TimeoutFilter = std::function<bool(const SuspendedCall&)>;
+  void give_up_overdue(MonoTime now, const TimeoutFilter& may_end = {});
 
  private:
   friend struct SuspendedCall;

@@ -97,6 +97,7 @@ void Member::on_tick(Now now) {
   if (records.is_in_use()) {
     update_sync_replication(now);
     proposals.on_tick(now);
+    read_lease.on_tick(now);
     if (shared_.ticks % 10 == 0) {
       records.drop_unknown_nodes();
       if (!removal_check.is_removed()) sync_report.log_findings(now);
@@ -159,7 +160,9 @@ void Member::update_sync_replication(Now now) {
   proposals.update(now);
   succession.update(now);
   guard.follow_record(now);
+  lease_grants.update(now.mono);
   in_sync.update(now);
+  read_lease.update(now);
   sync_report.log_record(now);
 }
 

@@ -111,7 +111,9 @@ class Member final : private KnowledgeOwner, public Part {
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks}};
   Proposals proposals{owned, {heartbeats, records}};
-  InSyncSet in_sync{owned, {mf_state, proposals, records, marks}};
+  LeaseGrants lease_grants{owned, {records}};
+  InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants}};
+  ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
@@ -131,7 +133,7 @@ class Member final : private KnowledgeOwner, public Part {
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
                          versions}};
-  SyncReport sync_report{owned, {decisions, in_sync, proposals, records, succession}};
+  SyncReport sync_report{owned, {decisions, in_sync, read_lease, proposals, records, succession}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, in_sync}};

@@ -183,6 +183,12 @@ CommitState ClusterNode::commit(std::span<const ReplicaAck> links, std::optional
   return member_->in_sync.commit(links, end, now);
 }
 
+ReadLeaseStatus ClusterNode::read_lease() const { return member_->read_lease.status(); }
+
+ReadVerdict ClusterNode::admit_command(MonoTime arrived, Now now) {
+  return member_->read_lease.admit(arrived, now);
+}
+
 bool ClusterNode::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }
 
 SyncInfo ClusterNode::sync_info() const { return member_->sync_report.info(); }

@@ -33,6 +33,8 @@ void Member::register_packet_handlers() {
 
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
   packets.on(kHeartbeat, records, &ShardRecords::on_heartbeat);
+  packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
+  packets.on(kHeartbeat, read_lease, &ReadLease::on_heartbeat);
   packets.on(kHeartbeat, *this, &Member::answer_ping);
   packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
   packets.on(kHeartbeat, spare_search, &SpareSearch::on_heartbeat);

@@ -66,6 +66,9 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   // In a cluster messages are no part of the stream.
   if (has(flag::kWrite | flag::kMayReplicate) && !has(flag::kPubsub)) gates |= gate::kLease;
   if (has(flag::kWrite | flag::kReadOnly)) gates |= gate::kRedirect;
+  if (has(flag::kWrite | flag::kReadOnly) || spec.traits.runs_script || spec.traits.reads_by_pattern ||
+      spec.traits.reads_libraries)
+    gates |= gate::kReadLease;
   if (has(flag::kDenyOom)) gates |= gate::kMemory;
   if (has(flag::kWrite)) gates |= gate::kReadOnly | gate::kDisk | gate::kFewReplicas;
   // The calls of a script are judged one by one.

@@ -115,6 +115,7 @@ constexpr CommandSpec kFunctionDump = function_subcommand({
     .complexity = "O(N), N being their size",
     .arity = exactly(2),
     .flags = flag::kNoScript,
+    .traits = {.reads_libraries = true},
     .handler = function_dump,
 });
 
@@ -212,6 +213,7 @@ constexpr CommandSpec kFunctionList = function_subcommand({
     .complexity = "O(N), N being the functions",
     .arity = at_least(2),
     .flags = flag::kNoScript,
+    .traits = {.reads_libraries = true},
     .args = kFunctionListArgs,
     .tips = {"nondeterministic_output_order"},
     .handler = function_list,

@@ -58,12 +58,14 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       node_->function_copy.on_cluster_changed();
     }
     node_->lease.update_clients();
+    node_->read_lease.on_cluster_changed();
     node_->role_changes.route_key_notices();
   }
 
   void on_sync_input() override {
     node_->seal.update();
     node_->sync_commit.on_cluster_input();
+    node_->read_lease.on_cluster_input();
   }
 
   void after_input() override {

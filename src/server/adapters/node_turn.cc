@@ -20,6 +20,7 @@ class NodeTurn final : public Adapter<Turn> {
     if (!is_held()) node_->keyspace.context().now = node_->facts.now.wall;
     node_->keyspace.context().caller = 0;
     node_->lease.update_gate(node_->facts.now.mono);
+    node_->read_lease.on_turn(node_->facts.now.mono);
     node_->memory_limit.hold();
   }
 

@@ -194,9 +194,9 @@ bool ClientTurns::waits_for_node(const Client& client) {
   const SuspendedCall* const call = client.session.suspended.get();
   return client.holds.is_blocked() ||
          (call != nullptr &&
-          (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kKeysInFlight ||
-           call->reason == SuspendReason::kSlotHandover || call->reason == SuspendReason::kRunsLong ||
-           call->reason == SuspendReason::kBusy));
+          (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kReadLease ||
+           call->reason == SuspendReason::kKeysInFlight || call->reason == SuspendReason::kSlotHandover ||
+           call->reason == SuspendReason::kRunsLong || call->reason == SuspendReason::kBusy));
 }
 
 // The requests that a client sent before it closed its side are executed and answered.

@@ -20,7 +20,7 @@ void WaitClock::set() {
 
 void WaitClock::go_on() {
   stands_still_ = false;
-  waiting_.give_up_overdue(read_boot_clock());
+  waiting_.give_up_overdue(read_boot_clock(), may_end_);
   set();
 }
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/clients/gates/read_lease_gate.h>
 #include <skein/server/clients/gates/sync_commit.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
@@ -11,7 +12,10 @@
 
 namespace skein {
 
-void DurabilityReport::fill(InfoFacts& facts) const { facts.sync = parts_.sync_commit.figures(); }
+void DurabilityReport::fill(InfoFacts& facts) const {
+  facts.sync = parts_.sync_commit.figures();
+  if (facts.sync) parts_.read_lease.fill(*facts.sync);
+}
 
 void DurabilityReport::fill(NodeCondition& node) const {
   node.is_replica = parts_.role.is_replica();

@@ -29,6 +29,7 @@ class Loading;
 class LongCalls;
 class MemoryLimit;
 class Migrations;
+class ReadLeaseGate;
 class Replication;
 class Role;
 class SentinelHandover;
@@ -128,6 +129,7 @@ class DurabilityReport {
     Replication& replication;
     AppendOnly& append_only;
     const SyncCommit& sync_commit;
+    const ReadLeaseGate& read_lease;
   };
   explicit DurabilityReport(Parts parts) : parts_(parts) {}
 

@@ -152,7 +152,12 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
 }
 
 void DataNode::write(WriteRequest request) {
-  const auto [verdict, target] = judge(request);
+  auto [verdict, target] = judge(request);
+  if (verdict == Verdict::kServe && host_.node().read_lease().end != MonoTime::max()) {
+    if (!request.arrived) request.arrived = host_.now().mono;
+    if (const ReadVerdict lease = host_.admit_command(*request.arrived); lease != ReadVerdict::kRun)
+      verdict = lease == ReadVerdict::kWait ? Verdict::kWait : Verdict::kRefused;
+  }
   switch (verdict) {
     case Verdict::kServe: return execute(std::move(request));
     case Verdict::kWait: waiting_.push_back(std::move(request)); return;
@@ -189,7 +194,7 @@ void DataNode::acknowledge(const std::shared_ptr<Reply>& reply) {
   held_.check_lease(reply, [&] { return host_.now().mono < host_.node().write_lease_end(); });
   if (reply->holds.is_held()) return;
   if (!reply->link.is_none()) return send(reply->link, {MessageKind::kRestored, {}, 0});
-  request.is_read ? witness_.on_read(host_, request.value)
+  request.is_read ? witness_.on_read(host_, request)
                   : witness_.on_acknowledged(host_, request.slot, request.value);
   answer(request, {WriteAnswer::kAcknowledged, {}, request.value});
 }

@@ -42,6 +42,8 @@ struct WriteRequest {
   std::function<void(const WriteReply&)> reply;
   KeyValue value = 0;    // assigned when the write is executed
   bool is_read = false;  // The request only reads the key.
+  WorldTime sent{};
+  std::optional<MonoTime> arrived{};  // By the node's clock, when it first saw the request.
 };
 
 class DataNode final : public Peer, public SlotKeys {

@@ -204,7 +204,24 @@ void Host::save_snapshot() {
   snapshot_at_ = world_.queue.now();
 }
 
+void Host::set_clock_rate(double rate) {
+  const MonoTime before = now().mono;
+  clocks_.rate = rate;
+  clocks_.up_before += before - now().mono;
+}
+
+ReadVerdict Host::admit_command(MonoTime arrived) {
+  const ReadVerdict verdict = node_->admit_command(arrived, now());
+  // The only effects are the pings that ask for a lease.
+  if (verdict != ReadVerdict::kRun) {
+    for (const auto& effect : node_->take_effects())
+      std::visit([this](const auto& what) { carry_out(what); }, effect);
+  }
+  return verdict;
+}
+
 void Host::take_request(WriteRequest request) {
+  request.sent = world_.queue.now();
   world_.queue.after(world_.network.draw_delay(data_.machine()),
                      [this, request = std::move(request)]() mutable {
                        if (is_up())

@@ -51,6 +51,10 @@ struct HostClocks {
   milliseconds wall_ahead{0};  // of its calendar, which may jump
 };
 
+// The read lease assumes that clock rates differ by less than 10 %.
+inline constexpr double kSlowestClock = 0.955;
+inline constexpr double kFastestClock = 1.05;
+
 class Host final : public Peer {
  public:
   Host(World world, HostId id, std::string ip, NodeSettings settings, HostClocks clocks, std::uint64_t seed);
@@ -118,6 +122,7 @@ class Host final : public Peer {
   [[nodiscard]] const DataNode& data() const { return data_; }
   // A client's request reaches it after a while, or a refusal the client.
   void take_request(WriteRequest request);
+  [[nodiscard]] ReadVerdict admit_command(MonoTime arrived);
   // Its data has gone on: a takeover may wait for that.
   void data_has_come();
   void on_sync_request(const DataPosition& position);
@@ -163,6 +168,7 @@ class Host final : public Peer {
   void fill_disk(bool is_full) { is_disk_full_ = is_full; }
   [[nodiscard]] bool is_saving() const { return save_.has_value(); }
   void jump_wall_clock(milliseconds by) { clocks_.wall_ahead += by; }
+  void set_clock_rate(double rate);
   // Called once, right after the next vote of this member has left.
   void after_next_vote(std::function<void()> action) { after_vote_ = std::move(action); }
 

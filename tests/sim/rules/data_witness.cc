@@ -30,9 +30,11 @@ void DataWitness::use_sync_rules() {
   sync_ = std::make_unique<SyncRules>(*this, writes_->ledger(), journal_);
 }
 
-void DataWitness::on_read(const Host& host, KeyValue value) {
+void DataWitness::on_read(const Host& host, const WriteRequest& read) {
   journal_.count(EventKind::kRead);
-  if (sync_) sync_->on_shown(host, value);
+  if (!sync_) return;
+  sync_->check_real_time_order(host, read);
+  sync_->on_shown(host, read.value, queue_.now());
 }
 
 const Host* DataWitness::find_owner(Slot slot) const {
@@ -113,7 +115,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
   last_writer_[slot] = &host;
   migrations_.on_acknowledged(host, slot, value);
   if (!host.node().topology().self().is_primary()) broken(host, "acknowledges a write as a replica");
-  sync_ ? sync_->on_shown(host, value) : writes_->on_acknowledged(host, value);
+  sync_ ? sync_->on_shown(host, value, queue_.now()) : writes_->on_acknowledged(host, value);
 }
 
 void DataWitness::on_full_copy_served(const Host& host) {

@@ -30,6 +30,7 @@
 namespace skein::sim {
 
 class Host;
+struct WriteRequest;
 class SyncRules;
 class WriteRules;
 
@@ -49,7 +50,7 @@ class DataWitness {
   // Checks writes against the guarantee of synchronous replication (sync_rules.h) instead of write_rules.h.
   void use_sync_rules();
   [[nodiscard]] SyncRules* sync_rules() { return sync_.get(); }
-  void on_read(const Host& host, KeyValue value);
+  void on_read(const Host& host, const WriteRequest& read);
 
   void on_started(const Host& host);
   // The host is about to be told TAKEOVER.

@@ -83,7 +83,25 @@ bool SyncRules::is_contested(const Host& host, Slot slot) {
   return false;
 }
 
-void SyncRules::on_shown(const Host& host, KeyValue value) {
+void SyncRules::check_real_time_order(const Host& host, const WriteRequest& read) {
+  const auto& values = protected_[{read.slot, read.key}];
+  const auto newest =
+      std::find_if(values.rbegin(), values.rend(), [&](const auto& one) { return one.first <= read.sent; });
+  if (newest == values.rend()) return;
+  KeyValue seen = read.value;
+  while (seen > newest->second) seen = ledger_.at(seen).previous;
+  if (seen == newest->second || !must_survive(newest->second)) return;
+  const insync::Record* own = host.node().shard_record();
+  if (own == nullptr || !own->is_on || own->id.number == 0)
+    return journal_.count_exemption(exemption::kStaleWhileOff);
+  if (contested_.has(read.slot)) return journal_.count_exemption(exemption::kStaleAfterTakeover);
+  if (has_moved(newest->second) && !cluster_.migrations().is_in_use())
+    return journal_.count_exemption(exemption::kStaleInResharding);
+  journal_.violation(fmt::format("{} serves a stale read of slot {}: it misses a write that {} had executed",
+                                 host.name(), read.slot.value, ledger_.at(newest->second).host->name()));
+}
+
+void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   if (value == 0) return;
   outcome(value).is_shown = true;
   const insync::Record* own = host.node().shard_record();
@@ -97,6 +115,7 @@ void SyncRules::on_shown(const Host& host, KeyValue value) {
   insync::RecordId series_end = own->id;
   series_end.number = UINT64_MAX;
   if (!std::prev(records_.upper_bound(series_end))->second.is_on) return;
+  if (!outcome(value).is_protected) protected_[{write.slot, write.key}].emplace_back(now, value);
   // A value depends on all earlier writes to its key.
   for (KeyValue at = value; at != 0 && !outcome(at).is_protected; at = ledger_.at(at).previous) {
     outcome(at).is_protected = true;

@@ -3,6 +3,7 @@
 //  - No two different records have the same ID.
 //  - Every running member of a shard's newest record has every protected write. A write is protected once a
 //    client has seen it acknowledged or has read it, while the shard reported that the guarantee holds.
+//  - A read returns every write to its key that was protected before the read was sent (real-time order).
 //  - At the end of a run, the owner of each slot has every protected write.
 //
 // tests/sim/README.md gives the exact conditions of the exemptions.
@@ -20,6 +21,7 @@
 namespace skein::sim {
 
 class DataWitness;
+struct WriteRequest;
 
 class SyncRules {
  public:
@@ -27,7 +29,8 @@ class SyncRules {
       : cluster_(cluster), ledger_(ledger), journal_(journal) {}
 
   // The host has acknowledged the write that stored this value, or has returned the value to a reader.
-  void on_shown(const Host& host, KeyValue value);
+  void on_shown(const Host& host, KeyValue value, WorldTime now);
+  void check_real_time_order(const Host& host, const WriteRequest& read);
   void on_takeover(const Host& host);
   void after_step(const Host& host);
   void check_lost_writes();
@@ -62,6 +65,8 @@ class SyncRules {
   const WriteLedger& ledger_;
   Journal& journal_;
   std::vector<Outcome> outcomes_;  // Indexed by value.
+  // The values of each key, with the times at which they became protected, oldest first.
+  std::map<std::pair<Slot, KeyNumber>, std::vector<std::pair<WorldTime, KeyValue>>> protected_;
   std::map<insync::RecordId, insync::Record> records_;
   std::map<insync::ShardId, Shard> shards_;
   std::map<const Host*, insync::RecordId> seen_;

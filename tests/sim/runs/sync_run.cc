@@ -121,6 +121,10 @@ SeedRun run_sync_seed(Seed seed, bool fails_test) {
   if (random.one_in(8))
     sim.hosts().back()->configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
   if (shape.zones > 0) approach_failback(sim);
+  if (random.one_in(3)) {
+    for (const auto& host : sim.hosts())
+      host->set_clock_rate(random.one_in(2) ? kSlowestClock : kFastestClock);
+  }
   Clients clients(sim, random.next(), busy_slots(cluster));
   clients.start(2 * shape.primaries);
   clients.start_readers(shape.primaries);

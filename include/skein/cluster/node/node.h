@@ -186,6 +186,12 @@ class ClusterNode {
   // before clients are served again, and whenever an argument changes. It has no effects to take.
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
                                    MonoTime now);
+  // Returns the status of the read lease. Any input can change it.
+  [[nodiscard]] ReadLeaseStatus read_lease() const;
+  // Decides about a command that uses the data and had arrived by `arrived`. After kWait, take the effects,
+  // and ask again when read_lease() changes. The lease is renewed only while this is called at least once a
+  // second.
+  [[nodiscard]] ReadVerdict admit_command(MonoTime arrived, Now now);
   // Returns whether a replica with this non-empty token may sync from this node now.
   [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
   [[nodiscard]] SyncInfo sync_info() const;

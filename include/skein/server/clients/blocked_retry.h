@@ -30,6 +30,9 @@ class BlockedRetry {
   // Retries one blocked command. If the command completes while the write lease allows writes,
   // `may_have_written` is set to true. Otherwise the flag is left unchanged.
   void retry(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
+  // Runs a command that has waited for the read lease like a new request. Unlike with `retry`, its reply is
+  // held only if its own keys are uncommitted, so a frozen replica does not stop other reads.
+  void run_as_new(SuspendedCall& wait);
 
   Parts parts_;
 };

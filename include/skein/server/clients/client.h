@@ -50,6 +50,12 @@ class Client final : public Peer, public OutputObserver {
     std::uint8_t shows_uncommitted = 0;
   };
   Turn turn;
+  // The first `bytes` of the client's input had arrived by this time. ReadLeaseGate sets it when needed.
+  struct Received {
+    std::uint64_t bytes = 0;
+    MonoTime by{};
+  };
+  Received received;
 
   enum class Life : std::uint8_t {
     kOpen,

@@ -10,7 +10,8 @@ namespace skein {
 
 class WaitClock {
  public:
-  WaitClock(asio::io_context& loop, WaitingRoom& waiting) : waiting_(waiting), timer_(loop) {}
+  WaitClock(asio::io_context& loop, WaitingRoom& waiting, WaitingRoom::TimeoutFilter may_end)
+      : waiting_(waiting), may_end_(std::move(may_end)), timer_(loop) {}
 
   // Calls may have begun or ended to wait: at the end of each turn.
   void follow() {
@@ -25,6 +26,7 @@ class WaitClock {
   void set();
 
   WaitingRoom& waiting_;
+  WaitingRoom::TimeoutFilter may_end_;
   asio::steady_timer timer_;
   bool stands_still_ = false;
   MonoTime set_to_{};  // MonoTime{}: not at all

@@ -31,6 +31,9 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, Candidacy>)
     return std::tie(s.offset, s.has_data, s.is_loading, s.is_comparable, s.can_be_elected, s.is_recovering,
                     s.loaded_position);
+  if constexpr (std::is_same_v<T, LeaseRequest>) return std::tie(s.term, s.sent, s.gives_up);
+  if constexpr (std::is_same_v<T, LeaseAnswer>) return std::tie(s.request, s.is_granted, s.is_confirmed);
+  if constexpr (std::is_same_v<T, LeaseMessage>) return std::tie(s.request, s.answer);
   if constexpr (std::is_same_v<T, PeerStatus>)
     return std::tie(s.incarnation, s.is_enabled, s.is_leaving, s.own, s.yours, s.candidacy);
   if constexpr (std::is_same_v<T, Message>)
@@ -39,7 +42,7 @@ auto fields_of(Struct& s) {
 }
 
 // Returns the fields that follow those of fields_of(). A message from an older release ends before them.
-auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version); }
+auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version, message.lease); }
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;

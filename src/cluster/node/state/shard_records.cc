@@ -125,9 +125,11 @@ std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
   if (!is_in_use()) return {};
   insync::Message message{{incarnation_, settings_.sync_replication, uses_.mf_state.is_handing_over()}};
   if (own_ != nullptr) message.status.own = own_->record.id;
+  message.lease.emplace();
   if (to.is_none()) return encode(message);
   const NodeId& id = topology_.node(to).id;
   Peer& receiver = peer(id);
+  message.lease = receiver.lease_to_send;
   receiver.was_told_enabled = settings_.sync_replication;
   receiver.asked_at = receiver.asked_at.value_or(now);
   if (own_ != nullptr) {
@@ -166,6 +168,7 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
   if (status.own.shard == 0 || find(status.own.shard) != nullptr) learn_shard(arrival, status.own.shard);
   Peer& sender = peer(id);
   sender.status = status;
+  sender.lease = message->lease;
   sender.vote = std::move(message->vote);
   sender.seal = message->seal;
   sender.version = message->version;
@@ -335,6 +338,11 @@ void ShardRecords::begin_series(bool is_on) {
   set_shard_of(self().id, id.shard);
   own_ = find(id.shard);
   has_foreign_data_ = false;
+}
+
+bool ShardRecords::knows_no_successor(const insync::RecordId& id) const {
+  const insync::ShardState* state = find(id.shard);
+  return state != nullptr && state->record.id == id && !state->vote.value;
 }
 
 void ShardRecords::vote_on_own_request() {

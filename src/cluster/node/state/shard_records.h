@@ -29,6 +29,8 @@ class ShardRecords final : public Part {
     // When this node sent the oldest message that the peer has not answered.
     std::optional<MonoTime> asked_at;
     MonoTime pinged_at{};
+    std::optional<insync::LeaseMessage> lease;  // From the same message as `status`.
+    insync::LeaseMessage lease_to_send;
   };
 
   ShardRecords(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
@@ -140,6 +142,9 @@ class ShardRecords final : public Part {
   // shard record changes.
   void set_request(const std::optional<insync::Request>& request) { request_ = request; }
   void vote_on_own_request();
+  [[nodiscard]] bool is_proposing() const { return request_.has_value(); }
+  // Returns whether this node has that record, and has neither accepted nor learned a later one of its shard.
+  [[nodiscard]] bool knows_no_successor(const insync::RecordId& id) const;
   [[nodiscard]] const std::optional<insync::Candidacy>& candidacy() const { return candidacy_; }
   void set_candidacy(const std::optional<insync::Candidacy>& candidacy) { candidacy_ = candidacy; }
   [[nodiscard]] const insync::VersionReport& version_report() const { return version_report_; }

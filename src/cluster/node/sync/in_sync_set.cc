@@ -134,17 +134,12 @@ void InSyncSet::update(Now now) {
   const std::uint64_t stamp = topology_.revision() + records.revision() + shared_.ticks / 10;
   if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_)
     acceptors_ = uses_.proposals.choose_acceptors(2);
-  if (is_serving()) find_joiners(now.mono);
+  if (is_serving() && !uses_.grants.awaits_predecessor()) find_joiners(now.mono);
   if (uses_.proposals.is_ready(now.mono)) propose_changes(now);
   if (uses_.proposals.is_prepared()) confirm_changes(now);
 
   awaited_.clear();
-  for (const auto* members :
-       {&records.record()->members, &std::as_const(joining_), &std::as_const(proposed_)}) {
-    for (const insync::Member& member : *members) {
-      if (member != records.me()) awaited_.push_back(member.incarnation);
-    }
-  }
+  for_each_awaited([&](const insync::Member& member) { awaited_.push_back(member.incarnation); });
   tracker_.set_awaited(awaited_, now.mono);
 }
 
@@ -156,7 +151,7 @@ void InSyncSet::follow_record(MonoTime now) {
   }
   if (is_serving()) served_at_ = now;
   // Restart commit tracking when the term changes. A primary that the shard record has replaced (a fenced
-  // one) keeps its last commit offset, so that it can still serve committed keys.
+  // one) keeps its last commit offset, so that its redirections are not held as uncommitted.
   const insync::Term term = record != nullptr && is_serving() ? record->term : 0;
   if (uses_.records.is_fenced() || std::exchange(tracked_term_, term) == term) return;
   tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);

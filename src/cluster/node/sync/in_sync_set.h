@@ -5,6 +5,7 @@
 #include <skein/base/backoff.h>
 #include <skein/cluster/node/sync/commit_tracker.h>
 
+#include "lease_grants.h"
 #include "proposals.h"
 
 namespace skein::member {
@@ -18,6 +19,7 @@ class InSyncSet final : public Part {
     Proposals& proposals;
     ShardRecords& records;
     const MarkStore& marks;
+    const LeaseGrants& grants;
   };
   // Why a replica is, or should be, outside the in-sync set.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging };
@@ -30,8 +32,8 @@ class InSyncSet final : public Part {
                                    MonoTime now);
 
   // Returns whether this primary must refuse clients because the shard record no longer names it as the
-  // primary. If it was serving until just now, it briefly keeps serving committed keys while its successor is
-  // elected, so that clients see no error in a manual failover.
+  // primary. If it was serving until just now, commands first wait for the election of its
+  // successor and are then redirected, so that clients see no error in a manual failover.
   [[nodiscard]] bool refuses_clients(MonoTime now) const;
   // Returns whether this primary refuses clients, or cannot get a quorum to change the shard record. CLUSTER
   // FAILOVER TAKEOVER is then allowed on this node, although it is not a replica.
@@ -47,7 +49,16 @@ class InSyncSet final : public Part {
            (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
   }
   [[nodiscard]] bool has_committed(ReplOffset offset) const {
-    return is_serving() && tracker_.committed() >= offset;
+    return is_serving() && !uses_.grants.awaits_predecessor() && tracker_.committed() >= offset;
+  }
+  // Calls `visit(insync::Member)` at least once for each replica that commits wait for. The shard record must
+  // name this node as the primary.
+  void for_each_awaited(const auto& visit) const {
+    for (const auto* members : {&uses_.records.record()->members, &joining_, &proposed_}) {
+      for (const insync::Member& member : *members) {
+        if (member != uses_.records.me()) visit(member);
+      }
+    }
   }
   // Returns whether replies are waiting for a commit that can be expected soon.
   [[nodiscard]] bool has_pending_commits() const;

@@ -100,6 +100,7 @@ SyncInfo SyncReport::info() const {
   const NodeIndex primary = topology_.find(record->primary().node);
   if (uses_.succession.vacant_since() || primary.is_none() || !topology_.node(primary).is_primary())
     info.state = SyncInfo::State::kNoPrimary;
+  info.read_lease = uses_.read_lease.state_name();
   info.record_number = record->id.number;
   info.seal_state = records.seal_load_error().empty() ? records.seal().state_name() : "unreadable";
   info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
@@ -121,6 +122,7 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   check_own_primary(found, now);
   check_other_shards(found);
   check_quorum(found, now);
+  check_read_lease(found);
   check_replicas(found);
   check_activation(found);
   check_seal(found);
@@ -241,6 +243,17 @@ std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) check_replicas(found);
   if (found.empty()) return std::nullopt;
   return std::move(found.front());
+}
+
+void SyncReport::check_read_lease(Findings& found) const {
+  const std::vector<NodeId> overdue = uses_.read_lease.find_overdue_nodes();
+  if (overdue.empty()) return;
+  found.push_back(
+      {"kSyncNoLease", Severity::kCritical,
+       fmt::format(
+           "Reads and writes {}, because this primary may have been replaced. These nodes have not confirmed its role: {}",
+           uses_.read_lease.status().refuses ? "are refused" : "are waiting", names(overdue)),
+       "Check these nodes and the cluster bus connections to them. Service resumes when all replicas in sync, or a majority of the primaries, answer"});
 }
 
 void SyncReport::check_replicas(Findings& found) const {

@@ -4,6 +4,7 @@
 #include <skein/doctor/finding.h>
 
 #include "in_sync_set.h"
+#include "read_lease.h"
 #include "succession.h"
 
 namespace skein::member {
@@ -13,6 +14,7 @@ class SyncReport final : public Part {
   struct Uses {
     Decisions& decisions;
     const InSyncSet& in_sync;
+    const ReadLease& read_lease;
     const Proposals& proposals;
     const ShardRecords& records;
     const Succession& succession;
@@ -41,6 +43,7 @@ class SyncReport final : public Part {
   void check_own_primary(Findings& found, MonoTime now) const;
   void check_other_shards(Findings& found) const;
   void check_quorum(Findings& found, MonoTime now) const;
+  void check_read_lease(Findings& found) const;
   void check_replicas(Findings& found) const;
   void check_activation(Findings& found) const;
   void check_seal(Findings& found) const;

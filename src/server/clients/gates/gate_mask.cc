@@ -27,6 +27,7 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kFewReplicas: return gate::kFewReplicas;
     case GateCause::kFewSyncReplicas: return gate::kFewReplicas | gate::kUnwritten;
     case GateCause::kLeaseLapsed: return gate::kLease;
+    case GateCause::kReadLeaseUnchecked: return gate::kReadLease;
     case GateCause::kKeysInFlight: return gate::kFlight;
     case GateCause::kLongCall: return gate::kBusy;
   }

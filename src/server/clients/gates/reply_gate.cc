@@ -62,6 +62,16 @@ void ReplyGate::after_wait(Client& client) {
   }
 }
 
+void ReplyGate::after_delayed_request(Client& client, const Prepared& request) {
+  if (client.life == Client::Life::kClosed) return;
+  note_uncommitted(client, &request);
+  const std::uint8_t shown = std::exchange(client.turn.shows_uncommitted, 0);
+  for (const Track& track : tracks_) {
+    if (track.source != nullptr && (shown & track.bit) != 0)
+      held_.extend(track.commit, &client, track.source->progress().end, facts_.now.mono);
+  }
+}
+
 void ReplyGate::hold_uncommitted(Client& client) {
   note_uncommitted(client, nullptr);
   const std::uint8_t shown = std::exchange(client.turn.shows_uncommitted, 0);

@@ -57,6 +57,35 @@ struct Request {
   friend bool operator==(const Request&, const Request&) = default;
 };
 
+// A primary's request for a read lease (docs/internals/read-lease.md).
+struct LeaseRequest {
+  Term term = 0;
+  std::int64_t sent = 0;  // The primary's clock, in nanoseconds. It increases with each request.
+  bool gives_up = false;  // The primary takes no lease from this request or any earlier one.
+
+  [[nodiscard]] bool supersedes(const LeaseRequest& other) const {
+    return term != other.term || sent > other.sent;
+  }
+
+  friend bool operator==(const LeaseRequest&, const LeaseRequest&) = default;
+};
+
+struct LeaseAnswer {
+  LeaseRequest request;
+  bool is_granted = false;    // As a member, the sender answers no client until the lease is over.
+  bool is_confirmed = false;  // As an acceptor, the sender knew no successor to the primary's record.
+
+  friend bool operator==(const LeaseAnswer&, const LeaseAnswer&) = default;
+};
+
+// The sender's last request to the receiver, and its answer to the receiver's last request.
+struct LeaseMessage {
+  std::optional<LeaseRequest> request;
+  std::optional<LeaseAnswer> answer;
+
+  friend bool operator==(const LeaseMessage&, const LeaseMessage&) = default;
+};
+
 struct Message {
   PeerStatus status;
   // The shard records identified by `status.own` and `status.yours`. Each is omitted if the receiver is known
@@ -68,6 +97,7 @@ struct Message {
   // Older releases do not send the fields below.
   std::optional<Seal> seal{};  // The seal that the sender found at startup. Sent with `status.candidacy`.
   std::optional<VersionReport> version{};
+  std::optional<LeaseMessage> lease{};  // Always set by a node that supports read leases.
 
   friend bool operator==(const Message&, const Message&) = default;
 };

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/read_verdict.h>
 #include <skein/base/sync_token.h>
+#include <skein/base/time.h>
 
 namespace skein {
 
@@ -32,6 +34,15 @@ struct CommitState {
   // Fewer than min-sync-replicas are in sync. All writes, and reads of keys whose last change the replicas
   // have not acknowledged, get NOREPLICAS. This can be true while `is_on` is false.
   bool lacks_replicas = false;
+};
+
+struct ReadLeaseStatus {
+  // No successor of this primary answers a client before this time, so a command that arrived earlier may
+  // run. It is the maximum on a node that needs no lease.
+  MonoTime end = MonoTime::max();
+  bool refuses = false;  // Later commands get an error instead of waiting.
+
+  friend bool operator==(const ReadLeaseStatus&, const ReadLeaseStatus&) = default;
 };
 
 // The state of this node's shard, for INFO and the readiness check.
@@ -58,6 +69,7 @@ struct SyncInfo {
   bool awaits_membership = false;  // This node is a replica that is not in its shard's in-sync set.
   std::vector<Node> nodes;
   std::string_view seal_state = "shutdown";  // When this node writes its seal, or what is wrong with it.
+  std::string_view read_lease = "not-needed";
 };
 
 [[nodiscard]] std::string_view name_of(SyncInfo::State state);

@@ -35,6 +35,7 @@ enum class GateCause : std::uint8_t {
   kFewReplicas,
   kFewSyncReplicas,
   kLeaseLapsed,
+  kReadLeaseUnchecked,
   kKeysInFlight,
   kLongCall,
 };

@@ -59,6 +59,8 @@ class ReplyGate {
     if (has_source_) [[unlikely]]
       note_uncommitted(client, &request);
   }
+  // Like after_request, for a request that runs outside a batch. The hold starts at once.
+  void after_delayed_request(Client& client, const Prepared& request);
   // Holds the reply to a blocked command that has just completed, if any write is uncommitted.
   void after_wait(Client& client);
   // Starts the holds that the clients served in this event loop iteration need.
