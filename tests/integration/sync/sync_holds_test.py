@@ -44,7 +44,7 @@ class Holds(SyncTest):
         pause(*cls.voters)
 
     def setUp(self):
-        self.addCleanup(resume, self.replica)
+        self.addCleanup(self.replica.ask, "CLIENT", "UNPAUSE")
         self.run_all("FUNCTION FLUSH", "FLUSHALL")
         wait_info(self.primary, blocked_clients=0)
         self.held = {}
@@ -59,11 +59,11 @@ class Holds(SyncTest):
 
     @contextlib.contextmanager
     def replica_stopped(self):
-        """Stops the replica during the block. Afterwards, each client in self.held must get its replies."""
-        pause(self.replica)
+        """Stops replication during the block. Afterwards, each client in self.held must get its replies."""
+        self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")  # The replica still grants the read lease.
         yield
         self.assert_held(*self.held)
-        resume(self.replica)
+        self.replica.ask("CLIENT", "UNPAUSE")
         for client, expected in self.held.items():
             self.assertEqual(expected, client.read_exactly(len(expected)))
         self.held.clear()
@@ -143,7 +143,7 @@ class Holds(SyncTest):
                 ("XREAD BLOCK 0 STREAMS stream $", b"*1\r\n*2\r\n" + bulk(b"stream"), "XADD stream 1-1 f v", bulk(b"1-1")),
                 ("XREADGROUP GROUP group me BLOCK 0 STREAMS jobs >", b"*1\r\n*2\r\n" + bulk(b"jobs"), "XADD jobs 1-1 f v", bulk(b"1-1"))):
             self.held[self.send(blocking)] = reply
-            wait_info(self.primary, blocked_clients=1)
+            wait_info(self.primary, blocked_clients=1, sync_read_lease_waiting_clients=0)
             with self.replica_stopped():
                 self.hold(write, gets=result)
 
@@ -180,7 +180,7 @@ class Holds(SyncTest):
         with self.replica_stopped():
             self.run_all("CLIENT PAUSE 600000 WRITE")
             self.held[self.send("INCR key")] = ONE
-            wait_info(self.primary, blocked_clients=1)
+            wait_info(self.primary, blocked_clients=1, sync_read_lease_waiting_clients=0)
             self.run_all("CLIENT UNPAUSE")
 
     def test_flushes(self):
@@ -260,7 +260,7 @@ class Holds(SyncTest):
             self.assertEqual(1, self.primary.ask("XLEN", "other"))
 
     def test_ping_is_answered_after_it_waited_for_a_script(self):
-        pause(self.replica)
+        self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")
         self.hold("SET key 1", gets=OK)
         self.assertEqual(b"PONG", self.primary.ask("PING"))
         with self.script_running() as send:
@@ -269,11 +269,14 @@ class Holds(SyncTest):
 
     def test_a_replica_that_reconnects_during_a_script_commits(self):
         self.addCleanup(self.run_all, "CLIENT KILL TYPE normal")  # This ends a handshake that is stuck.
-        pause(self.replica)
+        self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        # The replica cannot reconnect until it has the right credentials again.
+        self.replica.ask("CONFIG", "SET", "masteruser", "unknown", "masterauth", "wrong")
         self.run_all("CLIENT KILL TYPE replica")
         writer = self.hold("SET key 1", gets=OK)
         with self.script_running():
-            resume(self.replica)
+            self.replica.ask("CONFIG", "SET", "masteruser", "", "masterauth", "")
+            self.replica.ask("CLIENT", "UNPAUSE")
             wait_until(lambda: b"handshake" in request(self.replica, "ROLE"), 15, "the replica to reconnect")
         self.assertEqual(OK, writer.read_reply())
 
@@ -296,7 +299,7 @@ class Holds(SyncTest):
         self.set_for_test("client-output-buffer-limit", "normal 512kb 0 0")
         with self.replica_stopped():
             self.hold("SET key 1", gets=OK)  # A reply below the limit is only held.
-            self.assertEqual(b"", self.send("SET key 2", "GET large").read_until_closed())
+            self.assertEqual(b"", self.send("GETSET large 2").read_until_closed())
             wait_log(self.primary, "overcoming of output buffer limits")
 
     def test_info_log_and_doctor_explain_the_wait(self):
@@ -342,6 +345,19 @@ class TooFewReplicas(SyncTest):
         resume(self.replica)
         self.assertEqual(OK, client.read_reply())
         wait_reply(self.primary, "INCR key", b":2\r\n")
+
+    def test_exec_does_not_abort_for_an_uncommitted_write(self):
+        self.start(min_sync_replicas=1, repl_ping_replica_period=3600, repl_timeout=7200)
+        watchers = {key: self.send() for key in ("committed", "key")}
+        for key, watcher in watchers.items():
+            watcher.ask("WATCH", key)
+            watcher.ask("MULTI")
+        self.primary.ask("SET", "committed", 1)
+        pause(self.replica)
+        self.assert_held(self.send("SET key 1"))
+        wait_info(self.primary, sync_replicas_in_sync=0)
+        self.assertRegex(watchers["key"].request("EXEC"), b"^-EXECABORT .*NOREPLICAS")
+        self.assertEqual(b"*-1\r\n", watchers["committed"].request("EXEC"))
 
     def test_an_uncommitted_library_is_not_shown(self):
         self.start_with_held(("FUNCTION", "LOAD", LIBRARY))

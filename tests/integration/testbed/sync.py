@@ -120,7 +120,7 @@ class SyncTest(unittest.TestCase):
         self.addCleanup(lambda: [server.kill() for server in self.servers])  # This skips the shutdown handovers.
         self.cluster.start()
 
-    def form(self):
+    def form(self, bus_ports=None):
         """Makes the first two nodes the shard under test. The others are primaries with one slot each."""
         self.primary, self.replica, *self.voters = self.servers
         self.primary.ask("CLUSTER", "ADDSLOTSRANGE", len(self.voters), 16383)
@@ -129,7 +129,7 @@ class SyncTest(unittest.TestCase):
         for epoch, server in enumerate(self.servers, 1):
             server.ask("CLUSTER", "SET-CONFIG-EPOCH", epoch)
         for one, other in itertools.combinations(self.servers, 2):
-            one.ask("CLUSTER", "MEET", other.host, other.port)
+            one.ask("CLUSTER", "MEET", other.host, other.port, *([bus_ports[other]] if bus_ports else []))
         self.replicate(self.replica, self.primary)
         self.cluster.wait_agreed()
         self.cluster.wait_replicated()

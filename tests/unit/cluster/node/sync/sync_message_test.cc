@@ -25,7 +25,9 @@ Message sample_message() {
           record,
           Request{{2, 9}, sample_record(5), true},
           Vote{{2, 9}, {1, 8}, sample_record(5)},
-          Seal{0xf0, {{3, 1, 0xf1, 2}, {77}}}};
+          Seal{0xf0, {{3, 1, 0xf1, 2}, {77}}},
+          {},
+          LeaseMessage{LeaseRequest{0x7e, 900, true}, LeaseAnswer{{0x7f, 800, false}, true, false}}};
 }
 
 TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
