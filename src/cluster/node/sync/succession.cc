@@ -66,6 +66,9 @@ void Succession::update(Now now) {
   Action action = is_vacant ? fill_vacancy(now) : Action::kWait;
   const bool is_requested = uses_.mf_state.may_elect() && records.is_member() && has_slots_to_claim();
   if (is_requested) action = Action::kFailOver;
+  // The seal of an earlier membership may not cover the data with which this node would become a member
+  // again.
+  if (!records.is_member() && records.seal().may_be_on_disk()) action = Action::kWait;
   const bool is_forced = is_requested || has_restarted;
   if (action == Action::kWait || is_forced != uses_.proposals.is_forced()) uses_.proposals.withdraw();
   if (action != Action::kWait && uses_.proposals.is_ready(now.mono)) propose_self(action, is_forced, now);
