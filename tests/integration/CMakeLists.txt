@@ -204,6 +204,7 @@ integration_test(sync/sync_hosts_test 60 EXTRA_TOOLS)
 integration_test(sync/sync_holds_test 120)
 integration_test(sync/sync_operations_test 180)
 integration_test(sync/sync_recovery_test 180)
+integration_test(sync/sync_seal_test 180)
 
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_hand AREA tutorials HEAVY ARGS ByHand)
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_template AREA tutorials HEAVY ARGS ByTemplate)

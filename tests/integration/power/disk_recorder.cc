@@ -123,7 +123,8 @@ void take_time(const char* variable) {
 }
 
 void take_time_to_sync() {
-  const std::unique_lock lock(syncing);
+  std::unique_lock lock(syncing, std::defer_lock);
+  if (std::getenv("DISK_WRITES_WAIT") != nullptr) lock.lock();
   take_time("DISK_SYNC_MICROS");
 }
 
