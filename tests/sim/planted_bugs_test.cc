@@ -13,6 +13,7 @@
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
 #include "runs/lease_scenarios.h"
+#include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/story.h"
@@ -110,7 +111,13 @@ TEST_P(PlantedInScenario, IsFound) {
 
 constexpr Regression kRegressions[] = {
     {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "does not hold the data"},
-    {"stale_restart", &PlantedBugs::skip_data_comparison, "lost without a documented cause"},
+    {"stale_restart", &PlantedBugs::skip_data_comparison, "recovers from older"},
+    {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A acknowledges writes"},
+    {"recovery_stays_open", &PlantedBugs::close_recovery_at_once, "A is a replica of B"},
+    {"recovery_hears_psync_first", &PlantedBugs::ignore_version_in_psync, "A stops serving"},
+    {"recovery_waits_for_a_load", &PlantedBugs::skip_loading_nodes, "A stops serving"},
+    {"recovery_skips_an_older_file", &PlantedBugs::await_older_files, "A serves"},
+    {"recovery_keeps_roles", &PlantedBugs::owner_loses_ties, "A owns shard 0"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},
     {"update_replaces_old_slots", &PlantedBugs::update_keeps_old_slots, "for the owner of slot 0"},
@@ -205,7 +212,8 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
     const Planting mistake(omission.first);
     const std::string violation = scenario->run(1).value_or("");
     fmt::print("{}: {}\n", omission.second, violation);
-    EXPECT_THAT(violation, testing::ContainsRegex("lacks|is lost|second record|serves a replica while"))
+    EXPECT_THAT(violation, testing::ContainsRegex(
+                               "lacks|is lost|second record|recovers from older|serves a replica while"))
         << omission.second;
   }
 }
@@ -235,6 +243,38 @@ TEST(PlantedHostBug, EachIsCaught) {
 TEST(PlantedHostBug, ASpareReplacesAReplicaThatIsOnlySlow) {
   const Planting mistake(&PlantedBugs::ignore_slow_replica);
   EXPECT_TRUE(join_while_replica_is_paused(true).is_replica);
+}
+
+std::string run_with_bug(bool PlantedBugs::*bug, std::span<const SyncScenario> scenarios,
+                         std::string_view name) {
+  const auto scenario = std::ranges::find(scenarios, name, &SyncScenario::name);
+  const Planting mistake(bug);
+  return scenario == scenarios.end() ? "no such scenario" : scenario->run(1).value_or("");
+}
+
+TEST(PlantedRecoveryBug, EachOmittedRuleIsCaught) {
+  const auto loses = testing::ContainsRegex("lacks|is lost|recovers from older");
+  EXPECT_THAT(run_with_bug(&PlantedBugs::rank_by_offset, sync_scenarios(), "abandoned_file_is_loaded"),
+              loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::skip_late_nodes, recovery_scenarios(), "non_member_starts_late"),
+              loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::skip_loading_nodes, recovery_scenarios(), "non_member_loads_slowly"),
+              testing::HasSubstr("recovers from older"));
+  EXPECT_THAT(run_with_bug(&PlantedBugs::time_out_without_member, recovery_scenarios(), "no_member_restarts"),
+              loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_sealed_version, seal_scenarios(), "older_file_is_put_back"),
+              loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_sealed_incarnation, seal_scenarios(),
+                           "downgraded_and_upgraded_again"),
+              loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_proof, seal_scenarios(), "sealed_replica_returns_alone"),
+              testing::HasSubstr("does not serve"));
+}
+
+// This is the control run for compare_any_file, which matters only without versions.
+TEST(PlantedRecoveryBug, TheRankingOfOlderReleasesIgnoresAnAbandonedFile) {
+  EXPECT_EQ(run_with_bug(&PlantedBugs::rank_like_older_release, sync_scenarios(), "abandoned_file_is_loaded"),
+            "");
 }
 
 TEST(PlantedSealBug, EachOmittedRuleIsCaught) {

@@ -78,6 +78,11 @@ void Dataset::replace(const ReplicationId& history, ReplOffset offset, const std
   offset_ = offset;
 }
 
+std::optional<DataVersion> version_of(const Dataset& data) {
+  const auto id = VersionedId::decode(data.history());
+  return id ? std::optional(DataVersion{id->generation, data.offset()}) : std::nullopt;
+}
+
 std::optional<std::string> find_difference(const Dataset& a, const Dataset& b) {
   for (const auto* some : {&a, &b}) {
     for (const auto& [slot, keys] : some->slots()) {

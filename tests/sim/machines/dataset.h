@@ -4,6 +4,7 @@
 // same keys. The last changes are kept, so that a replica that missed a few need not copy all.
 #pragma once
 
+#include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/replication/history.h>
 
@@ -74,6 +75,11 @@ class Dataset {
   ReplOffset offset_;
   std::deque<Change> changes_;  // the last ones, up to offset_
 };
+
+[[nodiscard]] std::optional<DataVersion> version_of(const Dataset& data);
+[[nodiscard]] inline bool has_unversioned_keys(const Dataset& data) {
+  return data.total_keys() > 0 && !version_of(data);
+}
 
 // The first difference, in words.
 [[nodiscard]] std::optional<std::string> find_difference(const Dataset& a, const Dataset& b);

@@ -14,7 +14,7 @@ namespace skein::sim {
 namespace {
 
 // For how long a primary that lost its data waits for replicas that it does not hear: see
-// rules/cautious_start.h.
+// rules/recovery.h.
 constexpr seconds kMostCaution{10};
 // A replica pursues an offer for 4 s (rules/takeover.cc), and the last votes may be on their way then.
 constexpr seconds kOfferHolds{5};

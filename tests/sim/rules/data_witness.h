@@ -25,6 +25,7 @@
 #include "machines/event_queue.h"
 #include "machines/journal.h"
 #include "migration_rules.h"
+#include "rules/recovery_rules.h"
 #include "version_rules.h"
 
 namespace skein::sim {
@@ -49,6 +50,8 @@ class DataWitness {
   [[nodiscard]] WriteRules& writes() { return *writes_; }
   // Checks writes against the guarantee of synchronous replication (sync_rules.h) instead of write_rules.h.
   void use_sync_rules();
+  [[nodiscard]] RecoveryRules& recoveries() { return recoveries_; }
+  [[nodiscard]] const RecoveryRules& recoveries() const { return recoveries_; }
   [[nodiscard]] SyncRules* sync_rules() { return sync_.get(); }
   void on_read(const Host& host, const WriteRequest& read);
 
@@ -116,6 +119,7 @@ class DataWitness {
   Journal& journal_;
   std::unique_ptr<WriteRules> writes_;
   std::unique_ptr<SyncRules> sync_;
+  RecoveryRules recoveries_{queue_, journal_};
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds

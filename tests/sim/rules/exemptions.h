@@ -32,7 +32,7 @@ inline constexpr Exemption kNotReplicated{"lost: not replicated before a failove
                                           {.seeds = 90, .writes = 5}};
 inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 90, .writes = 15}};
 inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
-inline constexpr Exemption kUnrelatedFiles{"lost: data files with different replication IDs", {.seeds = 10}};
+inline constexpr Exemption kUnrelatedFiles{"lost: data files without versions", {.seeds = 10}};
 inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 5}};
 inline constexpr Exemption kRedisPeers{"lost: the other nodes are Redis", {.seeds = 10}};
 inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 5}};
@@ -43,6 +43,7 @@ inline constexpr Exemption kInterruptedMigration{"lost: interrupted slot migrati
 inline constexpr Exemption kSyncOff{"lost: sync-replication was off or pending", {.seeds = 10}};
 inline constexpr Exemption kSyncAllMembersLost{"lost: no member of the in-sync set kept its data",
                                                {.seeds = 50, .writes = 10}};
+inline constexpr Exemption kSyncRecoveryTimeout{"lost: sync-recovery-timeout has passed", {.seeds = 5}};
 inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 5}};
 inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 5}};
 

@@ -144,6 +144,8 @@ void SyncRules::on_takeover(const Host& host) {
 
 void SyncRules::after_step(const Host& host) {
   const insync::Record* record = host.node().shard_record();
+  if (record != nullptr && host.node().recovery_state() != "none")
+    versions_[&host] = version_of(host.data().data());
   if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
   const auto [known, is_new] = records_.try_emplace(record->id, *record);
   if (known->second != *record)
@@ -176,17 +178,42 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
   }
 }
 
+void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
+  std::vector<const Host*> shard;
+  for (const auto& [id, host] : cluster_.hosts()) {
+    if (seen_[host].shard != before.id.shard) continue;
+    if (has_unversioned_keys(host->data().data())) return;
+    if (host != &winner) shard.push_back(host);
+  }
+  for (const Host* host : shard) cluster_.recoveries().check_choice(winner, versions_[&winner], *host);
+}
+
 // Writes may be given up only if no member of the previous record has kept its data, in memory or on disk.
 void SyncRules::review_recovery(const Shard& shard, const insync::Record& before) {
   journal_.count(EventKind::kRecovery);
   const Host* winner = find_running(shard.newest.primary());
-  const bool is_kept = std::ranges::any_of(before.members, [&](const insync::Member& member) {
+  if (winner == nullptr) return;
+  check_winner(*winner, before);
+  // Only a recovery with proof keeps other members in the record, and it must lose nothing.
+  if (shard.newest.members.size() > 1) return;
+  const auto has_kept_data = [&](const insync::Member& member) {
     const Host& host = *cluster_.hosts().at(member.node);
     return find_running(member) != nullptr ||
            (seen_[&host].shard == before.id.shard && is_complete(host, shard.slots));
-  });
-  if (winner == nullptr) return;
-  if (!is_kept) return exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+  };
+  if (std::ranges::none_of(before.members, has_kept_data))
+    return exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+  const milliseconds timeout = winner->settings().sync_recovery_timeout;
+  const auto has_timed_out = [&](const insync::Member& member) {
+    return member.node != winner->node_id() &&
+           cluster_.recoveries().longest_silence(*winner, *cluster_.hosts().at(member.node)) >=
+               timeout * 99 / 100;
+  };
+  if (timeout > milliseconds{0} && !std::ranges::all_of(before.members, has_kept_data) &&
+      std::ranges::all_of(before.members, [&](const auto& member) {
+        return !has_kept_data(member) || has_timed_out(member);
+      }))
+    return exempt_missing(*winner, shard.slots, exemption::kSyncRecoveryTimeout);
   exempt_moved_writes(*winner, before);
 }
 

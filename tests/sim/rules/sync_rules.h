@@ -12,6 +12,7 @@
 #include <map>
 #include <vector>
 
+#include <skein/base/data_version.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 
@@ -57,6 +58,7 @@ class SyncRules {
   void exempt_missing(const Host& host, const SlotBitmap& slots, Exemption reason);
   void end_protection(const SlotBitmap& slots);
   void on_new_record(const Host& host, const insync::Record& record);
+  void check_winner(const Host& winner, const insync::Record& before);
   void review_recovery(const Shard& shard, const insync::Record& before);
   void exempt_moved_writes(const Host& winner, const insync::Record& before);
   [[nodiscard]] bool is_contested(const Host& host, Slot slot);
@@ -70,6 +72,7 @@ class SyncRules {
   std::map<insync::RecordId, insync::Record> records_;
   std::map<insync::ShardId, Shard> shards_;
   std::map<const Host*, insync::RecordId> seen_;
+  std::map<const Host*, std::optional<DataVersion>> versions_;  // Each host's version in its last recovery.
   SlotBitmap contested_;  // Slots that may have two primaries after a TAKEOVER.
 };
 

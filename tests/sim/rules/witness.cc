@@ -71,8 +71,10 @@ void Witness::before_packet(const Host& host, const Peer::Arrival& arrival) {
     return;
   }
   const PacketView packet{*arrival.bytes};
-  if (packet.type() == MessageType::kPong && !arrival.link.is_inbound())
+  if (packet.type() == MessageType::kPong && !arrival.link.is_inbound()) {
     data_.writes().on_pong(host, packet.sender_id());
+    data_.recoveries().on_pong(host, packet.sender_id());
+  }
   if (packet.type() == MessageType::kAuthRequest && !packet.is_forced())
     vote_before_ = node.last_vote_epoch();
   const NodeIndex sender = node.topology().find(packet.sender_id());

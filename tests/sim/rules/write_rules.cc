@@ -39,8 +39,7 @@ bool has_only_its_file(const Host& replica) {
   return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max();
 }
 
-// A data file holds only one replication ID. If a replica has restarted too and loaded another ID than its
-// primary, neither can tell which dataset is newer.
+// Without versions, nodes that have loaded different replication IDs cannot tell which dataset is newer.
 bool has_unrelated_file(const Host& replica, const Host& primary) {
   const Dataset& loaded = primary.data().data();
   return has_only_its_file(replica) && !loaded.includes(replica.data().data().history(), loaded.offset());
@@ -228,7 +227,10 @@ void WriteRules::on_restart(const Host& host, const Dataset& loaded) {
     if (!elsewhere[value]) restart.unreplicated.insert(value);
   }
   restart.is_empty = loaded.total_keys() == 0;
+  restart.is_unversioned = has_unversioned_keys(loaded);
+  restart.version = version_of(loaded);
   restart.last_pong.clear();
+  restart.were_loading.clear();
   if (restart.dropped.empty()) restarts_.erase(&host);
 }
 
@@ -241,12 +243,16 @@ void WriteRules::on_pong(const Host& host, const NodeId& sender) {
   const bool is_late = answered_after > promised_wait(host, restart->second.is_empty);
   if (is_late && !host.node().is_holding_back() && !restart->second.last_pong.contains(sender)) return;
   const auto replica = cluster_.hosts().find(sender);
-  if (replica != cluster_.hosts().end() && replica->second->followed() == host.node_id())
-    restart->second.last_pong[sender] = queue_.now();
+  if (replica == cluster_.hosts().end() || replica->second->followed() != host.node_id()) return;
+  restart->second.last_pong[sender] = queue_.now();
+  if (replica->second->is_loading()) restart->second.were_loading.insert(sender);
 }
 
 void WriteRules::on_synced(const Host& host) {
   if (!host.followed().is_none()) restarts_.erase(&host);
+  // A primary can restore its data from a replica.
+  if (const auto restart = restarts_.find(&host); restart != restarts_.end())
+    restart->second.version = version_of(host.data().data());
 }
 
 // The shard continues with the dataset of `successor`, which may be the restarted primary itself. A write
@@ -263,6 +269,10 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   WriteLedger::Set comparable = ledger_.empty_set();
   WriteLedger::Set eligible = ledger_.empty_set();
   const bool has_synced_successor = &successor != &restarted && !has_only_its_file(successor);
+  const bool has_synced_replica =
+      has_synced_successor || std::ranges::any_of(restart.last_pong, [&](const auto& pong) {
+        return !has_only_its_file(*cluster_.hosts().at(pong.first));
+      });
   for (const auto& [id, other] : cluster_.hosts()) {
     if (shard_of(*other) != shard_of(successor)) continue;
     ledger_.collect(other->data().data(), anywhere);
@@ -271,8 +281,19 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
         pong != restart.last_pong.end() && queue_.now() - pong->second < restarted.settings().node_timeout;
     if (!answers && has_waited) continue;
     ledger_.collect(other->data().data(), available);
-    if (!has_synced_successor || !has_only_its_file(*other)) ledger_.collect(other->data().data(), eligible);
-    if (restart.is_empty || !has_unrelated_file(*other, restarted))
+    const bool has_versions = restarted.settings().mark_packets && !restart.is_unversioned &&
+                              !has_unversioned_keys(other->data().data());
+    const bool is_passed_over = (has_synced_replica && restart.were_loading.contains(id)) ||
+                                (!has_versions && has_synced_successor && has_only_its_file(*other));
+    if (answers && has_versions && !is_passed_over && other != &successor && restarted.is_up() &&
+        restarted.node().shard_record() == nullptr && !other->data().is_in_sync()) {
+      cluster_.recoveries().check_choice(restarted,
+                                         &successor == &restarted ? restart.version
+                                                                  : version_of(successor.data().data()),
+                                         *other);
+    }
+    if (!is_passed_over) ledger_.collect(other->data().data(), eligible);
+    if (has_versions || restart.is_empty || !has_unrelated_file(*other, restarted))
       ledger_.collect(other->data().data(), comparable);
   }
   const WriteLedger::Set held = ledger_.held_in(successor.data().data());

@@ -79,6 +79,9 @@ class WriteRules {
     std::set<KeyValue> dropped;
     std::set<KeyValue> unreplicated;  // The dropped writes that no other node had received at the restart.
     bool is_empty = false;
+    bool is_unversioned = false;
+    std::optional<DataVersion> version;     // The version of the loaded data.
+    std::set<NodeId> were_loading;          // The replicas that answered while they were loading.
     std::map<NodeId, WorldTime> last_pong;  // of its replicas
   };
   struct Migration {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "runs/clients.h"
+#include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
 
 namespace skein::sim {
@@ -120,6 +121,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test) {
   await_in_sync(sim);
   if (random.one_in(8))
     sim.hosts().back()->configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
+  if (random.one_in(6)) set_recovery_timeout(sim, 2s);
   if (shape.zones > 0) approach_failback(sim);
   if (random.one_in(3)) {
     for (const auto& host : sim.hosts())

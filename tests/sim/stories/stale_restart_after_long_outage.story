@@ -16,7 +16,7 @@ A primary returns after a long outage with a snapshot from before its promotion
     20 keys are at rest in slot 8
 
 No election is possible without C. B cannot tell whether A has served in the meantime, and the snapshot's
-replication ID is no longer one of its two. It must remember that it had that ID before its last sync.
+replication ID is no longer one of its two. The generations still show that B has the newer data.
 
     kill A
     kill C

@@ -2,7 +2,7 @@ A whole shard restarts from files with different replication IDs
 ================================================================
 
 B saves its last snapshot before its promotion, so the file has the replication ID of A. The newer file of A
-has the ID of B. Neither file shows that one continues the other, so B keeps its role. This is a documented loss.
+has the ID of B. That ID has the higher generation, so A takes over.
 
     a cluster of 3 primaries with 1 replica each, node timeout 5s
     A is the primary of shard 0
@@ -19,4 +19,5 @@ has the ID of B. Neither file shows that one continues the other, so B keeps its
     start B from its last snapshot
     within 30s all agree
     within 10s all data is where it belongs
-    then the exemption 'lost: data files with different replication IDs' has applied
+    then A owns shard 0
+    then no acknowledged write is lost

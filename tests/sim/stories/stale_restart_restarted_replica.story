@@ -1,7 +1,7 @@
-A primary with stale data prefers the replica that has kept running
-===================================================================
+A primary with stale data hands over to the replica with the newest file
+========================================================================
 
-C has more writes than B, but has loaded them from a file. This is a documented loss.
+C has more writes than B, although only B has kept running.
 
     a cluster of 3 primaries with 2 replicas each, node timeout 5s
     A is the primary of shard 0
@@ -17,9 +17,9 @@ C has more writes than B, but has loaded them from a file. This is a documented 
     kill C
     start C
     start A from its last snapshot
-    within 10s A is a replica of B
+    within 10s A is a replica of C
     mend all cuts
     clients fall silent
     within 30s all agree
     within 10s all data is where it belongs
-    then the exemption 'lost: only in the file of a restarted replica' has applied
+    then C owns shard 0

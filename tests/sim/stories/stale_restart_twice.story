@@ -15,8 +15,8 @@ A tells B that it has lost data, but cannot hand over because it reaches no vote
     start A from its last snapshot
     1500ms pass
 
-B now describes its data in every heartbeat. After the second restart, A must not mistake such a
-heartbeat for the answer that B has nothing newer. A connects first, so its first PING does not
+After the second restart, A must not mistake a heartbeat of B for the answer that B has
+nothing newer. A connects first, so its first PING does not
 ask yet: it does not know that B is a Skein node.
 
     kill A

@@ -290,6 +290,8 @@ std::string ping_with_held_data(const HeldData& held) {
 
 TEST(Packet, HeldDataThereAndBack) {
   EXPECT_EQ(decoded(ping_with_held_data({.is_lost = true})).held_data, HeldData{.is_lost = true});
+  const HeldData written{.last_write = ReplOffset{std::int64_t{1} << 50}};
+  EXPECT_EQ(decoded(ping_with_held_data(written)).held_data, written);
   const HeldData held{.is_whole = true, .is_current = true, .keys = 258};
   const auto bytes = ping_with_held_data(held);
   EXPECT_EQ(decoded(bytes).held_data, held);

@@ -167,9 +167,12 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveNewerData) {
   net.host(kPrimary).is_frozen = false;
   net.run_finely(500ms);
   ASSERT_TRUE(net.node(kPrimary).topology().self().is_replica());
+  Random random(1);
+  const ReplicationId id = VersionedId{hash_shard_id(net.node(kPrimary).shard_id()), {}}.encode(random);
+  net.host(kPrimary).data->stamp = {id, ReplOffset{100}, ReplOffset{100}};
   net.host(kReplica).data = DataStatus{.offset = ReplOffset{50}};
   net.restart(kReplica);
-  net.node(kReplica).compare_data(data_up_to(50), net.now());
+  net.node(kReplica).compare_data({id, ReplOffset{50}}, net.now());
   EXPECT_TRUE(net.node(kReplica).refuses_replicas());
   EXPECT_TRUE(net.run_finely(10000ms, [&] { return net.node(kReplica).topology().self().is_replica(); }));
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
@@ -367,7 +370,7 @@ TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   EXPECT_TRUE(net.node(kReplica).topology().self().is_voter());
 }
 
-TEST_F(Caution, WaitsForALoadingReplicaWithMoreKeysUntilItStops) {
+TEST_F(Caution, WaitsForALoadingReplicaUntilItStops) {
   net.crash(kPrimary);
   net.crash(kReplica);
   net.host(kReplica).keys.counts[0] = 5000;
@@ -381,6 +384,23 @@ TEST_F(Caution, WaitsForALoadingReplicaWithMoreKeysUntilItStops) {
   EXPECT_FALSE(serves());
   net.crash(kReplica);
   EXPECT_TRUE(net.run_finely(20'000ms, serves));
+}
+
+TEST_F(Caution, TakeoverEndsTheWaitForASilentReplica) {
+  net.crash(kReplica);
+  start_empty();
+  net.run_for(4000ms);
+  EXPECT_EQ(net.node(kPrimary).recovery_state(), "waiting-for-node");
+  ASSERT_TRUE(net.node(kPrimary).failover(std::vector<std::string_view>{"takeover"}, net.now()));
+  EXPECT_EQ(net.node(kPrimary).recovery_state(), "none");
+  EXPECT_TRUE(net.run_finely(6000ms, [&] { return net.node(kPrimary).state() == ClusterState::kOk; }));
+}
+
+TEST_F(Caution, TakeoverDoesNotOverwriteAReplicaThatHasTheData) {
+  start_empty();
+  net.run_for(1000ms);
+  EXPECT_FALSE(net.node(kPrimary).failover(std::vector<std::string_view>{"takeover"}, net.now()));
+  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
 }
 
 TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {

@@ -1,0 +1,42 @@
+#include "rules/recovery_rules.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "machines/host.h"
+
+namespace skein::sim {
+
+RecoveryRules::Contact RecoveryRules::contact(const Host& host, const NodeId& other) const {
+  const auto found = contacts_.find({&host, other});
+  if (found != contacts_.end() && found->second.last > host.started_at()) return found->second;
+  return {host.started_at()};
+}
+
+void RecoveryRules::on_pong(const Host& host, const NodeId& sender) {
+  Contact next = contact(host, sender);
+  next.longest_gap = std::max<nanoseconds>(next.longest_gap, queue_.now() - next.last);
+  next.last = queue_.now();
+  contacts_[{&host, sender}] = next;
+}
+
+nanoseconds RecoveryRules::longest_silence(const Host& host, const Host& other) const {
+  const Contact known = contact(host, other.node_id());
+  return std::max<nanoseconds>(known.longest_gap, queue_.now() - known.last);
+}
+
+void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVersion>& chosen,
+                                 const Host& other) const {
+  // A node that started late, or has been silent, may have missed the choice.
+  const milliseconds limit = std::min<milliseconds>(chooser.settings().node_timeout, seconds{1});
+  if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)
+    return;
+  const Dataset& data = other.data().data();
+  const auto id = VersionedId::decode(data.history());
+  if (!id || id->shard_hash != hash_shard_id(chooser.node().shard_id()) || data.total_keys() == 0) return;
+  if (version_of(data) > chosen)
+    journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
+}
+
+}  // namespace skein::sim
