@@ -146,7 +146,6 @@ class KilledPrimary(unittest.TestCase):
             primary.start()
             wait_until(lambda: has_slot_of(replica, "a"), 20, "the replica to take over")
             self.assertEqual(b"unsaved", replica.ask("GET", "a"))
-            wait_until(lambda: "servedId" not in nodes_conf.read_text(), 10, "the old primary to drop its list")
 
     def test_one_that_has_saved_all_goes_on(self):
         with Server(server_binary(), **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:

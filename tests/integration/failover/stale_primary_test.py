@@ -8,9 +8,9 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, beyond_redis, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
-from testbed.replication import follow, wait_caught_up  # noqa: E402
+from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.shards import find_shards  # noqa: E402
 
 KEYS = 2000
@@ -63,7 +63,8 @@ class StalePrimary(unittest.TestCase):
     def wait_for_warning(self, state="comparing"):
         wait_until(lambda: "A replica is still loading" in self.primary.log(), 20, "the primary to wait for the load")
         self.assertEqual(state, self.primary.info("everything")["restart_guard_state"])
-        self.assertIn("stop the replica", self.primary.ask_text("CLUSTER", "DOCTOR"))
+        self.assertEqual("waiting-for-load", self.primary.info("everything")["recovery_state"])
+        self.assertRegex(self.primary.ask_text("CLUSTER", "DOCTOR"), f"{self.replicas[-1].address}.*stop the replica")
 
     @beyond_redis
     def test_the_newest_file_wins_although_it_loads_last(self):
@@ -82,33 +83,47 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual("2", self.served_value())
 
     @beyond_redis
-    def test_service_resumes_if_the_load_takes_too_long(self):
+    def test_service_resumes_when_the_loading_replica_is_stopped(self):
         self.start_shard(1)
         self.restart_shard()
         self.wait_for_warning()
-        self.assertEqual("0", self.served_value())
         self.replicas[-1].kill()
+        self.assertEqual("0", self.served_value())
+
+    @beyond_redis
+    def test_an_older_file_with_more_keys_is_not_waited_for(self):
+        self.start_shard(1, node_timeout=60000)
+        self.primary.ask("FLUSHDB")
+        self.primary.ask("SET", self.key, 9)
+        self.primary.ask("SAVE")
+        self.restart_shard()
+        self.assertEqual("9", self.served_value())
+        self.assertEqual("1", self.replicas[-1].info("persistence")["loading"])
+        self.replicas[-1].kill()
+
+    @beyond_redis
+    def test_a_replica_that_has_deleted_all_keys_takes_over(self):
+        self.start_shard(1, node_timeout=15000)
+        self.primary.ask("FLUSHDB")
+        wait_caught_up(self.primary, self.replicas[0])
+        self.primary.kill()
+        self.primary.start()
+        wait_until(lambda: self.primary.info("replication").get("master_link_status") == "up", 30, "the primary to resync")
+        self.assertEqual(0, self.primary.ask("DBSIZE"))
 
     @beyond_redis
     def test_a_frozen_replica_takes_over_later_if_nothing_was_written(self):
         self.start_shard(1, node_timeout=60000)
         self.replicas[0].signal(signal.SIGSTOP)
-        self.primary.kill()
-        self.primary.start()
-        wait_until(lambda: "servedId" in (self.primary.folder / "nodes.conf").read_text(), 20, "the primary to serve")
-        # PINGs to another replica advance the offset by 14 bytes each, but are not writes.
-        before = int(self.primary.info("replication")["master_repl_offset"])
-        self.primary.ask("CONFIG", "SET", "repl-ping-replica-period", 1)
-        with Server(server_binary()) as other:
-            follow(other, self.primary)
-            wait_until(lambda: int(self.primary.info("replication")["master_repl_offset"]) >= before + 28, 20, "two PINGs")
-        self.primary.ask("SAVE")
-        position = "{master_replid},{master_repl_offset}"
-        wait_until(lambda: position.format(**self.primary.info("replication")) in (self.primary.folder / "nodes.conf").read_text(),
-                   20, "the primary to record that nothing was written")
-        self.primary.kill()
+        for _ in range(2):
+            self.primary.kill()
+            self.primary.start()
+            wait_until(lambda: "cluster_state:ok" in self.primary.ask_text("CLUSTER", "INFO"), 20, "the primary to serve")
+            self.assertEqual(b"0" * 1000, self.primary.ask("GET", self.key))
+            self.assertEqual("open", self.primary.info("everything")["recovery_state"])
+            self.primary.ask("SAVE")
         self.replicas[0].signal(signal.SIGCONT)
-        self.primary.start()
+        wait_until(lambda: self.primary.info("replication")["role"] == "slave", 30, "the replica to take over")
         self.assertEqual("1", self.served_value())
 
 

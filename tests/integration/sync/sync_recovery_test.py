@@ -91,6 +91,20 @@ class LostDisks(SyncTest):
             self.wait_in_sync()
         self.assertIs(killed, self.replica)
 
+    def test_a_cache_continues_without_a_member_after_the_timeout(self):
+        self.start(voters=2)
+        primary, replica = self.primary, self.replica
+        primary.ask("SET", "key", 1)
+        self.kill_primary(pause_replica=True).start()
+        wait_info(primary, recovery_state="waiting-for-member")
+        self.assertRegex(wait_finding(primary, "kSyncNoPrimary")["cure"], f"Bring back {replica.address}.*sync-recovery-timeout")
+        primary.ask("CONFIG", "SET", "sync-recovery-timeout", 2000)
+        wait_reply(primary, "SET key 2", OK)
+        wait_log(primary, "sync-recovery-timeout has passed")
+        resume(replica)
+        self.wait_in_sync()
+        wait_reply(primary, "GET key", b"$1\r\n2\r\n")
+
     def test_a_primary_returns_without_nodes_conf(self):
         self.start(voters=2)
         with self.counting() as counter:
