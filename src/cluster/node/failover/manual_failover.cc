@@ -68,8 +68,8 @@ Result<void> ManualFailover::failover(Args options, Now now) {
   uses_.elections.stop();
   if (takeover) {
     uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
-    // The call fails only if this node's config epoch is already the highest, and then its claims win anyway.
-    (void)uses_.epochs.take_new_epoch();
+    // Having the highest epoch is not enough, because a restarted replica has loaded its primary's epoch.
+    uses_.epochs.bump_epoch();
     if (uses_.records.is_in_use()) uses_.records.join_shard_of_primary();
     if (uses_.records.newest() != nullptr) override_record(now);
     uses_.promotion.replace_primary(std::nullopt, now);

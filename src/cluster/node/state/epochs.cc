@@ -96,9 +96,13 @@ void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
 Result<Epoch> Epochs::take_new_epoch() {
   if (!needs_new_epoch(topology_, voter_.current_epoch))
     return Error("the config epoch is the greatest already");
+  bump_epoch();
+  return voter_.current_epoch;
+}
+
+void Epochs::bump_epoch() {
   take_unvoted_epoch();
   log(EventLevel::kWarning, fmt::format("New configEpoch set to {}", voter_.current_epoch.value));
-  return voter_.current_epoch;
 }
 
 void Epochs::take_unvoted_epoch() {

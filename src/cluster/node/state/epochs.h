@@ -28,6 +28,7 @@ class Epochs final : public Editor {
   // These three give this node a new config epoch without an election. The first resolves an epoch collision.
   void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();
+  void bump_epoch();
   void take_unvoted_epoch();
   // Returns whether this node may take a new config epoch without an election now. If too few nodes know the
   // current epoch, returns false and records that epoch as `awaited_epoch()`. WriteLease then sends the epoch
