@@ -84,6 +84,11 @@ class Outages(unittest.TestCase):
         self.expect(verdicts.LOADING, restarted(PRIMARY, 90), newer, loading=[REPLICA], persistence=Persistence.SNAPSHOTS)
         self.expect(FAILS, restarted(PRIMARY, 90), older, loading=[REPLICA], persistence=Persistence.SNAPSHOTS)
 
+    def test_a_running_replica_waits_only_for_the_aof_of_an_asynchronous_primary(self):
+        self.expect(verdicts.LOADING, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False)
+        self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY])
+        self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False, persistence=Persistence.SNAPSHOTS)
+
     def test_the_wait_of_an_empty_primary_is_limited(self):
         faults = restarted(PRIMARY, -inf), absent(REPLICA)
         self.expect(verdicts.NO_DATA, *faults, synchronous=False, serves=True, seconds_down=21)

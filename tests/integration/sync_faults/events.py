@@ -19,7 +19,7 @@ FAILBACK_SECONDS = 75  # Failback needs 60 s of stability.
 
 def choose_node(rng: random.Random) -> int:
     """Returns a primary two times in three."""
-    return rng.choice([*SHARDS, *NODES])
+    return rng.choice(list(SHARDS) + list(NODES))
 
 
 def reboot(trial: Trial, rng: random.Random) -> None:

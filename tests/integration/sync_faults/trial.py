@@ -332,7 +332,7 @@ class Trial:
         """Returns for each shard the owner with the highest epoch that a running node knows."""
         rows = [row for server in self._servers if server.running() for row in nodes(server).values() if row["slots"]]
         by_address = {server.address: node for node, server in enumerate(self._servers)}
-        owners = [by_address[row["address"]] for row in sorted(rows, key=lambda row: row["epoch"])]
+        owners = [by_address[row["address"]] for row in sorted(rows, key=lambda row: int(row["epoch"]))]
         return {node % 3: node for node in owners}
 
     def _is_primary(self, node: int) -> bool:

@@ -44,7 +44,7 @@ class Reason(NamedTuple):
 NO_QUORUM = Reason("No quorum", 8)
 OUTDATED_REPLICA = Reason("Outdated replica", 4)
 UNPROVEN_FILES = Reason("Unproven files", 12)
-LOADING = Reason("Loading", 5)
+LOADING = Reason("Loading", 9)
 NO_DATA = Reason("No data", 8)
 OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA)
 
@@ -134,13 +134,15 @@ def needs_reason(skein: Observation, redis: Observation) -> bool:
 
 def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
     if seen.absent_primaries >= 2:
-        return None if seen.failback_was_due else NO_QUORUM
+        return None if seen.synchronous and seen.failback_was_due else NO_QUORUM
     for node in (seen.primary, seen.replica):
         other = seen.partner(node)
         if seen.is_absent(node):
             continue
         restarted = seen.has_restarted(node)
-        if restarted and other in seen.loading and seen.keeps_until(other) > -math.inf:
+        # A replica that kept running has every acknowledged write only with synchronous replication.
+        may_lack_writes = restarted or (node == seen.replica and not seen.synchronous)
+        if may_lack_writes and other in seen.loading and seen.keeps_until(other) > -math.inf:
             if seen.persistence != Persistence.SNAPSHOTS or seen.keeps_until(other) > seen.keeps_until(node):
                 return LOADING
         if not seen.is_absent(other):
