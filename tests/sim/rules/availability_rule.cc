@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include <skein/base/data_version.h>
+
 namespace skein::sim {
 
 namespace {
@@ -25,12 +27,19 @@ bool has_synced_since_start(const Host& host) {
   return host.data().facts().primary_silence != milliseconds::max();
 }
 
+std::optional<DataVersion> version_held_by(const Host& host) {
+  const Dataset& data = host.data().data();
+  const auto id = VersionedId::decode(data.history());
+  return id && data.total_keys() > 0 ? std::optional(DataVersion{id->generation, data.offset()})
+                                     : std::nullopt;
+}
+
 }  // namespace
 
 AvailabilityRule::AvailabilityRule(Sim& sim, const Cluster& cluster)
     : sim_(sim), cluster_(cluster), shards_(cluster.shape().primaries) {
   for (const auto& host : sim.hosts()) shards_[host->id().value % shards_.size()].push_back(host.get());
-  if (cluster.shape().sync_replication) observe();
+  observe();
 }
 
 void AvailabilityRule::on_complete_files(const Host& host) {
@@ -40,8 +49,9 @@ void AvailabilityRule::on_complete_files(const Host& host) {
 void AvailabilityRule::observe() {
   for (Shard shard; shard.value < shards_.size(); ++shard.value) {
     const Host& primary = owner(shard);
-    if (!primary.is_running()) continue;
     for (const Host* host : nodes(shard)) {
+      if (is_present(*host)) last_present_[host] = sim_.queue().now();
+      if (!primary.is_running()) continue;
       Replicating& last = replicating_[host];
       if (!host->is_running() || !host->data().is_in_sync() ||
           sim_.network().is_cut(host->machine(), primary.machine())) {
@@ -138,12 +148,17 @@ Exemption AvailabilityRule::explain_by_record(Shard shard) const {
   if (!record->is_quorum([&](const NodeId& id) { return is_present(*sim_.data().hosts().at(id)); }))
     return exemption::kDownWithoutQuorum;
   if (intact > 0) return {};
-  if (present < record->members.size() && !has_complete_files) return exemption::kDownWithoutProof;
+  const bool gives_up = owner(shard).settings().sync_recovery_timeout > milliseconds{0};
+  if (present < record->members.size() && !has_complete_files && !gives_up)
+    return exemption::kDownWithoutProof;
   return explain_by_load(shard);
 }
 
 Exemption AvailabilityRule::explain_by_load(Shard shard) const {
-  const auto may_be_newest = [&](const Host* host) { return is_present(*host) && host->is_loading(); };
+  const auto may_be_newest = [&](const Host* host) {
+    return is_present(*host) && host->is_loading() &&
+           (!host->loads_snapshot() || version_held_by(*host) > version_held_by(owner(shard)));
+  };
   return std::ranges::any_of(nodes(shard), may_be_newest) ? exemption::kDownWhileLoading : Exemption{};
 }
 
@@ -154,18 +169,28 @@ bool AvailabilityRule::had_time_to_join(const Host& replica, const insync::Recor
          last->second.duration >= kTimeToJoin;
 }
 
+// The long wait for an absent node applies if no present node has data. With asynchronous replication it also
+// applies if the restarted primary may have seen that its data is outdated.
+bool AvailabilityRule::may_wait_for_absent_node(Shard shard) const {
+  if (std::ranges::all_of(nodes(shard), [&](const Host* host) { return is_present(*host); })) return false;
+  const Host& primary = owner(shard);
+  const auto has_data = [&](const Host* host) { return is_present(*host) && host->data().total_keys() > 0; };
+  const auto has_shown_more = [&](const Host* host) {
+    const auto seen = last_present_.find(host);
+    return seen != last_present_.end() && seen->second + kObserveInterval >= primary.started_at() &&
+           version_held_by(*host) > version_held_by(primary);
+  };
+  return std::ranges::none_of(nodes(shard), has_data) ||
+         (!cluster_.shape().sync_replication && std::ranges::any_of(nodes(shard), has_shown_more));
+}
+
 nanoseconds AvailabilityRule::longest_wait() const {
   const milliseconds timeout = cluster_.shape().node_timeout;
   // Failure detection takes up to 2 T, and an election that has failed is repeated after 4 T, as in Redis.
   // The rest covers TCP's backoff and the wait for a silent node.
   const nanoseconds wait = 6 * timeout + seconds{5};
   for (Shard shard; shard.value < shards_.size(); ++shard.value) {
-    const auto has_data = [&](const Host* host) {
-      return is_present(*host) && host->data().total_keys() > 0;
-    };
-    const auto is_absent = [&](const Host* host) { return !is_present(*host); };
-    if (std::ranges::none_of(nodes(shard), has_data) && std::ranges::any_of(nodes(shard), is_absent))
-      return wait + 2 * timeout + seconds{10};
+    if (may_wait_for_absent_node(shard)) return wait + 2 * timeout + seconds{10};
   }
   return wait;
 }

@@ -51,6 +51,7 @@ class AvailabilityRule {
   [[nodiscard]] Exemption explain_own_outage(Shard shard) const;
   [[nodiscard]] Exemption explain_by_record(Shard shard) const;
   [[nodiscard]] Exemption explain_by_load(Shard shard) const;
+  [[nodiscard]] bool may_wait_for_absent_node(Shard shard) const;
   [[nodiscard]] bool had_time_to_join(const Host& replica, const insync::Record& record) const;
 
   Sim& sim_;
@@ -58,6 +59,7 @@ class AvailabilityRule {
   std::vector<std::vector<Host*>> shards_;
   std::map<const Host*, std::set<insync::Incarnation>> complete_files_;
   std::map<const Host*, Replicating> replicating_;
+  std::map<const Host*, WorldTime> last_present_;
 };
 
 }  // namespace skein::sim

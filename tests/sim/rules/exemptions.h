@@ -70,10 +70,10 @@ inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision 
 
 // Reasons why a shard may be down while faults remain. The first two stop Redis as well.
 inline constexpr Exemption kDownLikeRedis{"down: no loaded primary and no eligible replica", {.seeds = 50}};
-inline constexpr Exemption kDownWithoutMajority{"down: most primaries are absent", {.seeds = 30}};
-inline constexpr Exemption kDownWithoutQuorum{"down: most acceptors are absent", {.seeds = 5}};
-inline constexpr Exemption kDownWithoutMember{"down: the whole in-sync set is absent", {.seeds = 5}};
-inline constexpr Exemption kDownWithoutProof{"down: an absent member may have more", {.seeds = 15}};
-inline constexpr Exemption kDownWhileLoading{"down: a loading node may have more", {.seeds = 15}};
+inline constexpr Exemption kDownWithoutMajority{"down: no quorum of primaries", {.seeds = 30}};
+inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.seeds = 5}};
+inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 5}};
+inline constexpr Exemption kDownWithoutProof{"down: unproven files", {.seeds = 15}};
+inline constexpr Exemption kDownWhileLoading{"down: loading", {.seeds = 15}};
 
 }  // namespace skein::sim::exemption

@@ -11,9 +11,11 @@ OrdinaryEvents::OrdinaryEvents(Sim& sim, const Cluster& cluster, AvailabilityRul
                                Persistence persistence, std::uint64_t seed)
     : sim_(sim), cluster_(cluster), rule_(rule), persistence_(persistence), random_(seed) {
   for (Host* host : all_nodes()) {
+    host->seal().set_fsync_always(persistence == Persistence::kAofAlways);
     host->save_snapshot();
     older_files_[host] = host->data().data().to_file();
   }
+  sim.run_for(300ms);
 }
 
 Shard OrdinaryEvents::any_shard() {
