@@ -231,7 +231,7 @@ void DataWitness::check_final_data() {
     if (!allows_key_loss_ || !writes_->may_be_lost(value)) journal_.count(EventKind::kOldKeyChecked);
   }
   for (const auto& [id, host] : hosts_) {
-    if (took_over_no_slots(*host) && host->data().total_keys() > 0)
+    if (host->is_up() && took_over_no_slots(*host) && host->data().total_keys() > 0)
       journal_.count_exemption(exemption::kKeysWithoutSlots);
   }
 }

@@ -122,7 +122,7 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     // A replica also replaces its primary if it is elected in the epoch that the primary took without votes.
     const bool is_tied = later.epoch == own && later.replaced == host.node_id();
     if (later.winner == &host || (later.epoch <= own && !is_tied)) continue;
-    if (!later.slots.has(slot)) continue;
+    if (!later.slots.has(slot) || later.overridden_by == &host) continue;
     // MigrationRules checks the writers of different shards.
     if (cluster_.migrations().is_in_use() && !cluster_.migrations().is_same_shard(host, *later.winner))
       continue;
@@ -140,8 +140,19 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     }
     journal_.count_exemption(reason);
     if (reason == exemption::kVotersDiffer) ledger_.exempt(value, exemption::kTwoPrimaries);
+    if (reason == exemption::kVotersDiffer && epoch > later.epoch) override_promotion(later, host);
     if (reason == exemption::kRedisVoters) ledger_.exempt(value, exemption::kRedisPeers);
     if (reason == exemption::kClockDrift) ledger_.exempt(value, exemption::kNotReplicated);
+  }
+}
+
+// After a TAKEOVER, other voters have confirmed the old primary in a higher epoch. The winner becomes its
+// replica again, and loses the writes that it has accepted.
+void WriteRules::override_promotion(Promotion& promotion, const Host& confirmed) {
+  promotion.overridden_by = &confirmed;
+  conflicts_.push_back({&confirmed, promotion.slots, exemption::kTwoPrimaries});
+  for (KeyValue value = ledger_.last(); value > 0 && ledger_.at(value).at >= promotion.at; --value) {
+    if (ledger_.at(value).host == promotion.winner) ledger_.exempt(value, exemption::kTwoPrimaries);
   }
 }
 

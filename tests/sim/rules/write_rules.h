@@ -67,6 +67,7 @@ class WriteRules {
     bool is_saved = false;  // A restart undoes a promotion that is not saved.
     bool has_acknowledged = false;
     bool has_timed_out = false;  // The winner was down for the whole rejoin delay.
+    const Host* overridden_by = nullptr;
   };
   // Slots that a node claimed on an operator's command, for as long as a second node claims them too.
   struct Conflict {
@@ -96,6 +97,7 @@ class WriteRules {
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
   void exempt_missing_writes(const Host& host, Exemption reason);
+  void override_promotion(Promotion& promotion, const Host& confirmed);
   void exempt_if_contested(const Host& host, KeyValue value);
   void review_restart(const Host& restarted, const Host& successor);
 
