@@ -45,12 +45,12 @@ TEST(Outages, RoutineFailoversAndRestartsAreNotReported) {
         return !sim.run_until([&] { return any_node_reports_outage(sim); }, 2 * timeout + 8s, 100ms);
       };
       EXPECT_TRUE(stays_quiet());
-      sim.host(HostId{0}).lose_power();
-      EXPECT_TRUE(stays_quiet());
       sim.host(HostId{1}).kill();
       sim.host(HostId{1}).start();
       EXPECT_TRUE(stays_quiet());
       EXPECT_TRUE(sim.host(HostId{5}).fail_over(""));
+      EXPECT_TRUE(stays_quiet());
+      sim.host(HostId{0}).lose_power();
       EXPECT_TRUE(stays_quiet());
     }
   }

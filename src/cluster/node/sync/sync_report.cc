@@ -240,6 +240,7 @@ std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
   if (!records.leads() || uses_.in_sync.count_replicas_in_sync() + 1 < records.record()->members.size())
     check_quorum(found, now);
   check_own_primary(found, now);
+  check_read_lease(found);
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) check_replicas(found);
   if (found.empty()) return std::nullopt;
   return std::move(found.front());
