@@ -90,9 +90,10 @@ bool AvailabilityRule::has_majority() const {
   return 2 * present > shards_.size();
 }
 
-// Redis promotes only a replica that has synced since its start, and within cluster-replica-validity-factor.
+// Redis replaces a primary that is absent or loading. It promotes only a replica that has synced since its
+// start, and within cluster-replica-validity-factor.
 bool AvailabilityRule::redis_has_primary(Shard shard) const {
-  if (const Host& primary = owner(shard); is_present(primary)) return !primary.is_loading();
+  if (const Host& primary = owner(shard); is_present(primary) && !primary.is_loading()) return true;
   const milliseconds oldest = 11 * cluster_.shape().node_timeout + seconds{10};
   return std::ranges::any_of(nodes(shard), [&](const Host* host) {
     return is_present(*host) && host->data().facts().primary_silence <= oldest;
@@ -113,6 +114,15 @@ Exemption AvailabilityRule::explain_outage(Shard shard) const {
 Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
   if (!redis_has_primary(shard)) return exemption::kDownLikeRedis;
   if (cluster_.shape().sync_replication) return explain_by_record(shard);
+  if (const Host& primary = owner(shard); is_present(primary) && primary.is_loading()) {
+    const auto has_more = [&](const Host* host) {
+      return is_present(*host) && has_synced_since_start(*host) &&
+             version_held_by(*host) > version_held_by(primary);
+    };
+    return primary.loads_snapshot() && std::ranges::any_of(nodes(shard), has_more)
+               ? Exemption{}
+               : exemption::kDownWhileLoading;
+  }
   const auto served_at = sim_.data().last_acknowledgement(owner(shard));
   const bool has_live_copy = (served_at && *served_at > owner(shard).started_at()) ||
                              std::ranges::any_of(nodes(shard), [&](const Host* host) {

@@ -87,8 +87,13 @@ SeedRun run_availability_seed(Seed seed, bool fails_test) {
   sim.journal().note(fmt::format("node timeout {} ms, persistence {}, full coverage {}",
                                  shape.node_timeout.count(), static_cast<int>(persistence),
                                  shape.has_all_slots));
-  for (const auto& host : sim.hosts())
-    host->configure([](NodeSettings& settings) { settings.allow_replica_migration = false; });
+  const milliseconds recovery_timeout = random.one_in(5) ? 3s : 0s;
+  for (const auto& host : sim.hosts()) {
+    host->configure([&](NodeSettings& settings) {
+      settings.allow_replica_migration = false;
+      settings.sync_recovery_timeout = recovery_timeout;
+    });
+  }
   if (shape.sync_replication) await_in_sync(sim);
   Clients clients(sim, random.next(), busy_slots(cluster));
   // With rare writes, a shard can restart again before anything was written to it.
@@ -105,6 +110,9 @@ SeedRun run_availability_seed(Seed seed, bool fails_test) {
       sim.run_for(draw_between(random, 0s, random.one_in(2) ? 300ms : 2 * shape.node_timeout));
     } while (random.one_in(3) && !sim.violation());
     check_availability(sim, cluster, rule, random.one_in(8) ? rule.longest_wait() : 3s);
+    if (random.one_in(3) || sim.violation()) continue;
+    events.bring_back();
+    sim.run_for(draw_between(random, 0s, 3s));
   }
 
   if (!sim.violation()) events.bring_back();

@@ -56,7 +56,6 @@ void OrdinaryEvents::run_one() {
   for (const Host* host : all_nodes()) {
     if (host->is_up() && random_.one_in(3)) older_files_[host] = host->data().data().to_file();
   }
-  if ((is_partitioned_ || !lost_.empty()) && random_.one_in(2)) return bring_back();
   switch (random_.below(16)) {
     case 0: return lose(any_node());
     case 1: return lose(any_zone());
@@ -73,12 +72,13 @@ void OrdinaryEvents::stop(const Group& group, Stop how) {
   sim_.journal().count(how == Stop::kClean   ? FaultKind::kHandover
                        : how == Stop::kCrash ? FaultKind::kKill
                                              : FaultKind::kPowerLoss);
+  const bool hands_over = !random_.one_in(3);
   const nanoseconds longest_gap = random_.one_in(3) ? 500ms : 0ms;
   for (Host* host : group) {
     if (!host->is_up()) continue;
     if (how == Stop::kClean || persistence_ == Persistence::kAofAlways) rule_.on_complete_files(*host);
     switch (how) {
-      case Stop::kClean: host->shut_down(); break;
+      case Stop::kClean: hands_over ? host->shut_down() : host->stop_cleanly(); break;
       case Stop::kCrash: host->kill(); break;
       case Stop::kPowerCut: host->lose_power(); break;
     }
@@ -114,9 +114,11 @@ void OrdinaryEvents::start(const Group& group, nanoseconds within) {
 
 void OrdinaryEvents::restart(const Group& group) {
   stop(group, any_stop());
-  if (group.size() > 1 && random_.one_in(4)) {
+  if (group.size() > 1 && random_.one_in(lost_.empty() ? 2 : 8)) {
     sim_.journal().count(FaultKind::kLostNode);
-    lost_.insert(group[random_.below(group.size())]);
+    // Replicas are preferred, because Redis too is down if the primary does not return.
+    const Host* lost = group[random_.below(group.size())];
+    lost_.insert(lost->followed().is_none() ? group[random_.below(group.size())] : lost);
   }
   start(group, random_.one_in(2) ? 100ms : 2 * cluster_.shape().node_timeout + 1s);
 }
@@ -128,6 +130,7 @@ void OrdinaryEvents::lose(const Group& group) {
 }
 
 void OrdinaryEvents::bring_back() {
+  if (!is_partitioned_ && lost_.empty()) return;
   sim_.journal().note("the lost nodes return");
   sim_.network().mend_all();
   is_partitioned_ = false;
