@@ -73,7 +73,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"ignore_unattended_time", &SentinelBugs::ignore_unattended_time,
                             run_replaced_primary_is_needed, "was discarded"},
                     Planted{"ignore_replaced_id", &SentinelBugs::ignore_replaced_id,
-                            run_replaced_primary_is_needed, "was discarded"}),
+                            run_replaced_primary_is_needed, "lacks some of its writes"}),
     [](const auto& test) { return std::string(test.param.name); });
 
 }  // namespace
