@@ -29,7 +29,7 @@ def generation(server):
 class DatasetVersions(unittest.TestCase):
     def start_primary(self, **options):
         """The cluster has one shard, so no failover happens by itself."""
-        cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, **options})
+        cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, "enable-debug-command": "local", **options})
         self.addCleanup(cluster.stop)
         self.primary, self.replica = cluster.start().servers
         self.primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
