@@ -22,9 +22,8 @@ class FaultyHost(SyncTest):
             wait_reply(self.replica, "INCR key", b":2")
 
     def test_a_primary_that_heard_no_other_node_gives_its_replica_more_time(self):
-        self.start(voters=2)
-        pause(self.replica, *self.voters)
-        self.send("SET key 1")
+        self.start(voters=2, repl_ping_replica_period=1)  # The replica lags as soon as it misses a PING.
+        pause(*self.voters, self.replica)
         wait_finding(self.primary, "kSyncNoQuorum")
         resume(*self.voters)
         wait_log(self.primary, "this node may have been partitioned")
