@@ -107,6 +107,9 @@ class Upgrades(SyncTest):
                 self.fail_over()
                 self.wait_in_sync()
                 counter.wait_progress()
+                if server is self.voters[1]:  # The primary is upgraded, but its replica is not.
+                    wait_info(self.primary, sync_read_lease="unsupported")
+            wait_info(self.primary, sync_read_lease="held")
             self.kill_primary()
 
     def test_a_redis_replica_joins_later(self):
