@@ -313,8 +313,8 @@ plant(cluster/node/members/forming.cc
 
 # Restart recovery.
 plant(cluster/node/restart_guard/restart_guard.cc
-  [[if (peers_.empty()) return;]]
-  [[if (peers_.empty() || (keys_.total_keys() == 0 ? sim::planted.empty_primary_serves : sim::planted.skip_data_comparison)) return;]])
+  [[if (peers_.empty())]]
+  [[if (peers_.empty() || (keys_.total_keys() == 0 ? sim::planted.empty_primary_serves : sim::planted.skip_data_comparison))]])
 plant(cluster/node/restart_guard/restart_guard.cc
   [[  if (!state.is_silent()) ask_replicas(now);]]
   [[  if (sim::planted.empty_primary_tires && now.mono - begun_at_ > Recovery::long_wait(settings_.node_timeout)) return end(now);

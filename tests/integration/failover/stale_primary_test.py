@@ -102,6 +102,19 @@ class StalePrimary(unittest.TestCase):
         self.replicas[-1].kill()
 
     @beyond_redis
+    def test_a_primary_hands_over_while_it_loads_an_older_file(self):
+        self.start_shard(1, node_timeout=60000)
+        self.primary.kill()
+        self.primary.options["key-load-delay"] = 100_000_000 // KEYS
+        self.primary.launch()
+        wait_until(lambda: self.replicas[0].info("replication")["role"] == "master", 20, "the replica to take over")
+        self.assertEqual("1", self.primary.info("persistence")["loading"])
+        self.primary.ask("CONFIG", "SET", "key-load-delay", 0)
+        wait_until(lambda: self.primary.info("replication").get("master_link_status") == "up", 30, "the primary to resync")
+        self.assertEqual(KEYS + 1, self.primary.ask("DBSIZE"))
+        self.assertEqual("1", self.served_value())
+
+    @beyond_redis
     def test_a_replica_that_has_deleted_all_keys_takes_over(self):
         self.start_shard(1, node_timeout=15000)
         self.primary.ask("FLUSHDB")

@@ -81,7 +81,7 @@ void RestartGuard::offer_failover(const NodeId& winner, Now now) {
   if (node.flags.has(NodeFlag::kNoFailover)) {
     // Redis and older Skein replicas do not report, and refuse a sync while the link to their primary is
     // down.
-    if (!reported) return;
+    if (!reported || data_.is_loading) return;
     copies_from_ = winner;
     copy_progressed_at_ = now.mono;
     return uses_.decisions.decide(

@@ -1,5 +1,6 @@
 // Finds the nodes that may have a restarted primary's data, asks them about it, and describes their copies
 // for Recovery.
+#include <algorithm>
 #include <limits>
 
 #include "links/heartbeats.h"
@@ -88,7 +89,7 @@ ShardCopy RestartGuard::own_copy() const {
                 .state = ShardCopy::State::kLoaded,
                 .is_owner = true,
                 .has_reported = true};
-  if (!data_.is_whole) return own;
+  if (!data_.is_whole && !data_.is_loading) return own;
   const auto& loaded = uses_.guard_state.position();
   own.has_data = loaded.has_value();
   own.version = loaded ? uses_.versions.version_of(loaded->history, loaded->offset) : uses_.versions.own();
@@ -150,8 +151,15 @@ std::vector<ShardCopy> RestartGuard::collect_copies(MonoTime now) {
   std::erase_if(peers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });
   const ShardCopy own = own_copy();
   std::vector<ShardCopy> copies{own};
+  const bool has_synced_replica = std::ranges::any_of(peers_, [](const auto& entry) {
+    return entry.second.held && entry.second.held->is_current;
+  });
   for (auto& [id, peer] : peers_) {
     const NodeIndex index = topology_.find(id);
+    // A failed primary is probably another shard's. If it is this one's, a synced replica has its data.
+    if (has_synced_replica && !was_heard(index) && topology_.node(index).is_primary() &&
+        topology_.node(index).has_failed())
+      continue;
     // An answer to a ping without the question must not count as an ignored question.
     if (!links(index).can_send() || !uses_.guard_state.asks(index)) peer.asked_since.reset();
     if (!has_left(index)) copies.push_back(copy_of(index, peer, own, now));

@@ -46,20 +46,37 @@ void RestartGuard::follow_record(Now now) {
       begin(loaded, now);
     return;
   }
-  is_deferred_ = (is_deferred_ || recovery_) && uses_.records.is_fenced();
+  is_deferred_ = (is_deferred_ || (recovery_ && !data_.is_loading)) && uses_.records.is_fenced();
   if (recovery_) end(now);
 }
 
-void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
-  if (loaded && self().is_primary()) uses_.records.set_loaded_position(loaded);
-  is_deferred_ = uses_.records.is_on();
-  if (is_deferred_ || recovery_ || !has_slots()) return;
+bool RestartGuard::start_recovery(Now now) {
+  if (uses_.records.is_on() || recovery_ || !has_slots()) return false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (may_be_of_shard(index)) peers_.try_emplace(node.id);
   });
-  if (peers_.empty()) return;
+  if (peers_.empty()) return false;
   recovery_.emplace(now.mono);
   begun_at_ = logged_at_ = now.mono;
+  return true;
+}
+
+// Starts recovery during the load of an RDB file, so that a replica with newer data can take over at once.
+void RestartGuard::check_header(Now now) {
+  if (!self().is_primary() || uses_.versions.has_taken_generation()) awaits_header_ = false;
+  if (!awaits_header_ || !data_.is_loading || !uses_.versions.own()) return;
+  awaits_header_ = false;
+  if (!start_recovery(now)) return;
+  uses_.guard_state.set_position(uses_.guard_state.own_position());
+  uses_.guard_state.set_phase(GuardPhase::kLoading);
+}
+
+void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
+  awaits_header_ = false;
+  if (uses_.guard_state.phase() == GuardPhase::kLoading) end(now);
+  if (loaded && self().is_primary()) uses_.records.set_loaded_position(loaded);
+  is_deferred_ = uses_.records.is_on();
+  if (!start_recovery(now)) return;
   // A file can have a version but no keys.
   const bool is_empty = !loaded || (keys_.total_keys() == 0 && uses_.versions.own());
   uses_.guard_state.set_position(is_empty ? std::nullopt : loaded);
@@ -82,8 +99,11 @@ void RestartGuard::on_sync_request(const DataPosition& position, Now now) {
 }
 
 void RestartGuard::update(Now now) {
+  check_header(now);
   if (!recovery_) return;
   const GuardState& state = uses_.guard_state;
+  const bool is_loading = state.phase() == GuardPhase::kLoading;
+  if (is_loading && !data_.is_loading) return end(now);
   const bool is_open = state.phase() == GuardPhase::kOpen;
   if (is_open && uses_.versions.has_taken_generation()) return end(now);
   if (!has_slots()) {
@@ -109,6 +129,7 @@ void RestartGuard::update(Now now) {
   note_refusal(now);
 
   const bool is_best = decision.winner == self().id;
+  if (is_loading && (is_best || decision.wait != RecoveryWait::kNone)) return;
   if (is_best && decision.wait == RecoveryWait::kNone) return start_serving(now);
   // Only evidence of newer data interrupts the service of an open recovery.
   const bool may_be_outdated =
@@ -119,7 +140,7 @@ void RestartGuard::update(Now now) {
 void RestartGuard::hold_back(Copies copies, Now now) {
   GuardState& state = uses_.guard_state;
   const RecoveryDecision& decision = recovery_->decision();
-  if (state.phase() == GuardPhase::kOpen)
+  if (!state.refuses_clients())
     state.set_phase(state.position() ? GuardPhase::kComparing : GuardPhase::kOffering);
   if (state.is_silent()) {
     if (now.mono - begun_at_ < longest_silence(copies)) return;
@@ -255,13 +276,13 @@ bool RestartGuard::refuses_replicas() const {
 }
 
 RecoveryProgress RestartGuard::progress() const {
-  if (uses_.guard_state.refuses_clients()) return RecoveryProgress::kWaiting;
-  return recovery_ ? RecoveryProgress::kOpen : RecoveryProgress::kFinished;
+  if (uses_.guard_state.phase() == GuardPhase::kOpen) return RecoveryProgress::kOpen;
+  return recovery_ ? RecoveryProgress::kWaiting : RecoveryProgress::kFinished;
 }
 
 std::string_view RestartGuard::state_name() const {
   if (!recovery_) return "none";
-  return uses_.guard_state.refuses_clients() ? recovery_->decision().state_name() : "open";
+  return uses_.guard_state.phase() == GuardPhase::kOpen ? "open" : recovery_->decision().state_name();
 }
 
 WaitText RestartGuard::wait_text() const {

@@ -86,6 +86,8 @@ class RestartGuard final : public Part {
   [[nodiscard]] bool expects_report() const;
   [[nodiscard]] std::string name(const NodeId& node) const;
   [[nodiscard]] milliseconds longest_silence(Copies copies) const;
+  bool start_recovery(Now now);  // Returns false if no other node may have the data.
+  void check_header(Now now);
   void hold_back(Copies copies, Now now);
   void start_serving(Now now);
   void enter(GuardPhase phase, Now now);  // Rejoins the cluster bus if this node was silent.
@@ -99,6 +101,7 @@ class RestartGuard final : public Part {
 
   const Uses uses_;
   bool is_deferred_ = false;
+  bool awaits_header_ = true;         // The server may still begin to load an RDB file at its startup.
   std::optional<Recovery> recovery_;  // Set in every phase except kInactive.
   std::map<NodeId, Peer> peers_;
   MonoTime begun_at_{};

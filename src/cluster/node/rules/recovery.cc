@@ -145,6 +145,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
 
   if (!situation.is_synchronous && (!situation.has_majority || !survey.winner->is_owner))
     held_at_ = situation.now;
+  if (!situation.has_majority || survey.winner->is_owner) outdated_since_ = situation.now;
   decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof};
   for (const ShardCopy& copy : copies) {
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
@@ -209,7 +210,9 @@ bool Recovery::await_silent_node(const Survey& survey, const ShardCopy& copy) {
   if (winner.is_owner) return wait(held_at_, winner.has_data && !copy.has_reported ? kShortWait : longest);
   // A handover is final, so a restarted replica gets it only after the others have had time to start.
   const bool may_be_starting = !copy.has_reported && (!copy.is_failed || !survey.owner_has_data);
-  return wait(begun_, may_be_starting && !survey.has_synced_replica ? longest : kShortWait);
+  if (may_be_starting && !survey.has_synced_replica && wait(begun_, longest)) return true;
+  // When a partition heals, the replica that answers first need not be the best.
+  return wait(outdated_since_, kShortWait);
 }
 
 std::string_view RecoveryDecision::state_name() const {

@@ -10,6 +10,7 @@ class Versions;
 
 enum class GuardPhase : std::uint8_t {
   kInactive,
+  kLoading,    // The primary is loading an RDB file, and checks whether a replica is ahead of its header.
   kComparing,  // The primary has loaded data, and collects its replicas' versions.
   kSilent,     // It is empty, and stays off the cluster bus so that a replica is elected.
   kOffering,   // It is empty or outdated, and needs a replica to take over or to supply the data.

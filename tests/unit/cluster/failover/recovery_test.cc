@@ -155,6 +155,12 @@ TEST_F(RecoveryTest, ProofNeedsAWinnerThatReachesTheSeal) {
   EXPECT_EQ(wait_for({owner, listed(blank('b'))}), 0s) << "all members have reported";
 }
 
+TEST_F(RecoveryTest, TheFirstReplicaToAnswerAfterAPartitionDoesNotWinAtOnce) {
+  EXPECT_EQ(wait_for({blank('a'), absent('b'), absent('c')}), kLongWait);
+  const std::vector copies{blank('a'), with(loaded('b', 1, 100), &ShardCopy::is_synced), absent('c')};
+  EXPECT_EQ(recovery.update(situation, copies).wait, RecoveryWait::kSilentNode);
+}
+
 TEST_F(RecoveryTest, AStallDoesNotCountAsSilence) {
   situation.now = kBegin + 1h;
   EXPECT_EQ(recovery.update(situation, std::vector{blank('a'), absent('b')}).wait, RecoveryWait::kSilentNode);

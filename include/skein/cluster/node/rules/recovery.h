@@ -97,7 +97,7 @@ class Recovery {
     milliseconds member_timeout{0};  // sync-recovery-timeout
   };
 
-  explicit Recovery(MonoTime now) : begun_(now), held_at_(now), updated_at_(now) {}
+  explicit Recovery(MonoTime now) : begun_(now), held_at_(now), outdated_since_(now), updated_at_(now) {}
 
   // Records the version in a PSYNC, which can arrive before its sender's report on the bus.
   void on_sync_request(const DataVersion& version, MonoTime now);
@@ -122,6 +122,7 @@ class Recovery {
   MonoTime begun_;
   // When something other than a silent non-member last kept the shard from serving.
   MonoTime held_at_;
+  MonoTime outdated_since_;  // Since when an asynchronous owner has reached a majority and a better replica.
   MonoTime updated_at_;
   MonoTime stall_ends_{};
   std::optional<MonoTime> unreported_since_;
