@@ -9,6 +9,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.shards import find_shards, healthy_roles  # noqa: E402
 from testbed.sync import OK, SyncTest, configure, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
@@ -17,7 +18,7 @@ ALWAYS = {"appendonly": "yes", "appendfsync": "always"}
 
 
 def seal_path(server):
-    return server.folder / "nodes.conf.seal"
+    return server.options["dir"] / "nodes.conf.seal"
 
 
 def sealed_offset(server):
@@ -27,6 +28,11 @@ def sealed_offset(server):
 
 
 class SealTest(SyncTest):
+    def start(self, voters=0, **options):
+        super().start(voters, **options)
+        acceptors = ",".join(sorted(own_id(server) for server in (self.primary, *self.voters)))
+        wait_until(lambda: acceptors in (self.replica.folder / "nodes.conf").read_text(), 30, "all primaries to be acceptors")
+
     def start_sealed(self, voters=0):
         # The minimum keeps the replica in the in-sync set on a busy machine.
         self.start(voters, min_sync_replicas=1, repl_ping_replica_period=3600, **ALWAYS)
@@ -76,15 +82,13 @@ class Restarts(SealTest):
     def test_a_replica_returns_alone_after_a_clean_stop(self):
         self.start(voters=2, save=[3600, 1], shutdown_timeout=600, min_sync_replicas=1)
         self.primary.ask("SET", "key", "saved")
-        self.wait_in_sync()
-        record = self.primary.info()["sync_record"]
         # The minimum keeps the replica in the set until the primary has begun to stop too.
         self.assertEqual(0, self.replica.terminate())
         self.primary.process.terminate()
         wait_log(self.primary, "waits for a replica until")
         configure([self.primary], "min-sync-replicas", 0)
         wait_log(self.primary, "is not in sync (down)")
-        self.assertEqual(record, self.primary.info()["sync_record"])
+        self.assertNotIn(f"Removed {self.replica.address}", self.primary.log())
         self.send("SHUTDOWN NOW")
         self.assertEqual(0, self.primary.wait())
         self.restart(self.replica)

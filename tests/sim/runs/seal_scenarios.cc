@@ -114,9 +114,26 @@ void seal_cannot_be_erased(SyncStage& stage) {
     stage.sim.journal().violation("the members keep changing");
 }
 
+void seal_write_hangs(SyncStage& stage) {
+  seal_each_write(stage);
+  stage.primary.slow_disk(20s, 20s);
+  stage.write(stage.primary, 3s);
+  if (stage.primary.node().doctor_text(stage.primary.now()).find("kSyncSeal") == std::string::npos)
+    stage.sim.journal().violation("DOCTOR does not report the stalled seal");
+  stage.replica.fail_over("");
+  if (!stage.await_write(stage.replica, 3s)) stage.sim.journal().violation("the manual failover has failed");
+}
+
+// A simulated primary hands over only to a replica whose heartbeats have reported data.
+void prepare_handovers(SyncStage& stage) {
+  Clients clients(stage.sim, 1, busy_slots(stage.cluster));
+  if (!clients.write_to_each_slot()) stage.sim.journal().violation("a shard does not serve");
+  stage.sim.run_for(stage.primary.settings().node_timeout);
+}
+
 // The replica exits first, while its primary is trying to hand over to it.
 void stop_shard(SyncStage& stage) {
-  expect_service(stage, stage.primary);
+  prepare_handovers(stage);
   stage.primary.shut_down();
   stage.replica.stop_cleanly();
   stage.sim.run_until([&] { return !stage.primary.is_up(); }, 11s);
@@ -154,6 +171,7 @@ void downgraded_and_upgraded_again(SyncStage& stage) {
 
 // The first shard's primary is busy while both of its other acceptors hand over and stop.
 void handovers_outrun_an_acceptor(SyncStage& stage) {
+  prepare_handovers(stage);
   stage.primary.pause();
   stage.host(1).shut_down();
   stage.host(2).shut_down();
@@ -179,6 +197,7 @@ std::span<const SyncScenario> seal_scenarios() {
       {"failover_changes_the_generation", {}, failover_changes_the_generation},
       {"seal_cannot_be_written", {}, seal_cannot_be_written},
       {"seal_cannot_be_erased", {}, seal_cannot_be_erased},
+      {"seal_write_hangs", {}, seal_write_hangs},
       {"stopped_replica_returns_alone", {}, stopped_replica_returns_alone},
       {"restarts_again_during_recovery", {}, restarts_again_during_recovery},
       {"downgraded_and_upgraded_again", {}, downgraded_and_upgraded_again},
