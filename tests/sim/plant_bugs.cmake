@@ -340,7 +340,7 @@ plant(cluster/node/rules/recovery.cc
   [[copy->is_owner != sim::planted.owner_loses_ties,]])
 plant(cluster/node/rules/recovery.cc
   [[&& has_synced_replica &&]]
-  [[&& (has_synced_replica || sim::planted.skip_loading_nodes) &&]])
+  [[&& (has_synced_replica || (sim::planted.skip_loading_nodes && owner_has_data)) &&]])
 plant(cluster/node/rules/recovery.cc
   [[return !is_known ||]]
   [[return !is_known || (sim::planted.await_older_files && copy.state == CopyState::kLoading) ||]])

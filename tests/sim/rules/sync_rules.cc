@@ -144,7 +144,7 @@ void SyncRules::on_takeover(const Host& host) {
 
 void SyncRules::after_step(const Host& host) {
   const insync::Record* record = host.node().shard_record();
-  if (record != nullptr && host.node().recovery_state() != "none")
+  if (record != nullptr && (host.node().is_holding_back() || host.node().recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
   if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
   const auto [known, is_new] = records_.try_emplace(record->id, *record);
