@@ -366,7 +366,7 @@ plant(cluster/node/sync/succession.cc
 # The read lease.
 plant(cluster/node/sync/lease_grants.cc
   [[if (!request.gives_up) promised_until_ = now + kLeasePromiseTime;]]
-  [[if (!request.gives_up && !(sim::planted.grant_without_promise && now < promised_until_))
+  [[if (!request.gives_up && !sim::planted.grant_without_promise)
     promised_until_ = now + (sim::planted.promise_without_margin ? kReadLeaseTime : kLeasePromiseTime);]])
 plant(cluster/node/sync/read_lease.cc
   [[end = std::min(end, granted_until(member));]]

@@ -102,7 +102,7 @@ struct PlantedBugs {
   bool ignore_rival_generation = false;     // R4
 
   // Each of these breaks one rule of docs/internals/read-lease.md.
-  bool grant_without_promise = false;   // L1: does not extend its promise when it renews a lease
+  bool grant_without_promise = false;   // L1: grants a lease without a promise
   bool promise_without_margin = false;  // L1: assumes that all clocks have the same rate
   bool lease_from_any_member = false;   // L2: needs the grant of only one member
   bool lease_from_answer = false;       // L2: counts the lease from the arrival of the grant

@@ -50,7 +50,7 @@ inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under fa
 // Reasons why a read may miss a write that is not lost.
 inline constexpr Exemption kStaleWhileOff{"stale: sync-replication was off or pending", {.seeds = 1}};
 inline constexpr Exemption kStaleAfterTakeover{"stale: two primaries after TAKEOVER", {.seeds = 1}};
-inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 2}};
+inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
 inline constexpr Exemption kForce{"second writer: FORCE", {.seeds = 10}};

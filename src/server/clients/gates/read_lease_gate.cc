@@ -80,15 +80,15 @@ bool ReadLeaseGate::admit_timeout(const SuspendedCall& wait) {
 }
 
 void ReadLeaseGate::end_delayed_timeouts() {
-  // A node that was demoted meanwhile needs no lease any more, but it may have missed a write.
-  const ReadLeaseStatus lease = node_->topology().self().is_primary() ? seen_ : ReadLeaseStatus{{}, true};
+  // A demoted node may have missed a write. Its role change redirects the blocked clients instead.
+  if (!node_->topology().self().is_primary()) return delayed_timeout_.reset();
   const MonoTime latest = *delayed_timeout_;
-  if (latest < lease.end || lease.refuses) delayed_timeout_.reset();
+  if (latest < seen_.end || seen_.refuses) delayed_timeout_.reset();
   parts_.waiting.each(SuspendReason::kKeys, [&](SuspendedCall& wait) {
     if (wait.until == MonoTime{} || wait.until > latest) return;
-    if (wait.until < lease.end) {
+    if (wait.until < seen_.end) {
       WaitingRoom::give_up(wait);
-    } else if (lease.refuses) {
+    } else if (seen_.refuses) {
       WaitingRoom::answer(wait, [](ReplyWriter& reply) { reply.error(errors::kNoReadLease); });
     }
   });
