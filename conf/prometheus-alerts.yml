@@ -11,13 +11,13 @@ groups:
           summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
       # Every node reports these two, and none does during a routine failover.
       - alert: SkeinShardDown
-        expr: max without (instance) (skein_shards_down) > 0
+        expr: max without (instance) (redis_cluster_shards_down) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Shards that accept no writes: {{ $value }}. CLUSTER DOCTOR gives the cause and the fix."
       - alert: SkeinShardWithoutQuorum
-        expr: max without (instance) (skein_shards_without_quorum) > 0
+        expr: max without (instance) (redis_cluster_shards_without_quorum) > 0
         for: 30s
         labels: {severity: critical}
         annotations:

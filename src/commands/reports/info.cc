@@ -89,9 +89,9 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
       to.field("cluster_slot_migration_wait", wait);
     write_sync_replication(from, to);
     const ShardOutages outages = from.services.cluster->shard_outages(from.now.mono);
-    to.field("cluster_shards_down", outages.down.size(), gauge("skein_shards_down"));
+    to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));
     to.field("cluster_shards_without_quorum", outages.without_quorum.size(),
-             gauge("skein_shards_without_quorum"));
+             gauge("redis_cluster_shards_without_quorum"));
     findings.add(from.services.cluster->count_findings(from.now));
   }
   to.field("cluster_doctor_findings", findings.all, gauge("redis_cluster_doctor_findings"));

@@ -29,23 +29,23 @@ class Outages(SyncTest):
         self.kill_primary(pause_replica=True)
         self.replica.kill()
         running = [self.primary.start(), *self.voters]
-        self.wait_shown(running, "skein_shards_down", "is_shard_down", [self.primary])
+        self.wait_shown(running, "redis_cluster_shards_down", "is_shard_down", [self.primary])
         for server in running:
             self.assertRegex(wait_finding(server, "kShardDown")["cure"], f"{self.replica.address}.*TAKEOVER")
         self.replica.start()
-        self.wait_shown(self.servers, "skein_shards_down", "is_shard_down", [])
+        self.wait_shown(self.servers, "redis_cluster_shards_down", "is_shard_down", [])
 
     def test_a_shard_without_a_quorum(self):
         self.start(voters=2)
         for voter in self.voters:
             voter.kill()
         running = [self.primary, self.replica]
-        self.wait_shown(running, "skein_shards_without_quorum", "lacks_quorum", [self.primary])
+        self.wait_shown(running, "redis_cluster_shards_without_quorum", "lacks_quorum", [self.primary])
         for server in running:
             for voter in self.voters:
                 self.assertIn(voter.address, wait_finding(server, "kSyncNoQuorum")["cure"])
         self.voters[0].start()
-        self.wait_shown(running, "skein_shards_without_quorum", "lacks_quorum", [])
+        self.wait_shown(running, "redis_cluster_shards_without_quorum", "lacks_quorum", [])
 
 
 if __name__ == "__main__":

@@ -34,8 +34,8 @@ VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|l
 # For each alert, the series that trigger it with their values, and a change that must not trigger it.
 ALERTS = {
     "SkeinDown": ({'up{job="skein"}': "0x90"}, "1x90"),
-    "SkeinShardDown": ({"skein_shards_down{}": "1x90"}, "1 0x90"),
-    "SkeinShardWithoutQuorum": ({"skein_shards_without_quorum{}": "1x90"}, "1 0x90"),
+    "SkeinShardDown": ({"redis_cluster_shards_down{}": "1x90"}, "1 0x90"),
+    "SkeinShardWithoutQuorum": ({"redis_cluster_shards_without_quorum{}": "1x90"}, "1 0x90"),
     "SkeinCriticalFinding": ({'skein_doctor_finding{name="kStateFail",severity="critical"}': "1x90"}, "1 stale"),
     "SkeinMonitoredPrimaryDown": ({'redis_sentinel_master_status{master_name="main"}': "0x90"}, "1x90"),
     "SkeinWarningFinding": ({'skein_doctor_finding{name="kNoReplica",severity="warning"}': "1x90"}, "stale _x64 1x10"),
