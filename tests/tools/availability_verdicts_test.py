@@ -68,7 +68,10 @@ class Outages(unittest.TestCase):
     def test_a_stopped_primary_is_outdated_only_after_a_handover(self):
         faults = restarted(PRIMARY, cause=Cause.SHUTDOWN), absent(REPLICA)
         self.expect(verdicts.OUTDATED_REPLICA, *faults, owner=REPLICA)
+        self.expect(verdicts.OUTDATED_REPLICA, *faults, record_primary=REPLICA)
         self.expect(FAILS, *faults)
+        self.expect(FAILS, restarted(PRIMARY), absent(REPLICA), record_primary=REPLICA)
+        self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN), record_primary=REPLICA)
 
     def test_files_are_unproven_only_if_they_may_lack_writes_of_an_absent_member(self):
         self.expect(verdicts.UNPROVEN_FILES, restarted(PRIMARY, 98), absent(REPLICA))

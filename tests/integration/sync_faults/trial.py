@@ -306,6 +306,9 @@ class Trial:
                 owner=owners.get(shard), loading=loading, failback_was_due=self.failback_is_due,
                 absent_primaries=sum(owner in self._absences() for owner in owners.values()))
 
+            if self._synchronous and not seen.serves:
+                seen.record_primary = self._find_record_primary(shard)
+
             def read_losses() -> bool:
                 seen.lost = probe.find_new_losses()
                 return True
@@ -334,6 +337,10 @@ class Trial:
         by_address = {server.address: node for node, server in enumerate(self._servers)}
         owners = [by_address[row["address"]] for row in sorted(rows, key=lambda row: int(row["epoch"]))]
         return {node % 3: node for node in owners}
+
+    def _find_record_primary(self, shard: int) -> int | None:
+        rows = "".join(server.info("cluster").get("sync_node0", "") for server in self._servers[shard::3] if server.running())
+        return next((node for node in NODES if f"addr={self._servers[node].address}," in rows), None)
 
     def _is_primary(self, node: int) -> bool:
         return bool(self._servers[node].info("replication")["role"] == "master")

@@ -1,7 +1,7 @@
 """Decides whether the guide allows an outage or a lost write of the availability run. Does no I/O.
 
-A reason must follow from the faults that the run injected and from what its clients saw. The server's own explanation is
-never used. Every shard has two nodes. Times are in seconds.
+A reason must follow from the faults that the run injected and from what its clients saw. The server is asked only for
+roles and whether it is loading, never for its own explanation. Every shard has two nodes. Times are in seconds.
 """
 
 import collections
@@ -43,15 +43,15 @@ class Reason(NamedTuple):
 # The rows of docs/guide/availability.md.
 NO_QUORUM = Reason("No quorum", 8)
 OUTDATED_REPLICA = Reason("Outdated replica", 4)
-UNPROVEN_FILES = Reason("Unproven files", 12)
+UNPROVEN_FILES = Reason("Unproven files", 8)
 LOADING = Reason("Loading", 9)
 NO_DATA = Reason("No data", 8)
 OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA)
 
 # The losses that docs/guide/data-safety.md allows.
 NO_COPY = Reason("No node kept the write", 30)
-COPY_ABSENT = Reason("Only an absent node kept the write", 12)
-NOT_REPLICATED = Reason("The replica had not received the write", 10)
+COPY_ABSENT = Reason("Only an absent node kept the write", 8)
+NOT_REPLICATED = Reason("The replica had not received the write", 8)
 
 
 class Write(NamedTuple):
@@ -87,6 +87,7 @@ class Observation:
     # The state at the end of the stage.
     serves: bool = True
     owner: int | None = None
+    record_primary: int | None = None  # A synchronous handover changes the shard record before the owner.
     loading: Sequence[int] = ()  # The nodes whose load the run has slowed down, and that are still loading.
     absent_primaries: int = 0  # Of the cluster's three.
     failback_was_due: bool = False
@@ -105,6 +106,12 @@ class Observation:
 
     def keeps_until(self, node: int) -> float:
         return min((each.keeps_until for each in self.downtimes_of(node)), default=math.inf)
+
+    def could_hand_over(self, node: int) -> bool:
+        """Returns whether the node was the primary, and was shut down while its replica was running."""
+        replica_left = min((each.start for each in self.downtimes_of(self.replica)), default=math.inf)
+        return node == self.primary and any(each.cause == Cause.SHUTDOWN and each.start <= replica_left
+                                            for each in self.downtimes_of(node))
 
     def wrote_alone(self, node: int, before: float = math.inf) -> bool:
         """Returns whether the node acknowledged a write while its partner was absent."""
@@ -151,8 +158,8 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
             # The other reasons last while the node is absent, so they cannot explain a wait that has ended.
             is_in_time = seen.seconds_down <= redis.seconds_down + NO_DATA_WAIT + TOLERANCE
             return NO_DATA if seen.keeps_until(node) == -math.inf and is_in_time else None
-        handed_over = node == seen.primary and any(each.cause == Cause.SHUTDOWN for each in seen.downtimes_of(node))
-        if seen.owner == other and (seen.synchronous or restarted) and (handed_over or seen.wrote_alone(other)):
+        has_continued = other in (seen.owner, seen.record_primary) and (seen.could_hand_over(node) or seen.wrote_alone(other))
+        if has_continued and (seen.synchronous or restarted):
             return OUTDATED_REPLICA
         if seen.synchronous and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
             return UNPROVEN_FILES
