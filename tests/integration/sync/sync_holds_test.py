@@ -306,7 +306,7 @@ class Holds(SyncTest):
         with self.replica_stopped():
             self.hold("SET key 1", gets=OK)
             self.assertIn(self.voters[0].address, wait_finding(self.primary, "kSyncNoQuorum")["text"])
-            wait_log(self.primary, "cannot change its shard's primary or in-sync set")
+            wait_log(self.primary, "cannot change its primary or in-sync set")
             wait_until(lambda: int(self.primary.info()["sync_commit_lag_ms"]) > 0, 15, "the commit lag")
             held = self.primary.info()
             self.assertEqual(len(OK), int(held["sync_held_bytes"]))
