@@ -96,6 +96,8 @@ bool Claims::predates_promotion(const Arrival& arrival) const {
   const Packet& packet = arrival.packet;
   const Node& sender = topology_.node(arrival.sender);
   if (packet.replica_of.is_none() || !sender.is_voter()) return false;
+  // A node's current epoch never falls, so this recognizes a packet that was delayed for any length of time.
+  if (packet.current_epoch < sender.config_epoch) return true;
   const NodeIndex former = topology_.find(packet.replica_of);
   return !former.is_none() && !topology_.node(former).is_voter() &&
          packet.config_epoch < sender.config_epoch &&

@@ -21,6 +21,11 @@ TEST(PacketOrder, AHeartbeatFromBeforeAPromotionTakesNoSlotsAway) {
   fail_over_to(net, 3);
   net.tell(3, 1, late);
   EXPECT_TRUE(net.view(1, 3).is_voter());
+  // A partition or a slow command can delay the packet for longer than the node timeout.
+  net.run_for(seconds{20});
+  net.host(3).is_mute = true;
+  net.tell(3, 1, late);
+  EXPECT_TRUE(net.view(1, 3).is_voter());
   EXPECT_FALSE(net.logged(1, "Cluster state changed: fail"));
 }
 
