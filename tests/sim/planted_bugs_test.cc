@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "planted_bugs.h"
+#include "runs/availability_run.h"
 #include "runs/forming_stage.h"
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
@@ -173,6 +174,14 @@ TEST(PlantedBug, WithoutMarksWritesAreHidden) {
   }
   EXPECT_GT(sum.count(EventKind::kLostWrite), 0u);
   fmt::print("slots moved while live ends were replaced, and replicas told nothing: {}\n", sum.line());
+}
+
+TEST(PlantedBug, AShardThatIgnoresProofIsDownWhereRedisServes) {
+  const Planting mistake(&PlantedBugs::ignore_proof);
+  std::optional<std::string> violation;
+  for (std::uint64_t seed = 2; seed <= 4 * kMostSeeds && !violation; seed += 2)
+    violation = run_availability_seed(Seed{seed}, false).broken;
+  EXPECT_THAT(violation, testing::Optional(testing::HasSubstr("without a documented reason")));
 }
 
 TEST(PlantedVersionBug, EachOmittedRuleIsCaught) {

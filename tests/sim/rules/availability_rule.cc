@@ -131,12 +131,26 @@ Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
   return has_live_copy ? Exemption{} : explain_by_load(shard);
 }
 
-Exemption AvailabilityRule::explain_by_record(Shard shard) const {
+const insync::Record* AvailabilityRule::newest_record(Shard shard) const {
   const insync::Record* record = nullptr;
   for (const Host* host : nodes(shard)) {
     const insync::Record* known = is_present(*host) ? host->node().shard_record() : nullptr;
     if (known != nullptr && (record == nullptr || record->id < known->id)) record = known;
   }
+  return record;
+}
+
+std::optional<insync::RecordId> AvailabilityRule::vacant_record(Shard shard) const {
+  const insync::Record* record = newest_record(shard);
+  if (record == nullptr) return std::nullopt;
+  const Host& primary = *sim_.data().hosts().at(record->primary().node);
+  return is_present(primary) && primary.node().sync_identity() == record->primary()
+             ? std::nullopt
+             : std::optional(record->id);
+}
+
+Exemption AvailabilityRule::explain_by_record(Shard shard) const {
+  const insync::Record* record = newest_record(shard);
   if (record == nullptr) return {};
   std::size_t present = 0;
   std::size_t intact = 0;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -33,6 +34,8 @@ class AvailabilityRule {
   [[nodiscard]] Host& owner(Shard shard) const;
   // Returns why the shard may be down now. The result is empty if it must serve.
   [[nodiscard]] Exemption explain_outage(Shard shard) const;
+  // Returns the shard's newest record among the present nodes, if its primary is absent or has restarted.
+  [[nodiscard]] std::optional<insync::RecordId> vacant_record(Shard shard) const;
   // Returns how long the documented timeouts allow service to take after the last event.
   [[nodiscard]] nanoseconds longest_wait() const;
 
@@ -46,6 +49,7 @@ class AvailabilityRule {
   };
 
   void observe();
+  [[nodiscard]] const insync::Record* newest_record(Shard shard) const;
   [[nodiscard]] bool has_majority() const;
   [[nodiscard]] bool redis_has_primary(Shard shard) const;
   [[nodiscard]] Exemption explain_own_outage(Shard shard) const;

@@ -74,6 +74,7 @@ inline constexpr Exemption kDownWithoutMajority{"down: no quorum of primaries", 
 inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.seeds = 5}};
 inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 5}};
 inline constexpr Exemption kDownWithoutProof{"down: unproven files", {.seeds = 15}};
+inline constexpr Exemption kDownForLateRecord{"down: a late record repeats the wait", {.seeds = 3}};
 inline constexpr Exemption kDownWhileLoading{"down: loading", {.seeds = 15}};
 
 }  // namespace skein::sim::exemption

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -49,12 +51,18 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
   const nanoseconds began = sim.elapsed();
   // A shard's time starts again when its reason ends, for example with a load.
   std::vector<nanoseconds> required_since(cluster.shape().primaries, began);
+  std::vector<std::optional<insync::RecordId>> vacant(required_since.size());
   nanoseconds limit{0};
   while (!sim.violation()) {
     limit = std::max(limit, rule.longest_wait());
     const std::vector<Shard> down = probe_shards(sim, cluster, rule);
     std::vector<Exemption> reasons;
     for (const Shard shard : down) {
+      const auto record = rule.vacant_record(shard);
+      if (const auto before = std::exchange(vacant[shard.value], record); before && record > before) {
+        sim.journal().count_exemption(exemption::kDownForLateRecord);
+        required_since[shard.value] = sim.elapsed();
+      }
       const nanoseconds waited = sim.elapsed() - required_since[shard.value];
       if (const Exemption reason = rule.explain_outage(shard); !reason.empty()) {
         reasons.push_back(reason);
