@@ -1,6 +1,5 @@
 // Connects the callbacks of Replication to the other components.
 #include <skein/base/clock.h>
-#include <skein/cluster/bus/packet.h>
 
 #include "components.h"
 

@@ -96,8 +96,8 @@ class DatasetVersions(unittest.TestCase):
         [aof] = self.primary.folder.glob("appendonlydir/*.incr.aof")
         aof.write_bytes(aof.read_bytes().replace(b"$5\r\nnewer", b"$6\r\nedited"))
         self.primary.start()
-        self.assertIsNone(generation(self.primary))
         self.write("after the restart")
+        self.assertRegex((self.primary.folder / "nodes.conf").read_text(), f" recoveries (?!{MARKER})")
         self.replica.start()
         self.check_kept_copy("newer")
 

@@ -154,7 +154,8 @@ std::optional<std::string> VersionScenario::run() const {
 
 std::span<const VersionScenario> version_scenarios() {
   static constexpr VersionScenario kVersionScenarios[] = {
-      {"other_shard", replica_has_generation_of_other_shard, &PlantedBugs::ignore_shard_hash, ""},
+      {"other_shard", replica_has_generation_of_other_shard, &PlantedBugs::ignore_shard_hash,
+       "does not serve"},
       {"missed_generations", promoted_replica_missed_generations, &PlantedBugs::generation_without_epoch,
        "ranks higher"},
       {"same_file_twice", same_file_is_recovered_twice, &PlantedBugs::forget_generation, "its previous one"},
