@@ -95,7 +95,8 @@ bool fails_back_within(SyncStage& stage, nanoseconds limit) {
 
 void primary_crashes_twice(SyncStage& stage) {
   crash_and_restart(stage, 100ms);
-  crash_and_restart(stage, 100ms);
+  stage.primary.kill();
+  stage.primary.start();
   require(stage, !fails_back_within(stage, 55s), "the failback came early");
   require(stage, fails_back_within(stage, 15s), "there was no failback");
   stage.sim.run_for(2s);
