@@ -93,7 +93,13 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     // A primary that has lost its data offers its place to whoever has any. Where nobody has, an operator may
     // choose.
     const auto offer = offers_.find({former, host.machine()});
-    const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
+    // A partition can delay an offer, which stays valid while the process that made it still refuses clients.
+    const auto is_valid = [&](WorldTime sent) {
+      const Host& primary = *hosts_.at(former);
+      return queue_.now() - sent < kOfferHolds ||
+             (primary.is_up() && primary.started_at() <= sent && primary.node().is_holding_back());
+    };
+    const bool is_offered = offer != offers_.end() && is_valid(offer->second);
     if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place))
       broken(host, "takes a place and has no data for it");
     // SyncRules checks the data of a primary that a shard record has chosen.

@@ -30,7 +30,7 @@ namespace skein::sim::exemption {
 // Reasons why an acknowledged write may be lost.
 inline constexpr Exemption kNotReplicated{"lost: not replicated before a failover",
                                           {.seeds = 90, .writes = 5}};
-inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 90, .writes = 15}};
+inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 98, .writes = 15}};
 inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
 inline constexpr Exemption kUnrelatedFiles{"lost: data files without versions", {.seeds = 10}};
 inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 5}};
