@@ -53,7 +53,8 @@ bool has_only_booted_first(const Instance& replica, const Instance& primary) {
   const History& other = *primary.history;
   if (replica.past.promoted_manually || own.previous_id.empty()) return false;
   if (own.previous_id != replica.past.replaced_id) return false;
-  if (other.previous_id.empty() || other.previous_end < own.previous_end) return false;
+  // An AOF can lose its replication ID and offset in a crash, but unlike a snapshot it is up to date.
+  if (other.previous_id.empty() ? !other.has_loaded_aof : other.previous_end < own.previous_end) return false;
   if (replica.info_at > replica.started + kLongestUnattended) return false;
   return primary.started <= replica.started + kStartedTogether;
 }

@@ -71,6 +71,8 @@ void read_history(std::string_view name, std::string_view value, History& histor
     history.previous_end = offset() - (offset() > 0 ? 1 : 0);
   } else if (name == "repl_backlog_active") {
     history.has_backlog = value == "1";
+  } else if (name == "rdb_last_load_keys_loaded") {
+    history.has_loaded_aof = leading_number(value) > 0;
   }
 }
 
@@ -125,6 +127,7 @@ InfoReport read_info(std::string_view info) {
   report.restart_loses_id = report.restart_loses_id || report.aof_enabled;
   history.is_untouched = unwritten == 2;
   history.has_keys = report.has_keys.value_or(false);
+  history.has_loaded_aof = history.has_loaded_aof && report.aof_enabled;
   if (!history.id.empty() && report.has_keys) report.history = std::move(history);
   return report;
 }

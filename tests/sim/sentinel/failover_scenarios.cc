@@ -162,6 +162,7 @@ SentinelRun run_replaced_primary_boots_first(std::uint64_t seed) {
   SentinelWorld world(seed, {.servers = 2});
   world.run_for(seconds{30});
   const std::size_t replaced = fail_over_and_cut_power(world);
+  world.server(1).has_aof = seed % 2 == 0;
   boot_first(world, replaced, milliseconds(4000 + world.random().below(50'000)));
   world.run_for(seconds{40});
   if (world.server(replaced).is_primary()) world.fail("the replaced primary was not demoted");
@@ -195,6 +196,7 @@ SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
   world.server(0).write();
   world.run_for(seconds{reason == kLateSuccessor ? 70 : 6});
   const auto left = reason == kStaleSuccessor ? Server::Left::kWhatWasSaved : Server::Left::kAll;
+  world.server(1).has_aof = reason != kStaleSuccessor && seed % 2 == 0;
   world.start(1, reason == kEmptySuccessor ? Server::Left::kNothing : left);
   world.server(1).write();
   if (reason == kLateSentinels) world.run_for(seconds{300});

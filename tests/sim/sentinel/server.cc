@@ -25,6 +25,8 @@ void Server::start(Left left) {
   if (left == Left::kWhatWasSaved) data_ = saved_data_;
   primary_ip = saved_primary_;
   if (is_primary() && left != Left::kNothing) data_.branch_off(random_.hex(40));
+  if (has_aof) data_.copy(DataSet(data_));
+  has_loaded_keys_ = !data_.is_empty();
   paused_until_ = {};
   started_ = now_;
   link_is_up = was_linked_ = false;
@@ -58,6 +60,7 @@ std::string Server::info() const {
     text += fmt::format("slave_priority:{}\r\nreplica_announced:1\r\n", priority);
   }
   if (is_loading) text += "loading:1\r\n";
+  if (has_aof) text += fmt::format("aof_enabled:1\r\nrdb_last_load_keys_loaded:{:d}\r\n", has_loaded_keys_);
   text += data_.info();
   for (std::size_t i = 0; i < replicas.size(); ++i)
     text += fmt::format("slave{}:ip={},port={},state=online,offset=0,lag=0\r\n", i, replicas[i], kPort);

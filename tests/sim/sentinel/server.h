@@ -58,6 +58,7 @@ class Server {
   bool has_clients = true;    // that write where it is a primary
   bool is_loading = false;    // it answers, and does not say what data it has
   bool may_be_paused = true;  // by CLIENT PAUSE
+  bool has_aof = false;       // If set, a restart loses the replication ID.
 
   [[nodiscard]] bool has_synced() const { return was_linked_; }
   [[nodiscard]] const DataSet& data() const { return data_; }
@@ -72,6 +73,7 @@ class Server {
   std::string saved_primary_;
   DataSet data_;
   DataSet saved_data_;
+  bool has_loaded_keys_ = false;
   bool was_linked_ = false;   // since it started
   WorldTime paused_until_{};  // for writers
   std::optional<WorldTime> copying_since_;
