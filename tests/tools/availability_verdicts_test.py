@@ -45,6 +45,7 @@ class Outages(unittest.TestCase):
 
     def test_only_long_gaps_count_as_down(self):
         self.assertEqual(verdicts.seconds_down([1, 10.25, 10.5, 14, 14.25, 30], 10, 20), 3.5 + 5.75)
+        self.assertEqual(verdicts.seconds_down([], 10, 20, ignored=[(1, 2), (9, 12)]), 8)
 
     def test_skein_is_compared_with_redis(self):
         self.expect(FAILS, absent(PRIMARY))
@@ -98,6 +99,14 @@ class Outages(unittest.TestCase):
         self.expect(FAILS, *faults, synchronous=False, serves=True, seconds_down=35)
         self.expect(FAILS, *faults, synchronous=False)
         self.expect(FAILS, restarted(PRIMARY, 90), absent(REPLICA), synchronous=False, serves=True, seconds_down=21)
+
+    def test_the_last_copy_pauses_writes_only_at_a_shutdown_with_snapshots(self):
+        faults = absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN)
+        fields = {"serves": True, "persistence": Persistence.SNAPSHOTS}
+        self.expect(verdicts.LAST_COPY, *faults, seconds_down=13, **fields)
+        self.expect(FAILS, *faults, seconds_down=23, **fields)
+        self.expect(FAILS, *faults, seconds_down=13, serves=True)
+        self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, 90, at=110), seconds_down=13, **fields)
 
     def test_the_guide_lists_exactly_these_reasons(self):
         table = (ROOT / "docs" / "guide" / "availability.md").read_text().split("\n| Reason |")[1].split("\n\n")[0]

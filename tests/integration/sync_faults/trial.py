@@ -69,6 +69,8 @@ class Trial:
         self._event = (0, "startup")
         self._primaries = list(SHARDS)
         self._downtimes: list[Downtime] = []
+        # The periods that the run needed to switch hosts off and on. On a busy machine they vary by seconds.
+        self._overheads: list[tuple[float, float]] = []
         self._slow_loaders: set[int] = set()
         self._slow_client: Connection | None = None
         self._in_sync_at = self._stage_start = time.monotonic()
@@ -125,9 +127,11 @@ class Trial:
 
     def halt(self, *hosts: int) -> None:
         self.shut_down(*nodes_on(*hosts))
+        started = time.monotonic()
         for host in hosts:
             self._hosts[host].flush_disk()
             self._hosts[host].disconnect()
+        self._overheads.append((started, time.monotonic()))
 
     def cut_power(self, *hosts: int) -> None:
         victims = nodes_on(*hosts)
@@ -142,6 +146,7 @@ class Trial:
             for path in (path for host in hosts for path in self._hosts[host].disk.glob("*/*/*.incr.aof")):
                 os.truncate(path, len(path.read_bytes().partition(b"\0")[0]))
         self._record_stop(victims, Cause.POWER_CUT, started)
+        self._overheads.append((started, time.monotonic()))
 
     def erase_data(self, node: int) -> None:
         log(f"Deleting the data files of node {node}")
@@ -200,6 +205,7 @@ class Trial:
 
     def start(self, *starting: int) -> None:
         log(f"Starting nodes {list(starting)}")
+        started = time.monotonic()
         for node in starting:
             if not self._hosts[host_of(node)].is_on:
                 self._hosts[host_of(node)].boot()
@@ -209,6 +215,7 @@ class Trial:
             self._servers[node].launch()
             if absence := self._absences().get(node):
                 absence.end = time.monotonic()
+        self._overheads.append((started, time.monotonic()))
         for node in starting:
             self._insist(node, "INFO", "server")
 
@@ -302,8 +309,8 @@ class Trial:
             seen = Observation(
                 self._synchronous, self._persistence, self._primaries[shard], partner(self._primaries[shard]),
                 [copy.copy(each) for each in self._downtimes if each.node % 3 == shard], writes,
-                seconds_down([write.acknowledged for write in writes], self._stage_start, now), serves=serving[shard],
-                owner=owners.get(shard), loading=loading, failback_was_due=self.failback_is_due,
+                seconds_down([write.acknowledged for write in writes], self._stage_start, now, self._overheads),
+                serves=serving[shard], owner=owners.get(shard), loading=loading, failback_was_due=self.failback_is_due,
                 absent_primaries=sum(owner in self._absences() for owner in owners.values()))
 
             if self._synchronous and not seen.serves:

@@ -16,6 +16,7 @@ NODE_TIMEOUT = 5.0
 # guide's short waits, on a busy machine.
 TOLERANCE = 2 * NODE_TIMEOUT
 NO_DATA_WAIT = 2 * NODE_TIMEOUT + 10
+SHUTDOWN_TIMEOUT = 10
 SHORTEST_OUTAGE = 0.5
 REPLICATION_LAG = 1.0
 EVERYSEC_LAG = 2.0
@@ -46,7 +47,8 @@ OUTDATED_REPLICA = Reason("Outdated replica", 4)
 UNPROVEN_FILES = Reason("Unproven files", 8)
 LOADING = Reason("Loading", 9)
 NO_DATA = Reason("No data", 8)
-OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA)
+LAST_COPY = Reason("Last copy", 2)
+OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA, LAST_COPY)
 
 # The losses that docs/guide/data-safety.md allows.
 NO_COPY = Reason("No node kept the write", 30)
@@ -113,6 +115,10 @@ class Observation:
         return node == self.primary and any(each.cause == Cause.SHUTDOWN and each.start <= replica_left
                                             for each in self.downtimes_of(node))
 
+    def shut_down_alone(self, node: int) -> bool:
+        return any(each.cause == Cause.SHUTDOWN and away.start < each.start < away.end
+                   for each in self.downtimes_of(node) for away in self.downtimes_of(self.partner(node)))
+
     def wrote_alone(self, node: int, before: float = math.inf) -> bool:
         """Returns whether the node acknowledged a write while its partner was absent."""
         return any(write.node == node and away.start < write.acknowledged < min(away.end, before)
@@ -120,10 +126,11 @@ class Observation:
                    for away in self.downtimes_of(self.partner(node)) for write in self.writes)
 
 
-def seconds_down(acknowledgements: Sequence[float], start: float, end: float) -> float:
-    """Returns the total length of the gaps between acknowledgements that count as outages."""
+def seconds_down(acknowledgements: Sequence[float], start: float, end: float, ignored: Sequence[tuple[float, float]] = ()) -> float:
+    """Returns the total length of the gaps between acknowledgements that count as outages, without the ignored periods."""
     times = [start, *sorted(each for each in acknowledgements if start < each < end), end]
-    return sum(later - earlier for earlier, later in zip(times, times[1:]) if later - earlier > SHORTEST_OUTAGE)
+    return sum(later - earlier - sum(max(0, min(later, last) - max(earlier, first)) for first, last in ignored)
+               for earlier, later in zip(times, times[1:]) if later - earlier > SHORTEST_OUTAGE)
 
 
 def durable_until(persistence: Persistence, cause: Cause, stopped: float, last_snapshot: float) -> float:
@@ -156,8 +163,10 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
             continue
         if seen.serves:
             # The other reasons last while the node is absent, so they cannot explain a wait that has ended.
-            is_in_time = seen.seconds_down <= redis.seconds_down + NO_DATA_WAIT + TOLERANCE
-            return NO_DATA if seen.keeps_until(node) == -math.inf and is_in_time else None
+            excess = seen.seconds_down - redis.seconds_down - TOLERANCE
+            if seen.persistence == Persistence.SNAPSHOTS and seen.shut_down_alone(node) and excess <= SHUTDOWN_TIMEOUT:
+                return LAST_COPY
+            return NO_DATA if seen.keeps_until(node) == -math.inf and excess <= NO_DATA_WAIT else None
         has_continued = other in (seen.owner, seen.record_primary) and (seen.could_hand_over(node) or seen.wrote_alone(other))
         if has_continued and (seen.synchronous or restarted):
             return OUTDATED_REPLICA
