@@ -24,6 +24,7 @@
 #include "machines/dataset.h"
 #include "machines/event_queue.h"
 #include "machines/journal.h"
+#include "machines/network.h"
 #include "migration_rules.h"
 #include "rules/recovery_rules.h"
 #include "version_rules.h"
