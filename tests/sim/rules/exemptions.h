@@ -29,23 +29,23 @@ namespace skein::sim::exemption {
 
 // Reasons why an acknowledged write may be lost.
 inline constexpr Exemption kNotReplicated{"lost: not replicated before a failover",
-                                          {.seeds = 90, .writes = 5}};
-inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 98, .writes = 15}};
+                                          {.seeds = 45, .writes = 1}};
+inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 96, .writes = 7}};
 inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
-inline constexpr Exemption kUnrelatedFiles{"lost: data files without versions", {.seeds = 10}};
-inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 5}};
+inline constexpr Exemption kUnrelatedFiles{"lost: data files without versions", {.seeds = 2}};
+inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 2}};
 inline constexpr Exemption kRedisPeers{"lost: the other nodes are Redis", {.seeds = 10}};
-inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 5}};
-inline constexpr Exemption kEpochBump{"lost: epoch raised without a lease", {.seeds = 5}};
-inline constexpr Exemption kInterruptedMigration{"lost: interrupted slot migration", {.seeds = 20}};
+inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 4}};
+inline constexpr Exemption kEpochBump{"lost: epoch raised without a lease", {.seeds = 1}};
+inline constexpr Exemption kInterruptedMigration{"lost: interrupted slot migration", {.seeds = 4}};
 
 // The same for synchronous replication.
-inline constexpr Exemption kSyncOff{"lost: sync-replication was off or pending", {.seeds = 10}};
+inline constexpr Exemption kSyncOff{"lost: sync-replication was off or pending", {.seeds = 6}};
 inline constexpr Exemption kSyncAllMembersLost{"lost: no member of the in-sync set kept its data",
-                                               {.seeds = 50, .writes = 10}};
-inline constexpr Exemption kSyncRecoveryTimeout{"lost: sync-recovery-timeout has passed", {.seeds = 5}};
-inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 5}};
-inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 5}};
+                                               {.seeds = 35, .writes = 8}};
+inline constexpr Exemption kSyncRecoveryTimeout{"lost: sync-recovery-timeout has passed", {.seeds = 4}};
+inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 2}};
+inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 2}};
 
 // Reasons why a read may miss a write that is not lost.
 inline constexpr Exemption kStaleWhileOff{"stale: sync-replication was off or pending", {.seeds = 1}};
@@ -53,28 +53,29 @@ inline constexpr Exemption kStaleAfterTakeover{"stale: two primaries after TAKEO
 inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
-inline constexpr Exemption kForce{"second writer: FORCE", {.seeds = 10}};
+inline constexpr Exemption kForce{"second writer: FORCE", {.seeds = 6}};
 inline constexpr Exemption kTakeover{"second writer: TAKEOVER", {.seeds = 10}};
-inline constexpr Exemption kVotersDiffer{"second writer: voters differ after TAKEOVER", {.seeds = 5}};
-inline constexpr Exemption kMigration{"second writer: other end of a migration", {.seeds = 20}};
-inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved", {.seeds = 5}};
-inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 5}};
-inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 5}};
+inline constexpr Exemption kVotersDiffer{"second writer: voters differ after TAKEOVER", {.seeds = 1}};
+inline constexpr Exemption kMigration{"second writer: other end of a migration",
+                                      {.seeds = 98, .writes = 1.5}};
+inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved", {.seeds = 1}};
+inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 1}};
+inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 1}};
 
-inline constexpr Exemption kEmptiedAfterTakeover{"replica emptied: unreachable at TAKEOVER", {.seeds = 5}};
-inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 5}};
-inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 5}};
-inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 5}};
-inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 5}};
-inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 5}};
+inline constexpr Exemption kEmptiedAfterTakeover{"replica emptied: unreachable at TAKEOVER", {.seeds = 1}};
+inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 1}};
+inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 1}};
+inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 1}};
+inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 1}};
+inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 3}};
 
 // Reasons why a shard may be down while faults remain. The first two stop Redis as well.
-inline constexpr Exemption kDownLikeRedis{"down: no loaded primary and no eligible replica", {.seeds = 50}};
-inline constexpr Exemption kDownWithoutMajority{"down: no quorum of primaries", {.seeds = 30}};
-inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.seeds = 5}};
-inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 5}};
+inline constexpr Exemption kDownLikeRedis{"down: no loaded primary and no eligible replica", {.seeds = 42}};
+inline constexpr Exemption kDownWithoutMajority{"down: no quorum of primaries", {.seeds = 22}};
+inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.seeds = 1}};
+inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 2}};
 inline constexpr Exemption kDownWithoutProof{"down: unproven files", {.seeds = 15}};
 inline constexpr Exemption kDownForLateRecord{"down: a late record repeats the wait", {.seeds = 3}};
-inline constexpr Exemption kDownWhileLoading{"down: loading", {.seeds = 15}};
+inline constexpr Exemption kDownWhileLoading{"down: loading", {.seeds = 6}};
 
 }  // namespace skein::sim::exemption
