@@ -112,7 +112,12 @@ Election::Step Election::step(const Situation& situation, MonoTime now, Random& 
       asking->repeat_at = now + kRepeatEvery;
       return Step::kRepeat;
     }
-    phase_ = Waiting{asking->stood_since, asking->jitter, {}, true};
+    // A voter refuses other replicas for 2 T after each vote. Two replicas that have split the voters would
+    // renew that refusal with every retry, so the lower-ranked one eventually pauses for that long.
+    const milliseconds length = round_length(situation.node_timeout);
+    const bool pauses =
+        situation.rank > 0 && now - asking->stood_since > length + kPerRank * (situation.rank + 1);
+    phase_ = Waiting{pauses ? now + length : asking->stood_since, asking->jitter, {}, true};
   }
   return step_waiting(situation, now);
 }

@@ -203,6 +203,23 @@ TEST(Rounds, AnOvertakenOneIsFollowedByAnotherSoon) {
   EXPECT_EQ(round.election.votes(round.now), 0u);
 }
 
+TEST(Rounds, OnlyALowerRankedReplicaPausesToEndASplitVote) {
+  for (const int rank : {0, 1}) {
+    Round round;
+    round.situation.rank = rank;
+    MonoTime asked_at = round.now;
+    nanoseconds longest_pause{0};
+    for (int tick = 0; tick < 150; ++tick) {
+      if (round.step(100ms) != Step::kAsk) continue;
+      longest_pause = std::max<nanoseconds>(longest_pause, round.now - asked_at);
+      asked_at = round.now;
+      round.begin();
+      ++round.situation.current_epoch.value;  // The other replica starts a new round.
+    }
+    EXPECT_EQ(longest_pause > 2 * round.situation.node_timeout, rank > 0);
+  }
+}
+
 TEST(Rounds, ARivalInTheSameEpochOvertakes) {
   Round round;
   ASSERT_EQ(round.step(), Step::kAsk);
