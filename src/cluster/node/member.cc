@@ -187,7 +187,8 @@ void Member::settle_input(Now now) {
   open_votes.close_decided();
   write_lease.update_lease(now);
   open_votes.log_wait(now);
-  versions.update(data_.is_loading || shared_.ticks == 0 ? RecoveryProgress::kWaiting : guard.progress(),
+  const bool is_data_unknown = shared_.ticks == 0 && data_.stamp.id.is_none();
+  versions.update(data_.is_loading || is_data_unknown ? RecoveryProgress::kWaiting : guard.progress(),
                   now.mono);
   service.refresh_state(now.mono);
   following.refresh_replication();

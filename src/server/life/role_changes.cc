@@ -43,7 +43,9 @@ void RoleChanges::guard_against_data_loss() {
   } else if (loaded) {
     parts_.role.cluster().node().compare_data({loaded->id, loaded->until}, read_clocks());
   }
-  parts_.role.cluster().carry_out_effects(false);
+  // A primary that need not wait for other nodes has chosen its generation. Save it before the first client
+  // can write.
+  parts_.role.cluster().carry_out_effects(true);
 }
 
 void RoleChanges::follow_cluster() {
