@@ -145,6 +145,9 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
     return journal_.count_exemption(exemption::kEmptiedAfterMove);
   if (overruled_[&source].contains(replica.node().id()))
     return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
+  if (const milliseconds limit = source.settings().sync_recovery_timeout;
+      sync_ && limit > milliseconds{0} && recoveries().longest_silence(source, replica) >= limit * 99 / 100)
+    return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   const auto waited = queue_.now() - source.started_at();
   const bool is_soon = waited < 2 * source.settings().node_timeout + kMostCaution;
   if (!is_soon && !was_heard_holding_back(source, replica))
