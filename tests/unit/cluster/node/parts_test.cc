@@ -57,7 +57,8 @@ PartOfClass find_classes(const Sources& sources) {
   return classes;
 }
 
-// A source may define functions of a class whose header has another name: old_data.cc those of Caution.
+// A source may define functions of a class whose header has another name: failover_offers.cc those of
+// RestartGuard.
 std::string part_of(const fs::path& file, const std::vector<std::string>& lines, const PartOfClass& classes) {
   if (file.extension() == ".h") return without_extension(file);
   for (const std::string& line : lines) {
