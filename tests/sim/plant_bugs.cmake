@@ -312,6 +312,9 @@ plant(cluster/node/members/forming.cc
   [[return sim::planted.ignore_slow_replica ? kNoNode : awaited;]])
 
 # Restart recovery.
+plant(cluster/node/state/guard_state.cc
+  [[!arrival.packet.paused]]
+  [[(!arrival.packet.paused || sim::planted.accept_earlier_offer)]])
 plant(cluster/node/restart_guard/restart_guard.cc
   [[if (peers_.empty())]]
   [[if (peers_.empty() || (keys_.total_keys() == 0 ? sim::planted.empty_primary_serves : sim::planted.skip_data_comparison))]])

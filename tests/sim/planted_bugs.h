@@ -62,6 +62,7 @@ struct PlantedBugs {
   // Restart recovery.
   bool close_recovery_at_once = false;
   bool ignore_version_in_psync = false;
+  bool accept_earlier_offer = false;
   bool rank_by_offset = false;
   bool owner_loses_ties = false;
   bool skip_loading_nodes = false;

@@ -113,11 +113,12 @@ TEST_P(PlantedInScenario, IsFound) {
 constexpr Regression kRegressions[] = {
     {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "does not hold the data"},
     {"stale_restart", &PlantedBugs::skip_data_comparison, "recovers from older"},
-    {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A acknowledges writes"},
+    {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A owns shard 0"},
     {"recovery_stays_open", &PlantedBugs::close_recovery_at_once, "A is a replica of B"},
     {"recovery_hears_psync_first", &PlantedBugs::ignore_version_in_psync, "A stops serving"},
     {"recovery_waits_for_a_load", &PlantedBugs::skip_loading_nodes, "A stops serving"},
     {"recovery_skips_an_older_file", &PlantedBugs::await_older_files, "A serves"},
+    {"recovery_winner_restarts", &PlantedBugs::accept_earlier_offer, "A owns shard 0"},
     {"recovery_keeps_roles", &PlantedBugs::owner_loses_ties, "A owns shard 0"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},

@@ -225,7 +225,7 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
   // Ignore the offer if this replica has no data either, because it cannot catch up from an empty primary.
-  if (has_no_data && !uses_.guard_state.can_supply_data()) return;
+  if (has_no_data && !uses_.guard_state.may_accept_offer()) return;
   // Redis sets PAUSED in packets to every node. Skein sets it only for the chosen replica, so from Skein the
   // flag is an offer to take over.
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;

@@ -50,6 +50,9 @@ bool GuardState::can_supply_data() const {
 void GuardState::learn_loss(const Arrival& arrival) {
   if (self().primary != arrival.sender) return;
   const std::optional<HeldData>& held = arrival.packet.held_data;
+  if (arrival.packet.type == MessageType::kPing && !arrival.packet.paused &&
+      (held || arrival.packet.data_position))
+    has_reported_ = true;
   if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
   // Only a PING without a data loss report clears `lost_primary_`. A PONG may be a broadcast, which never
   // carries that report.

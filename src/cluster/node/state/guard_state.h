@@ -52,6 +52,8 @@ class GuardState final : public Part {
   // Returns whether this replica may replace or restore a primary that has lost data. Versioned data needs no
   // keys for that, because the lost writes may have deleted them.
   [[nodiscard]] bool can_supply_data() const;
+  // An offer that was made before this process reported may be meant for data that it lost in a restart.
+  [[nodiscard]] bool may_accept_offer() const { return has_reported_ && can_supply_data(); }
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && can_supply_data(); }
 
  private:
@@ -66,6 +68,7 @@ class GuardState final : public Part {
   std::optional<DataPosition> position_;
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
+  bool has_reported_ = false;
   NodeId synced_primary_;  // The primary with which this replica was last in sync.
 };
 
