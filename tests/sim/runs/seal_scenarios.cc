@@ -52,8 +52,12 @@ void sealed_replica_returns_alone(SyncStage& stage) {
 void power_fails_during_fsync(SyncStage& stage) {
   seal_each_write(stage);
   stage.primary.slow_disk(200ms, 200ms);
-  stage.write(stage.primary, 50ms);
-  cut_shard_power(stage);
+  stage.primary.save_snapshot();
+  stage.write(stage.primary, 100ms);
+  // In the worst case, the disk keeps the unsynced bytes of the seal file and loses those of the AOF.
+  stage.replica.lose_power();
+  stage.primary.kill();
+  stage.primary.revert_to_snapshot();
   stage.primary.start();
   expect_service(stage, stage.primary);
 }
