@@ -336,7 +336,7 @@ TEST(PlantedHandoverBug, EachOmittedRuleIsCaught) {
   for (const SyncScenario& scenario : handover_scenarios()) {
     ++planted.skipped_handover_rule;
     std::optional<std::string> violation;
-    for (std::uint64_t seed = 1; seed <= 4 && !violation; ++seed) violation = scenario.run(seed);
+    for (std::uint64_t seed = 1; seed <= 20 && !violation; ++seed) violation = scenario.run(seed);
     fmt::print("rule {}: {}\n", planted.skipped_handover_rule, violation.value_or("not caught"));
     EXPECT_THAT(violation.value_or(""), testing::ContainsRegex("lost|does not serve")) << scenario.name;
   }
