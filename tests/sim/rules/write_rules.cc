@@ -296,7 +296,9 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                               !has_unversioned_keys(other->data().data());
     const bool is_passed_over = (has_synced_replica && restart.were_loading.contains(id)) ||
                                 (!has_versions && has_synced_successor && has_only_its_file(*other));
-    if (answers && has_versions && !is_passed_over && other != &successor && restarted.is_up() &&
+    // Only the owner of slots runs a recovery. The keys of a drained shard belong to other shards.
+    const bool has_slots = successor.node().topology().self().slot_count > 0;
+    if (has_slots && answers && has_versions && !is_passed_over && other != &successor && restarted.is_up() &&
         restarted.node().shard_record() == nullptr && !other->data().is_in_sync()) {
       cluster_.recoveries().check_choice(restarted,
                                          &successor == &restarted ? restart.version
