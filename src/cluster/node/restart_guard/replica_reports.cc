@@ -156,8 +156,9 @@ std::vector<ShardCopy> RestartGuard::collect_copies(MonoTime now) {
   });
   for (auto& [id, peer] : peers_) {
     const NodeIndex index = topology_.find(id);
-    // A failed primary is probably another shard's. If it is this one's, a synced replica has its data.
-    if (has_synced_replica && !was_heard(index) && topology_.node(index).is_primary() &&
+    // A failed primary is probably another shard's. An owner with data still waits, because its wait is
+    // short.
+    if (!own.has_data && has_synced_replica && !was_heard(index) && topology_.node(index).is_primary() &&
         topology_.node(index).has_failed())
       continue;
     // An answer to a ping without the question must not count as an ignored question.
