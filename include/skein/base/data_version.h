@@ -53,7 +53,7 @@ struct DataStamp {
   friend bool operator==(const DataStamp&, const DataStamp&) = default;
 };
 
-// What a versioned replication ID holds, apart from its marker and its random digits.
+// The fields of a versioned replication ID, without its marker and its random digits.
 struct VersionedId {
   std::uint32_t shard_hash = 0;
   Generation generation;

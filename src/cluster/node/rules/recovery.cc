@@ -71,7 +71,7 @@ const ShardCopy& choose_working_copy(CopyList copies, bool uses_versions) {
 
 }  // namespace
 
-// What follows from the copies alone, without any timer.
+// The result of comparing the copies. It does not depend on any timer.
 struct Recovery::Survey {
   Survey(const Situation& present, std::span<const ShardCopy> copies) : situation(present) {
     for (const ShardCopy& copy : copies) {

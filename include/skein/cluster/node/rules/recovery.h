@@ -14,7 +14,7 @@
 
 namespace skein {
 
-// What is known about one node's copy of the shard's data.
+// The last known state of one node's copy of the shard's data.
 struct ShardCopy {
   enum class State : std::uint8_t {
     kSilent,

@@ -42,7 +42,7 @@ class RecoveryPoints {
   std::vector<Point> points_;
 };
 
-// What the metadata of a full sync says about the origin of its data.
+// The origin of a full sync's data, according to its metadata.
 struct SyncOrigin {
   ReplicationId former_id;  // The sender's previous replication ID, or none.
   RecoveryPoints recoveries;

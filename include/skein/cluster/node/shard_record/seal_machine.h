@@ -15,7 +15,7 @@
 
 namespace skein::insync {
 
-// What the server knows about its data.
+// The state of the server's dataset.
 struct SealStatus {
   DataStamp data;  // The end of the data in memory.
   // The position that the AOF would have after a power loss, with the ID none if that is not known yet. It is
