@@ -278,8 +278,8 @@ plant(cluster/node/sync/succession.cc
 
 # Faulty hosts.
 plant(cluster/node/sync/in_sync_set.cc
-  [[> kSlowPromises;]]
-  [[> kSlowPromises && !sim::planted.trust_slow_promises;]])
+  [[was_probe_slow_ || promises_took > kSlowAnswers;]]
+  [[((was_probe_slow_ && !sim::planted.ignore_slow_probe) || promises_took > kSlowAnswers) && !sim::planted.trust_slow_promises;]])
 plant(cluster/node/sync/proposals.cc
   [[proposer_->propose(next);]]
   [[proposer_->propose(sim::planted.remove_as_first_planned ? wanted_ : next);]])

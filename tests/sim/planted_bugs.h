@@ -81,6 +81,7 @@ struct PlantedBugs {
 
   // These bugs concern a host that is slow, flaps, vanishes or crashes.
   bool trust_slow_promises = false;      // gives a member no extra time after slow promises
+  bool ignore_slow_probe = false;        // overlooks a partition that ends near the lag limit
   bool remove_as_first_planned = false;  // removes a member that has caught up meanwhile
   bool delay_only_replica = false;       // applies the rejoin backoff with no replica in sync
   bool never_delay_rejoin = false;       // applies no rejoin backoff

@@ -231,6 +231,7 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
 TEST(PlantedHostBug, EachIsCaught) {
   const Regression regressions[] = {
       {"acceptors_return_first", &PlantedBugs::trust_slow_promises, "no time to catch up"},
+      {"acceptors_return_near_the_limit", &PlantedBugs::ignore_slow_probe, "no time to catch up"},
       {"acceptors_return_first", &PlantedBugs::remove_as_first_planned, "after it had caught up"},
       {"only_replica_is_slow", &PlantedBugs::delay_only_replica, "had to wait"},
       {"second_replica_is_slow", &PlantedBugs::never_delay_rejoin, "without a backoff"},

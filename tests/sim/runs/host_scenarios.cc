@@ -16,9 +16,10 @@ bool await_members(SyncStage& stage, std::size_t count, nanoseconds limit) {
 }
 
 // The primary hears no other node for a while, and then hears the acceptors before its replica.
-void acceptors_return_first(SyncStage& stage) {
+template <int kMillis>
+void acceptors_return_after(SyncStage& stage) {
   for (const std::uint32_t silent : {1U, 2U, 3U}) stage.host(silent).pause();
-  stage.write(stage.primary, 3s);
+  stage.write(stage.primary, milliseconds{kMillis});
   for (const std::uint32_t acceptor : {1U, 2U}) stage.host(acceptor).resume();
   require(stage, !await_members(stage, 1, 1s), "the replica got no time to catch up");
   stage.replica.resume();
@@ -132,7 +133,8 @@ std::span<const SyncScenario> host_scenarios() {
   static const ClusterShape kLongTimeout{.node_timeout = seconds{15}};
   static const ClusterShape kThreeHosts{.node_timeout = seconds{5}, .zones = 3};
   static const SyncScenario kScenarios[] = {
-      {"acceptors_return_first", kLongTimeout, acceptors_return_first},
+      {"acceptors_return_first", kLongTimeout, acceptors_return_after<3000>},
+      {"acceptors_return_near_the_limit", kLongTimeout, acceptors_return_after<1900>},
       {"host_flaps_and_is_lost", kLongTimeout, host_flaps_and_is_lost},
       {"only_replica_is_slow", kLongTimeout, only_replica_is_slow},
       {"second_replica_is_slow", {.replicas_each = 2, .node_timeout = seconds{15}}, second_replica_is_slow},

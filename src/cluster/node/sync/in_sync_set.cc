@@ -13,8 +13,8 @@ namespace {
 constexpr milliseconds kMaxMemberLag{2000};
 // A slow replica's backoff for rejoining the in-sync set is reset once the replica has kept up for this long.
 constexpr seconds kPenaltyLifetime{60};
-// If the acceptors' promises take longer than this, the primary may have been partitioned itself.
-constexpr milliseconds kSlowPromises{500};
+// If the acceptors' answers take longer than this, the primary may have been partitioned itself.
+constexpr milliseconds kSlowAnswers{500};
 
 bool contains_member(const std::vector<insync::Member>& members, const insync::Member& member) {
   return std::ranges::find(members, member) != members.end();
@@ -135,6 +135,7 @@ void InSyncSet::update(Now now) {
   if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_)
     acceptors_ = uses_.proposals.choose_acceptors(2);
   if (is_serving() && !uses_.grants.awaits_predecessor()) find_joiners(now.mono);
+  probe_acceptors(now);
   if (uses_.proposals.is_ready(now.mono)) propose_changes(now);
   if (uses_.proposals.is_prepared()) confirm_changes(now);
 
@@ -244,6 +245,28 @@ insync::Record InSyncSet::choose_next_record() const {
   return next;
 }
 
+// Pings the acceptors when a member begins to lag, to find out whether this node is partitioned. The promises
+// cannot show a partition that ends near the lag limit, although TCP's backoff still delays the member then.
+void InSyncSet::probe_acceptors(Now now) {
+  const insync::Record& record = *uses_.records.record();
+  const auto lags = [&](const insync::Member& member) {
+    return tracker_.is_overdue(member.incarnation, lag_limit() / 4);
+  };
+  const auto has_answered = [&](const NodeId& id) {
+    const NodeIndex index = topology_.find(id);
+    return index == kSelf || (!index.is_none() && lease_.answered(index) >= probed_at_);
+  };
+  if (std::ranges::none_of(record.members, lags)) {
+    probed_at_.reset();
+    was_probe_slow_ = false;
+  } else if (!probed_at_) {
+    probed_at_ = now.mono;
+    for (const NodeId& id : record.acceptors) uses_.proposals.ping(topology_.find(id), now);
+  } else if (now.mono - *probed_at_ > kSlowAnswers && !record.is_quorum(has_answered)) {
+    was_probe_slow_ = true;
+  }
+}
+
 void InSyncSet::propose_changes(Now now) {
   const insync::Record& record = *uses_.records.record();
   insync::Record next = choose_next_record();
@@ -259,7 +282,7 @@ void InSyncSet::propose_changes(Now now) {
 
 // Chooses the next record again when the promises have arrived. To a primary that was partitioned, all its
 // members seem to have failed. If it removed them as soon as its network returned, the only node that may
-// serve the shard would be on the faulty host. After slow promises, the members therefore get one more lag
+// serve the shard would be on the faulty host. After slow answers, the members therefore get one more lag
 // limit.
 void InSyncSet::confirm_changes(Now now) {
   const insync::Record& record = *uses_.records.record();
@@ -268,7 +291,8 @@ void InSyncSet::confirm_changes(Now now) {
     return !next.has(member) && may_catch_up(member);
   });
   if (!remove_at_) {
-    const bool was_slow = now.mono - uses_.proposals.undecided_since().value_or(now.mono) > kSlowPromises;
+    const nanoseconds promises_took = now.mono - uses_.proposals.undecided_since().value_or(now.mono);
+    const bool was_slow = was_probe_slow_ || promises_took > kSlowAnswers;
     remove_at_ = was_slow ? now.mono + lag_limit() : now.mono;
     if (was_slow && is_doubtful) {
       log(EventLevel::kNotice,

@@ -87,6 +87,7 @@ class InSyncSet final : public Part {
   void delay_rejoin(const insync::Member& member, MonoTime now);
   [[nodiscard]] bool keeps_members_at_shutdown() const;
   [[nodiscard]] insync::Record choose_next_record() const;
+  void probe_acceptors(Now now);
   void propose_changes(Now now);
   void confirm_changes(Now now);
   void track_proposed(const insync::Record& next);
@@ -106,6 +107,9 @@ class InSyncSet final : public Part {
   // When a member that may still catch up can be removed. It is set once per record, when the promises
   // arrive.
   std::optional<MonoTime> remove_at_;
+  // When this node pinged the acceptors because a member began to lag, and whether a quorum answered late.
+  std::optional<MonoTime> probed_at_;
+  bool was_probe_slow_ = false;
   // The Paxos acceptors to use if the in-sync set includes a replica. Unset if too few are reachable.
   std::optional<std::vector<NodeId>> acceptors_;
   std::uint64_t acceptors_stamp_ = 0;

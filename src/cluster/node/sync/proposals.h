@@ -42,13 +42,13 @@ class Proposals final : public Part {
   [[nodiscard]] std::optional<std::vector<NodeId>> choose_acceptors(std::size_t members) const;
   // Pings the other nodes of the shard, at most once per tick.
   void ping_shard(Now now);
+  void ping(NodeIndex index, Now now);
 
  private:
   void count_votes(Now now);
   void send_request(Now now);
   [[nodiscard]] bool needs_record(NodeIndex index) const;
   [[nodiscard]] bool needs_ping(NodeIndex index) const;
-  void ping(NodeIndex index, Now now);
   void ping_if_due(NodeIndex index, Now now);
 
   const Uses uses_;
