@@ -68,7 +68,11 @@ if(SKEIN_SANITIZE)
   endif()
 else()
   # jemalloc is the process's malloc; sanitizers bring their own.
-  find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
+  # Only the static library lets src/base/memory.cc turn off the padding of large allocations in jemalloc 5.3.0.
+  find_library(JEMALLOC_FILE NAMES libjemalloc_pic.a jemalloc REQUIRED)
+  # libstdc++ comes first, so that jemalloc's operator new is not linked. It would clash with Skein's.
+  # --undefined links the allocator even if the libraries that call it come later on the command line.
+  set(JEMALLOC_LIBRARY stdc++ -Wl,--undefined=mallctl ${JEMALLOC_FILE} ${CMAKE_DL_LIBS})
 endif()
 
 if(SKEIN_FUZZ)

@@ -83,6 +83,21 @@ std::string allocator_report() { return "Stats not supported for the current all
 
 #else
 
+// By default, jemalloc adds a page to each large allocation and starts the data at a random offset. That
+// costs up to a quarter more memory, which its counters omit. The option `cache_oblivious` turns this off.
+#if JEMALLOC_VERSION_MAJOR * 10000 + JEMALLOC_VERSION_MINOR * 100 + JEMALLOC_VERSION_BUGFIX > 50300
+extern "C" {
+const char* malloc_conf = "cache_oblivious:false";
+}
+#else
+// Version 5.3.0 implements the option but does not parse it. Its variable is visible only in the static
+// library, and must be set before the first allocation, which the constructor of a shared library makes.
+extern "C" [[gnu::weak]] bool je_opt_cache_oblivious;
+[[gnu::used, gnu::section(".preinit_array")]] constexpr void (*kDisablePadding)() = [] {
+  if (&je_opt_cache_oblivious != nullptr) je_opt_cache_oblivious = false;
+};
+#endif
+
 namespace {
 
 struct ThreadCounters {
@@ -188,8 +203,14 @@ AllocatorFigures read_allocator_figures() {
     return static_cast<std::uint64_t>(value);
   };
   // Arena 4096 is MALLCTL_ARENAS_ALL, the sum over all arenas.
-  return {read("stats.allocated"), read("stats.active"), read("stats.resident"),
-          read("stats.arenas.4096.pmuzzy") * read("arenas.page")};
+  // If the padding could not be turned off, it counts as allocated, because defragmentation cannot free it.
+  bool is_padded = false;
+  size = sizeof is_padded;
+  mallctl("opt.cache_oblivious", &is_padded, &size, nullptr, 0);
+  const std::uint64_t padded =
+      is_padded ? read("stats.arenas.4096.large.nmalloc") - read("stats.arenas.4096.large.ndalloc") : 0;
+  return {read("stats.allocated") + padded * read("arenas.page"), read("stats.active"),
+          read("stats.resident"), read("stats.arenas.4096.pmuzzy") * read("arenas.page")};
 }
 
 void give_back_in_background(bool on) { mallctl("background_thread", nullptr, nullptr, &on, sizeof on); }

@@ -28,6 +28,8 @@ namespace {
 // The bytes to prefault at a time, which takes about 20 microseconds. Larger allocations are not prefaulted,
 // because they may be mostly spare capacity.
 constexpr std::size_t kPrefaultBytes = 128UL * 1024;
+// Above this size, size classes are several pages apart, so the last fifth of an allocation may stay unused.
+constexpr std::size_t kFullyUsedBytes = 32UL * 1024;
 
 // jemalloc maps memory in regions, and allocates from the start of each. These variables hold the end of the
 // newest region and how far it has been prefaulted. A race between threads is harmless: a few pages are
@@ -58,11 +60,12 @@ void prefault(std::uintptr_t begin, std::size_t size) {
   std::uintptr_t prefaulted = prefaulted_end;
   const std::uintptr_t region = region_end;
   if (end <= prefaulted || end > region) return;
-  const std::uintptr_t next = size > kPrefaultBytes ? end : std::min(region, end + kPrefaultBytes);
+  const std::uintptr_t next = size > kFullyUsedBytes ? end : std::min(region, end + kPrefaultBytes);
   if (!prefaulted_end.compare_exchange_strong(prefaulted, next) || size > kPrefaultBytes) return;
+  const std::uintptr_t from = std::max(prefaulted, begin);
+  const std::uintptr_t to = size > kFullyUsedBytes ? end - size / 5 : next;
   const int error = errno;  // A successful allocation must not change errno.
-  prefaulted = std::max(prefaulted, begin);
-  if (::madvise(reinterpret_cast<void*>(prefaulted), next - prefaulted, MADV_POPULATE_WRITE) != 0 &&
+  if (from < to && ::madvise(reinterpret_cast<void*>(from), to - from, MADV_POPULATE_WRITE) != 0 &&
       errno == EINVAL)
     can_prefault = false;
   errno = error;

@@ -46,7 +46,7 @@ class Packages(unittest.TestCase):
         notices = (docs / "copyright").read_text().lower()
         libraries = set(re.findall(r"^ +(?:lib)?([a-z]+)\S*-dev ", run(REPOSITORY / "scripts/install-deps.sh", "--list", "build"), re.MULTILINE))
         self.assertIn("lua", libraries)
-        only_loaded = {"c", "jemalloc", "lzf", "ssl"}
+        only_loaded = {"c", "lzf", "ssl"}
         for library in libraries - only_loaded:
             self.assertRegex(notices, rf"{library}\S* +copyright")
         self.assertIn("permission is hereby granted", notices)
