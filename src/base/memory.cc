@@ -52,7 +52,12 @@ void* or_end(std::size_t size, Allocate&& allocate) {
 [[maybe_unused]] constexpr std::size_t kLeftForOthers = 16 * 1024 * 1024;
 [[maybe_unused]] constexpr std::size_t kPiecesLeft = 4;
 
+thread_local bool bypasses_cache = false;
+
 }  // namespace
+
+UncachedAllocations::UncachedAllocations() { bypasses_cache = true; }
+UncachedAllocations::~UncachedAllocations() { bypasses_cache = false; }
 
 void on_out_of_memory(OutOfMemory act) { out_of_memory = act; }
 
@@ -231,17 +236,26 @@ void give_back_unused_memory() { put_freed_in_order(); }
 #ifndef SKEIN_SANITIZED
 
 // The library's own would throw: nobody here catches, and the size would not be told.
-void* operator new(std::size_t size) { return skein::allocate(size); }
+void* operator new(std::size_t size) {
+  if (skein::bypasses_cache) [[unlikely]]
+    return skein::or_end(size, [size] { return mallocx(size == 0 ? 1 : size, MALLOCX_TCACHE_NONE); });
+  return skein::allocate(size);
+}
 void* operator new[](std::size_t size) { return skein::allocate(size); }
 void* operator new(std::size_t size, std::align_val_t alignment) {
   return skein::or_end(size, [=] {
     return mallocx(size == 0 ? 1 : size, MALLOCX_ALIGN(static_cast<std::size_t>(alignment)));
   });
 }
-void operator delete(void* memory) noexcept { std::free(memory); }
+void operator delete(void* memory) noexcept {
+  if (skein::bypasses_cache && memory != nullptr) [[unlikely]]
+    return dallocx(memory, MALLOCX_TCACHE_NONE);
+  std::free(memory);
+}
 void operator delete[](void* memory) noexcept { std::free(memory); }
 void operator delete(void* memory, std::size_t size) noexcept {
-  if (memory != nullptr) skein::release(memory, size);
+  if (memory != nullptr)
+    sdallocx(memory, size == 0 ? 1 : size, skein::bypasses_cache ? MALLOCX_TCACHE_NONE : 0);
 }
 void operator delete[](void* memory, std::size_t size) noexcept {
   if (memory != nullptr) skein::release(memory, size);

@@ -19,12 +19,18 @@ constexpr std::size_t kLargeAllocation = 16 * 1024;
 
 }  // namespace
 
+void Relocator::relocate(std::string& text) {
+  if (text.capacity() > std::string().capacity())
+    relocate_with(text.data(), text.capacity() + 1, [&] { std::string(text).swap(text); });
+}
+
 #ifdef SKEIN_SANITIZED
 
 bool Relocator::is_supported() { return true; }
 
-void* Relocator::move_if_sparse(void* memory, std::size_t size) {
-  if (size >= kLargeAllocation) return nullptr;
+bool Relocator::should_move(const void*, std::size_t size) { return size < kLargeAllocation; }
+
+void* Relocator::move(void* memory, std::size_t size) {
   void* const moved = size != 0 && size % kCacheLine == 0 ? allocate_lines(size) : allocate(size);
   std::memcpy(moved, memory, size);
   release(memory, size);
@@ -49,7 +55,7 @@ class SlabQuery {
  public:
   SlabQuery() : is_known_(mallctlnametomib("experimental.utilization.query", mib_.data(), &mib_size_) == 0) {}
 
-  bool run(void* memory, SlabUse& use) const {
+  bool run(const void* memory, SlabUse& use) const {
     std::size_t size = sizeof use;
     return is_known_ &&
            mallctlbymib(mib_.data(), mib_size_, &use, &size, static_cast<void*>(&memory), sizeof memory) == 0;
@@ -90,14 +96,16 @@ bool Relocator::is_supported() {
   return works;
 }
 
+bool Relocator::should_move(const void* memory, std::size_t size) {
+  SlabUse use{};
+  return size != 0 && size < kLargeAllocation && slab_query().run(memory, use) && is_sparse(memory, use);
+}
+
 // The thread cache is bypassed, because it would hand out the regions that were just vacated. Cache line
 // alignment is kept, because jemalloc aligns every size class that is a multiple of a line.
-void* Relocator::move_if_sparse(void* memory, std::size_t size) {
-  SlabUse use{};
-  if (size == 0 || size >= kLargeAllocation || !slab_query().run(memory, use) || !is_sparse(memory, use))
-    return nullptr;
+void* Relocator::move(void* memory, std::size_t size) {
   void* const moved = mallocx(size, MALLOCX_TCACHE_NONE);
-  if (moved == nullptr) return nullptr;
+  if (moved == nullptr) return memory;
   std::memcpy(moved, memory, size);
   sdallocx(memory, size, MALLOCX_TCACHE_NONE);
   return moved;

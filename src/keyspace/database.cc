@@ -406,10 +406,8 @@ std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocat
         if (!context_.flying.empty() && context_.flying.has(ref(entry->key()))) return entry;
         const std::uint64_t hits = relocator.hits;
         Entry* const moved = Entry::defragment(entry, relocator);
-        if (moved != entry && moved->has_expiring_fields()) {
-          due_hashes_.erase({due_item(*moved).time, entry});
-          enlist(*moved);
-        }
+        if (moved->has_expiring_fields())
+          due_hashes_.defragment({due_item(*moved).time, entry}, moved, relocator);
         visit(*moved, relocator.hits != hits);
         return moved;
       });

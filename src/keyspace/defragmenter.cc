@@ -36,9 +36,9 @@ void Defragmenter::step_value(const Database& db, std::uint64_t max_parts) {
   // Both steps and examined allocations count towards `max_parts`, because a step through an empty part of a
   // value examines no allocation.
   for (std::uint64_t steps = 1; object != nullptr; ++steps) {
-    value.cursor = object->defragment_step(value.cursor, relocator);
+    const bool has_more = object->defragment_step(value.cursor, relocator);
     value.has_moved = value.has_moved || relocator.hits != before.hits;
-    if (value.cursor == 0) break;
+    if (!has_more) break;
     if (steps + (relocator.hits - before.hits) + (relocator.misses - before.misses) >= max_parts) return;
   }
   count_key(value.has_moved);

@@ -329,8 +329,8 @@ Entry* Entry::defragment(Entry* entry, Relocator& relocator) {
   if (entry->storage() == Storage::kExternal) {
     auto external = load<External>(entry->value_area());
     if (relocator.relocate(external.data, external.capacity)) store(entry->value_area(), external);
-  } else if (ValueObject* value = entry->object(); value != nullptr && value->relocatable_size() != 0) {
-    if (relocator.relocate(value, value->relocatable_size())) store(entry->value_area(), value);
+  } else if (ValueObject* value = entry->object()) {
+    if (ValueObject* moved = value->relocate(relocator); moved != value) store(entry->value_area(), moved);
   }
   return entry;
 }

@@ -36,6 +36,16 @@ inline constexpr std::size_t kCacheLine = 64;
 [[nodiscard]] void* allocate_lines(std::size_t size);
 void release_lines(void* memory, std::size_t size);
 
+// While an object of this class exists, the thread's operator new and operator delete bypass jemalloc's
+// thread cache. Objects must not be nested.
+class UncachedAllocations {
+ public:
+  UncachedAllocations();
+  UncachedAllocations(const UncachedAllocations&) = delete;
+  UncachedAllocations& operator=(const UncachedAllocations&) = delete;
+  ~UncachedAllocations();
+};
+
 // Whether so much can be had now in one piece, with something left for others. What is small is taken for
 // granted.
 [[nodiscard]] bool can_allocate(std::size_t size);

@@ -10,6 +10,7 @@
 
 #include <skein/base/relocator.h>
 #include <skein/keyspace/key_ref.h>
+#include <skein/keyspace/values/value_object.h>
 
 namespace skein {
 
@@ -43,7 +44,7 @@ class Defragmenter {
     // The entry may have been freed, so this pointer is only compared and never dereferenced.
     const Entry* entry;
     bool has_moved;
-    std::uint64_t cursor = 0;
+    DefragCursor cursor{};
   };
 
   void step_keys(Database& db);

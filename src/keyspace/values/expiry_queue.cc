@@ -50,6 +50,18 @@ void ExpiryQueue::erase(Item item) {
   }
 }
 
+void ExpiryQueue::defragment(Item item, const void* address, Relocator& relocator) {
+  if (address != item.object) {
+    const UncachedAllocations uncached;
+    erase(item);
+    insert({item.time, address});
+  }
+  auto run = runs_.lower_bound({item.time, address});
+  if (run->second.front().object != address) return;
+  relocator.relocate(run->second);
+  relocator.relocate_node(runs_, run);
+}
+
 // Counts the items before and after `time` in lockstep, and stops when either count is complete. The cost
 // therefore depends on the smaller group.
 std::size_t ExpiryQueue::count_before(UnixMillis time) const {

@@ -177,16 +177,17 @@ void FieldTable::each_unexpired(UnixMillis time, const std::function<void(const 
     expiries_->walk_from(time, [&](const ExpiryQueue::Item& item) { visit(field_of(item)); });
 }
 
-std::uint64_t FieldTable::defragment_step(std::uint64_t cursor, Relocator& relocator) {
-  return table_.defragment_step(static_cast<std::uint32_t>(cursor), relocator, true, [&](Record* record) {
+bool FieldTable::defragment_step(DefragCursor& cursor, Relocator& relocator) {
+  const auto bucket = static_cast<std::uint32_t>(cursor.position);
+  if (bucket == 0) relocator.relocate(expiries_);
+  cursor.position = table_.defragment_step(bucket, relocator, true, [&](Record* record) {
     const Record* const before = record;
-    if (!relocator.relocate(record, record->allocated())) return record;
-    if (const auto expiry = record->field().expiry()) {
-      expiries_->erase({*expiry, before});
-      expiries_->insert({*expiry, record});
-    }
+    relocator.relocate(record, record->allocated());
+    if (const auto expiry = record->field().expiry())
+      expiries_->defragment({*expiry, before}, record, relocator);
     return record;
   });
+  return cursor.position != 0;
 }
 
 void FieldTable::each_while(const std::function<bool(const Field&)>& visit) const {

@@ -25,11 +25,11 @@ List::~List() {
   for (std::size_t i = 0; i < buffers_.size(); ++i) release_memory(buffers_[i]);
 }
 
-std::uint64_t List::defragment_step(std::uint64_t cursor, Relocator& relocator) {
-  if (cursor >= buffers_.size()) return 0;
-  if (cursor == 0) buffers_.defragment(relocator);
-  relocator.relocate(buffers_[cursor].memory, buffers_[cursor].capacity);
-  return (cursor + 1) % buffers_.size();
+bool List::defragment_step(DefragCursor& cursor, Relocator& relocator) {
+  if (cursor.position >= buffers_.size()) return false;
+  if (cursor.position == 0) buffers_.defragment(relocator);
+  relocator.relocate(buffers_[cursor.position].memory, buffers_[cursor.position].capacity);
+  return ++cursor.position < buffers_.size();
 }
 
 void List::push(End end, std::string_view text) {

@@ -52,6 +52,8 @@ class PagedArray {
   void defragment_at(std::size_t i, Relocator& relocator) {
     if (i % kPage != 0 || i >= size_) return;
     const std::size_t number = i / kPage;
+    if (number == 0) relocator.relocate(groups_);
+    if (number % kPagesPerGroup == 0) relocator.relocate(groups_[number / kPagesPerGroup]);
     relocator.relocate(groups_[number / kPagesPerGroup][number % kPagesPerGroup],
                        i == 0 ? first_capacity_ * sizeof(T) : kPageBytes);
   }

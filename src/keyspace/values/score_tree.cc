@@ -176,7 +176,7 @@ void ScoreTree::redistribute(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
     for (unsigned j = 0; j < from.count; ++j, ++i) {
       ScoreLeaf& to = i < keep ? left : right;
       to.append(from, j);
-      if (to.id != from.id) observer_.on_moved(from.member(j), from.id, to.id);
+      if (to.id != from.id) observer_->on_moved(from.member(j), from.id, to.id);
     }
   }
   ScoreNode& node = *left.parent;
@@ -427,6 +427,7 @@ void ScoreTree::replace_child(ScoreNode* parent, const void* before, void* after
 
 bool ScoreTree::defragment_step(std::uint64_t id, Relocator& relocator) {
   if (id >= leaves_.size()) return false;
+  if (id == 0) relocator.relocate(free_ids_);
   leaves_.defragment_at(id, relocator);
   ScoreLeaf*& leaf = leaves_[id];
   if (leaf == nullptr) return true;

@@ -46,7 +46,7 @@ class ScoreTree {
     virtual void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) = 0;
   };
 
-  explicit ScoreTree(MoveObserver& observer) : observer_(observer) {}
+  explicit ScoreTree(MoveObserver& observer) : observer_(&observer) {}
   ScoreTree(const ScoreTree&) = delete;
   ScoreTree& operator=(const ScoreTree&) = delete;
   ~ScoreTree();
@@ -87,6 +87,7 @@ class ScoreTree {
   // Defragments the leaf with this ID, and each inner node whose subtree starts with that leaf. Returns false
   // if `id` is higher than all IDs assigned so far.
   bool defragment_step(std::uint64_t id, Relocator& relocator);
+  void set_observer(MoveObserver& observer) { observer_ = &observer; }
 
   [[nodiscard]] std::size_t memory() const;
   [[nodiscard]] std::size_t allocations() const { return leaf_count_ + node_count_; }
@@ -129,7 +130,7 @@ class ScoreTree {
   void destroy_node(ScoreNode* node);
   void destroy_below(ScoreNode* node);
 
-  MoveObserver& observer_;
+  MoveObserver* observer_;
   void* root_ = nullptr;  // A ScoreLeaf if level_ is 0, and otherwise a ScoreNode.
   std::uint16_t level_ = 0;
   ScoreLeaf* first_ = nullptr;

@@ -13,6 +13,9 @@ namespace skein {
 
 struct SortedSet::State final : ScoreTree::MoveObserver {
   explicit State(std::uint64_t hash_seed) : seed(hash_seed) {}
+  // Defragmentation moves the state bytewise, so nothing but the tree's observer may point into it.
+  static void* operator new(std::size_t size) { return allocate(size); }
+  static void operator delete(void* memory, std::size_t size) { release(memory, size); }
 
   void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) override {
     index.move(hash_key(member, seed), from, to);
@@ -196,10 +199,16 @@ std::unique_ptr<ValueObject> SortedSet::copy() const {
   return other;
 }
 
-std::uint64_t SortedSet::defragment_step(std::uint64_t cursor, Relocator& relocator) {
-  const bool in_tree = state_->tree.defragment_step(cursor, relocator);
-  const bool in_index = state_->index.defragment_step(cursor, relocator);
-  return in_tree || in_index ? cursor + 1 : 0;
+bool SortedSet::defragment_step(DefragCursor& cursor, Relocator& relocator) {
+  const std::uint64_t step = cursor.position++;
+  if (step == 0) {
+    State* state = state_.release();
+    if (relocator.relocate(state, sizeof(State))) state->tree.set_observer(*state);
+    state_.reset(state);
+  }
+  const bool in_tree = state_->tree.defragment_step(step, relocator);
+  const bool in_index = state_->index.defragment_step(step, relocator);
+  return in_tree || in_index;
 }
 
 std::size_t SortedSet::memory() const {

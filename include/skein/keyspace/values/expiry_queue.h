@@ -10,6 +10,7 @@
 #include <map>
 #include <vector>
 
+#include <skein/base/relocator.h>
 #include <skein/base/time.h>
 
 namespace skein {
@@ -31,6 +32,9 @@ class ExpiryQueue {
   void insert(Item item);
   // The item must be in the queue.
   void erase(Item item);
+  // Records that the item's object is now at `address`, which may be unchanged. Calling this for every item
+  // also defragments the queue itself.
+  void defragment(Item item, const void* address, Relocator& relocator);
 
   [[nodiscard]] std::size_t count_before(UnixMillis time) const;
   // Calls `take` for the items that expire before `time`, earliest first, until it returns false.

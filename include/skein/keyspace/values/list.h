@@ -75,8 +75,10 @@ class List final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return buffers_.size(); }
-  std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
-  [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
+  bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
+  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
+    return relocate_bytes(relocator, sizeof *this);
+  }
 
  private:
   struct Buffer {

@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include <skein/base/memory.h>
+#include <skein/base/relocator.h>
 #include <skein/keyspace/values/stream_id.h>
 
 namespace skein {
@@ -96,6 +98,13 @@ class SortedRuns {
     return bytes;
   }
   [[nodiscard]] std::size_t allocations() const { return runs_.size(); }
+  // Defragments run number `run` and returns its items, or nothing if there is no such run.
+  std::span<const Item> defragment(std::size_t run, Relocator& relocator) {
+    if (run == 0) relocator.relocate(runs_);
+    if (run >= runs_.size()) return {};
+    relocator.relocate(runs_[run]);
+    return runs_[run];
+  }
 
  private:
   static constexpr std::ptrdiff_t kRun = 64;

@@ -61,8 +61,10 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
-  std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator) override;
-  [[nodiscard]] std::size_t relocatable_size() const override { return sizeof *this; }
+  bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
+  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
+    return relocate_bytes(relocator, sizeof *this);
+  }
   // Prefetches the member that a command will access. It uses the last of `args`, because the first may be a
   // score.
   bool fetch_part(std::span<const std::string_view> args, int step) const override;

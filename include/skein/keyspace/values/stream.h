@@ -149,6 +149,11 @@ class Stream final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
+  bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
+  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override;
+  // A stream cannot be moved bytewise, and Relocator::relocate_with needs the global operators.
+  static void* operator new(std::size_t size) { return ::operator new(size); }
+  static void operator delete(void* memory) { ::operator delete(memory); }
 
  private:
   using Node = StreamNode;

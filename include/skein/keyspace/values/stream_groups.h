@@ -17,6 +17,7 @@
 #include <skein/base/time.h>
 #include <skein/keyspace/values/sorted_runs.h>
 #include <skein/keyspace/values/stream_id.h>
+#include <skein/keyspace/values/value_object.h>
 
 namespace skein {
 
@@ -57,6 +58,7 @@ class StreamGroup {
 
   StreamGroup() = default;
   StreamGroup(const StreamGroup& other);
+  StreamGroup(StreamGroup&&) = default;
   StreamGroup& operator=(const StreamGroup&) = delete;
 
   StreamId last_id;  // The ID of the last entry delivered to the group.
@@ -101,6 +103,8 @@ class StreamGroup {
 
   [[nodiscard]] std::size_t memory() const;
   [[nodiscard]] std::size_t allocations() const;
+  // Like ValueObject::defragment_step. It invalidates pointers to consumers and pending entries.
+  bool defragment_step(DefragCursor& cursor, Relocator& relocator);
 
  private:
   struct Release {
@@ -111,6 +115,9 @@ class StreamGroup {
   [[nodiscard]] std::pair<std::int64_t, StreamId> index_key(const PendingEntry& entry) const;
   void add_to_claim_order(const PendingEntry& entry);
   void remove_from_claim_order(const PendingEntry& entry);
+  // Returns false if the group's PEL has no run with this number.
+  bool defragment_pending(std::size_t run, Relocator& relocator);
+  void relocate_consumer(Consumers::iterator& at, Relocator& relocator);
 
   SortedRuns<PendingEntry> pending_;
   SortedRuns<Release> releases_;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <variant>
 
+#include <skein/base/relocator.h>
 #include <skein/keyspace/values/stream_id.h>
 
 namespace skein {
@@ -38,6 +39,7 @@ class StreamNode {
   [[nodiscard]] bool is_in_shared_block() const { return !std::holds_alternative<std::string>(bytes_); }
   // Returns the bytes allocated for this node, or its part of a shared block.
   [[nodiscard]] std::size_t memory() const;
+  void defragment(Relocator& relocator);
 
   // Packs the last nodes of a long stream into one shared block, if they closely fill an allocator size
   // class. The nodes should be full, so that they are unlikely to change.

@@ -7,12 +7,23 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include <skein/base/memory.h>
 #include <skein/base/relocator.h>
 
 namespace skein {
+
+// The progress of defragmentation within one value.
+struct DefragCursor {
+  std::uint64_t position = 0;
+  // Only streams use the remaining members.
+  enum class Part : std::uint8_t { kEntries, kGroup, kConsumer };
+  Part part = Part::kEntries;
+  std::string group;
+  std::string consumer;
+};
 
 class ValueObject {
  public:
@@ -30,16 +41,25 @@ class ValueObject {
   // What freeing it costs, in allocations: many are better freed where nobody waits (Database::discard).
   [[nodiscard]] virtual std::size_t allocations() const = 0;
 
-  // Defragments a small part of the value, such as one bucket. Start with cursor 0; the result is the next
-  // cursor, or 0 at the end. The value may change between steps, so every cursor must be safe.
-  virtual std::uint64_t defragment_step(std::uint64_t /*cursor*/, Relocator& /*relocator*/) { return 0; }
-  // Returns the size of the object itself if it can be moved by copying its bytes, and otherwise 0.
-  [[nodiscard]] virtual std::size_t relocatable_size() const { return 0; }
+  // Defragments a small part of the value, such as one bucket, and advances `cursor`. Returns false at the
+  // end. The value may change between steps, so every cursor must be safe.
+  virtual bool defragment_step(DefragCursor& /*cursor*/, Relocator& /*relocator*/) { return false; }
+  // Defragments the object itself, and returns its address, which may have changed.
+  [[nodiscard]] virtual ValueObject* relocate(Relocator& /*relocator*/) { return this; }
 
   // Begins to fetch the part that a call with these words is about to look for; at least one word. A hint:
   // whoever has many such calls takes each step, from 0 on, for all of them, as a step reads what the one
   // before fetched. False when there is no further one.
   virtual bool fetch_part(std::span<const std::string_view> /*words*/, int /*step*/) const { return false; }
+
+ protected:
+  ValueObject(ValueObject&&) = default;
+  // Implements relocate() for an object of `size` bytes to which only its entry points.
+  ValueObject* relocate_bytes(Relocator& relocator, std::size_t size) {
+    ValueObject* moved = this;
+    relocator.relocate(moved, size);
+    return moved;
+  }
 };
 
 }  // namespace skein
