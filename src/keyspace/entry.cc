@@ -24,6 +24,12 @@ std::size_t room_for(std::size_t size) {
   return allocation_size(size + std::min(size, kMaxSpare));
 }
 
+// Returns whether `size` bytes fit into an allocation and waste no more of it than rounding up to a size
+// class can.
+bool fits_closely(std::size_t size, std::size_t capacity) {
+  return capacity - size < 16 || (size < capacity && size * 5 > capacity * 4);
+}
+
 }  // namespace
 
 std::size_t Entry::Shape::value_bytes() const {
@@ -59,14 +65,14 @@ Entry* Entry::allocate_shape(const Shape& shape) {
   return entry;
 }
 
-// Changes what follows the key: in place when it fits without wasting half of the room,
+// Changes what follows the key: in place when it fits closely,
 // else in a new allocation. The value area's content is undefined afterwards; expiry, key
 // and clock are kept (a new expiry is undefined).
 Entry* Entry::reshape(Entry* entry, const Shape& to) {
   const Shape from = entry->shape();
   const std::size_t total = to.total();
   const std::size_t have = entry->allocated();
-  const bool fits = !to.long_key() ? total <= have && total * 2 + 32 > have : allocation_size(total) == have;
+  const bool fits = !to.long_key() ? fits_closely(total, have) : allocation_size(total) == have;
   if (!fits) {
     Entry* fresh = allocate_shape(to);
     fresh->resemble(*entry);
@@ -221,9 +227,7 @@ Entry* Entry::assign(Entry* entry, Encoding encoding, std::string_view bytes, bo
     if (was_external) release(external.data, external.capacity);
     put(area, bytes);
   } else {
-    const bool reuse =
-        was_external && !own && bytes.size() <= external.capacity && bytes.size() * 2 >= external.capacity;
-    if (reuse) {
+    if (was_external && !own && fits_closely(bytes.size(), external.capacity)) {
       external.size = bytes.size();
       put(external.data, bytes);
     } else {
@@ -292,34 +296,37 @@ Entry::External Entry::resized(const External& external, std::size_t size, std::
 
 Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room room) {
   SKEIN_ASSERT(entry->object() == nullptr);
-  Shape to = entry->shape();
   Scratch scratch;
-  const bool grows = room == Room::kAhead && !entry->bytes(scratch).empty();
-  const std::size_t wanted_room = grows ? room_for(size) : allocation_size(size);
-  if (to.storage != Storage::kExternal) {
-    std::array<char, kMaxEmbedded> old;
-    const std::string_view before = entry->bytes(scratch);
-    const std::size_t kept = std::min(before.size(), size);
-    std::memcpy(old.data(), before.data(), kept);
-    to.place_bytes(size);
-    entry = reshape(entry, to);
-    char* data = entry->value_area();
-    if (to.storage == Storage::kExternal) {
-      const External external{static_cast<char*>(allocate(wanted_room)), size, wanted_room};
-      store(data, external);
-      data = external.data;
-    }
-    std::memcpy(data, old.data(), kept);
-    std::memset(data + kept, 0, size - kept);
-  } else {
+  const std::string_view before = entry->bytes(scratch);
+  const std::size_t kept = std::min(before.size(), size);
+  const auto wanted_room = [&] {
+    return room == Room::kAhead && !before.empty() ? room_for(size) : allocation_size(size);
+  };
+  const Storage from = entry->storage();
+  Shape to = entry->shape();
+  to.place_bytes(size);
+  if (from == Storage::kExternal && to.storage == from) {
     auto external = load<External>(entry->value_area());
-    const std::size_t before = external.size;
-    const bool is_loose = room == Room::kTight && wanted_room * 2 <= external.capacity;
-    if (size > external.capacity || is_loose) external = resized(external, size, wanted_room);
-    if (size > before) std::memset(external.data + before, 0, size - before);
+    // The next smaller size class has at most seven eighths of the capacity.
+    const bool is_loose = room == Room::kTight && size * 8 <= external.capacity * 7 && size < before.size() &&
+                          wanted_room() < external.capacity;
+    if (size > external.capacity || is_loose) external = resized(external, size, wanted_room());
     external.size = size;
     store(entry->value_area(), external);
+  } else if (to.storage == from && fits_closely(to.total(), entry->allocated())) {
+    entry->embedded_size_ = static_cast<std::uint8_t>(size);
+  } else {
+    Entry* const fresh =
+        allocate_keyed(to, entry->key(), to.expiry ? std::optional(entry->expiry()) : std::nullopt);
+    fresh->resemble(*entry);
+    if (to.storage == Storage::kExternal) {
+      const std::size_t capacity = wanted_room();
+      store(fresh->value_area(), External{static_cast<char*>(allocate(capacity)), size, capacity});
+    }
+    put(fresh->mutable_bytes(), before.substr(0, kept));
+    destroy(std::exchange(entry, fresh));
   }
+  if (size > kept) std::memset(entry->mutable_bytes() + kept, 0, size - kept);
   entry->set_kind(encoding);
   return entry;
 }
