@@ -14,9 +14,6 @@ namespace {
 
 constexpr std::string_view kChannel = "__redis__:invalidate";
 
-constexpr std::size_t kMany = 16;
-constexpr std::size_t kSparse = 8;  // The tracking table shrinks above this many buckets per key.
-
 }  // namespace
 
 void Tracking::start(Session& session, TrackingSession options) {
@@ -66,8 +63,7 @@ void Tracking::listen_if_used() {
   }
   events.stop(*this);
   calls_.stop(*this);
-  if (!readers_.empty()) discarded_.push_back(std::exchange(readers_, {}));
-  items_ = 0;
+  discard_table();
 }
 
 void Tracking::on_called(const Call& call) {
@@ -90,36 +86,22 @@ void Tracking::remember_keys(const Call& call) {
 }
 
 void Tracking::remember(std::uint64_t session, const KeyRef& key) {
-  auto at = readers_.find(NameView{key.bytes, key.hash});
-  if (at == readers_.end()) at = readers_.emplace(Name{std::string(key.bytes), key.hash}, Readers{}).first;
-  Readers& readers = at->second;
-  const auto position = std::lower_bound(readers.begin(), readers.end(), session);
-  if (position != readers.end() && *position == session) return;
-  // Remove disconnected clients from the vector before it has to grow.
-  if (readers.size() == readers.capacity() && readers.size() >= kMany) {
-    items_ -= std::erase_if(readers, [this](std::uint64_t id) { return sessions_.find(id) == nullptr; });
-  }
-  readers.insert(std::lower_bound(readers.begin(), readers.end(), session), session);
-  ++items_;
+  if (!readers_.add(key, session, [this](std::uint64_t id) { return sessions_.find(id) == nullptr; })) return;
   // Clean up several keys for each one added, so that an oversized table eventually shrinks to its limit.
   trim_table(8);
 }
 
 void Tracking::trim_table(std::size_t most) {
-  for (std::size_t i = 0; i < most && readers_.size() > limit_; ++i) evict_random_key();
+  for (std::size_t i = 0; i < most && readers_.size() > limit_; ++i)
+    invalidate_readers(*readers_.take_random(random_), 0);
   for (std::size_t i = 0; i < most && !discarded_.empty(); ++i) {
-    discarded_.back().erase(discarded_.back().begin());
-    if (discarded_.back().empty()) discarded_.pop_back();
+    discarded_.back().take_random(random_);
+    if (discarded_.back().size() == 0) discarded_.pop_back();
   }
 }
 
-// Evicts a random key from the tracking table and sends its invalidation messages.
-void Tracking::evict_random_key() {
-  // Shrink a sparse table first, so that the search below does not scan many empty buckets.
-  if (readers_.bucket_count() > kSparse * (readers_.size() + kMany)) readers_.rehash(0);
-  std::size_t bucket = random_.below(readers_.bucket_count());
-  while (readers_.bucket_size(bucket) == 0) bucket = (bucket + 1) % readers_.bucket_count();
-  invalidate_readers(readers_.find(readers_.begin(bucket)->first), 0);
+void Tracking::discard_table() {
+  if (readers_.size() != 0) discarded_.push_back(std::move(readers_));
 }
 
 void Tracking::on_changed(const KeyChange& change) {
@@ -128,8 +110,7 @@ void Tracking::on_changed(const KeyChange& change) {
   // client is notified too. As in Redis, the default tracking mode has no such exception.
   const std::uint64_t by_to_prefixes = (KeyEvents::only(change.event) & kEventsByTime) != 0 ? 0 : by;
   if (!prefixes_.empty()) queue_broadcasts(change.key.bytes, by_to_prefixes);
-  const auto at = readers_.find(NameView{change.key.bytes, change.key.hash});
-  if (at != readers_.end()) invalidate_readers(at, by);
+  if (const auto record = readers_.take(change.key)) invalidate_readers(*record, by);
 }
 
 // Queues a BCAST invalidation under each prefix that matches `key`. This function runs on every write, so it
@@ -154,11 +135,9 @@ void Tracking::queue_broadcasts(std::string_view key, std::uint64_t by) {
   }
 }
 
-void Tracking::invalidate_readers(Table::iterator at, std::uint64_t by) {
-  const auto entry = readers_.extract(at);
-  items_ -= entry.mapped().size();
-  const std::vector<std::string_view> keys = {entry.key().text};
-  for (const std::uint64_t id : entry.mapped()) {
+void Tracking::invalidate_readers(const TrackedKeys::Record& record, std::uint64_t by) {
+  const std::string_view keys[] = {record.key()};
+  for (const std::uint64_t id : record.readers()) {
     Session* const session = sessions_.find(id);
     if (session == nullptr || session->tracking == nullptr || session->tracking->broadcasts) continue;
     if (session->tracking->skips_own && id == by) continue;
@@ -167,8 +146,7 @@ void Tracking::invalidate_readers(Table::iterator at, std::uint64_t by) {
 }
 
 void Tracking::on_flushed(int) {
-  if (!readers_.empty()) discarded_.push_back(std::exchange(readers_, {}));
-  items_ = 0;
+  discard_table();
   for (Session* session : sessions_.all()) {
     if (session->tracking != nullptr) send_invalidation(*session, {});
   }
@@ -190,7 +168,7 @@ void Tracking::send_broadcasts() {
   }
 }
 
-void Tracking::send_invalidation(Session& session, const std::vector<std::string_view>& keys) {
+void Tracking::send_invalidation(Session& session, std::span<const std::string_view> keys) {
   TrackingSession& tracking = *session.tracking;
   Session* target = &session;
   if (tracking.redirect != 0) {

@@ -8,9 +8,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include <skein/base/random.h>
@@ -18,6 +18,7 @@
 #include <skein/command/table/flags.h>
 #include <skein/keyspace/key_events.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/pubsub/tracked_keys.h>
 #include <skein/session/session_registry.h>
 #include <skein/session/tracking_session.h>
 
@@ -30,7 +31,8 @@ class Tracking final : public KeyListener, public CallListener {
       : keyspace_(keyspace),
         sessions_(sessions),
         calls_(calls),
-        random_(keyspace.context().rules.hash_seed) {}
+        random_(keyspace.context().rules.hash_seed),
+        readers_(keyspace.context().rules.hash_seed) {}
 
   // Enables tracking for a client. The options replace any earlier ones, except that BCAST prefixes
   // accumulate.
@@ -60,51 +62,28 @@ class Tracking final : public KeyListener, public CallListener {
     std::size_t items = 0;  // The number of tracked (client, key) pairs.
     std::size_t prefixes = 0;
   };
-  [[nodiscard]] Stats stats() const { return {clients_, readers_.size(), items_, prefixes_.size()}; }
+  [[nodiscard]] Stats stats() const {
+    return {clients_, readers_.size(), readers_.items(), prefixes_.size()};
+  }
 
  private:
-  struct Name {
-    std::string text;
-    std::uint64_t hash;
-  };
-  struct NameView {
-    std::string_view text;
-    std::uint64_t hash;
-  };
-  struct Hash {
-    using is_transparent = void;
-    template <typename AnyName>
-    std::size_t operator()(const AnyName& name) const {
-      return name.hash;
-    }
-  };
-  struct Same {
-    using is_transparent = void;
-    template <typename One, typename Other>
-    bool operator()(const One& one, const Other& other) const {
-      return one.text == other.text;
-    }
-  };
-  using Readers = std::vector<std::uint64_t>;  // Client IDs in ascending order.
   struct Prefix {
     std::vector<std::uint64_t> sessions;
     // Maps each key changed since the last broadcast to the ID of the client that changed it, for NOLOOP. The
     // ID is 0 if no client or several clients changed the key.
     std::map<std::string, std::uint64_t, std::less<>> changed;
   };
-  using Table = std::unordered_map<Name, Readers, Hash, Same>;
 
   void remember_keys(const Call& call);
   void remember(std::uint64_t session, const KeyRef& key);
   static constexpr std::size_t kTrimBatch = 1000;
   void trim_table(std::size_t most);
-  void evict_random_key();
+  void discard_table();
   void queue_broadcasts(std::string_view key, std::uint64_t by);
-  // Removes a key from the tracking table and notifies the clients that read it. `by` is the writer's client
-  // ID.
-  void invalidate_readers(Table::iterator at, std::uint64_t by);
+  // Notifies the clients that read a key. `by` is the writer's client ID.
+  void invalidate_readers(const TrackedKeys::Record& record, std::uint64_t by);
   // Sends an invalidation message. An empty `keys` invalidates the client's whole cache.
-  void send_invalidation(Session& session, const std::vector<std::string_view>& keys);
+  void send_invalidation(Session& session, std::span<const std::string_view> keys);
   void listen_if_used();
 
   Keyspace& keyspace_;
@@ -113,9 +92,8 @@ class Tracking final : public KeyListener, public CallListener {
   Random random_;
   std::size_t limit_ = 1'000'000;
   std::size_t clients_ = 0;
-  std::size_t items_ = 0;
-  Table readers_;
-  std::vector<Table> discarded_;  // Discarded tracking tables, freed incrementally to avoid latency spikes.
+  TrackedKeys readers_;
+  std::vector<TrackedKeys> discarded_;  // These are freed incrementally to avoid latency spikes.
   std::map<std::string, Prefix, std::less<>> prefixes_;
   std::map<std::string_view, Prefix*>
       pending_prefixes_;         // The BCAST prefixes that have pending invalidations.
