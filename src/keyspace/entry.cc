@@ -307,9 +307,7 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
   to.place_bytes(size);
   if (from == Storage::kExternal && to.storage == from) {
     auto external = load<External>(entry->value_area());
-    // The next smaller size class has at most seven eighths of the capacity.
-    const bool is_loose = room == Room::kTight && size * 8 <= external.capacity * 7 && size < before.size() &&
-                          wanted_room() < external.capacity;
+    const bool is_loose = room == Room::kTight && fits_smaller_allocation(size, external.capacity);
     if (size > external.capacity || is_loose) external = resized(external, size, wanted_room());
     external.size = size;
     store(entry->value_area(), external);

@@ -1,5 +1,7 @@
 #include <skein/keyspace/list_entry.h>
 
+#include <algorithm>
+#include <array>
 #include <memory>
 
 namespace skein {
@@ -8,107 +10,122 @@ namespace {
 
 // The size limit of a single-listpack list. It is small because LPUSH moves the whole listpack.
 constexpr std::size_t kMaxPackedListBytes = 1024;
-
-List::Piece piece_of(std::string_view listpack) {
-  const packed::Listpack list(listpack);
-  return {listpack.substr(list.begin(), list.end() - list.begin()), list.count()};
-}
+// A List becomes a listpack again at this size. The margin keeps a list from converting back and forth.
+constexpr std::size_t kRepackedListBytes = 768;
 
 }  // namespace
 
-using packed::Listpack;
+std::vector<std::size_t> ListView::find(std::string_view text, const ListSearch::Options& options) const {
+  ListSearch search(text, size(), options);
+  const std::size_t pieces = list_ != nullptr ? list_->pieces() : 1;
+  for (std::size_t i = 0; i < pieces; ++i) {
+    if (!search.scan(list_ != nullptr ? list_->piece(options.backwards ? pieces - 1 - i : i) : packed_))
+      break;
+  }
+  return search.take_indexes();
+}
 
 void ListEditor::unpack() {
   auto list = std::make_unique<List>(List::Limits{.bytes = rules_.list_bytes,
                                                   .elements = rules_.list_elements,
                                                   .compress_depth = rules_.list_compress_depth});
-  list->append(piece_of(packed_bytes(*entry_)));
+  if (entry_ == nullptr) {
+    entry_ = Entry::create_object(key_, Encoding::kListBuffers, std::move(list), std::nullopt);
+    return;
+  }
+  list->append(ListPiece::of(packed_bytes(*entry_)));
   entry_ = Entry::assign_object(entry_, Encoding::kListBuffers, std::move(list), true);
 }
 
-bool ListEditor::replace_packed_at(std::size_t index, std::size_t removed, std::string_view text) {
-  if (entry_ == nullptr)
-    entry_ = Entry::create(key_, Encoding::kPackedList, packed::empty_listpack(), std::nullopt);
-  if (list() != nullptr) return false;
-  const Listpack list(packed_bytes(*entry_));
-  if (list.bytes().size() + packed::element_size(text) > kMaxPackedListBytes) {
-    unpack();
-    return false;
+void ListEditor::pack_if_short() {
+  if (list()->pieces() != 1) return;
+  const ListPiece piece = list()->piece(0);
+  if (piece.elements.size() > kRepackedListBytes) return;
+  entry_ =
+      Entry::assign(entry_, Encoding::kPackedList, packed::make_listpack(piece.elements, piece.count), true);
+}
+
+std::size_t ListEditor::packed_space() const {
+  return kMaxPackedListBytes - (entry_ != nullptr ? entry_->size() : packed::kEmptyListpack);
+}
+
+void ListEditor::replace_packed(std::size_t index, std::size_t removed, const ListPiece& inserted) {
+  if (entry_ == nullptr) {
+    entry_ = insert_elements(key_, nullptr, Encoding::kPackedList, 0, inserted.elements, inserted.count);
+    return;
   }
-  packed_.clear();
-  packed::append_element(packed_, text);
-  const std::size_t at = index == size() ? list.end() : list.seek(static_cast<std::int64_t>(index));
-  entry_ = splice(entry_, {.at = at,
-                           .removed = removed > 0 ? list.next(at) - at : 0,
-                           .inserted = packed_,
-                           .elements = removed > 0 ? 0 : 1});
+  const std::string_view listpack = packed_bytes(*entry_);
+  const ListPiece piece = ListPiece::of(listpack);
+  index = std::min(index, piece.count);
+  removed = std::min(removed, piece.count - index);
+  const std::string_view old = piece.range(index, removed);
+  entry_ = splice(entry_, {.at = static_cast<std::size_t>(old.data() - listpack.data()),
+                           .removed = old.size(),
+                           .inserted = inserted.elements,
+                           .elements = static_cast<int>(inserted.count) - static_cast<int>(removed)});
+}
+
+bool ListEditor::try_packed(std::size_t index, std::size_t removed, std::span<const std::string_view> texts,
+                            bool reverses) {
+  if (list() != nullptr) return false;
+  std::array<char, kMaxPackedListBytes> encoded;
+  const std::size_t space = packed_space();
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    const std::string_view text = texts[reverses ? texts.size() - 1 - i : i];
+    const std::size_t size = packed::element_size(text);
+    if (bytes + size > space) {
+      unpack();
+      return false;
+    }
+    packed::write_element(encoded.data() + bytes, text);
+    bytes += size;
+  }
+  replace_packed(index, removed, {{encoded.data(), bytes}, texts.size()});
   return true;
 }
 
-void ListEditor::push(End end, std::string_view text) {
-  if (entry_ == nullptr || list() == nullptr) {
-    if (replace_packed_at(end == End::kHead ? 0 : size(), 0, text)) return;
-  }
-  list()->push(end, text);
-}
-
 void ListEditor::push_all(End end, std::span<const std::string_view> texts) {
-  bool stays_packed = entry_ == nullptr || list() == nullptr;
-  if (stays_packed) {
-    std::size_t bytes = entry_ != nullptr ? packed_bytes(*entry_).size() : packed::empty_listpack().size();
-    for (const std::string_view text : texts) bytes += packed::element_size(text);
-    stays_packed = bytes <= kMaxPackedListBytes;
-  }
-  if (!stays_packed) {
-    for (const std::string_view text : texts) push(end, text);
-    return;
-  }
-  // A push to the head stores the elements in reverse order, as LPUSH requires.
-  packed_.clear();
-  for (std::size_t i = 0; i < texts.size(); ++i)
-    packed::append_element(packed_, texts[end == End::kHead ? texts.size() - 1 - i : i]);
-  std::size_t at = 0;
-  if (entry_ != nullptr) {
-    const Listpack list(packed_bytes(*entry_));
-    at = end == End::kHead ? list.begin() : list.end();
-  }
-  entry_ = insert_elements(key_, entry_, Encoding::kPackedList, at, packed_, texts.size());
+  const bool to_head = end == End::kHead;
+  if (!try_packed(to_head ? 0 : SIZE_MAX, 0, texts, to_head)) list()->push_all(end, texts);
 }
 
 void ListEditor::append(std::string_view listpack) {
-  const List::Piece piece = piece_of(listpack);
+  const ListPiece piece = ListPiece::of(listpack);
   if (piece.count == 0) return;
-  if (entry_ == nullptr)
-    entry_ = Entry::create(key_, Encoding::kPackedList, packed::empty_listpack(), std::nullopt);
   if (list() == nullptr) {
-    const Listpack packed(packed_bytes(*entry_));
-    if (packed.bytes().size() + piece.elements.size() <= kMaxPackedListBytes) {
-      entry_ =
-          splice(entry_,
-                 {.at = packed.end(), .inserted = piece.elements, .elements = static_cast<int>(piece.count)});
-      return;
-    }
+    if (piece.elements.size() <= packed_space()) return replace_packed(SIZE_MAX, 0, piece);
     unpack();
   }
   list()->append(piece);
 }
 
 void ListEditor::set(std::size_t index, std::string_view text) {
-  if (!replace_packed_at(index, 1, text)) list()->set(index, text);
+  if (!try_packed(index, 1, {&text, 1})) list()->set(index, text);
 }
 
 void ListEditor::insert(std::size_t index, std::string_view text) {
-  if (!replace_packed_at(index, 0, text)) list()->insert(index, text);
+  if (!try_packed(index, 0, {&text, 1})) list()->insert(index, text);
 }
 
 void ListEditor::erase(std::size_t index, std::size_t count) {
-  if (list() != nullptr) return list()->erase(index, count);
-  const Listpack list(packed_bytes(*entry_));
-  const std::size_t at = list.seek(static_cast<std::int64_t>(index));
-  std::size_t end = at;
-  int removed = 0;
-  for (; count > 0 && end != list.end(); --count, ++removed) end = list.next(end);
-  entry_ = splice(entry_, {.at = at, .removed = end - at, .elements = -removed});
+  if (list() == nullptr) return replace_packed(index, count, {});
+  list()->erase(index, count);
+  pack_if_short();
+}
+
+void ListEditor::erase_all(std::span<const std::size_t> indexes) {
+  if (indexes.back() - indexes.front() + 1 == indexes.size()) return erase(indexes.front(), indexes.size());
+  if (list() != nullptr) {
+    list()->erase_all(indexes);
+    return pack_if_short();
+  }
+  const ListPiece piece = ListPiece::of(packed_bytes(*entry_));
+  const std::size_t kept =
+      erase_elements(entry_->mutable_bytes() + packed::kListpackHeader, piece, indexes, 0);
+  entry_ = splice(entry_, {.at = packed::kListpackHeader + kept,
+                           .removed = piece.elements.size() - kept,
+                           .elements = -static_cast<int>(indexes.size())});
 }
 
 void digest_list(const Entry& entry, ValueDigest& digest) {

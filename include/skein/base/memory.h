@@ -26,6 +26,11 @@ void use_arena(unsigned arena);
 
 // The bytes an allocation of `size` really takes.
 [[nodiscard]] std::size_t allocation_size(std::size_t size);
+// Returns whether `size` bytes need a smaller size class than `capacity`. The first test usually saves the
+// call.
+[[nodiscard]] inline bool fits_smaller_allocation(std::size_t size, std::size_t capacity) {
+  return size * 8 <= capacity * 7 && allocation_size(size) < capacity;
+}
 
 // malloc and sized free. `size` must be what was asked for, or allocation_size of it.
 [[nodiscard]] void* allocate(std::size_t size);

@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <span>
-#include <string>
 #include <string_view>
+#include <vector>
 
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/packed_entry.h>
@@ -23,26 +23,26 @@ class ListView {
   using Scratch = packed::Element::Scratch;
 
   explicit ListView(const Entry& entry)
-      : list_(static_cast<const List*>(entry.object())), packed_(packed_bytes(entry)) {}
+      : list_(static_cast<const List*>(entry.object())),
+        packed_(list_ == nullptr ? ListPiece::of(packed_bytes(entry)) : ListPiece{}) {}
 
-  [[nodiscard]] std::size_t size() const { return list_ != nullptr ? list_->size() : packed_.count(); }
+  [[nodiscard]] std::size_t size() const { return list_ != nullptr ? list_->size() : packed_.count; }
+  // Returns whether an element may be in a temporary buffer, which the next read overwrites.
+  [[nodiscard]] bool is_compressed() const { return list_ != nullptr && list_->compressed_pieces() > 0; }
   // Requires index < size(). The result is valid until the list changes, and may point into `scratch`.
   [[nodiscard]] std::string_view at(std::size_t index, Scratch& scratch) const {
-    return list_ != nullptr ? list_->at(index).bytes(scratch)
-                            : packed_.at(packed_.seek(static_cast<std::int64_t>(index))).bytes(scratch);
+    return (list_ != nullptr ? list_->at(index) : packed::read_element(packed_.seek(index))).bytes(scratch);
   }
+  // Returns the indexes of the elements that equal `text`, in the order of the search.
+  [[nodiscard]] std::vector<std::size_t> find(std::string_view text,
+                                              const ListSearch::Options& options) const;
 
   // Calls `take` for up to `count` elements, starting at `index` and moving forwards or backwards. Stops
   // early if `take` returns false.
   template <typename Take>
   void walk(std::size_t index, std::size_t count, bool backwards, Take&& take) const {
     if (list_ != nullptr) return list_->walk(index, count, backwards, take);
-    if (index >= size()) return;
-    for (std::size_t at = packed_.seek(static_cast<std::int64_t>(index)); count > 0; --count) {
-      if (!take(packed_.at(at)) || (backwards && at == packed_.begin())) return;
-      at = backwards ? packed_.previous(at) : packed_.next(at);
-      if (at == packed_.end()) return;
-    }
+    if (index < size()) packed_.walk(index, count, backwards, take);
   }
   template <typename Visit>
   void each(Visit&& visit) const {
@@ -55,7 +55,7 @@ class ListView {
 
  private:
   const List* list_;  // Null if the list is a single listpack.
-  packed::Listpack packed_;
+  ListPiece packed_;
 };
 
 // Modifies a list. If `entry` is null, the first insertion creates it.
@@ -72,7 +72,7 @@ class ListEditor {
   [[nodiscard]] bool empty() const { return size() == 0; }
 
   // Strings passed to these methods must not point into the list.
-  void push(End end, std::string_view text);
+  void push(End end, std::string_view text) { push_all(end, {&text, 1}); }
   // Equivalent to calling push() for each string in order.
   void push_all(End end, std::span<const std::string_view> texts);
   // Appends all elements of a valid listpack to the tail.
@@ -81,19 +81,28 @@ class ListEditor {
   // Inserts before the element at `index`, or appends if `index` equals size().
   void insert(std::size_t index, std::string_view text);
   void erase(std::size_t index, std::size_t count);
+  // `indexes` must be ascending and not empty.
+  void erase_all(std::span<const std::size_t> indexes);
 
  private:
-  [[nodiscard]] List* list() const { return static_cast<List*>(entry_->object()); }
-  // Replaces `removed` (0 or 1) listpack elements at `index` with `text`. If `text` does not fit, converts
-  // the listpack to a List instead. Returns false if the value is now a List, which the caller must then edit
-  // itself.
-  bool replace_packed_at(std::size_t index, std::size_t removed, std::string_view text);
+  [[nodiscard]] List* list() const {
+    return entry_ != nullptr ? static_cast<List*>(entry_->object()) : nullptr;
+  }
+  // Returns how many more bytes the list can take while it stays a single listpack.
+  [[nodiscard]] std::size_t packed_space() const;
+  // Replaces `removed` listpack elements at `index` with `texts`, reversed if `reverses` is set. If they do
+  // not fit, converts the listpack to a List instead. Returns false if the value is now a List, which the
+  // caller must then edit itself.
+  bool try_packed(std::size_t index, std::size_t removed, std::span<const std::string_view> texts,
+                  bool reverses = false);
+  // Replaces up to `removed` listpack elements at `index`. An index past the end appends.
+  void replace_packed(std::size_t index, std::size_t removed, const ListPiece& inserted);
   void unpack();
+  void pack_if_short();
 
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
-  std::string packed_;  // A reusable buffer for encoding listpack elements.
 };
 
 }  // namespace skein

@@ -13,22 +13,24 @@ struct MoveEnds {
   ListEnd to;
 };
 
-// Moves one element and replies with it. The caller must have checked that the source is a list, and that the
+// Moves one element of the source list `from` and replies with it. The caller must have checked that the
 // destination is a list or does not exist.
-void move_element(Call& call, const MoveEnds& ends) {
+void move_element(Call& call, const ListView& from, const MoveEnds& ends) {
   const KeyRef source = call.key(1);
   const KeyRef target = call.key(2);
   const bool is_same_list = source.bytes == target.bytes;
-  const ListView from(*call.db().find(source, Use::kChange));
   const std::size_t at = ends.from == ListEnd::kHead ? 0 : from.size() - 1;
   ListView::Scratch scratch;
-  const std::string element(from.at(at, scratch));
+  std::string_view element = from.at(at, scratch);
+  std::string copy;
+  if (is_same_list) element = copy = element;
   // The keyspace notification for the push comes before the one for the pop.
   edit_list(call, target, push_event(ends.to), [&](ListEditor& list) {
     if (is_same_list) list.erase(at, 1);
     list.push(ends.to, element);
     return 1U;
   });
+  call.reply.bulk(element);
   if (is_same_list) {
     call.db().tell(source, pop_event(ends.from));
   } else {
@@ -39,7 +41,6 @@ void move_element(Call& call, const MoveEnds& ends) {
       return 1U;
     });
   }
-  call.reply.bulk(element);
 }
 
 enum class Moved : std::uint8_t { kYes, kRefused, kSourceEmpty };
@@ -50,7 +51,7 @@ Moved move_if_any(Call& call, const MoveEnds& ends) {
   if (*source == nullptr) return Moved::kSourceEmpty;
   const Entry* target = call.db().find(call.key(2), Use::kChange);
   if (target != nullptr && !is_of_type(call, *target, ValueType::kList)) return Moved::kRefused;
-  move_element(call, ends);
+  move_element(call, ListView(**source), ends);
   return Moved::kYes;
 }
 

@@ -68,29 +68,16 @@ constexpr CommandSpec kRpushx = kLpushx.variant({
     .handler = rpushx,
 });
 
-// Returns the index of the first element equal to `text`, or the list's length if there is none.
-std::size_t find_element(const ListView& list, std::string_view text) {
-  const packed::SearchValue wanted(text);
-  std::size_t index = 0;
-  list.walk(0, list.size(), false, [&](const packed::Element& element) {
-    if (wanted.is(element)) return false;
-    ++index;
-    return true;
-  });
-  return index;
-}
-
 void linsert(Call& call) {
   const bool before = call.is_word(2, "before");
   if (!before && !call.is_word(2, "after")) return call.reply.error(errors::kSyntax);
   std::int64_t answer = 0;
   const bool done = edit_list(call, call.key(1), KeyEvent::kLinsert, [&](ListEditor& list) -> std::size_t {
     if (list.empty()) return 0;
-    const std::size_t size = list.size();
-    const std::size_t index = find_element(ListView(*list.entry()), call.arg(3));
-    answer = index < size ? static_cast<std::int64_t>(size) + 1 : -1;
-    if (index == size) return 0;
-    list.insert(before ? index : index + 1, call.arg(4));
+    const auto pivot = ListView(*list.entry()).find(call.arg(3), {});
+    answer = pivot.empty() ? -1 : static_cast<std::int64_t>(list.size()) + 1;
+    if (pivot.empty()) return 0;
+    list.insert(before ? pivot.front() : pivot.front() + 1, call.arg(4));
     return 1;
   });
   if (done) call.reply.integer(answer);

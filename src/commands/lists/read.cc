@@ -1,6 +1,4 @@
 // Implements LLEN, LRANGE, LINDEX and LPOS.
-#include <vector>
-
 #include "family.h"
 
 #include <skein/command/handling/options.h>
@@ -9,6 +7,14 @@
 namespace skein {
 
 namespace {
+
+// A large element is sent without a copy, unless it may be in the buffer for decompression.
+[[gnu::always_inline]] inline void reply_list_element(ReplyWriter& reply, const ListView& list,
+                                                      std::string_view element) {
+  if (element.size() >= Output::kLent && !list.is_compressed()) [[unlikely]]
+    return reply.stored_bulk(element);
+  reply.bulk(element);
+}
 
 void llen(Call& call) {
   const Entry* entry = read_list(call, [&] { call.reply.integer(0); });
@@ -40,7 +46,7 @@ void lrange(Call& call) {
   call.reply.array(range.count);
   ListView::Scratch scratch;
   list.walk(range.first, range.count, false, [&](const packed::Element& element) {
-    call.reply.bulk(element.bytes(scratch));
+    reply_list_element(call.reply, list, element.bytes(scratch));
     return true;
   });
 }
@@ -68,7 +74,7 @@ void lindex(Call& call) {
   const std::int64_t index = from_head(*given, list.size());
   if (index < 0 || index >= static_cast<std::int64_t>(list.size())) return call.reply.null();
   ListView::Scratch scratch;
-  call.reply.bulk(list.at(static_cast<std::size_t>(index), scratch));
+  reply_list_element(call.reply, list, list.at(static_cast<std::size_t>(index), scratch));
 }
 
 constexpr ArgSpec kLindexArgs[] = {key_arg(), int_arg("index")};
@@ -152,21 +158,11 @@ void lpos(Call& call) {
       1;
   if (options->rank == INT64_MIN) to_skip = 0;  // Redis skips no matches for this rank.
   const std::size_t wanted = options->count ? (*options->count == 0 ? SIZE_MAX : *options->count) : 1;
-  const packed::SearchValue element(call.arg(2));
-  std::vector<std::size_t> indexes;
-  std::size_t index = backwards ? list.size() - 1 : 0;
-  list.walk(index, options->max_len == 0 ? list.size() : options->max_len, backwards,
-            [&](const packed::Element& at) {
-              if (element.is(at)) {
-                if (to_skip == 0) {
-                  indexes.push_back(index);
-                } else {
-                  --to_skip;
-                }
-              }
-              backwards ? --index : ++index;
-              return indexes.size() < wanted;
-            });
+  const auto indexes =
+      list.find(call.arg(2), {.backwards = backwards,
+                              .skipped = to_skip,
+                              .matches = wanted,
+                              .compared = options->max_len == 0 ? SIZE_MAX : options->max_len});
   if (!options->count && indexes.empty()) return none();
   if (options->count) call.reply.array(indexes.size());
   for (const std::size_t position : indexes) call.reply.integer(static_cast<std::int64_t>(position));

@@ -10,23 +10,9 @@ namespace {
 // Removes up to `count` elements equal to `text`, starting at the tail if `backwards` is set. Returns the
 // number removed.
 std::size_t remove_equal(ListEditor& list, std::string_view text, std::size_t count, bool backwards) {
-  const packed::SearchValue wanted(text);
-  std::vector<std::size_t> indexes;
-  std::size_t index = backwards ? list.size() - 1 : 0;
-  ListView(*list.entry()).walk(index, list.size(), backwards, [&](const packed::Element& element) {
-    if (wanted.is(element)) indexes.push_back(index);
-    backwards ? --index : ++index;
-    return indexes.size() < count;
-  });
-  // Erase from the highest index down, so that the other indexes stay valid. Adjacent matches are erased
-  // together.
-  if (!backwards) std::reverse(indexes.begin(), indexes.end());
-  for (std::size_t i = 0; i < indexes.size();) {
-    std::size_t run = 1;
-    while (i + run < indexes.size() && indexes[i + run] + run == indexes[i]) ++run;
-    list.erase(indexes[i] + 1 - run, run);
-    i += run;
-  }
+  auto indexes = ListView(*list.entry()).find(text, {.backwards = backwards, .matches = count});
+  if (backwards) std::reverse(indexes.begin(), indexes.end());
+  if (!indexes.empty()) list.erase_all(indexes);
   return indexes.size();
 }
 

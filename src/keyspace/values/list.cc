@@ -12,8 +12,6 @@ namespace skein {
 
 namespace {
 
-constexpr std::size_t kFirstCapacity = 256;
-
 // Only buffers in this size range are compressed. Smaller ones save too little, and larger ones would be too
 // slow to decompress on each read.
 constexpr std::size_t kMinCompressBytes = 48;
@@ -32,24 +30,44 @@ bool List::defragment_step(DefragCursor& cursor, Relocator& relocator) {
   return ++cursor.position < buffers_.size();
 }
 
-void List::push(End end, std::string_view text) {
-  const std::size_t size = packed::element_size(text);
+bool List::fetch_part(std::span<const std::string_view> /*args*/, int step) const {
+  if (buffers_.empty()) return false;
+  const Buffer& head = buffers_.front();
+  const Buffer& tail = buffers_.back();
+  __builtin_prefetch(step == 0 ? static_cast<const void*>(&head) : head.memory + head.begin);
+  __builtin_prefetch(step == 0 ? static_cast<const void*>(&tail) : tail.memory + tail.end - 1);
+  return step == 0;
+}
+
+// Opens one gap for as many elements as the buffer at that end can take, and repeats.
+void List::push_all(End end, std::span<const std::string_view> texts) {
   const bool to_head = end == End::kHead;
-  if (buffers_.empty() || !has_room(to_head ? buffers_.front() : buffers_.back(), size)) {
-    const std::size_t capacity = std::max(kFirstCapacity, size);
-    const Buffer fresh = create(capacity, to_head ? capacity : 0);
-    if (!buffers_.empty()) shrink_to_fit(to_head ? buffers_.front() : buffers_.back());
-    if (to_head) {
-      buffers_.push_front(fresh);
-    } else {
-      buffers_.push_back(fresh);
+  std::array<std::size_t, 256> sizes;
+  while (!texts.empty()) {
+    std::size_t bytes = sizes[0] = packed::element_size(texts[0]);
+    const bool is_new = buffers_.empty() || !has_room(to_head ? buffers_.front() : buffers_.back(), bytes);
+    if (is_new) buffers_.insert(to_head ? 0 : buffers_.size(), {});
+    const std::size_t number = to_head ? 0 : buffers_.size() - 1;
+    Buffer& buffer = buffers_[number];
+    std::size_t count = 1;
+    for (++buffer.count; count < std::min(texts.size(), sizes.size()); ++count, ++buffer.count) {
+      sizes[count] = packed::element_size(texts[count]);
+      if (!has_room(buffer, bytes + sizes[count])) break;
+      bytes += sizes[count];
     }
-    compress_middle(to_head ? 0 : buffers_.size() - 1);
+    char* gap = open(number, to_head ? 0 : buffer.size(), bytes);
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::size_t next = to_head ? count - 1 - i : i;
+      packed::write_element(gap, texts[next]);
+      gap += sizes[next];
+    }
+    size_ += count;
+    texts = texts.subspan(count);
+    if (is_new && buffers_.size() > 1) {
+      shrink(to_head ? 1 : number - 1);
+      compress_middle(number);
+    }
   }
-  Buffer& buffer = to_head ? buffers_.front() : buffers_.back();
-  packed::write_element(open(buffer, to_head ? 0 : buffer.size(), size), text);
-  ++buffer.count;
-  ++size_;
 }
 
 void List::append(const Piece& piece) {
@@ -57,7 +75,8 @@ void List::append(const Piece& piece) {
   if (!buffers_.empty() && has_room(buffers_.back(), piece.elements.size()) &&
       buffers_.back().count + piece.count <= limits_.elements) {
     Buffer& last = buffers_.back();
-    std::memcpy(open(last, last.size(), piece.elements.size()), piece.elements.data(), piece.elements.size());
+    std::memcpy(open(buffers_.size() - 1, last.size(), piece.elements.size()), piece.elements.data(),
+                piece.elements.size());
     last.count += static_cast<std::uint32_t>(piece.count);
     size_ += piece.count;
     return;
@@ -69,69 +88,61 @@ void List::append(const Piece& piece) {
       push(End::kTail, packed::read_element(at).bytes(scratch));
     return;
   }
-  if (!buffers_.empty()) shrink_to_fit(buffers_.back());
-  Buffer fresh = create(piece.elements.size(), 0);
-  std::memcpy(fresh.memory, piece.elements.data(), piece.elements.size());
-  fresh.end = static_cast<std::uint32_t>(piece.elements.size());
-  fresh.count = static_cast<std::uint32_t>(piece.count);
-  buffers_.push_back(fresh);
+  buffers_.push_back(create(piece));
   size_ += piece.count;
+  if (buffers_.size() > 1) shrink(buffers_.size() - 2);
   compress_middle(buffers_.size() - 1);
 }
 
-packed::Element List::at(std::size_t index) const { return packed::read_element(find(index).at); }
+packed::Element List::at(std::size_t index) const {
+  const auto [buffer, inner] = locate(index);
+  return packed::read_element(piece(buffer).seek(inner));
+}
 
 void List::set(std::size_t index, std::string_view text) {
   const std::size_t size = packed::element_size(text);
-  const Position position = find_to_edit(index);
-  Buffer& buffer = buffers_[position.buffer];
-  const std::size_t offset = static_cast<std::size_t>(position.at - buffer.memory) - buffer.begin;
-  const std::size_t old = packed::size_at(position.at);
+  const auto [at, inner] = locate(index);
+  const std::size_t offset = seek_to_edit(at, inner);
+  Buffer& buffer = buffers_[at];
+  const std::size_t old = packed::size_at(buffer.memory + buffer.begin + offset);
   if (size > old && buffer.size() - old + size > limits_.bytes && buffer.count > 1) {
     erase(index, 1);
     insert(index, text);
     return;
   }
   if (size > old) {
-    open(buffer, offset, size - old);
+    open(at, offset, size - old);
   } else if (size < old) {
-    close(buffer, offset, old - size);
+    close(at, offset, old - size);
   }
   packed::write_element(buffer.memory + buffer.begin + offset, text);
-  compress_middle(position.buffer);
+  compress_middle(at);
 }
 
 void List::insert(std::size_t index, std::string_view text) {
   if (index == 0) return push(End::kHead, text);
   if (index == size_) return push(End::kTail, text);
   const std::size_t size = packed::element_size(text);
-  const Position position = find_to_edit(index);
-  std::size_t at = position.buffer;
-  std::size_t offset = static_cast<std::size_t>(position.at - buffers_[at].memory) - buffers_[at].begin;
+  auto [at, inner] = locate(index);
+  std::size_t offset = seek_to_edit(at, inner);
   if (!has_room(buffers_[at], size)) {
     // The buffer is full, so split it at the insertion point. Append the element to the buffer before that
     // point, or give it a new buffer if it does not fit.
     if (offset > 0) {
-      Buffer& left = buffers_[at];
-      const std::size_t moved = left.size() - offset;
-      Buffer right = create(moved, 0);
-      std::memcpy(right.memory, left.memory + left.begin + offset, moved);
-      right.end = static_cast<std::uint32_t>(moved);
-      for (std::size_t i = 0; i < moved; i += packed::size_at(right.memory + i)) ++right.count;
-      left.end -= static_cast<std::uint32_t>(moved);
-      left.count -= right.count;
+      const Buffer right = create({buffers_[at].view().substr(offset), buffers_[at].count - inner});
       buffers_.insert(at + 1, right);
+      buffers_[at].count -= right.count;
+      close(at, offset, right.size());
     } else {
       --at;  // A previous buffer exists, because index 0 was handled above.
-      decompress(buffers_[at]);
-      offset = buffers_[at].size();
+      offset = seek_to_edit(at, buffers_[at].count);
     }
     if (!has_room(buffers_[at], size)) {
-      buffers_.insert(++at, create(size, 0));
+      buffers_.insert(++at, {});
       offset = 0;
     }
   }
-  packed::write_element(open(buffers_[at], offset, size), text);
+  packed::write_element(open(at, offset, size), text);
   ++buffers_[at].count;
   ++size_;
   compress_middle(at);
@@ -139,26 +150,61 @@ void List::insert(std::size_t index, std::string_view text) {
 
 void List::erase(std::size_t index, std::size_t count) {
   count = std::min(count, size_ - index);
-  std::size_t changed = 0;
-  while (count > 0) {
-    const auto [at, inner] = locate(index);
-    changed = at;
-    if (inner == 0 && buffers_[at].count <= count) {
-      count -= buffers_[at].count;
-      size_ -= buffers_[at].count;
-      drop(at);
-      continue;
-    }
-    const Position position = find_to_edit(index);
-    Buffer& buffer = buffers_[position.buffer];
-    const std::size_t offset = static_cast<std::size_t>(position.at - buffer.memory) - buffer.begin;
-    std::size_t bytes = 0;
-    for (; count > 0 && offset + bytes < buffer.size(); --count, --buffer.count, --size_) {
-      bytes += packed::size_at(position.at + bytes);
-    }
-    close(buffer, offset, bytes);
+  if (count == 0) return;
+  auto [at, inner] = locate(index);
+  if (inner > 0) {
+    const std::size_t here = std::min(count, buffers_[at].count - inner);
+    erase_within(at++, inner, here);
+    count -= here;
   }
-  compress_middle(changed);
+  std::size_t whole = 0;
+  for (; count > 0 && buffers_[at + whole].count <= count; ++whole) {
+    count -= buffers_[at + whole].count;
+    drop(buffers_[at + whole]);
+  }
+  if (whole > 0) buffers_.erase(at, whole);
+  if (count > 0) erase_within(at, 0, count);
+  if (whole > 0) shrink_ends();
+  compress_middle(at);
+}
+
+void List::erase_within(std::size_t buffer, std::size_t inner, std::size_t count) {
+  if (compressed_ > 0) decompress(buffers_[buffer]);
+  const Piece all = piece(buffer);
+  const std::string_view erased = all.range(inner, count);
+  close(buffer, static_cast<std::size_t>(erased.data() - all.begin()), erased.size());
+  buffers_[buffer].count -= static_cast<std::uint32_t>(count);
+  size_ -= count;
+}
+
+void List::erase_all(std::span<const std::size_t> indexes) {
+  auto [at, inner] = locate(indexes.front());
+  std::size_t first = indexes.front() - inner;  // The original index of the first element of buffer `at`.
+  std::size_t kept = at;
+  for (; !indexes.empty(); ++at) {
+    Buffer& buffer = buffers_[at];
+    const std::size_t count = buffer.count;
+    std::size_t here = 0;
+    while (here < indexes.size() && indexes[here] < first + count) ++here;
+    if (here == count) {
+      drop(buffer);
+    } else if (here > 0) {
+      const bool was_compressed = buffer.is_compressed();
+      decompress(buffer);
+      const std::size_t size =
+          erase_elements(buffer.memory + buffer.begin, piece(at), indexes.first(here), first);
+      close(at, size, buffer.size() - size);
+      buffer.count -= static_cast<std::uint32_t>(here);
+      size_ -= here;
+      if (was_compressed) compress(buffer);
+    }
+    if (here < count) buffers_[kept++] = buffer;
+    first += count;
+    indexes = indexes.subspan(here);
+  }
+  buffers_.erase(kept, at - kept);
+  shrink_ends();
+  compress_middle(kept);
 }
 
 // Searches from the nearer end of the list.
@@ -174,106 +220,99 @@ std::pair<std::size_t, std::size_t> List::locate(std::size_t index) const {
   return {buffer, buffers_[buffer].count - after};
 }
 
-List::Position List::find(std::size_t index) const {
-  const auto [buffer, inner] = locate(index);
-  const std::string_view elements = elements_of(buffers_[buffer]);
-  const std::size_t count = buffers_[buffer].count;
-  const char* const begin = elements.data();
-  const char* const end = begin + elements.size();
-  return {buffer, elements,
-          inner <= count / 2 ? packed::skip(begin, inner, end)
-                             : packed::skip_back(end, count - inner, begin)};
+std::size_t List::seek_to_edit(std::size_t buffer, std::size_t inner) {
+  decompress(buffers_[buffer]);
+  const Piece all = piece(buffer);
+  return static_cast<std::size_t>(all.seek(inner) - all.begin());
 }
 
-List::Position List::find_to_edit(std::size_t index) {
-  if (compressed_ > 0) decompress(buffers_[locate(index).first]);
-  return find(index);
-}
-
-std::string_view List::elements_of(const Buffer& buffer) {
-  if (!buffer.is_compressed()) [[likely]]
-    return buffer.view();
+std::string_view List::decompressed(const Buffer& buffer) {
   thread_local const auto space = std::make_unique<std::array<char, kMaxCompressBytes>>();
   const unsigned size = lzf_decompress(buffer.memory, buffer.end, space->data(), kMaxCompressBytes);
   return {space->data(), size};
 }
 
-bool List::step(Position& position) const {
-  position.at += packed::size_at(position.at);
-  if (position.at != position.elements.data() + position.elements.size()) return true;
-  if (++position.buffer == buffers_.size()) return false;
-  position.elements = elements_of(buffers_[position.buffer]);
-  position.at = position.elements.data();
-  return true;
-}
-
-bool List::step_back(Position& position) const {
-  if (position.at == position.elements.data()) {
-    if (position.buffer == 0) return false;
-    position.elements = elements_of(buffers_[--position.buffer]);
-    position.at = position.elements.data() + position.elements.size();
-  }
-  position.at -= packed::size_before(position.at);
-  return true;
-}
-
-List::Buffer List::create(std::size_t capacity, std::size_t begin) {
-  const std::size_t whole = allocation_size(capacity);
-  // `begin == capacity` means that the buffer will be filled backwards. Start it at the end of the
-  // allocation, which may be larger than `capacity`, so that the extra bytes are usable.
-  const auto from = static_cast<std::uint32_t>(begin == capacity ? whole : begin);
-  return {static_cast<char*>(allocate(whole)), from, from, static_cast<std::uint32_t>(whole), 0};
+List::Buffer List::create(const Piece& piece) {
+  const std::size_t size = piece.elements.size();
+  const std::size_t capacity = allocation_size(size);
+  auto* memory = static_cast<char*>(std::memcpy(allocate(capacity), piece.begin(), size));
+  return {memory, 0, static_cast<std::uint32_t>(size), static_cast<std::uint32_t>(capacity),
+          static_cast<std::uint32_t>(piece.count)};
 }
 
 void List::release_memory(const Buffer& buffer) { release(buffer.memory, buffer.capacity); }
 
-void List::reallocate(Buffer& buffer, std::size_t capacity, std::size_t begin) {
-  Buffer fresh = create(capacity, 0);
-  // If the buffer grows towards the head, put any extra space from the allocator's rounding before the data.
-  if (begin > 0) begin += fresh.capacity - capacity;
-  std::memcpy(fresh.memory + begin, buffer.memory + buffer.begin, buffer.size());
-  fresh.begin = static_cast<std::uint32_t>(begin);
-  fresh.end = static_cast<std::uint32_t>(begin + buffer.size());
-  fresh.count = buffer.count;
-  release_memory(buffer);
-  buffer = fresh;
+void List::reshape(Buffer& buffer, std::size_t capacity, std::size_t begin) {
+  char* const memory = capacity == buffer.capacity ? buffer.memory : static_cast<char*>(allocate(capacity));
+  if (buffer.memory != nullptr) {
+    std::memmove(memory + begin, buffer.memory + buffer.begin, buffer.size());
+    if (memory != buffer.memory) release_memory(buffer);
+  }
+  buffer = {memory, static_cast<std::uint32_t>(begin), static_cast<std::uint32_t>(begin + buffer.size()),
+            static_cast<std::uint32_t>(capacity), buffer.count};
 }
 
-char* List::open(Buffer& buffer, std::size_t offset, std::size_t size) const {
+// Size classes grow geometrically, so a buffer needs no spare capacity to grow in amortized constant time.
+// The ends of a long list get some anyway, in proportion to the list's length, because that saves most
+// reallocations.
+std::size_t List::spare_for(std::size_t number, std::size_t size) const {
+  const std::size_t last = buffers_.size() - 1;
+  if (last < 2 || (number != 0 && number != last) || size >= limits_.bytes) return 0;
+  return std::min(size * (last - 1) / 16, limits_.bytes - size);
+}
+
+char* List::open(std::size_t number, std::size_t offset, std::size_t size) {
+  Buffer& buffer = buffers_[number];
   const std::size_t after = buffer.size() - offset;
-  const bool forwards = offset >= after;
-  const std::size_t space = forwards ? buffer.capacity - buffer.end : buffer.begin;
-  if (space < size) {
+  const bool forwards = offset == after ? number > 0 : offset > after;
+  if ((forwards ? buffer.capacity - buffer.end : buffer.begin) < size) {
     const std::size_t needed = buffer.size() + size;
-    // Grow by 50%, up to the buffer size limit.
-    const std::size_t capacity = std::max(needed, std::min(needed + needed / 2, limits_.bytes));
-    reallocate(buffer, capacity, forwards ? 0 : capacity - buffer.size());
+    // Spare capacity is useless if the buffer's limit leaves no space for another element like this one.
+    const std::size_t spare = has_room(buffer, 2 * size) ? spare_for(number, needed) : 0;
+    const std::size_t capacity =
+        needed <= buffer.capacity ? buffer.capacity : allocation_size(needed + spare);
+    // A list's only buffer may grow in both directions, so the other side keeps some of the free space.
+    const std::size_t other_side = buffers_.size() == 1 ? (capacity - needed) / 4 : 0;
+    reshape(buffer, capacity, forwards ? other_side : capacity - buffer.size() - other_side);
   }
   char* const from = buffer.memory + buffer.begin;
   if (forwards) {
-    std::memmove(from + offset + size, from + offset, after);
+    if (after > 0) std::memmove(from + offset + size, from + offset, after);
     buffer.end += static_cast<std::uint32_t>(size);
     return from + offset;
   }
-  std::memmove(from - size, from, offset);
+  if (offset > 0) std::memmove(from - size, from, offset);
   buffer.begin -= static_cast<std::uint32_t>(size);
   return from - size + offset;
 }
 
-void List::close(Buffer& buffer, std::size_t offset, std::size_t size) {
+void List::close(std::size_t number, std::size_t offset, std::size_t size) {
+  Buffer& buffer = buffers_[number];
   char* const from = buffer.memory + buffer.begin;
   const std::size_t after = buffer.size() - offset - size;
   if (offset >= after) {
-    std::memmove(from + offset, from + offset + size, after);
+    if (after > 0) std::memmove(from + offset, from + offset + size, after);
     buffer.end -= static_cast<std::uint32_t>(size);
   } else {
-    std::memmove(from + size, from, offset);
+    if (offset > 0) std::memmove(from + size, from, offset);
     buffer.begin += static_cast<std::uint32_t>(size);
   }
+  shrink(number);
 }
 
-void List::shrink_to_fit(Buffer& buffer) {
-  if (allocation_size(buffer.size()) < buffer.capacity) reallocate(buffer, buffer.size(), 0);
+void List::shrink(std::size_t number) {
+  Buffer& buffer = buffers_[number];
+  if (buffer.is_compressed()) return;
+  const std::size_t spare = spare_for(number, buffer.size());
+  if (!fits_smaller_allocation(buffer.size() + 2 * spare, buffer.capacity)) return;
+  const std::size_t capacity = allocation_size(buffer.size() + spare);
+  reshape(buffer, capacity, (capacity - buffer.size()) / 2);
+}
+
+void List::shrink_ends() {
+  if (buffers_.empty()) return;
+  shrink(0);
+  shrink(buffers_.size() - 1);
 }
 
 void List::compress(Buffer& buffer) {
@@ -284,10 +323,7 @@ void List::compress(Buffer& buffer) {
   const unsigned packed = lzf_compress(buffer.memory + buffer.begin, static_cast<unsigned>(size),
                                        space.data(), static_cast<unsigned>(size - size / 8));
   if (packed == 0) return;
-  Buffer fresh = create(packed, 0);
-  std::memcpy(fresh.memory, space.data(), packed);
-  fresh.end = packed;
-  fresh.count = buffer.count;
+  Buffer fresh = create({{space.data(), packed}, buffer.count});
   fresh.begin = Buffer::kCompressed;
   release_memory(buffer);
   buffer = fresh;
@@ -296,11 +332,7 @@ void List::compress(Buffer& buffer) {
 
 void List::decompress(Buffer& buffer) {
   if (!buffer.is_compressed()) return;
-  const std::string_view elements = elements_of(buffer);
-  Buffer fresh = create(elements.size(), 0);
-  std::memcpy(fresh.memory, elements.data(), elements.size());
-  fresh.end = static_cast<std::uint32_t>(elements.size());
-  fresh.count = buffer.count;
+  const Buffer fresh = create({decompressed(buffer), buffer.count});
   release_memory(buffer);
   buffer = fresh;
   --compressed_;
@@ -324,10 +356,10 @@ void List::compress_middle(std::size_t changed) {
   for (std::size_t i = changed - std::min<std::size_t>(changed, 1); i <= changed + 2; ++i) compress_inner(i);
 }
 
-void List::drop(std::size_t buffer) {
-  if (buffers_[buffer].is_compressed()) --compressed_;
-  release_memory(buffers_[buffer]);
-  buffers_.erase(buffer);
+void List::drop(const Buffer& buffer) {
+  if (buffer.is_compressed()) --compressed_;
+  size_ -= buffer.count;
+  release_memory(buffer);
 }
 
 std::unique_ptr<ValueObject> List::copy() const {

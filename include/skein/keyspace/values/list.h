@@ -6,11 +6,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
+#include <span>
 #include <string_view>
 #include <utility>
 
 #include <skein/keyspace/packed/listpack.h>
+#include <skein/keyspace/values/list_piece.h>
 #include <skein/keyspace/values/ring.h>
 #include <skein/keyspace/values/value_object.h>
 
@@ -26,11 +27,7 @@ class List final : public ValueObject {
     std::size_t compress_depth = 0;
   };
 
-  // A run of encoded listpack elements, without a header.
-  struct Piece {
-    std::string_view elements;
-    std::size_t count;
-  };
+  using Piece = ListPiece;
 
   explicit List(const Limits& limits) : limits_(limits) {}
   ~List() override;
@@ -40,7 +37,9 @@ class List final : public ValueObject {
   [[nodiscard]] bool compresses() const { return limits_.compress_depth > 0; }
 
   enum class End : std::uint8_t { kHead, kTail };
-  void push(End end, std::string_view text);
+  void push(End end, std::string_view text) { push_all(end, {&text, 1}); }
+  // Equivalent to calling push() for each string in order.
+  void push_all(End end, std::span<const std::string_view> texts);
   // Appends already encoded elements to the tail.
   void append(const Piece& piece);
 
@@ -50,26 +49,31 @@ class List final : public ValueObject {
   // Inserts before the element at `index`, or appends if `index` equals size().
   void insert(std::size_t index, std::string_view text);
   void erase(std::size_t index, std::size_t count);
+  // `indexes` must be ascending and not empty.
+  void erase_all(std::span<const std::size_t> indexes);
 
   // Calls `take` for up to `count` elements, starting at `index` and moving forwards or backwards. Stops
   // early if `take` returns false.
   template <typename Take>
   void walk(std::size_t index, std::size_t count, bool backwards, Take&& take) const {
     if (index >= size_) return;
-    for (Position position = find(index); count > 0; --count) {
-      if (!take(packed::read_element(position.at)) || !(backwards ? step_back(position) : step(position)))
-        return;
+    auto [buffer, inner] = locate(index);
+    while (piece(buffer).walk(inner, count, backwards, take)) {
+      if (backwards ? buffer-- == 0 : ++buffer == buffers_.size()) return;
+      inner = backwards ? buffers_[buffer].count - 1 : 0;
     }
   }
 
-  // Access to the buffers, for serialization. The data that each_piece passes to `take` is valid only during
-  // that call.
+  // Access to the buffers. The piece of a compressed buffer is valid only until another one is read.
+  [[nodiscard]] Piece piece(std::size_t number) const {
+    const Buffer& buffer = buffers_[number];
+    return {buffer.is_compressed() ? decompressed(buffer) : buffer.view(), buffer.count};
+  }
   [[nodiscard]] std::size_t pieces() const { return buffers_.size(); }
   [[nodiscard]] std::size_t compressed_pieces() const { return compressed_; }
   template <typename Take>
   void each_piece(Take&& take) const {
-    for (std::size_t i = 0; i < buffers_.size(); ++i)
-      take(Piece{elements_of(buffers_[i]), buffers_[i].count});
+    for (std::size_t i = 0; i < buffers_.size(); ++i) take(piece(i));
   }
 
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
@@ -79,6 +83,8 @@ class List final : public ValueObject {
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);
   }
+  // Prefetches both ends of the list.
+  bool fetch_part(std::span<const std::string_view> args, int step) const override;
 
  private:
   struct Buffer {
@@ -94,35 +100,34 @@ class List final : public ValueObject {
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
     [[nodiscard]] std::size_t size() const { return end - begin; }
   };
-  struct Position {
-    std::size_t buffer;
-    // The buffer's elements. If it is compressed, they are valid only until another buffer is decompressed.
-    std::string_view elements;
-    const char* at;
-  };
 
   [[nodiscard]] bool has_room(const Buffer& buffer, std::size_t size) const {
     return buffer.count < limits_.elements && buffer.size() + size <= limits_.bytes;
   }
   // The buffer that holds element `index`, and the element's index in that buffer.
   [[nodiscard]] std::pair<std::size_t, std::size_t> locate(std::size_t index) const;
-  [[nodiscard]] Position find(std::size_t index) const;
-  // Like find(), but first decompresses the buffer so that the caller can modify it.
-  [[nodiscard]] Position find_to_edit(std::size_t index);
-  [[nodiscard]] static std::string_view elements_of(const Buffer& buffer);
-  // Move to the next or the previous element. Return false if there is none.
-  [[nodiscard]] bool step(Position& position) const;
-  [[nodiscard]] bool step_back(Position& position) const;
+  // Decompresses the buffer, and returns the offset of its element `inner` from its first element.
+  [[nodiscard]] std::size_t seek_to_edit(std::size_t buffer, std::size_t inner);
+  [[nodiscard]] static std::string_view decompressed(const Buffer& buffer);
 
-  static Buffer create(std::size_t capacity, std::size_t begin);
+  // Returns a buffer that holds a copy of `piece` and has no more capacity than that needs.
+  static Buffer create(const Piece& piece);
   static void release_memory(const Buffer& buffer);
-  static void reallocate(Buffer& buffer, std::size_t capacity, std::size_t begin);
+  // Moves the elements to offset `begin`. Reallocates the buffer if `capacity`, a size class, is not its own.
+  static void reshape(Buffer& buffer, std::size_t capacity, std::size_t begin);
+  // Returns how much spare capacity a buffer of `size` bytes gets when it grows.
+  [[nodiscard]] std::size_t spare_for(std::size_t number, std::size_t size) const;
   // Opens a gap of `size` bytes at `offset` within the buffer's elements, and returns a pointer to it.
-  char* open(Buffer& buffer, std::size_t offset, std::size_t size) const;
-  static void close(Buffer& buffer, std::size_t offset, std::size_t size);
-  // Frees the spare capacity of a buffer that will receive no more pushes.
-  static void shrink_to_fit(Buffer& buffer);
-  void drop(std::size_t buffer);
+  char* open(std::size_t number, std::size_t offset, std::size_t size);
+  // Removes `size` bytes at `offset`, which must not be all of the buffer's bytes.
+  void close(std::size_t number, std::size_t offset, std::size_t size);
+  // Reallocates the buffer if it has more than twice the spare capacity that it would get by growing.
+  void shrink(std::size_t number);
+  void shrink_ends();
+  // Removes some, but not all, elements of a buffer.
+  void erase_within(std::size_t buffer, std::size_t inner, std::size_t count);
+  // Frees a buffer with all its elements. The caller removes it from `buffers_`.
+  void drop(const Buffer& buffer);
 
   void compress(Buffer& buffer);
   void decompress(Buffer& buffer);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstring>
 #include <type_traits>
@@ -54,15 +55,16 @@ class Ring {
     }
     (*this)[at] = item;
   }
-  void erase(std::size_t at) {
-    if (at < size_ / 2) {
-      for (std::size_t i = at; i > 0; --i) (*this)[i] = (*this)[i - 1];
-      first_ = (first_ + 1) & (capacity_ - 1);
+  void erase(std::size_t at, std::size_t count) {
+    if (count == 0) return;
+    size_ -= count;
+    if (at <= size_ / 2) {
+      for (std::size_t i = at; i-- > 0;) (*this)[i + count] = (*this)[i];
+      first_ = (first_ + count) & (capacity_ - 1);
     } else {
-      for (std::size_t i = at; i + 1 < size_; ++i) (*this)[i] = (*this)[i + 1];
+      for (std::size_t i = at; i < size_; ++i) (*this)[i] = (*this)[i + count];
     }
-    --size_;
-    if (size_ <= capacity_ / 4) move_to(capacity_ / 2 * (size_ > 0 ? 1 : 0));
+    if (size_ <= capacity_ / 4) move_to(size_ > 0 ? std::bit_ceil(2 * size_) : 0);
   }
 
  private:
