@@ -156,6 +156,7 @@ integration_test(process/shutdown_options_test 120)
 integration_test(process/shutdown_test 120 QUICK)
 integration_test(process/system_test 120)
 integration_test(process/takeover_check_test 120 AREA config)
+integration_test(process/value_memory_test 60 AREA keyspace)
 
 integration_test(replicas/damage_test 240 ARGS --trials 5 --seed 1)
 integration_test(replicas/every_write_test 120)

@@ -235,15 +235,20 @@ std::string_view List::decompressed(const Buffer& buffer) {
 List::Buffer List::create(const Piece& piece) {
   const std::size_t size = piece.elements.size();
   const std::size_t capacity = allocation_size(size);
+  capacity_ += capacity;
   auto* memory = static_cast<char*>(std::memcpy(allocate(capacity), piece.begin(), size));
   return {memory, 0, static_cast<std::uint32_t>(size), static_cast<std::uint32_t>(capacity),
           static_cast<std::uint32_t>(piece.count)};
 }
 
-void List::release_memory(const Buffer& buffer) { release(buffer.memory, buffer.capacity); }
+void List::release_memory(const Buffer& buffer) {
+  capacity_ -= buffer.capacity;
+  release(buffer.memory, buffer.capacity);
+}
 
 void List::reshape(Buffer& buffer, std::size_t capacity, std::size_t begin) {
   char* const memory = capacity == buffer.capacity ? buffer.memory : static_cast<char*>(allocate(capacity));
+  if (memory != buffer.memory) capacity_ += capacity;
   if (buffer.memory != nullptr) {
     std::memmove(memory + begin, buffer.memory + buffer.begin, buffer.size());
     if (memory != buffer.memory) release_memory(buffer);
@@ -368,10 +373,6 @@ std::unique_ptr<ValueObject> List::copy() const {
   return other;
 }
 
-std::size_t List::memory() const {
-  std::size_t bytes = allocation_size(sizeof(List)) + buffers_.memory();
-  for (std::size_t i = 0; i < buffers_.size(); ++i) bytes += buffers_[i].capacity;
-  return bytes;
-}
+std::size_t List::memory() const { return allocation_size(sizeof(List)) + buffers_.memory() + capacity_; }
 
 }  // namespace skein

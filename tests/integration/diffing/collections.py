@@ -74,6 +74,9 @@ SETS = [
 LISTS = [
     (6, one("LPUSH", "RPUSH"), key, many(1, 5, member)),
     (1, one("LPUSH", "RPUSH"), key, many(1, 4, value)),
+    # These make lists of several buffers, and shorten them again.
+    (0.5, one("LPUSH", "RPUSH"), key, many(50, 900, one(*MEMBERS))),
+    (0.5, one("LPOP", "RPOP"), key, one(b"70", b"600")),
     (1, one("LPUSHX", "RPUSHX"), key, many(1, 2, member)),
     (2, "LINSERT", key, one("BEFORE", "AFTER", b"at"), member, member),
     (2, "LSET", key, small, member),

@@ -37,6 +37,14 @@ for i = 1, count do
   end
 end
 """
+# For each kind of value with parts in standard containers: a number of keys, and the Lua code that creates key i.
+SMALL_VALUES = {
+    "small hashes with field TTLs": (120000, "redis.call('HSETEX', i, 'EX', 9000, 'FIELDS', 1, 'token', 7)"),
+    "hash tables with field TTLs": (40000, "redis.call('HSETEX', i, 'EX', 9000, 'FIELDS', 2, 'token', text, 'user', 7)"),
+    "sorted sets": (30000, "redis.call('ZADD', i, 1, text, 2, 'b')"),
+    "streams": (15000, """redis.call('XADD', i, 1, 'f', text) redis.call('XGROUP', 'CREATE', i, text, 0)
+                          redis.call('XREADGROUP', 'GROUP', text, text, 'STREAMS', i, '>')"""),
+}
 
 
 class Defrag(unittest.TestCase):
@@ -77,6 +85,20 @@ class Defrag(unittest.TestCase):
         wait_until(lambda: self.figure("active_defrag_running") == 0, 10, "the last pass to be abandoned")
         self.server.ask("CONFIG", "RESETSTAT")
         self.assertEqual((0, 0), (self.figure("active_defrag_hits"), self.figure("total_active_defrag_time")))
+
+    def test_every_part_of_a_value_moves(self):
+        for kind, (count, create) in SMALL_VALUES.items():
+            with self.subTest(kind), Server(busy_reply_threshold=0, slowlog_log_slower_than=-1, **EAGER) as self.server:
+                sanitized = self.server.is_sanitized()
+                with self.server.connect(timeout=300) as client:
+                    for step in (create, "if math.random(4) ~= 1 then redis.call('DEL', i) end"):
+                        client.ask("EVAL", f"local text = string.rep('x', 100) for i = 1, {500 if sanitized else count} do {step} end", 0)
+                digest = self.server.ask("DEBUG", "DIGEST")
+                self.server.ask("CONFIG", "SET", "activedefrag", "yes")
+                self.wait_for_a_pass()
+                if not sanitized:
+                    wait_until(lambda: self.figure("allocator_frag_ratio") <= 1.25, 20, "the fragmentation to fall")
+                self.assertEqual(digest, self.server.ask("DEBUG", "DIGEST"))
 
     def test_it_pauses_while_a_child_runs_and_resumes(self):
         self.start(hz=100, rdb_key_save_delay=100_000)

@@ -7,6 +7,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/keyspace/values/list.h>
 #include <skein/keyspace/values/sorted_set.h>
+#include <skein/keyspace/values/stream.h>
 
 namespace skein {
 namespace {
@@ -128,6 +129,47 @@ TEST_P(Defragmenting, ALongListKeepsItsElements) {
   packed::Element::Scratch scratch;
   for (int i = 0; i < 1000; ++i)
     ASSERT_EQ(large<List>().at(static_cast<std::size_t>(i)).bytes(scratch), name_of(4 * i) + padding);
+}
+
+TEST_P(Defragmenting, StreamsKeepTheirEntriesGroupsAndConsumers) {
+  constexpr int kStreams = 2000;
+  const auto consumer_of = [](std::uint64_t ms) {
+    return "a consumer with a long name " + std::to_string(ms % 2);
+  };
+  const auto length_of = [](int i) -> std::uint64_t { return i == 0 ? 1500 : 3; };
+  const auto find_idle = [](StreamGroup& group) {
+    return group.find_idle(UnixMillis{9}, SIZE_MAX, [](StreamId) { return true; });
+  };
+  for (int i = 0; i < kStreams; ++i) {
+    auto stream = std::make_unique<Stream>();
+    const std::string name = name_of(i);
+    const std::string_view pairs[] = {"field", name};
+    for (std::uint64_t ms = 1; ms <= length_of(i); ++ms) {
+      stream->append({ms, 0}, pairs, {.entries = 1});
+      for (const char* group_name : {"", "group"}) {
+        StreamGroup& group = stream->groups()[group_name];
+        group.add_consumer(consumer_of(ms), UnixMillis{1});
+        group.add_pending({{ms, 0}, group.find_consumer(consumer_of(ms)), UnixMillis{1}});
+      }
+    }
+    find_idle(stream->groups()["group"]);
+    store(Entry::create_object(name, Encoding::kStream, std::move(stream), std::nullopt));
+  }
+  erase_most_keys();
+  EXPECT_GT(run_pass(), kStreams * 1U);
+  for (int i = 0; i < kStreams; i += 4) {
+    auto& stream = *static_cast<Stream*>(db().peek(db().ref(name_of(i)))->object());
+    ASSERT_EQ(stream.groups().size(), 2U);
+    for (auto& [name, group] : stream.groups()) {
+      const auto ids = find_idle(group);
+      ASSERT_EQ(ids.size(), length_of(i));
+      for (const StreamId id : ids) {
+        ASSERT_TRUE(stream.has(id));
+        ASSERT_EQ(group.find_pending(id)->consumer, group.find_consumer(consumer_of(id.ms)));
+        ASSERT_TRUE(group.acknowledge(id));
+      }
+    }
+  }
 }
 
 TEST_P(Defragmenting, AValueMayBeReplacedOrFlushedBetweenSteps) {

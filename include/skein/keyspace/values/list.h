@@ -111,10 +111,10 @@ class List final : public ValueObject {
   [[nodiscard]] static std::string_view decompressed(const Buffer& buffer);
 
   // Returns a buffer that holds a copy of `piece` and has no more capacity than that needs.
-  static Buffer create(const Piece& piece);
-  static void release_memory(const Buffer& buffer);
+  Buffer create(const Piece& piece);
+  void release_memory(const Buffer& buffer);
   // Moves the elements to offset `begin`. Reallocates the buffer if `capacity`, a size class, is not its own.
-  static void reshape(Buffer& buffer, std::size_t capacity, std::size_t begin);
+  void reshape(Buffer& buffer, std::size_t capacity, std::size_t begin);
   // Returns how much spare capacity a buffer of `size` bytes gets when it grows.
   [[nodiscard]] std::size_t spare_for(std::size_t number, std::size_t size) const;
   // Opens a gap of `size` bytes at `offset` within the buffer's elements, and returns a pointer to it.
@@ -138,6 +138,7 @@ class List final : public ValueObject {
   Limits limits_;
   Ring<Buffer> buffers_;  // No buffer is empty.
   std::size_t size_ = 0;
+  std::size_t capacity_ = 0;    // The total capacity of the buffers.
   std::size_t compressed_ = 0;  // The number of compressed buffers.
 };
 

@@ -38,11 +38,48 @@ class Model {
                        static_cast<char>('a' + random_.below(26)));
   }
 
+  void push_many() {
+    std::vector<std::string> texts(1 + random_.below(random_.one_in(100) ? 600 : 4));
+    const bool to_head = random_.one_in(2);
+    for (std::string& text : texts) {
+      text = some_text();
+      expected_.insert(to_head ? expected_.begin() : expected_.end(), text);
+    }
+    list_.push_all(to_head ? List::End::kHead : List::End::kTail,
+                   std::vector<std::string_view>(texts.begin(), texts.end()));
+  }
+
+  void erase_scattered(std::size_t first) {
+    std::vector<std::size_t> indexes;
+    for (std::size_t i = first; i < expected_.size() && indexes.size() < 8;
+         i += 1 + random_.below(random_.one_in(8) ? 300 : 2))
+      indexes.push_back(i);
+    list_.erase_all(indexes);
+    for (auto i = indexes.rbegin(); i != indexes.rend(); ++i)
+      expected_.erase(expected_.begin() + static_cast<std::ptrdiff_t>(*i));
+  }
+
+  void check_search(const std::string& text, const ListSearch::Options& options) {
+    std::vector<std::size_t> indexes;
+    std::size_t matches = 0;
+    for (std::size_t i = 0;
+         i < std::min(expected_.size(), options.compared) && indexes.size() < options.matches; ++i) {
+      const std::size_t index = options.backwards ? expected_.size() - 1 - i : i;
+      if (expected_[index] == text && matches++ >= options.skipped) indexes.push_back(index);
+    }
+    ListSearch search(text, list_.size(), options);
+    for (std::size_t i = 0; i < list_.pieces(); ++i) {
+      if (!search.scan(list_.piece(options.backwards ? list_.pieces() - 1 - i : i))) break;
+    }
+    ASSERT_EQ(search.take_indexes(), indexes) << text;
+  }
+
   void step(std::uint64_t growing) {
     const std::string text = some_text();
     const auto at = [&](std::size_t i) { return expected_.begin() + static_cast<std::ptrdiff_t>(i); };
     if (random_.below(10) < growing) {
-      switch (random_.below(4)) {
+      switch (random_.below(5)) {
+        case 4: return push_many();
         case 0:
           list_.push(List::End::kHead, text);
           expected_.push_front(text);
@@ -61,7 +98,8 @@ class Model {
     }
     if (expected_.empty()) return;
     const std::size_t index = random_.below(expected_.size());
-    switch (random_.below(6)) {
+    switch (random_.below(7)) {
+      case 6: return erase_scattered(index);
       case 0:
         ASSERT_EQ(text_of(list_.at(0)), expected_.front());
         list_.erase(0, 1);
@@ -96,6 +134,10 @@ class Model {
       ASSERT_EQ(text_of(list_.at(index)), all[index]);
       std::vector<std::string> behind(all.rend() - static_cast<std::ptrdiff_t>(index) - 1, all.rend());
       ASSERT_EQ(content_of(list_, index, all.size(), true), behind);
+      check_search(all[index], {.backwards = i % 2 == 0,
+                                .skipped = random_.below(2),
+                                .matches = 1 + random_.below(5),
+                                .compared = 1 + random_.below(2 * all.size())});
     }
   }
 
@@ -149,6 +191,31 @@ TEST(List, AQueueStaysAsSmallAsWhatIsInIt) {
     list.push(List::End::kTail, "waits");
     list.erase(0, 1);
     ASSERT_LT(list.memory(), 12000U);
+  }
+}
+
+TEST(List, ACappedListHasNoSpareCapacity) {
+  for (const std::size_t cap : {20, 100}) {
+    List list({});
+    for (int i = 0; i < 500; ++i) {
+      list.push(List::End::kHead, std::string(100, 'x'));
+      if (list.size() > cap) list.erase(cap, 1);
+      std::size_t needed = 0;
+      list.each_piece([&](const List::Piece& piece) { needed += allocation_size(piece.elements.size()); });
+      ASSERT_LE(list.memory(), needed * 21 / 20 + 200);
+    }
+  }
+}
+
+// RESTORE accepts an element whose encoding is wider than it needs to be.
+TEST(List, ASearchFindsElementsInWiderEncodings) {
+  const std::string_view elements("\xf1\x07\x00\x03\xe0\x01x\x03", 8);
+  for (const bool backwards : {false, true}) {
+    for (const std::size_t index : {0, 1}) {
+      ListSearch search(index == 0 ? "7" : "x", 2, {.backwards = backwards});
+      search.scan({elements, 2});
+      EXPECT_EQ(search.take_indexes(), std::vector{index});
+    }
   }
 }
 

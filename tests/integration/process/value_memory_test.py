@@ -1,0 +1,59 @@
+#!/usr/bin/python3
+"""Tests the memory that values and tracked keys take. tests/bench/type_memory.py compares it with other servers."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Server  # noqa: E402
+
+
+class ValueMemory(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server(enable_debug_command="yes", slowlog_log_slower_than=-1))
+        self.client = self.enterContext(self.server.connect())
+
+    def usage(self, key):
+        return self.client.ask("MEMORY", "USAGE", key)
+
+    def used_memory(self):
+        return int(self.server.info("memory")["used_memory"])
+
+    def test_used_memory_covers_the_pages_of_large_values(self):
+        if self.server.is_sanitized():
+            self.skipTest("the sanitizer allocates")
+        self.client.ask("DEBUG", "POPULATE", 5000, "key", 17000)
+        self.client.ask("DEBUG", "MALLCTL", "epoch", 1)
+        self.assertLess(self.client.ask("DEBUG", "MALLCTL", "stats.active"), 1.1 * self.used_memory())
+
+    def test_a_shorter_string_frees_memory(self):
+        for before, after in ((4000, 2100), (200, 110), (30000, 17000)):
+            self.client.ask("SET", "old", "x" * before)
+            self.client.ask("DEL", "new")
+            self.client.ask("MSET", "old", "y" * after, "new", "y" * after)
+            self.assertEqual(self.usage("new"), self.usage("old"))
+
+    def test_a_shortened_list_frees_memory_and_keeps_its_ttl(self):
+        elements = [b"%050d" % i for i in range(150)]
+        self.client.ask("RPUSH", "old", *elements)
+        self.client.ask("EXPIREAT", "old", 9000000000)
+        for length in (100, 30, 12, 7, 2):
+            self.client.ask("LTRIM", "old", 0, length - 1)
+            self.client.ask("RESTORE", "new", 99000, self.client.ask("DUMP", "old"), "REPLACE")
+            self.assertEqual(self.usage("new"), self.usage("old"))
+            self.assertEqual(elements[:length], self.client.ask("LRANGE", "old", 0, -1))
+        self.assertEqual(9000000000, self.client.ask("EXPIRETIME", "old"))
+
+    def test_a_tracked_key_is_small(self):
+        self.client.ask("CLIENT", "TRACKING", "ON")
+        before = self.used_memory()
+        for first in range(0, 20000, 200):
+            self.client.ask("EXISTS", *(b"key:%012d" % i for i in range(first, first + 200)))
+        self.assertEqual(20000, int(self.server.info("stats")["tracking_total_keys"]))
+        self.assertLess((self.used_memory() - before) / 20000, 80)
+
+
+if __name__ == "__main__":
+    unittest.main()
