@@ -1,48 +1,33 @@
 #!/usr/bin/python3
-"""What the elements of each data type cost in memory, Skein beside redis-server.
+"""Compares the memory of many shapes of data in Skein and in other servers.
 
-Prints used_memory for each field, member or entry, its collection's share included, less that of the empty server; the
-ratio to redis-server and its bound; and resident memory likewise. Collections grow side by side, `--batch` elements a call.
+Each shape is loaded into a new process of each server. The script prints the growth of resident memory per key, Skein's ratio to the
+smallest peer, and Skein's used_memory per key. It exits with 1 if a ratio exceeds its goal.
 
-  type_memory.py                      what has a bound
-  type_memory.py --scale 0.1          the same with a tenth of the collections, or of the elements of a single one
-  type_memory.py --sweep              collections and elements of other sizes
-  type_memory.py --sweep --kinds set --counts 129,513 --sizes 16 --batch 1
+  type_memory.py --peer valkey-server --peer redis-server       all shapes of the table
+  type_memory.py --peer valkey-server list tracked              the shapes whose names contain one of these words
+  type_memory.py --peer valkey-server --sweep set,hash --counts 129,513 --sizes 16,20
 """
 
 import argparse
+import pathlib
 import random
+import re
+import statistics
 import subprocess
-from typing import NamedTuple
+import sys
+from typing import Callable, NamedTuple
 
 from bench_servers import CLIENT_CORE, start
-from memory import settled_memory
 
 from testbed import request_bytes
-
-MILLION = 1_000_000
-SWEEP_BYTES, SWEEP_ELEMENTS = 100_000_000, 300_000
 
 
 class Shape(NamedTuple):
     kind: str
     collections: int
-    elements: int  # of each collection
-    size: int  # of an element in bytes
-    left: float = 1  # the share of the elements that is not removed again
-
-
-# What has a bound: its shape, and what Skein may take of redis-server's.
-NAMED = {
-    "hashes of f0 to f9": (Shape("record", MILLION, 10, 8), 0.85),
-    "sorted sets, random": (Shape("zset", 10, 100_000, 16), 0.42),
-    "sorted sets, in order": (Shape("zset-in-order", 10, 100_000, 16), 0.42),
-    "sorted sets, half left": (Shape("zset", 10, 100_000, 16, 0.5), 0.6),
-    "one hash": (Shape("hash", 1, MILLION, 16), 0.63),
-    "one set": (Shape("set", 1, MILLION, 16), 0.68),
-    "lists of 10": (Shape("list", MILLION, 10, 16), 0.8),
-    "one stream": (Shape("stream", 1, MILLION, 8), 0.97),
-}
+    elements: int  # The number of elements in each collection.
+    size: int  # The size of an element in bytes.
 
 
 def text(number, size):
@@ -58,8 +43,13 @@ def score():
 # The command that adds elements, and the words of the one with this number.
 ADD = {
     "string": ("SET", lambda number, size: (text(number, size),)),
+    "expiring": ("SET", lambda number, size: (text(number, size), "EX", 9000)),
+    "counter": ("SET", lambda number, size: (number,)),
+    "appended": ("APPEND", lambda number, size: (text(number, size),)),
+    "hyperloglog": ("PFADD", lambda number, size: (number,)),
     "record": ("HSET", lambda number, size: (b"f%d" % (number % 10), text(number, size))),
     "hash": ("HSET", lambda number, size: (text(number, size), text(~number, size))),
+    "object": ("HSET", lambda number, size: (b"f%d" % (number % 10000), text(number, size))),
     "set": ("SADD", lambda number, size: (text(number, size),)),
     "intset": ("SADD", lambda number, size: (number,)),
     "zset": ("ZADD", lambda number, size: (score(), text(number, size))),
@@ -77,42 +67,16 @@ def requests(shape, batch, prefix):
         for key in range(shape.collections):
             numbers = range(key * shape.elements + first, key * shape.elements + min(first + batch, shape.elements))
             yield request_bytes(command, b"%s:%012d" % (prefix, key), *(word for number in numbers for word in words_of(number, shape.size)))
-    for key in range(shape.collections if shape.left < 1 else 0):
-        numbers = range(key * shape.elements, (key + 1) * shape.elements)
-        for number in random.sample(numbers, round(shape.elements * (1 - shape.left))):
-            yield request_bytes("ZREM", b"key:%012d" % key, text(number, shape.size))
+
+
+def send(server, data):
+    done = subprocess.run(["taskset", "-c", CLIENT_CORE, "redis-cli", "-p", str(server.port), "--pipe"], input=data, capture_output=True, check=False)
+    if b"errors: 0," not in done.stdout:
+        raise SystemExit((done.stdout + done.stderr)[-1000:].decode())
 
 
 def fill(server, shape, batch, prefix=b"key"):
-    with subprocess.Popen(["taskset", "-c", CLIENT_CORE, "redis-cli", "-p", str(server.port), "--pipe"], stdin=subprocess.PIPE,
-                          stdout=subprocess.PIPE) as pipe:
-        pipe.stdin.writelines(requests(shape, batch, prefix))
-        output, _ = pipe.communicate()
-    if b"errors: 0," not in output:
-        raise SystemExit(output.decode())
-
-
-def measure(kind, shape, batch):
-    """Bytes an element: used_memory and RSS."""
-    random.seed(7)
-    server = start(kind)
-    try:
-        empty = settled_memory(server)
-        fill(server, shape, batch)
-        if server.ask("DBSIZE") != shape.collections:
-            raise SystemExit(f"{kind}: {server.ask('DBSIZE')} keys instead of {shape.collections}")
-        elements = shape.collections * shape.elements * shape.left
-        return [(after - before) / elements for after, before in zip(settled_memory(server), empty)]
-    finally:
-        server.stop()
-
-
-def report(name, shape, batch, bound=None):
-    (used, resident), (their_used, their_resident) = (measure(kind, shape, batch) for kind in ("skein", "redis"))
-    ratio = used / their_used
-    verdict = "" if bound is None else f"bound {bound:.2f}  {'met' if ratio <= bound else 'MISSED'}"
-    print(f"  {name:28} used {used:8.1f} {their_used:8.1f}  {ratio:5.3f}   resident {resident:8.1f} {their_resident:8.1f}"
-          f"  {resident / their_resident:5.3f}   {verdict}", flush=True)
+    send(server, b"".join(requests(shape, batch, prefix)))
 
 
 def scaled(shape, scale):
@@ -121,32 +85,130 @@ def scaled(shape, scale):
     return shape._replace(collections=round(shape.collections * scale))
 
 
+def each_key(*commands, rounds=1):
+    """Returns a step that runs the commands on every key. The key is inserted after each command's name."""
+    return lambda shape: [request_bytes(name, b"key:%012d" % key, *rest) for key in range(shape.collections) for name, *rest in commands] * rounds
+
+
+def overwrite_randomly(shape):
+    for _ in range(3 * shape.collections):
+        yield request_bytes("SET", b"key:%012d" % random.randrange(shape.collections), b"x" * random.randint(15_000, 64_000))
+
+
+def remove_half(command):
+    def step(shape):
+        for key in range(shape.collections):
+            numbers = random.sample(range(key * shape.elements, (key + 1) * shape.elements), shape.elements // 2)
+            for first in range(0, len(numbers), 100):
+                yield request_bytes(command, b"key:%012d" % key, *(text(number, shape.size) for number in numbers[first:first + 100]))
+    return step
+
+
+def track(shape):
+    yield request_bytes("CLIENT", "TRACKING", "ON")
+    yield from each_key(["EXISTS"])(shape)
+
+
+class Row(NamedTuple):
+    name: str
+    shape: Shape
+    then: Callable = lambda shape: []  # Returns the requests that follow the loading.
+    batch: int = 100  # The number of elements that one command adds. All collections grow side by side.
+    goal: float = 1.15  # The limit for Skein's resident memory, relative to the smallest peer's.
+
+
+def sized(kind, elements, size, **options):
+    """Returns a row with enough keys for a steady figure, but few enough to load in about a second."""
+    total = min(150_000, (60_000_000 if size > 10_000 else 20_000_000) // size)
+    return Row(f"{kind}, {elements:,} x {size:,} B", Shape(kind, max(1, total // elements), elements, size), **options)
+
+
+ROWS = [
+    *(sized("string", 1, size) for size in (9, 16, 30, 100, 240, 300, 1000, 4000)),
+    *(sized("string", 1, size, goal=1.03) for size in (15_000, 20_000, 33_000, 50_000, 64_000, 200_000)),
+    sized("expiring", 1, 16),
+    sized("counter", 1, 8),
+    sized("appended", 10, 100, batch=1),
+    sized("hyperloglog", 20, 8),
+    Row("string, 15 to 64 kB after churn", Shape("string", 1500, 1, 20_000), overwrite_randomly, goal=1.03),
+    Row("string, 4,000 B then 2,100 B", Shape("string", 10_000, 1, 4000), each_key(["SET", b"x" * 2100]), goal=1.25),
+    Row("string, 200 B then 110 B", Shape("string", 100_000, 1, 200), each_key(["SET", b"x" * 110]), goal=1.25),
+    *(sized(kind, elements, size) for kind in ("list", "object", "set", "zset")
+      for elements, size in ((3, 16), (100, 40), (3, 100), (1000, 10), (1000, 20), (1000, 36), (1000, 300))),
+    *(sized(kind, 10, 20_000, goal=1.03) for kind in ("list", "object", "set", "zset")),
+    *(sized(kind, 150_000, 16) for kind in ("list", "hash", "set", "zset")),
+    sized("list", 20, 50, batch=1),
+    Row("list, capped at 100 x 100 B", Shape("list", 1500, 100, 100), each_key(["LPUSH", b"x" * 100], ["LTRIM", 0, 99], rounds=130)),
+    Row("list, trimmed from 100 to 10 x 50 B", Shape("list", 5000, 100, 50), each_key(["LTRIM", 0, 9])),
+    Row("object, 10 x 16 B with a field TTL", Shape("record", 20_000, 10, 16), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
+    Row("object, 10 x 100 B with a field TTL", Shape("record", 10_000, 10, 100), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
+    Row("set, half of 100 x 40 B removed", Shape("set", 2000, 100, 40), remove_half("SREM")),
+    Row("zset, half of 150,000 x 16 B removed", Shape("zset", 1, 150_000, 16), remove_half("ZREM")),
+    sized("intset", 10, 8),
+    sized("intset", 1000, 8),
+    *(Row(f"stream, {entries:,} x 3 x {size:,} B", Shape("stream", keys, entries, size))
+      for keys, entries, size in ((10_000, 3, 16), (1000, 60, 16), (1, 100_000, 16), (1, 3000, 6000))),
+    Row("stream, 100 pending entries", Shape("stream", 500, 100, 16),
+        lambda shape: (request_bytes("XGROUP", "CREATE", key, "g", 0) + request_bytes("XREADGROUP", "GROUP", "g", "c", "STREAMS", key, ">")
+                       for key in (b"key:%012d" % number for number in range(shape.collections)))),
+    Row("tracked key", Shape("string", 150_000, 0, 0), track),
+]
+
+
+def memory_of(server):
+    """Returns the resident memory without program text and without pages that the allocator is about to return, and used_memory."""
+    used = int(server.info("memory")["used_memory"])
+    server.ask("MEMORY", "PURGE")
+    return 1024 * int(re.search(r"Anonymous:\s+(\d+)", pathlib.Path(f"/proc/{server.pid}/smaps_rollup").read_text())[1]), used
+
+
+def measure(binary, row, data):
+    server = start("peer" if binary else "skein", binary=binary, slowlog_log_slower_than=-1)
+    try:
+        with server.connect() as client:
+            if row.then is track:
+                client.ask("CLIENT", "TRACKING", "ON")  # Skein discards the table when the last such client leaves.
+            empty = memory_of(server)
+            send(server, data)
+            return [(after - before) / row.shape.collections for after, before in zip(memory_of(server), empty)]
+    finally:
+        server.stop()
+
+
+def report(row, peers):
+    random.seed(7)
+    data = b"".join([*requests(row.shape, row.batch, b"key"), *row.then(row.shape)])
+    resident, used = measure(None, row, data)
+    others = [measure(peer, row, data)[0] for peer in peers]
+    ratio = resident / min(others)
+    print(f"{row.name:40}", *(f"{figure:13,.0f}" for figure in (resident, *others)), f"{ratio:6.2f} {used:13,.0f}",
+          f"MISSED {row.goal}" if ratio > row.goal else "", flush=True)
+    return ratio
+
+
 def integers(words):
     return [int(word) for word in words.split(",")]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", default=list(NAMED), help="; ".join(NAMED))
-    parser.add_argument("--scale", type=float, default=1)
-    parser.add_argument("--batch", type=int, default=100)
-    parser.add_argument("--sweep", action="store_true")
-    parser.add_argument("--kinds", default="hash,set,zset,list", help="of the sweep; also intset, stream")
-    parser.add_argument("--counts", type=integers, default=[1, 10, 100, 513, 1000, 10_000], help="elements of a collection")
-    parser.add_argument("--sizes", type=integers, default=[8, 40, 100, 300], help="bytes of an element")
+    parser.add_argument("words", nargs="*", default=[""], help="run only the shapes whose names contain one of these")
+    parser.add_argument("--peer", action="append", required=True, help="the program of another server")
+    parser.add_argument("--scale", type=float, default=1, help="multiplies the number of keys")
+    parser.add_argument("--sweep", help="replaces the table with all counts and sizes of these kinds: " + ",".join(ADD))
+    parser.add_argument("--counts", type=integers, default=[1, 10, 100, 513, 10_000], help="the elements of a collection")
+    parser.add_argument("--sizes", type=integers, default=[8, 40, 100, 300], help="the bytes of an element")
     args = parser.parse_args()
 
-    print("Bytes an element: Skein, redis-server and the ratio")
-    if not args.sweep:
-        for name in args.names:
-            shape, bound = NAMED[name]
-            report(name, scaled(shape, args.scale), args.batch, bound)
-        return
-    for kind in args.kinds.split(","):
-        for size in args.sizes:
-            for count in args.counts:
-                elements = args.scale * min(SWEEP_ELEMENTS, SWEEP_BYTES / size)
-                report(f"{kind} {count} of {size}", Shape(kind, max(1, round(elements / count)), count, size), args.batch)
+    rows = [sized(kind, count, size) for kind in args.sweep.split(",") for count in args.counts for size in args.sizes] if args.sweep else ROWS
+    rows = [row._replace(shape=row.shape._replace(collections=max(1, round(row.shape.collections * args.scale))))
+            for row in rows if any(word in row.name for word in args.words)]
+    if not rows:
+        parser.error("no shape has such a name")
+    print(f"{'Resident bytes per key':40}", *(f"{pathlib.Path(name).name:>13}" for name in ("skein", *args.peer)), " ratio   used_memory")
+    ratios = [report(row, args.peer) for row in rows]
+    print(f"Geometric mean of {len(rows)} ratios: {statistics.geometric_mean(ratios):.2f}")
+    sys.exit(any(ratio > row.goal for ratio, row in zip(ratios, rows)))
 
 
 if __name__ == "__main__":
