@@ -1,13 +1,8 @@
-# What measures Skein: a load generator, clients that listen, a probe and the least that a server can cost, for the
-# scripts, which run beside redis-server by hand, and one Google Benchmark program for each *_bench.cc.
+# A load generator and a latency probe for the scripts in this directory, and one Google Benchmark program for each *_bench.cc.
 add_executable(skein-loadgen loadgen.cc)
 target_link_libraries(skein-loadgen PRIVATE skein_flags ssl crypto)
-add_executable(skein-listeners listeners.cc)
-target_link_libraries(skein-listeners PRIVATE skein_flags)
 add_executable(skein-probe probe.cc)
 target_link_libraries(skein-probe PRIVATE skein_flags)
-add_executable(skein-floor floor.cc)
-target_link_libraries(skein-floor PRIVATE skein_flags)
 
 file(GLOB micro_benches CONFIGURE_DEPENDS *_bench.cc)
 find_package(benchmark QUIET)

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -13,6 +14,8 @@ from testbed import Server, reference_binary, wait_until  # noqa: E402
 
 BUILD = pathlib.Path(os.environ.get("SKEIN_BUILD", REPOSITORY / "build" / "release"))
 SERVER_CORE, CLIENT_CORE = "0", "1"
+# Seconds of load before a sample, in which TCP congestion control reaches a steady rate.
+WARMUP = 0.7
 
 
 def skein_binary():
@@ -34,6 +37,19 @@ def start(kind, cluster=False, binary=None, **directives):
         server.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
         wait_until(lambda: "cluster_state:ok" in server.ask_text("CLUSTER", "INFO"), 10, "cluster_state:ok")
     return server
+
+
+def server_name(binary: str) -> str:
+    with Server(binary, appendonly="no") as server:
+        info = server.info("server")
+    # Skein and Valkey also report a redis_version, so that field is tried last.
+    product = next(each for each in ("skein", "valkey", "redis") if f"{each}_version" in info)
+    return f"{product.title()} {info[f'{product}_version']}"
+
+
+def cpu_model() -> str:
+    model = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    return model[1] if model else os.uname().machine
 
 
 def load(server, *arguments):

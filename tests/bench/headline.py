@@ -4,26 +4,21 @@
   headline.py valkey-server redis-server   measures, saves tests/bench/headline.json, and updates the pages
   headline.py                              only regenerates the chart and the tables from that file
 
-A run takes up to three minutes and needs two idle cores. The AOF is written under $TMPDIR, which must be on a disk.
+A run takes about 100 seconds per server and needs two idle cores. The AOF is written under $TMPDIR, which must be on a disk.
 """
 
 import argparse
 import contextlib
 import json
 import os
-import pathlib
 import re
 import subprocess
 import tempfile
 import time
 from typing import Any, NamedTuple
 
-from bench_servers import REPOSITORY, load, skein_binary, start
+from bench_servers import REPOSITORY, WARMUP, cpu_model, load, server_name, skein_binary, start
 from headline_report import Results, publish
-from sizes import WARMUP
-
-# No round starts that would probably end later than this many seconds into the run.
-TIME_LIMIT = 170
 
 
 class Dataset(NamedTuple):
@@ -50,20 +45,9 @@ CASES = (
 )
 
 
-def server_name(binary: str) -> str:
-    with contextlib.ExitStack() as cleanup:
-        server = start("peer", binary=binary)
-        cleanup.callback(server.stop)
-        info = server.info("server")
-    # Skein and Valkey also report a redis_version, so that field is tried last.
-    product = next(each for each in ("skein", "valkey", "redis") if f"{each}_version" in info)
-    return f"{product.title()} {info[f'{product}_version']}"
-
-
 def describe_machine() -> str:
-    model = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     mounts = subprocess.check_output(["findmnt", "-no", "FSTYPE", "-T", tempfile.gettempdir()], text=True)
-    return f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, with the AOF on {mounts.split()[-1]}"
+    return f"{os.cpu_count()} cores of {cpu_model()}, with the AOF on {mounts.split()[-1]}"
 
 
 def used_memory(server: Any) -> int:
@@ -79,10 +63,9 @@ def sample(server: Any, case: Case, warmup: float, seconds: float) -> Any:
 
 
 def measure(peers: list[str], rounds: int, warmup: float, seconds: float) -> Results:
-    deadline = time.monotonic() + TIME_LIMIT
     binaries = {"Skein": skein_binary()} | {server_name(peer): peer for peer in peers}
     names = list(binaries)
-    results = Results(date=time.strftime("%Y-%m-%d"), machine=describe_machine(), warmup=warmup, seconds=seconds, rounds=0,
+    results = Results(date=time.strftime("%Y-%m-%d"), machine=describe_machine(), warmup=warmup, seconds=seconds, rounds=rounds,
                       bytes_per_key={}, cases={case.title: {name: [] for name in names} for case in CASES})
     with contextlib.ExitStack() as cleanup:
         servers, empty = {}, {}
@@ -99,11 +82,7 @@ def measure(peers: list[str], rounds: int, warmup: float, seconds: float) -> Res
             for case in CASES:
                 for name in names[first:] + names[:first]:
                     results["cases"][case.title][name].append(sample(servers[case.dataset, name], case, warmup, seconds))
-            results["rounds"] += 1
-            duration = time.monotonic() - started
-            print(f"Round {number + 1} of at most {rounds} took {duration:.0f} s", flush=True)
-            if time.monotonic() + duration > deadline:
-                break
+            print(f"Round {number + 1} of {rounds} took {time.monotonic() - started:.0f} s", flush=True)
         # Memory is read last, because a server may still be rehashing just after it was filled.
         for name in names:
             results["bytes_per_key"][name] = (used_memory(servers[SMALL, name]) - empty[SMALL, name]) / SMALL.keys
@@ -113,8 +92,8 @@ def measure(peers: list[str], rounds: int, warmup: float, seconds: float) -> Res
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("peers", nargs="*", metavar="SERVER", help="a redis-server or valkey-server to compare with")
-    parser.add_argument("--rounds", type=int, default=5, help="the maximum number of samples per case and server")
-    parser.add_argument("--seconds", type=float, default=0.5, help="the duration of a sample")
+    parser.add_argument("--rounds", type=int, default=7, help="the number of samples per case and server")
+    parser.add_argument("--seconds", type=float, default=2, help="the duration of a sample")
     parser.add_argument("--warmup", type=float, default=WARMUP, help="seconds of load before each sample")
     args = parser.parse_args()
     if args.rounds < 1:

@@ -428,7 +428,7 @@ Options parse_options(int argc, char** argv) {
   return options;
 }
 
-// One line of JSON: what compare.py and memory.py read.
+// The output is one line of JSON, which bench_servers.py reads.
 int run(const Options& options) {
   raise_descriptor_limit();
   Load load(options);

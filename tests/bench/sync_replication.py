@@ -28,9 +28,8 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from bench_servers import CLIENT_CORE, load, skein_binary, start
+from bench_servers import CLIENT_CORE, WARMUP, load, skein_binary, start
 from failover import trial
-from sizes import WARMUP
 
 from testbed import Cluster, Server, wait_until
 from testbed.clusters import nodes, own_id

@@ -218,8 +218,9 @@ integration_test(users/users_test 120 QUICK)
 
 integration_test(packaging/install_deps_test 60)
 
-# These need the disk recorder, or run the server where a sanitizer's runtime is not available.
+# These need the disk recorder or jemalloc, or run the server where a sanitizer's runtime is not available.
 if(NOT SKEIN_SANITIZE)
+  integration_test(manual/workloads_test 60)
   integration_test(persistence/power_cut_test 240 HEAVY)
   integration_test(persistence/slow_disk_test 120)
   integration_test(sync/seal_power_cut_test 120)
