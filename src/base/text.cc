@@ -2,10 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <charconv>
-#include <cmath>
-#include <cstdlib>
 #include <cstring>
 #include <numeric>
 
@@ -73,6 +70,21 @@ bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 // Vertical tab and form feed stand between words but do not end one.
 bool ends_word(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\0'; }
 
+// Writes a number below 10^8 as eight digits, and returns their end. The first group of a number must not be
+// 0, and loses its leading zeros. Always overwrites eight bytes.
+[[gnu::always_inline]] inline char* write_digit_group(char* out, std::uint64_t number, bool is_first) {
+  // Each step divides all fields of the word at once, by multiplying with the reciprocal of 100 or 10.
+  const std::uint64_t fours = number / 10'000 | number % 10'000 << 32;
+  const std::uint64_t hundreds = fours * 10'486 >> 20 & 0x0000007F0000007F;
+  const std::uint64_t twos = (fours << 16) - hundreds * ((100 << 16) - 1);
+  const std::uint64_t tens = twos * 103 >> 10 & 0x000F000F000F000F;
+  const std::uint64_t digits = (twos << 8) - tens * ((10 << 8) - 1);
+  const int skipped = is_first ? __builtin_ctzll(digits) >> 3 : 0;
+  const std::uint64_t text = (digits | 0x3030303030303030) >> 8 * skipped;
+  std::memcpy(out, &text, sizeof text);
+  return out + 8 - skipped;
+}
+
 }  // namespace
 
 // Only the last star ever needs to be widened again, so one place to go back to is enough.
@@ -101,16 +113,16 @@ bool glob_match(std::string_view pattern, std::string_view text, bool ignore_cas
 }
 
 std::optional<std::int64_t> parse_int64(std::string_view text) {
-  if (text.empty() || text.size() > 20) return std::nullopt;
+  if (text.empty()) return std::nullopt;
   const bool negative = text[0] == '-';
   const std::string_view digits = text.substr(negative ? 1 : 0);
-  if (digits.empty() || digits[0] < '0' || digits[0] > '9') return std::nullopt;
+  // Nineteen digits cannot overflow `value`.
+  if (digits.empty() || digits.size() > 19) return std::nullopt;
   if (digits[0] == '0' && (digits.size() > 1 || negative)) return std::nullopt;
   std::uint64_t value = 0;
   for (const char c : digits) {
     const auto d = static_cast<unsigned>(c - '0');
     if (d > 9) return std::nullopt;
-    if (value > (UINT64_MAX - d) / 10) return std::nullopt;
     value = value * 10 + d;
   }
   const std::uint64_t limit = static_cast<std::uint64_t>(INT64_MAX) + (negative ? 1 : 0);
@@ -125,48 +137,25 @@ std::optional<std::uint64_t> parse_uint64(std::string_view text) {
   return value;
 }
 
-std::optional<long double> parse_long_double(std::string_view text) {
-  // 5 KiB is redis's own buffer: longer texts are no numbers there either.
-  std::array<char, 5 * 1024> buffer;
-  if (text.empty() || text.size() >= buffer.size() || is_blank(text[0])) return std::nullopt;
-  std::memcpy(buffer.data(), text.data(), text.size());
-  buffer[text.size()] = '\0';
-  char* end = nullptr;
-  errno = 0;
-  const long double value = std::strtold(buffer.data(), &end);
-  if (end != buffer.data() + text.size() || std::isnan(value)) return std::nullopt;
-  if (errno == ERANGE && (std::isinf(value) || value == 0)) return std::nullopt;
-  return value;
-}
-
-std::optional<double> parse_double(std::string_view text) {
-  std::array<char, 5 * 1024> buffer;
-  if (text.empty() || text.size() >= buffer.size() || is_blank(text[0])) return std::nullopt;
-  std::memcpy(buffer.data(), text.data(), text.size());
-  buffer[text.size()] = '\0';
-  char* end = nullptr;
-  errno = 0;
-  const double value = std::strtod(buffer.data(), &end);
-  if (end != buffer.data() + text.size() || std::isnan(value)) return std::nullopt;
-  if (errno == ERANGE && (std::isinf(value) || value == 0)) return std::nullopt;
-  return value;
-}
-
-std::string format_human_long_double(long double value) {
-  std::array<char, 5 * 1024> buffer;
-  const int size = std::snprintf(buffer.data(), buffer.size(), "%.17Lf", value);
-  if (size <= 0 || size >= static_cast<int>(buffer.size())) return {};
-  std::string_view text{buffer.data(), static_cast<std::size_t>(size)};
-  if (text.find('.') != std::string_view::npos) {
-    while (text.back() == '0') text.remove_suffix(1);
-    if (text.back() == '.') text.remove_suffix(1);
-  }
-  if (text == "-0") text = "0";
-  return std::string(text);
-}
-
 std::size_t write_int64(char* out, std::int64_t value) {
-  return static_cast<std::size_t>(std::to_chars(out, out + 20, value).ptr - out);
+  constexpr std::uint64_t kGroup = 100'000'000;
+  char* at = out;
+  auto rest = static_cast<std::uint64_t>(value);
+  if (value < 0) {
+    *at++ = '-';
+    rest = 0 - rest;
+  }
+  if (rest < 10) {
+    *at++ = static_cast<char>('0' + rest);
+  } else if (rest < kGroup) {
+    at = write_digit_group(at, rest, true);
+  } else {
+    const std::uint64_t upper = rest / kGroup;
+    if (upper >= kGroup) at = write_digit_group(at, upper / kGroup, true);
+    at = write_digit_group(at, upper % kGroup, upper < kGroup);
+    at = write_digit_group(at, rest % kGroup, false);
+  }
+  return static_cast<std::size_t>(at - out);
 }
 
 bool equals_ignore_case(std::string_view a, std::string_view b) {

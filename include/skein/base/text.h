@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/double_text.h>
+
 namespace skein {
 
 // Redis's glob: `*`, `?`, `[a-c]`, `[^a]`, backslash escapes. Work is bounded by the
@@ -18,14 +20,8 @@ namespace skein {
 [[nodiscard]] std::optional<std::int64_t> parse_int64(std::string_view text);
 [[nodiscard]] std::optional<std::uint64_t> parse_uint64(std::string_view text);
 
-// A whole floating point number as strtold takes it, blanks in front refused; no NaN.
-[[nodiscard]] std::optional<long double> parse_long_double(std::string_view text);
-[[nodiscard]] std::optional<double> parse_double(std::string_view text);
-
-// As INCRBYFLOAT prints: 17 digits after the point, trailing zeros cut, no exponent.
-[[nodiscard]] std::string format_human_long_double(long double value);
-
-// Writes `value` in decimal before nothing but itself; returns the length. `out` has 20 bytes of room.
+// Writes `value` in decimal and returns its length, at most 20. May overwrite the first 9 bytes of `out` even
+// if the number is shorter.
 std::size_t write_int64(char* out, std::int64_t value);
 
 [[nodiscard]] bool equals_ignore_case(std::string_view a, std::string_view b);
