@@ -1,4 +1,6 @@
 // Implements GEOADD, GEOPOS, GEODIST and GEOHASH.
+#include <cmath>
+
 #include <skein/command/handling/typed_key.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/geo/specs.h>
@@ -36,14 +38,19 @@ std::optional<double> read_distance_unit(Call& call, std::size_t position) {
   return std::nullopt;
 }
 
-void reply_distance(ReplyWriter& reply, double distance) { reply.bulk(fmt::format("{:.4f}", distance)); }
+void reply_distance(ReplyWriter& reply, double distance) {
+  std::array<char, kMaxDoubleText> buffer;
+  // Rounding errors can make the distance between antipodes NaN.
+  if (std::isnan(distance))
+    return reply.bulk(format_double(buffer, distance, DoubleFormat::kSeventeenDigits));
+  reply.bulk(format_fixed(buffer, distance, 4));
+}
 
 void reply_point(ReplyWriter& reply, geo::Point point) {
   reply.array(2);
-  for (const double part : {point.longitude, point.latitude}) {
-    const std::string text = format_human_long_double(part);
-    reply.protocol() == 2 ? reply.bulk(text) : reply.raw(fmt::format(",{}\r\n", text));
-  }
+  std::array<char, kMaxDoubleText> buffer;
+  for (const double part : {point.longitude, point.latitude})
+    reply.real_text(format_human_double(buffer, part));
 }
 
 namespace {
@@ -78,6 +85,7 @@ void geoadd(Call& call) {
   const auto options = read_geoadd_options(call);
   if (!options) return;
   std::vector<double> scores;
+  scores.reserve(call.size() / 3);
   NonstandardFloats odd;
   for (std::size_t i = options->first; i < call.size(); i += 3) {
     const auto point = read_point(call, i);

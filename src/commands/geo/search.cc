@@ -2,6 +2,8 @@
 #include "family.h"
 #include "search_options.h"
 
+#include <memory_resource>
+
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
 #include <skein/resp/key_errors.h>
@@ -11,13 +13,16 @@ namespace skein {
 namespace {
 
 struct GeoMatch {
-  std::string member;
+  std::string_view member;
   double score;
-  geo::Point point;
-  double distance;  // The distance from the centre of the search, in metres.
+  double distance;  // In metres from the centre of the search, or 0 if no option uses it.
 };
 
-std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearchOptions& options) {
+// The members of the returned matches point into `names`.
+std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearchOptions& options,
+                                       std::pmr::memory_resource& names) {
+  const bool needs_distance =
+      options.with_distance || options.stores_distance || options.order != GeoSearchOptions::Order::kNone;
   const std::size_t limit = options.any ? options.count : SIZE_MAX;
   // Scan members in small batches, so that COUNT with ANY can stop early.
   const std::size_t step = std::min<std::size_t>(limit, 64);
@@ -29,12 +34,14 @@ std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearc
     std::size_t rank = locations.rank_of_score(static_cast<double>(cover.ranges[i].first), false);
     const std::size_t end = locations.rank_of_score(static_cast<double>(cover.ranges[i].end), false);
     while (rank < end && found.size() < limit) {
-      const std::size_t count = std::min(step, end - rank);
+      const std::size_t count = options.any ? std::min(step, end - rank) : end - rank;
       locations.walk(rank, count, false, [&](std::string_view member, double score) {
         if (found.size() == limit) return;
         const geo::Point point = geo::decode(geo::code_of(score));
-        double distance = 0;
-        if (area.has(point, distance)) found.push_back({std::string(member), score, point, distance});
+        if (!area.has(point)) return;
+        auto* const name = static_cast<char*>(names.allocate(member.size(), 1));
+        found.push_back(
+            {{name, member.copy(name, member.size())}, score, needs_distance ? area.distance_to(point) : 0});
       });
       rank += count;
     }
@@ -68,7 +75,7 @@ void reply_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const
     call.reply.bulk(match.member);
     if (options.with_distance) reply_distance(call.reply, match.distance / options.unit);
     if (options.with_hash) call.reply.integer(static_cast<std::int64_t>(geo::code_of(match.score)));
-    if (options.with_coord) reply_point(call.reply, match.point);
+    if (options.with_coord) reply_point(call.reply, geo::decode(geo::code_of(match.score)));
   }
 }
 
@@ -89,8 +96,9 @@ void run_geo_search(Call& call, const GeoSearchKind& kind) {
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kZset)) return;
   const auto options = read_geo_search(call, kind, entry);
   if (!options) return;
+  std::pmr::monotonic_buffer_resource names;
   std::vector<GeoMatch> locations;
-  if (entry != nullptr) locations = find_geo_matches(ZsetView(*entry), *options);
+  if (entry != nullptr) locations = find_geo_matches(ZsetView(*entry), *options, names);
   sort_geo_matches(locations, *options);
   if (options->target_at == 0) return reply_geo_matches(call, locations, *options);
   store_geo_matches(call, locations, *options,

@@ -137,9 +137,11 @@ bool is_within(const std::vector<Point>& corners, Point point) {
   return is_odd;
 }
 
-// A point is rejected early if its north-south distance alone exceeds the radius. This factor allows for
-// rounding errors in that test.
-constexpr double kRoundedUp = 1 + 1e-9;
+// Returns bounds for the square of sin(angle / 2), from the first terms of the sine's series.
+Span haversine_bounds(double angle) {
+  const double square = angle * angle / 4;
+  return {std::max(square - square * square * (1.0 / 3), 0.0), square};
+}
 
 }  // namespace
 
@@ -150,7 +152,7 @@ bool is_on_map(Point point) {
 
 std::uint64_t encode(Point point) { return bits_of(cell_at(point, kSteps)); }
 
-Point decode(std::uint64_t code) {
+[[gnu::flatten]] Point decode(std::uint64_t code) {
   const Cell cell{gather(code >> 1), gather(code), kSteps};
   const auto middle = [](Span span, Span all) {
     return std::clamp((span.min + span.max) / 2, all.min, all.max);
@@ -196,21 +198,33 @@ Area polygon_of(std::vector<Point> corners) {
 }
 
 AreaTest::AreaTest(const Area& area)
-    : area_(area), latitude_(radians(area.centre.latitude)), cosine_(std::cos(latitude_)) {}
+    : area_(area), latitude_(radians(area.centre.latitude)), cosine_(std::cos(latitude_)) {
+  constexpr double kMargin = 1e-9;
+  const double angle = (area.is_box ? area.width / 2 : area.radius) / kEarthRadius;
+  const double sine = std::sin(std::min(angle, std::numbers::pi) / 2);
+  inside_below_ = sine * sine * (1 - kMargin);
+  outside_above_ = sine * sine * (1 + kMargin);
+}
 
-bool AreaTest::has(Point point, double& from_centre) const {
-  const double up = kEarthRadius * std::abs(radians(point.latitude) - latitude_);
-  const bool is_polygon = !area_.corners.empty();
-  if (is_polygon) {
-    if (!is_within(area_.corners, point)) return false;
-  } else if (area_.is_box) {
-    if (up > area_.height / 2) return false;
-    if (distance(point, {area_.centre.longitude, point.latitude}) > area_.width / 2) return false;
-  } else if (up > area_.radius * kRoundedUp) {
-    return false;
-  }
-  from_centre = distance(area_.centre.longitude, latitude_, cosine_, point);
-  return is_polygon || area_.is_box || from_centre <= area_.radius;
+// Bounds the haversine formula from both sides without trigonometry, so that only points near the area's edge
+// need the exact distance. A box measures that distance at the point's own latitude.
+bool AreaTest::has(Point point) const {
+  if (!area_.corners.empty()) return is_within(area_.corners, point);
+  const double rise = std::abs(radians(point.latitude) - latitude_);
+  if (area_.is_box && kEarthRadius * rise > area_.height / 2) return false;
+  // A cosine changes by no more than its angle does.
+  const Span cosine{std::max(cosine_ - rise, 0.0), cosine_ + rise};
+  const Span other_cosine = area_.is_box ? cosine : Span{cosine_, cosine_};
+  const Span up = haversine_bounds(area_.is_box ? 0 : rise);
+  const Span across = haversine_bounds(radians(point.longitude) - radians(area_.centre.longitude));
+  if (up.min + cosine.min * other_cosine.min * across.min > outside_above_) return false;
+  if (up.max + cosine.max * other_cosine.max * across.max < inside_below_) return true;
+  if (area_.is_box) return distance(point, {area_.centre.longitude, point.latitude}) <= area_.width / 2;
+  return distance_to(point) <= area_.radius;
+}
+
+double AreaTest::distance_to(Point point) const {
+  return distance(area_.centre.longitude, latitude_, cosine_, point);
 }
 
 Cover cover(const Area& area) {

@@ -52,13 +52,16 @@ struct Area {
 class AreaTest {
  public:
   explicit AreaTest(const Area& area);
-  // Returns whether the point is in the area. If so, sets `from_centre` to its distance from the center.
-  [[nodiscard]] bool has(Point point, double& from_centre) const;
+  [[nodiscard]] bool has(Point point) const;
+  [[nodiscard]] double distance_to(Point point) const;
 
  private:
   Area area_;
   double latitude_;  // The center's latitude in radians.
   double cosine_;    // The cosine of `latitude_`.
+  // The haversine of the radius, or of half the box's width, minus and plus a margin for rounding errors.
+  double inside_below_;
+  double outside_above_;
 };
 
 // The half-open range of geohashes [first, end).

@@ -38,14 +38,32 @@ TEST(Geohash, CellsCoverTheArea) {
     const geo::Point point{area.centre.longitude +
                                reach * std::cos(angle) / std::cos(area.centre.latitude * 0.01745329),
                            area.centre.latitude + reach * std::sin(angle)};
-    double distance = 0;
-    if (!geo::is_on_map(point) || !geo::AreaTest(area).has(point, distance)) continue;
+    if (!geo::is_on_map(point) || !geo::AreaTest(area).has(point)) continue;
     const geo::Cover cover = geo::cover(area);
     const std::uint64_t code = geo::encode(point);
     EXPECT_TRUE(
         std::any_of(cover.ranges.begin(), cover.ranges.begin() + cover.count,
                     [&](const geo::CodeRange& range) { return code >= range.first && code < range.end; }))
         << area.radius << " around " << area.centre.longitude << "," << area.centre.latitude;
+  }
+}
+
+TEST(Geohash, AnAreaEndsAtTheExactDistance) {
+  Random random{3};
+  for (int i = 0; i < 20'000; ++i) {
+    const geo::Point centre = somewhere(random);
+    const geo::Point far = somewhere(random);
+    const double part = std::ldexp(1, -(i % 30));
+    const geo::Point point{std::lerp(centre.longitude, far.longitude, part),
+                           std::lerp(centre.latitude, far.latitude, part)};
+    const double radius = geo::distance(centre, point);
+    const double width = 2 * geo::distance(point, {centre.longitude, point.latitude});
+    for (const double factor : {0.0, 0.9, 1 - 1e-7, 1 - 1e-15, 1.0, 1 + 1e-7, 1.1, 5.0}) {
+      ASSERT_EQ(geo::AreaTest({.centre = centre, .radius = radius * factor}).has(point),
+                radius <= radius * factor);
+      const geo::Area box{.centre = centre, .is_box = true, .width = width * factor, .height = 1e9};
+      ASSERT_EQ(geo::AreaTest(box).has(point), width <= box.width);
+    }
   }
 }
 
