@@ -2,6 +2,8 @@
 #include "lcs.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <new>
 
 #include <skein/command/handling/options.h>
@@ -19,31 +21,36 @@ std::unique_ptr<CommonSubsequence> CommonSubsequence::find(std::string_view firs
   return common;
 }
 
-// Row by row over the prefixes of the first string; a row needs only the one before it.
+// Computes the textbook's table of lengths with the bit-parallel method. The table has a row for each byte of
+// the first string and a column for each byte of the second. Along a row the length grows by 0 or 1, so a
+// cell needs one bit, and one addition derives 64 cells from the row above. The table is filled in strips of
+// 64 columns, and each row's carry is kept for the next strip.
 bool CommonSubsequence::measure(bool with_way_back) {
-  const std::size_t width = second_.size();
-  const std::unique_ptr<std::uint32_t[]> row(new (std::nothrow) std::uint32_t[width + 1]());
-  if (row == nullptr) return false;
+  if (first_.empty() || second_.empty()) return true;
+  const std::unique_ptr<bool[]> carries(new (std::nothrow) bool[first_.size()]());
+  if (carries == nullptr) return false;
   if (with_way_back) {
-    drop_first_.reset(new (std::nothrow) std::uint64_t[first_.size() * width / 64 + 1]());
+    drop_first_.reset(new (std::nothrow) std::uint64_t[first_.size() * ((second_.size() + 63) / 64)]);
     if (drop_first_ == nullptr) return false;
   }
-  for (std::size_t i = 0; i < first_.size(); ++i) {
-    const char c = first_[i];
-    std::uint32_t diagonal = 0;  // of the row before, one place to the left
-    for (std::size_t j = 0; j < width; ++j) {
-      const std::uint32_t above = row[j + 1];
-      if (c == second_[j]) {
-        row[j + 1] = diagonal + 1;
-      } else if (above > row[j]) {
-        if (with_way_back) drop_first_[(i * width + j) / 64] |= std::uint64_t{1} << ((i * width + j) % 64);
-      } else {
-        row[j + 1] = row[j];
-      }
-      diagonal = above;
+  std::uint64_t* cells = drop_first_.get();
+  std::array<std::uint64_t, 256> columns_of{};  // The columns of the strip in which each byte occurs.
+  for (std::size_t from = 0; from < second_.size(); from += 64) {
+    const std::string_view strip = second_.substr(from, 64);
+    for (std::size_t j = 0; j < strip.size(); ++j)
+      columns_of[static_cast<std::uint8_t>(strip[j])] |= std::uint64_t{1} << j;
+    std::uint64_t flat = ~std::uint64_t{0};  // The columns in which the length does not grow.
+    bool* carry = carries.get();
+    for (const char byte : first_) {
+      const std::uint64_t matches = flat & columns_of[static_cast<std::uint8_t>(byte)];
+      const std::uint64_t sum = flat + matches + static_cast<std::uint64_t>(*carry);
+      *carry++ = (matches | (flat & ~sum)) >> 63 != 0;
+      flat = sum | (flat - matches);
+      if (with_way_back) *cells++ = ~flat;
     }
+    length_ += static_cast<std::uint32_t>(std::popcount(~flat));
+    for (const char byte : strip) columns_of[static_cast<std::uint8_t>(byte)] = 0;
   }
-  length_ = row[width];
   return true;
 }
 
@@ -65,8 +72,8 @@ void CommonSubsequence::walk_back() {
       continue;
     }
     in_run = false;
-    const std::size_t cell = (i - 1) * second_.size() + j - 1;
-    ((drop_first_[cell / 64] >> (cell % 64) & 1) != 0 ? i : j) -= 1;
+    const std::uint64_t cells = drop_first_[(j - 1) / 64 * first_.size() + i - 1];
+    ((cells >> (j - 1) % 64 & 1) != 0 ? i : j) -= 1;
   }
 }
 

@@ -52,7 +52,7 @@ TEST_F(Lcs, Refusals) {
 TEST_F(Lcs, AgreesWithATableOnRandomStrings) {
   std::mt19937 random(7);
   const auto text = [&] {
-    std::string out(random() % 40, ' ');
+    std::string out(random() % 200, ' ');
     for (char& c : out) c = static_cast<char>('a' + random() % 3);
     return out;
   };
@@ -61,7 +61,7 @@ TEST_F(Lcs, AgreesWithATableOnRandomStrings) {
     for (const char c : whole) at += at < part.size() && part[at] == c ? 1 : 0;
     return at == part.size();
   };
-  for (int round = 0; round < 300; ++round) {
+  for (int round = 0; round < 150; ++round) {
     const std::string a = text();
     const std::string b = text();
     std::vector<std::vector<int>> table(a.size() + 1, std::vector<int>(b.size() + 1));
