@@ -53,9 +53,12 @@ else()
   add_library(skein_lua INTERFACE)
   target_link_libraries(skein_lua INTERFACE ${LUA_LIBRARY})
 endif()
-# Redirects Lua's calls of luaS_newlstr to src/scripting/engine/string_interning.cc. This needs a static library
-# that was built without link-time optimization.
-target_link_options(skein_lua INTERFACE LINKER:--wrap=_Z12luaS_newlstrP9lua_StatePKcm)
+# Redirects some of Lua's calls to the __wrap_ functions in src/scripting/engine. This needs a static library that was
+# built without link-time optimization.
+foreach(symbol _Z12luaS_newlstrP9lua_StatePKcm _Z10luaD_pcallP9lua_StatePFvS0_PvES1_ll _Z10luaD_throwP9lua_Statei
+               _Z10luaO_str2dPKcPd __sprintf_chk lua_lessthan)
+  target_link_options(skein_lua INTERFACE LINKER:--wrap=${symbol})
+endforeach()
 
 # src/net/loop_wait_direct.cc uses private members of asio. If it does not compile with the installed version, the event
 # loop uses asio's public interface, which is slower. The result is cached for each version of asio.

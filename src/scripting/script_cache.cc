@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <skein/base/hash.h>
 #include <skein/base/memory.h>
 #include <skein/scripting/shebang.h>
 
@@ -14,6 +15,13 @@ constexpr std::size_t kEntryBytes = sizeof(ScriptCache::Entry) + 2 * sizeof(void
 constexpr std::size_t kLruNodeBytes = 3 * sizeof(void*);
 
 }  // namespace
+
+Sha1 ScriptCache::name_of(std::string_view source) {
+  Sha1& name = recent_names_[digest_of_bytes(source) % recent_names_.size()];
+  const Entry* const entry = find(name);
+  if (entry == nullptr || entry->second.source != source) name = Sha1::of(source);
+  return name;
+}
 
 Result<ScriptCache::Entry*> ScriptCache::add(const Sha1& name, std::string_view source, ScriptHost& host) {
   const auto head = parse_script_shebang(source);

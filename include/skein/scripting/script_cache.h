@@ -42,6 +42,9 @@ class ScriptCache {
     const auto found = scripts_.find(name);
     return found != scripts_.end() ? &*found : nullptr;
   }
+  // Returns the SHA-1 of `source`. For a recently used script, a fast hash and a comparison replace computing
+  // it.
+  [[nodiscard]] Sha1 name_of(std::string_view source);
   // Compiles and caches a script, which must not be cached yet. Errors have no "ERR" prefix.
   [[nodiscard]] Result<Entry*> add(const Sha1& name, std::string_view source, ScriptHost& host);
   void note_use(Entry& entry, ScriptUse use);
@@ -69,6 +72,8 @@ class ScriptCache {
   const Settings& settings_;
   LazyEngine engine_;
   std::unordered_map<Sha1, CachedScript, Hash> scripts_;
+  std::array<Sha1, 256>
+      recent_names_;  // Indexed by a hash of the source. The scripts may no longer be cached.
   std::array<std::list<const Sha1*>, 2> by_age_;  // One LRU list for each evictable ScriptUse, oldest first.
   std::size_t evictable_bytes_ = 0;
   std::size_t source_bytes_ = 0;

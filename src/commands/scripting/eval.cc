@@ -47,7 +47,7 @@ void run_source(Call& call, ScriptSupervisor& supervisor, const Sha1& name, Debu
 }
 
 void evaluate_source(Call& call) {
-  const Sha1 name = Sha1::of(call.arg(1));
+  const Sha1 name = services_of(call).scripts.cache.name_of(call.arg(1));
   ScriptSupervisor supervisor(call, false, name.hex());
   run_source(call, supervisor, name, nullptr);
 }

@@ -175,9 +175,23 @@ class ValueWriter {
     box_.calls->on_inner_error(inner.text, inner.is_counted);
   }
 
+  // Returns false for a short table without string keys. Scanning it costs less than looking up the field of
+  // each reply type.
+  bool may_have_fields() {
+    constexpr int kMaxScanned = 8;
+    lua_pushnil(state_);
+    for (int seen = 0; lua_next(state_, -2) != 0; ++seen) {
+      const bool stops = seen == kMaxScanned || lua_type(state_, -2) == LUA_TSTRING;
+      lua_pop(state_, stops ? 2 : 1);
+      if (stops) return true;
+    }
+    return false;
+  }
+
   void write_table() {
     // A table may contain itself, so stop the recursion when the Lua stack is full.
     if (lua_checkstack(state_, 4) == 0) return write_error({"ERR reached lua stack limit"});
+    if (!may_have_fields()) return write_array();
     if (is_error()) return write_error(error());
     const bool is_typed = with_field("ok", LUA_TSTRING, &ValueWriter::write_status) ||
                           with_field("double", LUA_TNUMBER, &ValueWriter::write_double) ||

@@ -81,9 +81,9 @@ Sandbox::Sandbox(const EngineOptions& engine_options)
     : options(engine_options), check_interval_(kDefaultCheckInterval) {
   set_marks();
   state_ = lua_newstate(allocate, this);
-  SKEIN_ASSERT(state_ == nullptr || has_expected_layout(state_));
   // Install the hook before any coroutine exists, because a coroutine inherits the hook of its creator.
   if (state_ != nullptr) set_hook(state_, check_interval_);
+  SKEIN_ASSERT(state_ == nullptr || has_expected_layout(state_));
 }
 
 Sandbox::~Sandbox() {

@@ -19,6 +19,7 @@
 namespace skein::lua {
 
 class Debugger;
+struct JumpTarget;
 struct Registrations;
 
 class Sandbox {
@@ -67,7 +68,6 @@ class Sandbox {
   // The number of steps to pass to spend() for creating one Lua string.
   static constexpr std::size_t kStepsOfString = 16;
   void check_interrupt(lua_State* state);
-  [[nodiscard]] bool has_large_blocks() const { return large_ != 0; }
   // Polls the host and returns whether the script must be aborted. Never raises a Lua error.
   [[nodiscard]] bool should_abort();
   void raise_if_aborting(lua_State* state) {
@@ -110,6 +110,7 @@ class Sandbox {
   ScriptCalls* calls = nullptr;            // Set only while a script is running.
   Registrations* registrations = nullptr;  // Set only while a function library is loading.
   Debugger* debugger = nullptr;
+  JumpTarget* jump_target = nullptr;  // That of the innermost protected call; see fast_errors.h.
   // The arguments of the current redis.call, and the text of its numeric arguments. Both buffers are reused
   // to avoid allocations.
   std::vector<std::string_view> words;

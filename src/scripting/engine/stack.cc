@@ -1,8 +1,8 @@
 #include "stack.h"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
+#include <cstdarg>
+#include <cstdio>
 #include <cstring>
 
 #include <skein/base/text.h>
@@ -35,16 +35,38 @@ void wrap_stock(lua_State* state, const char* name, lua_CFunction wrapper) {
 }
 
 std::string_view write_number(char* buffer, double number, int precision) {
-  constexpr int kDigitsOfPlain = 14;
-  constexpr double kPlainBelow = 1e14;
-  if (precision >= kDigitsOfPlain && std::fabs(number) < kPlainBelow) {
-    const auto whole = static_cast<std::int64_t>(number);
-    if (static_cast<double>(whole) == number && (whole != 0 || !std::signbit(number)))
-      return {buffer, write_int64(buffer, whole)};
+  static_assert(kNumberBufferSize >= kMaxDoubleText);
+  return format_significant(std::span<char, kMaxDoubleText>(buffer, kMaxDoubleText), number, precision);
+}
+
+// Lua converts between numbers and strings with strtod and sprintf, which are slow. The linker redirects
+// those calls here (see cmake/SkeinLibraries.cmake). A Lua without _FORTIFY_SOURCE keeps calling sprintf.
+int stock_parse_number(const char* text, double* number) asm("__real__Z10luaO_str2dPKcPd");
+int parse_lua_number(const char* text, double* number) asm("__wrap__Z10luaO_str2dPKcPd");
+[[gnu::format(printf, 4, 5)]] int print_for_lua(char* buffer, int, std::size_t capacity, const char* format,
+                                                ...) asm("__wrap___sprintf_chk");
+
+int parse_lua_number(const char* text, double* number) {
+  const std::string_view start(text, strnlen(text, kNumberBufferSize));
+  const bool looks_like_number = start.size() < kNumberBufferSize && text[0] >= '-' && text[0] <= '9';
+  const auto parsed = looks_like_number ? parse_double(start) : std::nullopt;
+  if (!parsed) return stock_parse_number(text, number);
+  *number = *parsed;
+  return 1;
+}
+
+int print_for_lua(char* buffer, int, std::size_t capacity, const char* format, ...) {
+  std::va_list arguments;
+  va_start(arguments, format);
+  int size = 0;
+  if (capacity == kNumberBufferSize && std::strcmp(format, LUA_NUMBER_FMT) == 0) {
+    size = static_cast<int>(write_number(buffer, va_arg(arguments, double), kLuasDigits).size());
+    buffer[size] = '\0';
+  } else {
+    size = std::vsnprintf(buffer, capacity, format, arguments);
   }
-  return {
-      buffer,
-      std::to_chars(buffer, buffer + kNumberBufferSize, number, std::chars_format::general, precision).ptr};
+  va_end(arguments);
+  return size;
 }
 
 void push_error_table(lua_State* state, std::string_view text) {

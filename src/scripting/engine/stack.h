@@ -57,6 +57,7 @@ inline int call_stock(lua_State* state) { return lua_tocfunction(state, lua_upva
   return number >= 0x1p63 ? static_cast<std::uint64_t>(number) : static_cast<std::uint64_t>(to_int64(number));
 }
 
+inline constexpr int kLuasDigits = 14;  // The precision of tostring().
 inline constexpr std::size_t kNumberBufferSize = 32;
 // Formats `number` like printf's "%.<precision>g". The buffer must have kNumberBufferSize bytes.
 [[nodiscard]] std::string_view write_number(char* buffer, double number, int precision);

@@ -8,16 +8,13 @@
 
 #include <skein/base/hash.h>
 
+#include "state_layout.h"
+
 // Internal functions of Lua. Both raise a Lua error when memory runs out.
 void* luaM_realloc_(lua_State* state, void* block, std::size_t old_size, std::size_t size);
 void luaS_resize(lua_State* state, int buckets);
 
 namespace skein::lua {
-
-// Lua does not install its internal headers, so the structures below describe the fields that we need.
-static_assert(std::string_view(LUA_RELEASE) == "Lua 5.1.5", "the layouts below are those of Lua 5.1.5");
-
-namespace {
 
 // Lua's TString. The bytes and a terminating zero follow it.
 struct InternedString {
@@ -45,16 +42,7 @@ struct SharedState {
   }
 };
 
-// The first fields of lua_State.
-struct ThreadState {
-  void* next;
-  std::uint8_t type;
-  std::uint8_t gc_marks;
-  std::uint8_t status;
-  void* top;
-  void* base;
-  SharedState* shared;
-};
+namespace {
 
 // Lua's garbage collector alternates between two white mark bits. An object with the previous cycle's white
 // is dead and will be freed by the sweep.
@@ -72,7 +60,7 @@ std::uint32_t hash_all_bytes(std::string_view text) {
   return hash;
 }
 
-SharedState& shared_state(lua_State* state) { return *reinterpret_cast<ThreadState*>(state)->shared; }
+SharedState& shared_state(lua_State* state) { return *layout_of(state).shared; }
 
 InternedString* find_interned(const SharedState& shared, std::string_view text, std::uint32_t hash) {
   InternedString* string = shared.bucket(hash);
@@ -118,6 +106,7 @@ bool has_expected_layout(lua_State* state) {
   const lua_Alloc allocate = lua_getallocf(state, &data);
   const SharedState& shared = shared_state(state);
   if (shared.allocate != allocate || shared.allocator_data != data) return false;
+  if (layout_of(state).hook != lua_gethook(state) || layout_of(state).is_outside_hook != 1) return false;
   const InternedString* keyword = find_interned(shared, "while", hash_all_bytes("while"));
   return keyword != nullptr && keyword->keyword != 0;
 }

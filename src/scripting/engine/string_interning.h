@@ -2,7 +2,7 @@
 //
 // Stock Lua 5.1 hashes at most 31 bytes, spread over the string. Strings that differ only elsewhere share a
 // hash chain, both in the string table and as table keys, so creating them takes quadratic time. The linker
-// redirects Lua's calls of luaS_newlstr to string_interning.cc (see cmake/SkeinOptions.cmake).
+// redirects Lua's calls of luaS_newlstr to string_interning.cc (see cmake/SkeinLibraries.cmake).
 #pragma once
 
 #include <lua5.1/lua.hpp>

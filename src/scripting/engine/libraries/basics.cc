@@ -2,6 +2,7 @@
 // evade SCRIPT KILL.
 #include <climits>
 
+#include "fast_errors.h"
 #include "libraries.h"
 #include "locked_tables.h"
 #include "sandbox.h"
@@ -54,6 +55,15 @@ int unpack(lua_State* state) {
     raise(state, "too many results to unpack");
   for (std::int64_t i = first; i <= last; ++i) lua_rawgeti(state, 1, static_cast<int>(i));
   return static_cast<int>(count);
+}
+
+int error_quickly(lua_State* state) {
+  allow_fast_error(state);
+  return call_stock(state);
+}
+
+int assert_quickly(lua_State* state) {
+  return lua_toboolean(state, 1) != 0 ? lua_gettop(state) : error_quickly(state);
 }
 
 // Implements pcall(). As in Redis, an error table is replaced by the string in its `err` field.
@@ -179,6 +189,8 @@ void open_basics(lua_State* state) {
   wrap_stock(state, "rawget", read_through);
   wrap_stock(state, "rawset", write_unless_locked);
   wrap_stock(state, "setmetatable", write_unless_locked);
+  wrap_stock(state, "error", error_quickly);
+  wrap_stock(state, "assert", assert_quickly);
   wrap_stock(state, "xpcall", call_with_handler);
   wrap_stock(state, "collectgarbage", collect_garbage);
   wrap_stock(state, "setfenv", set_environment);

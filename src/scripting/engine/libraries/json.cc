@@ -4,6 +4,7 @@
 #include <climits>
 #include <new>
 
+#include "fast_errors.h"
 #include "libraries.h"
 #include "stack.h"
 
@@ -71,6 +72,7 @@ int encode(lua_State* state) {
 
 int decode(lua_State* state) {
   check_one_argument(state);
+  if (lua_isstring(state, 1) == 0) allow_fast_error(state);
   decode_json(state, settings_of(state), check_text(state, 1));
   return 1;
 }

@@ -2,9 +2,12 @@
 #include <strings.h>
 
 #include <charconv>
+#include <cmath>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 
+#include "fast_errors.h"
 #include "json.h"
 #include "sandbox.h"
 #include "stack.h"
@@ -21,6 +24,7 @@ bool is_lax_number(const char* at) {
   if (*at == '+') return true;
   if (*at == '-') ++at;
   if (*at == '0') return is_digit(at[1]) || at[1] == 'x' || at[1] == 'X';
+  if (is_digit(*at)) return false;
   return strncasecmp(at, "inf", 3) == 0 || strncasecmp(at, "nan", 3) == 0;
 }
 
@@ -39,21 +43,30 @@ void add_utf8(Text& text, std::int32_t point) {
   for (int i = more - 1; i >= 0; --i) text.add(static_cast<char>(0x80 | (point >> 6 * i & 0x3f)));
 }
 
+struct JsonSyntaxError {
+  const char* expected;
+  const char* found;
+  int position;
+};
+
 class JsonDecoder {
  public:
-  JsonDecoder(lua_State* state, const JsonSettings& settings, const char* text)
+  JsonDecoder(lua_State* state, const JsonSettings& settings, std::string_view text)
       : state_(state),
         box_(Sandbox::of(state)),
         settings_(settings),
-        text_(text),
-        at_(text),
+        text_(text.data()),
+        end_(text_ + text.size()),
+        at_(text_),
         unescaped_(state) {}
 
-  void push_whole() {
+  std::optional<JsonSyntaxError> push_whole() {
     advance();
     push_value(0);
+    if (error_) return error_;
     advance();
     if (kind_ != kEnd) refuse("the end");
+    return error_;
   }
 
  private:
@@ -84,10 +97,7 @@ class JsonDecoder {
       default: return "T_BOOLEAN";
     }
   }
-  [[noreturn]] void refuse(const char* expected) {
-    raise(state_, "Expected %s but found %s at character %d", expected, found(),
-          static_cast<int>(token_ - text_ + 1));
-  }
+  void refuse(const char* expected) { error_ = {expected, found(), static_cast<int>(token_ - text_ + 1)}; }
   void note_fault(const char* fault) {
     kind_ = kFault;
     fault_ = fault;
@@ -130,6 +140,12 @@ class JsonDecoder {
     if (end != at_ && (*end == ',' || *end == '}' || *end == ']')) {
       number_ = static_cast<double>(whole);
       at_ = end;
+      return;
+    }
+    // from_chars is faster than strtod, but rejects some forms, and stops at the x of a hexadecimal number.
+    const auto [rest, error] = std::from_chars(at_, end_, number_);
+    if (error == std::errc{} && std::isnormal(number_)) {
+      at_ = rest;
       return;
     }
     char* after = nullptr;
@@ -206,20 +222,21 @@ class JsonDecoder {
     if (kind_ == closing) return;
     for (int index = 1;; ++index) {
       if (is_object) push_key();
-      push_value(depth);
+      if (!error_) push_value(depth);
+      if (error_) return;
       is_object ? lua_rawset(state_, -3) : lua_rawseti(state_, -2, index);
       advance();
       if (kind_ == closing) return;
-      if (kind_ != ',') refuse(is_object ? "comma or object end" : "comma or array end");
+      if (kind_ != ',') return refuse(is_object ? "comma or object end" : "comma or array end");
       advance();
     }
   }
 
   void push_key() {
-    if (kind_ != kString) refuse("object key string");
+    if (kind_ != kString) return refuse("object key string");
     push(state_, string_);
     advance();
-    if (kind_ != ':') refuse("colon");
+    if (kind_ != ':') return refuse("colon");
     advance();
   }
 
@@ -227,7 +244,9 @@ class JsonDecoder {
   Sandbox& box_;
   const JsonSettings& settings_;
   const char* text_;
+  const char* end_;
   const char* at_;
+  std::optional<JsonSyntaxError> error_;
 
   // These fields describe the current token.
   const char* token_ = nullptr;
@@ -243,7 +262,12 @@ class JsonDecoder {
 void decode_json(lua_State* state, const JsonSettings& settings, std::string_view text) {
   if (text.size() >= 2 && (text[0] == '\0' || text[1] == '\0'))
     raise(state, "JSON parser does not support UTF-16 or UTF-32");
-  JsonDecoder(state, settings, text.data()).push_whole();
+  // Scripts often catch syntax errors, so the decoder is destroyed first to allow a fast error.
+  const auto error = JsonDecoder(state, settings, text).push_whole();
+  if (!error) return;
+  lua_settop(state, 0);
+  allow_fast_error(state);
+  raise(state, "Expected %s but found %s at character %d", error->expected, error->found, error->position);
 }
 
 }  // namespace skein::lua

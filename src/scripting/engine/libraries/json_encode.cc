@@ -1,5 +1,6 @@
 // Implements cjson.encode. Lua's stack limit bounds the recursion, even if encode_max_depth is higher.
 #include <algorithm>
+#include <array>
 #include <climits>
 #include <cmath>
 #include <utility>
@@ -14,10 +15,12 @@ namespace skein::lua {
 
 namespace {
 
-bool needs_escape(char byte) {
-  return static_cast<unsigned char>(byte) < ' ' || byte == '"' || byte == '\\' || byte == '/' ||
-         byte == '\x7f';
-}
+constexpr auto kNeedsEscape = [] {
+  std::array<bool, 256> table{};
+  std::fill_n(table.begin(), ' ', true);
+  table['"'] = table['\\'] = table['/'] = table[0x7f] = true;
+  return table;
+}();
 
 class JsonEncoder {
  public:
@@ -54,6 +57,7 @@ class JsonEncoder {
   }
 
   void add_string(std::string_view rest) {
+    const auto needs_escape = [](char byte) { return kNeedsEscape[static_cast<unsigned char>(byte)]; };
     text_.add('"');
     while (!rest.empty()) {
       const auto plain =

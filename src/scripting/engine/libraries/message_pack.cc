@@ -4,7 +4,9 @@
 #include <climits>
 #include <cmath>
 #include <limits>
+#include <type_traits>
 
+#include "fast_errors.h"
 #include "libraries.h"
 #include "sandbox.h"
 #include "stack.h"
@@ -147,14 +149,19 @@ class Unpacker {
       case kFloat:
         return lua_pushnumber(state_, std::bit_cast<float>(static_cast<std::uint32_t>(take_number(4))));
       case kDouble: return lua_pushnumber(state_, std::bit_cast<double>(take_number(8)));
-      default: raise(state_, "Bad data format in input.");
+      default: refuse("Bad data format in input.");
     }
   }
   [[nodiscard]] std::size_t left() const { return rest_.size(); }
 
  private:
+  [[noreturn]] void refuse(const char* why) {
+    static_assert(std::is_trivially_destructible_v<Unpacker>);
+    allow_fast_error(state_);
+    raise(state_, "%s", why);
+  }
   std::string_view take(std::uint64_t count) {
-    if (count > rest_.size()) raise(state_, "Missing bytes in input.");
+    if (count > rest_.size()) refuse("Missing bytes in input.");
     const std::string_view taken = rest_.substr(0, count);
     rest_.remove_prefix(count);
     return taken;

@@ -4,6 +4,7 @@
 #include <skein/scripting/engine/sha1.h>
 
 #include "debugger/debugger.h"
+#include "fast_errors.h"
 #include "libraries.h"
 #include "replies.h"
 #include "sandbox.h"
@@ -71,7 +72,11 @@ bool make_call(lua_State* state) {
   return reply.starts_with('-');
 }
 
-int call_or_raise(lua_State* state) { return make_call(state) ? lua_error(state) : 1; }
+int call_or_raise(lua_State* state) {
+  if (!make_call(state)) return 1;
+  allow_fast_error(state);
+  return lua_error(state);
+}
 
 int call_or_return(lua_State* state) {
   (void)make_call(state);

@@ -1,7 +1,5 @@
 // The `table` Lua library. Every loop must be interruptible, because a sparse table with thirty elements can
 // have a length of a billion.
-#include <algorithm>
-
 #include "libraries.h"
 #include "locked_tables.h"
 #include "sandbox.h"
@@ -62,7 +60,6 @@ int concat(lua_State* state) {
       raise(state, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(state, -1),
             static_cast<int>(i));
     }
-    constexpr int kLuasDigits = 14;
     char buffer[kNumberBufferSize];
     const std::string_view piece = lua_type(state, -1) == LUA_TNUMBER
                                        ? write_number(buffer, lua_tonumber(state, -1), kLuasDigits)
@@ -76,29 +73,21 @@ int concat(lua_State* state) {
   return 1;
 }
 
-// An interruptible comparator for table.sort. Its upvalue is the script's comparator, or nil to use `<`.
+// Makes table.sort interruptible when its comparator, the upvalue, is a native function.
 int counted_comparison(lua_State* state) {
   Sandbox::of(state).spend(state, 8);
-  if (lua_isnil(state, lua_upvalueindex(1))) {
-    lua_pushboolean(state, lua_lessthan(state, 1, 2));
-  } else {
-    lua_pushvalue(state, lua_upvalueindex(1));
-    lua_insert(state, 1);
-    lua_call(state, 2, 1);
-  }
+  lua_pushvalue(state, lua_upvalueindex(1));
+  lua_insert(state, 1);
+  lua_call(state, 2, 1);
   return 1;
 }
 
 // Delegates to Lua's table.sort, so that equal elements end up in the same order as in Redis. A comparator
 // written in Lua needs no wrapper, because the instruction hook can already interrupt it.
 int sort(lua_State* state) {
-  constexpr std::int64_t kFew = 32;
-  const std::int64_t length = check_length(state);
+  luaL_checktype(state, 1, LUA_TTABLE);
   lua_settop(state, 2);
-  if (lua_iscfunction(state, 2) != 0 ||
-      (lua_isnil(state, 2) && (length > kFew || Sandbox::of(state).has_large_blocks())))
-    lua_pushcclosure(state, counted_comparison, 1);
-  Sandbox::of(state).spend(state, static_cast<std::size_t>(std::clamp<std::int64_t>(length, 0, kFew) * kFew));
+  if (lua_iscfunction(state, 2) != 0) lua_pushcclosure(state, counted_comparison, 1);
   return call_stock(state);
 }
 
@@ -144,6 +133,15 @@ constexpr luaL_Reg kTableFunctions[] = {
 };
 
 }  // namespace
+
+// Makes table.sort interruptible when it has no comparator. The linker redirects lua_lessthan here.
+int stock_less_than(lua_State* state, int left, int right) asm("__real_lua_lessthan");
+int counted_less_than(lua_State* state, int left, int right) asm("__wrap_lua_lessthan");
+
+int counted_less_than(lua_State* state, int left, int right) {
+  Sandbox::of(state).spend(state, 8);
+  return stock_less_than(state, left, right);
+}
 
 void open_table(lua_State* state) {
   open_stock(state, luaopen_table);

@@ -112,6 +112,46 @@ TEST_F(ASandbox, EndsWhateverRunsAway) {
   EXPECT_THAT(eval(std::string(1024 * 1024, ' ')), HasSubstr("killed"));
 }
 
+TEST_F(ASandbox, InterruptsASortWithoutAComparator) {
+  most_looks = 50;
+  EXPECT_THAT(eval("table.sort({('ab'):rep(3500):byte(1, -1)})"), HasSubstr("killed"));
+}
+
+// gsub and the cjson functions hold a buffer here that only a destructor frees.
+TEST_F(ASandbox, RunsDestructorsWhereverAnErrorIsCaught) {
+  for (const char* failure :
+       {"error('x')", "assert(false)", "local t = nil + 1", "redis.call()", "cmsgpack.unpack('\\193')",
+        "pcall(error) cjson.encode({long, type})", R"(cjson.decode('["' .. long .. '\\n",?'))"}) {
+    for (const char* caller :
+         {"pcall(fail)", "pcall(in_gsub)", "xpcall(fail, tostring)",
+          "xpcall(error, function() pcall(in_gsub) end)", "coroutine.resume(coroutine.create(in_gsub))",
+          "pcall(coroutine.wrap(fail))", "coroutine.wrap(function() return pcall(fail) end)()"}) {
+      EXPECT_EQ(eval(fmt::format(R"(
+        local long = ('x'):rep(20000)
+        local function fail() {} end
+        local function in_gsub() string.gsub(long .. '!', '!', fail) end
+        for i = 1, 10 do if {} then return 0 end end
+        collectgarbage()
+        return 1)",
+                                 failure, caller)),
+                ":1\r\n");
+      ASSERT_LT(engine->memory(), 200'000U) << failure << " in " << caller;
+    }
+  }
+}
+
+TEST_F(ASandbox, ConvertsNumbersLikeTheCLibrary) {
+  EXPECT_EQ(eval(R"(
+    for _, text in ipairs{'0', '-0', '7', '0.1', '-2.5', '1e14', '99999999999999.5', '1e-5', '0x10', '1e999',
+                          '3.14159265358979323846', ('1'):rep(40), '12 '} do
+      local number = tonumber(text)
+      if number ~= tonumber(' ' .. text) or number ~= cjson.decode(text) then return text end
+      if number .. '' ~= ('%.14g'):format(number) then return text end
+    end
+    return tonumber('1x') or tonumber('-') or #tostring({}):match('^table: (0x)%x+$'))"),
+            ":2\r\n");
+}
+
 TEST_F(ASandbox, MakesNoCallForAScriptThatWasKilled) {
   most_looks = 50;
   EXPECT_THAT(
