@@ -7,6 +7,8 @@
 #   scripts/test-arm64.sh build [TARGET...]  builds the server, the unit tests and the command tests
 #   scripts/test-arm64.sh test [NAME...]     runs those test programs and "cluster", a failover of real servers
 #   scripts/test-arm64.sh exec COMMAND...    runs a command in the chroot
+#   scripts/test-arm64.sh kernels            tests only the NEON kernels, without root or a chroot. It needs the packages
+#                                            g++-aarch64-linux-gnu, qemu-user and googletest
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd -P)
 cd "$root"
@@ -99,10 +101,20 @@ step_test() {
   [ ${#failed[@]} = 0 ] || { echo "Failed on ARM64: ${failed[*]}" >&2; exit 1; }
 }
 
-[ "$(id -u)" = 0 ] || { echo "$0 needs root, because it works in a chroot." >&2; exit 1; }
+step_kernels() {
+  local gtest=/usr/src/googletest/googletest
+  local -a compile=(aarch64-linux-gnu-g++ -std=c++20 -Iinclude)
+  mkdir -p "$build"
+  "${compile[@]}" -O2 -Wall -Wextra -Wshadow -Werror -c src/keyspace/values/vector_kernels.cc -o "$build/kernels.o"
+  "${compile[@]}" -I$gtest -I$gtest/include $gtest/src/gtest{-all,_main}.cc \
+    tests/unit/keyspace/values/vector_kernels_test.cc "$build/kernels.o" -o "$build/kernels_test"
+  qemu-aarch64 -L /usr/aarch64-linux-gnu "$build/kernels_test"
+}
+
+[ "${1:-}" = kernels ] || [ "$(id -u)" = 0 ] || { echo "$0 needs root, because it works in a chroot." >&2; exit 1; }
 case ${1:-} in
   "") for step in prepare build test; do "step_$step"; done ;;
-  prepare | build | test) "step_$1" "${@:2}" ;;
+  prepare | build | test | kernels) "step_$1" "${@:2}" ;;
   exec) in_chroot "${@:2}" ;;
-  *) echo "usage: $0 [prepare | build [TARGET...] | test [NAME...] | exec COMMAND...]" >&2; exit 2 ;;
+  *) echo "usage: $0 [prepare | build [TARGET...] | test [NAME...] | exec COMMAND... | kernels]" >&2; exit 2 ;;
 esac

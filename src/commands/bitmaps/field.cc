@@ -70,6 +70,7 @@ std::optional<Overflow> read_overflow(Call& call, std::size_t position) {
 
 std::optional<std::vector<FieldStep>> read_steps(Call& call) {
   std::vector<FieldStep> steps;
+  steps.reserve(call.size() / 3);
   Overflow overflow = Overflow::kWrap;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;

@@ -1,24 +1,11 @@
 // Implements BITOP.
-#include <array>
-#include <cstring>
+#include <skein/keyspace/values/bits.h>
 
 #include "family.h"
 
 namespace skein {
 
 namespace {
-
-// DIFF, DIFF1, ANDOR and ONE were added in Redis 8.2.
-enum class BitOp : std::uint8_t {
-  kAnd,
-  kOr,
-  kXor,
-  kNot,
-  kDiff,   // Selects bits that are set in the first source and in no other.
-  kDiff1,  // Selects bits that are clear in the first source and set in any other.
-  kAndOr,  // Selects bits that are set in the first source and in at least one other.
-  kOne,    // Selects bits that are set in exactly one source.
-};
 
 std::optional<BitOp> read_op(Call& call) {
   constexpr std::pair<std::string_view, BitOp> kOperations[] = {
@@ -29,72 +16,6 @@ std::optional<BitOp> read_op(Call& call) {
   }
   call.reply.error(errors::kSyntax);
   return std::nullopt;
-}
-
-template <typename Combine>
-void combine_words(char* into, std::string_view with, Combine combine) {
-  std::size_t at = 0;
-  for (; at + 8 <= with.size(); at += 8) {
-    std::uint64_t mine = 0;
-    std::uint64_t other = 0;
-    std::memcpy(&mine, into + at, 8);
-    std::memcpy(&other, with.data() + at, 8);
-    mine = combine(mine, other);
-    std::memcpy(into + at, &mine, 8);
-  }
-  for (; at < with.size(); ++at)
-    into[at] =
-        static_cast<char>(combine(static_cast<std::uint8_t>(into[at]), static_cast<std::uint8_t>(with[at])));
-}
-
-// Applies `op` to `into` and `with`, treating a shorter `with` as padded with zeros. For DIFF, DIFF1 and
-// ANDOR, `with` must be the first source and `into` the OR of all other sources.
-void combine(char* into, std::size_t size, std::string_view with, BitOp op) {
-  switch (op) {
-    case BitOp::kAnd:
-    case BitOp::kAndOr:
-      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a & b; });
-      std::memset(into + with.size(), 0, size - with.size());
-      break;
-    case BitOp::kOr: combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a | b; }); break;
-    case BitOp::kXor:
-      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a ^ b; });
-      break;
-    case BitOp::kNot: combine_words(into, with, [](std::uint64_t, std::uint64_t b) { return ~b; }); break;
-    case BitOp::kDiff:
-      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return ~a & b; });
-      std::memset(into + with.size(), 0, size - with.size());
-      break;
-    case BitOp::kDiff1:
-      combine_words(into, with, [](std::uint64_t a, std::uint64_t b) { return a & ~b; });
-      break;
-    case BitOp::kOne: SKEIN_ASSERT(false);  // BITOP ONE is computed by keep_single_bits().
-  }
-}
-
-void keep_single_bits(char* into, std::size_t size, std::span<const std::string_view> sources) {
-  // `twice` records the bits that are set in more than one source. Work in chunks to keep that buffer small.
-  constexpr std::size_t kChunkSize = 4096;
-  for (std::size_t from = 0; from < size; from += kChunkSize) {
-    std::array<char, kChunkSize> twice{};
-    for (const std::string_view source : sources) {
-      for (std::size_t at = from; at < std::min(source.size(), from + kChunkSize); ++at) {
-        twice[at - from] = static_cast<char>(twice[at - from] | (into[at] & source[at]));
-        into[at] = static_cast<char>((into[at] | source[at]) & ~twice[at - from]);
-      }
-    }
-  }
-}
-
-// Computes the result of BITOP in `into`, which must hold `size` zero bytes.
-void combine_all(char* into, std::size_t size, std::span<const std::string_view> sources, BitOp op) {
-  if (op == BitOp::kOne) return keep_single_bits(into, size, sources);
-  if (op == BitOp::kNot) return combine(into, size, sources[0], op);
-  const bool first_comes_last = op >= BitOp::kDiff;
-  if (!first_comes_last) sources[0].copy(into, sources[0].size());
-  for (const std::string_view source : sources.subspan(1))
-    combine(into, size, source, first_comes_last ? BitOp::kOr : op);
-  if (first_comes_last) combine(into, size, sources[0], op);
 }
 
 void bitop(Call& call) {
@@ -108,6 +29,7 @@ void bitop(Call& call) {
   }
   std::vector<std::string_view> sources;
   std::vector<Entry::Scratch> scratches(call.size() - 3);
+  sources.reserve(scratches.size());
   std::size_t size = 0;
   for (std::size_t i = 3; i < call.size(); ++i) {
     const Entry* entry = call.db().find(call.key(i), Use::kRead);
@@ -118,10 +40,11 @@ void bitop(Call& call) {
   if (!has_room(call, size, size)) return;
   OwnedEntry destination;
   if (size > 0) {
-    const KeyRef key = call.key(2);
-    Entry* entry = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
-    destination.reset(Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kTight));
-    combine_all(destination->mutable_bytes(), size, sources, *op);
+    OwnedBytes memory;
+    memory.reallocate(size, 0);
+    combine_bits(*op, sources, {memory.data(), size});
+    const std::string_view bytes(memory.data(), size);
+    destination.reset(Entry::create(call.arg(2), Encoding::kRaw, bytes, std::nullopt, std::move(memory)));
   }
   Entry::Scratch scratch;
   const std::string_view result = destination != nullptr ? destination->bytes(scratch) : std::string_view{};

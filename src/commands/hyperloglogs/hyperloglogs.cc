@@ -62,8 +62,9 @@ void pfadd(Call& call) {
     if (before != nullptr && !is_hyperloglog(call, *before)) return {before};
     std::size_t changes = 0;
     if (is_dense(before)) {
+      char* const dense = before->mutable_bytes();
       for (const std::string_view element : elements)
-        changes += hll::raise_dense(before->mutable_bytes(), hll::register_for(element)) ? 1 : 0;
+        changes += hll::raise_dense(dense, hll::register_for(element)) ? 1 : 0;
       call.reply.integer(changes > 0 ? 1 : 0);
       return {before, changes};
     }
@@ -117,9 +118,8 @@ void pfcount(Call& call) {
   if (!is_hyperloglog(call, *entry)) return;
   auto estimate = hll::cached_estimate(hll_bytes(*entry));
   if (!estimate) {
-    hll::Registers registers{};
-    if (!hll::merge(registers, hll_bytes(*entry))) return call.reply.error(kCorruptHllError);
-    estimate = hll::estimate(registers);
+    estimate = hll::estimate(hll_bytes(*entry));
+    if (!estimate) return call.reply.error(kCorruptHllError);
     // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
     // identical value.
     hll::cache_estimate(entry->mutable_bytes(), *estimate);
@@ -161,13 +161,7 @@ void pfmerge(Call& call) {
   const KeyRef key = call.key(1);
   call.db().edit(key, KeyEvent::kPfadd, [&](Entry* before) {
     std::string bytes = before != nullptr ? std::string(hll_bytes(*before)) : hll::make();
-    // These calls cannot fail, because the merge above has validated the destination.
-    if (makes_dense) (void)hll::make_dense(bytes);
-    for (std::size_t i = 0; i < registers.size(); ++i) {
-      if (registers[i] != 0)
-        (void)hll::raise(bytes, {i, registers[i]}, call.db().value_rules().hll_sparse_bytes);
-    }
-    hll::invalidate_estimate(bytes.data());
+    hll::store_merged(bytes, registers, makes_dense, call.db().value_rules().hll_sparse_bytes);
     return assign_bytes(key.bytes, before, bytes);
   });
   call.reply.ok();

@@ -4,6 +4,8 @@
 #include <bit>
 #include <cstring>
 
+#include <skein/keyspace/values/vector_kernels.h>
+
 namespace skein {
 
 namespace {
@@ -14,59 +16,52 @@ std::uint64_t load(const char* at) {
   return word;
 }
 
-template <typename Count>
-std::uint64_t count_words(const char* at, std::size_t words, Count count) {
-  // Four independent accumulators let the CPU run the additions in parallel.
-  std::uint64_t sums[4] = {};
-  for (; words >= 4; words -= 4, at += 32) {
-    for (int i = 0; i < 4; ++i) sums[i] += count(load(at + 8 * i));
+// BITOP finishes one block of the result at a time, so that the block stays in the CPU cache for all sources.
+constexpr std::size_t kBitopBlock = 8192;
+
+// Combines two strings that may differ in length, and returns the part of `into` that it wrote. The rest of
+// the result is zero.
+std::string_view combine_padded(ByteOp op, char* into, std::string_view a, std::string_view b) {
+  const std::size_t common = std::min(a.size(), b.size());
+  vector_kernels().combine(op, into, a.data(), b.data(), common);
+  if (op == ByteOp::kAnd) return {into, common};
+  const std::string_view rest = op == ByteOp::kAndNot || a.size() > common ? a : b;
+  if (rest.data() != into) rest.copy(into + common, rest.size(), common);
+  return {into, rest.size()};
+}
+
+// Returns the block of the result at offset `from`, possibly without trailing zeros. It is either in `into`
+// or part of a source.
+std::string_view combine_block(BitOp op, std::span<const std::string_view> sources, std::size_t from,
+                               char* into) {
+  const auto block = [&](std::size_t i) {
+    return sources[i].substr(std::min(from, sources[i].size()), kBitopBlock);
+  };
+  const auto fold = [&](ByteOp step, std::size_t first) {
+    std::string_view folded = first < sources.size() ? block(first) : std::string_view{};
+    for (std::size_t i = first + 1; i < sources.size(); ++i)
+      folded = combine_padded(step, into, folded, block(i));
+    return folded;
+  };
+  switch (op) {
+    case BitOp::kAnd: return fold(ByteOp::kAnd, 0);
+    case BitOp::kOr: return fold(ByteOp::kOr, 0);
+    case BitOp::kXor: return fold(ByteOp::kXor, 0);
+    case BitOp::kNot: return combine_padded(ByteOp::kNot, into, block(0), block(0));
+    case BitOp::kDiff: return fold(ByteOp::kAndNot, 0);
+    case BitOp::kDiff1: return combine_padded(ByteOp::kAndNot, into, fold(ByteOp::kOr, 1), block(0));
+    case BitOp::kAndOr: return combine_padded(ByteOp::kAnd, into, fold(ByteOp::kOr, 1), block(0));
+    case BitOp::kOne: break;
   }
-  for (; words > 0; --words, at += 8) sums[0] += count(load(at));
-  return sums[0] + sums[1] + sums[2] + sums[3];
-}
-
-std::uint64_t count_anywhere(const char* at, std::size_t words) {
-  return count_words(at, words,
-                     [](std::uint64_t word) { return static_cast<std::uint64_t>(std::popcount(word)); });
-}
-
-#if defined(__x86_64__)
-// POPCNT is not part of baseline x86-64, so this variant is selected at run time.
-[[gnu::target("popcnt")]] std::uint64_t count_by_instruction(const char* at, std::size_t words) {
-  std::uint64_t sums[4] = {};
-  for (; words >= 4; words -= 4, at += 32) {
-    for (int i = 0; i < 4; ++i) sums[i] += static_cast<std::uint64_t>(__builtin_popcountll(load(at + 8 * i)));
+  alignas(64) char buffers[2][kBitopBlock];
+  std::string_view seen = block(0);
+  std::string_view repeated;
+  for (std::size_t i = 1; i < sources.size(); ++i) {
+    const std::string_view both = combine_padded(ByteOp::kAnd, buffers[i == 1 ? 0 : 1], seen, block(i));
+    repeated = combine_padded(ByteOp::kOr, buffers[0], repeated, both);
+    seen = combine_padded(ByteOp::kOr, into, seen, block(i));
   }
-  for (; words > 0; --words, at += 8) sums[0] += static_cast<std::uint64_t>(__builtin_popcountll(load(at)));
-  return sums[0] + sums[1] + sums[2] + sums[3];
-}
-#endif
-
-std::uint64_t count_whole(std::string_view bytes) {
-  const std::size_t words = bytes.size() / 8;
-  std::uint64_t sum = 0;
-#if defined(__x86_64__)
-  static const bool kHasInstruction = __builtin_cpu_supports("popcnt") != 0;
-  sum = kHasInstruction ? count_by_instruction(bytes.data(), words) : count_anywhere(bytes.data(), words);
-#else
-  sum = count_anywhere(bytes.data(), words);
-#endif
-  for (const char byte : bytes.substr(words * 8))
-    sum += static_cast<std::uint64_t>(std::popcount(static_cast<std::uint8_t>(byte)));
-  return sum;
-}
-
-// Skips 64-byte blocks in which every word equals `fill`, and returns the new bit position. `first` must be
-// byte-aligned.
-std::uint64_t skip_equal(std::string_view bytes, std::uint64_t fill, std::uint64_t first, std::uint64_t end) {
-  constexpr std::uint64_t kBlock = 64;
-  for (; first + kBlock * 8 <= end; first += kBlock * 8) {
-    const char* const at = bytes.data() + first / 8;
-    std::uint64_t differing = 0;
-    for (std::uint64_t word = 0; word < kBlock; word += 8) differing |= load(at + word) ^ fill;
-    if (differing != 0) break;
-  }
-  return first;
+  return combine_padded(ByteOp::kAndNot, into, seen, repeated);
 }
 
 }  // namespace
@@ -79,7 +74,7 @@ std::uint64_t count_bits(std::string_view bytes, std::uint64_t first, std::uint6
     first += head;
     count -= head;
   }
-  sum += count_whole(bytes.substr(first / 8, count / 8));
+  sum += vector_kernels().count_ones(bytes.substr(first / 8, count / 8));
   const auto tail = static_cast<unsigned>(count % 8);
   return sum + static_cast<std::uint64_t>(std::popcount(read_bits(bytes, first + count - tail, tail)));
 }
@@ -89,7 +84,9 @@ std::optional<std::uint64_t> find_bit(std::string_view bytes, bool value, std::u
   const std::uint64_t end = first + count;
   const std::uint64_t flip = value ? 0 : ~std::uint64_t{0};
   while (first < end) {
-    if (first % 8 == 0) first = skip_equal(bytes, flip, first, end);
+    if (first % 8 == 0)
+      first +=
+          8 * vector_kernels().count_leading(bytes.substr(first / 8, (end - first) / 8), value ? 0 : 0xFF);
     if (first == end) break;
     // Read up to the next byte boundary first, and then up to 64 bits at a time.
     const std::uint64_t left = end - first;
@@ -111,13 +108,10 @@ std::uint64_t read_bits(std::string_view bytes, std::uint64_t first, unsigned co
     if (skipped != 0) word |= static_cast<std::uint8_t>(bytes[begin + 8]) >> (8 - skipped);
     return word >> (64 - count);
   }
-  std::uint64_t value = 0;
-  for (std::uint64_t bit = first; bit < first + count; ++bit) {
-    const std::size_t at = bit / 8;
-    const unsigned byte = at < bytes.size() ? static_cast<std::uint8_t>(bytes[at]) : 0U;
-    value = value << 1 | (byte >> (7 - bit % 8) & 1U);
-  }
-  return value;
+  std::uint64_t word = 0;
+  for (std::size_t at = begin; at < bytes.size(); ++at)
+    word |= std::uint64_t{static_cast<std::uint8_t>(bytes[at])} << (56 - 8 * (at - begin));
+  return word << skipped >> (64 - count);
 }
 
 void write_bits(char* bytes, std::uint64_t first, unsigned count, std::uint64_t value) {
@@ -131,6 +125,15 @@ void write_bits(char* bytes, std::uint64_t first, unsigned count, std::uint64_t 
     byte = static_cast<unsigned char>((byte & ~mask) | (static_cast<unsigned>(value << below) & mask));
     value = here < 64 ? value >> here : 0;
     count -= here;
+  }
+}
+
+void combine_bits(BitOp op, std::span<const std::string_view> sources, std::span<char> result) {
+  for (std::size_t from = 0; from < result.size(); from += kBitopBlock) {
+    char* const into = &result[from];
+    const std::string_view block = combine_block(op, sources, from, into);
+    if (block.data() != into) block.copy(into, block.size());
+    std::memset(into + block.size(), 0, std::min(kBitopBlock, result.size() - from) - block.size());
   }
 }
 

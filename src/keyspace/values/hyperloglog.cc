@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 #include <limits>
+#include <numeric>
 
 #include <fmt/format.h>
 
@@ -36,7 +37,8 @@ std::uint64_t hash_element(std::string_view element) {
   }
   if (!element.empty()) {
     std::uint64_t rest = 0;
-    std::memcpy(&rest, element.data(), element.size());
+    for (std::size_t i = element.size(); i > 0; --i)
+      rest = rest << 8 | static_cast<std::uint8_t>(element[i - 1]);
     hash = (hash ^ rest) * kFactor;
   }
   hash = (hash ^ (hash >> kShift)) * kFactor;
@@ -56,7 +58,7 @@ constexpr std::size_t kLongestZeros = 64;  // The longest run that the one-byte 
 constexpr std::size_t kLongestValues = 4;
 
 // Decodes the opcode at offset `at`. The result has `bytes` == 0 if the opcode is truncated.
-Run run_at(std::string_view bytes, std::size_t at) {
+inline Run run_at(std::string_view bytes, std::size_t at) {
   const std::uint8_t head = byte_at(bytes, at);
   if ((head & 0x80U) != 0) return {static_cast<std::uint8_t>((head >> 2 & 0x1FU) + 1), (head & 3U) + 1U, 1};
   if ((head & 0x40U) == 0) return {0, (head & 0x3FU) + 1U, 1};
@@ -78,14 +80,11 @@ void append_run(std::string& to, std::uint8_t value, std::size_t registers) {
 }
 
 // The location of the run that contains a given register.
-struct Found {
+struct Found : SparsePosition {
   Run run{0, 0, 0};  // `run.bytes` is 0 if no run contains the register.
-  std::size_t at = 0;
-  std::size_t before = 0;  // The offset of the previous run, or of this run if it is the first.
-  std::size_t first = 0;   // The index of the run's first register.
 };
-Found find_run(std::string_view bytes, std::size_t index) {
-  Found found{.at = kHead, .before = kHead};
+Found find_run(std::string_view bytes, std::size_t index, SparsePosition from) {
+  Found found{from};
   while (found.at < bytes.size()) {
     found.run = run_at(bytes, found.at);
     if (found.run.bytes == 0 || index < found.first + found.run.registers) return found;
@@ -95,6 +94,10 @@ Found find_run(std::string_view bytes, std::size_t index) {
   }
   found.run = {0, 0, 0};
   return found;
+}
+
+Found find_run(std::string_view bytes, std::size_t index) {
+  return find_run(bytes, index, vector_kernels().skip_opcodes(bytes, kHead, index));
 }
 
 // Merges adjacent VAL opcodes with the same value if the result fits in one opcode. To produce the same bytes
@@ -116,21 +119,51 @@ void join_runs(std::string& bytes, std::size_t at) {
   }
 }
 
-// Calls `take(index, value)` for each register, but skips the zeros of a sparse value. Returns false if the
-// data is corrupt.
+// Sets one register of the run `found`. Returns false and changes nothing if that needs the dense encoding.
+bool split_run(std::string& bytes, const Found& found, RegisterUpdate update, std::size_t sparse_bytes) {
+  if (update.value > kMaxSparseValue) return false;
+  std::string split;
+  append_run(split, found.run.value, update.index - found.first);
+  append_run(split, update.value, 1);
+  append_run(split, found.run.value, found.first + found.run.registers - update.index - 1);
+  if (split.size() > found.run.bytes && bytes.size() + split.size() - found.run.bytes > sparse_bytes)
+    return false;
+  bytes.replace(found.at, found.run.bytes, split);
+  join_runs(bytes, found.before);
+  return true;
+}
+
+// Raises the registers of an intact sparse value in one pass. Returns false as soon as that needs the dense
+// encoding.
+bool raise_all_sparse(std::string& bytes, const Registers& registers, std::size_t sparse_bytes) {
+  const VectorKernels& vectors = vector_kernels();
+  Registers changed{};
+  (void)merge(changed, bytes);
+  auto* const marks = reinterpret_cast<char*>(changed.data());
+  vectors.combine(ByteOp::kXor, marks, marks, reinterpret_cast<const char*>(registers.data()), kRegisters);
+  SparsePosition from{kHead, kHead, 0};
+  for (std::size_t i = 0;; ++i) {
+    i += vectors.count_leading({marks + i, kRegisters - i}, 0);
+    if (i == kRegisters) return true;
+    Found found = find_run(bytes, i, from);
+    if (found.at == from.at) found = find_run(bytes, i);  // The run before `from` is not known.
+    // The next search starts at the previous run, which is the last one that this change cannot move.
+    const std::size_t back = found.before == found.at ? 0 : run_at(bytes, found.before).registers;
+    from = {found.before, found.before, found.first - back};
+    if (!split_run(bytes, found, {i, registers[i]}, sparse_bytes)) return false;
+  }
+}
+
+void store_dense(std::string& bytes, const Registers& registers) {
+  bytes[kMagic.size()] = 0;
+  bytes.resize(kDenseSize);
+  vector_kernels().pack_registers(&bytes[kHead], registers.data());
+}
+
+// Calls `take(index, value)` for each nonzero register of a sparse value. Returns false if the data is
+// corrupt.
 template <typename Take>
 bool each_register(std::string_view bytes, Take&& take) {
-  if (!is_sparse(bytes)) {
-    // Three bytes hold four 6-bit registers, least significant bits first.
-    const char* at = bytes.data() + kHead;
-    for (std::size_t i = 0; i < kRegisters; i += 4, at += 3) {
-      const std::uint32_t four = static_cast<std::uint8_t>(at[0]) |
-                                 static_cast<std::uint32_t>(static_cast<std::uint8_t>(at[1])) << 8 |
-                                 static_cast<std::uint32_t>(static_cast<std::uint8_t>(at[2])) << 16;
-      for (unsigned j = 0; j < 4; ++j) take(i + j, static_cast<std::uint8_t>(four >> (6 * j) & 0x3FU));
-    }
-    return true;
-  }
   std::size_t index = 0;
   for (std::size_t at = kHead; at < bytes.size();) {
     const Run run = run_at(bytes, at);
@@ -171,6 +204,18 @@ double tau(double x) {
   return sum / 3;
 }
 
+// The number of registers with each value.
+using Histogram = std::array<int, 1U << kRegisterBits>;
+
+std::uint64_t estimate_from(const Histogram& histogram) {
+  constexpr double kAll = kRegisters;
+  double z = kAll * tau((kAll - histogram[kRestBits + 1]) / kAll);
+  for (unsigned value = kRestBits; value >= 1; --value) z = (z + histogram[value]) * 0.5;
+  z += kAll * sigma(histogram[0] / kAll);
+  constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
+  return static_cast<std::uint64_t>(std::llroundl(static_cast<long double>(kAlpha * kAll * kAll / z)));
+}
+
 }  // namespace
 
 RegisterUpdate register_for(std::string_view element) {
@@ -207,13 +252,7 @@ RaiseResult raise(std::string& bytes, RegisterUpdate update, std::size_t sparse_
     const Found found = find_run(bytes, update.index);
     if (found.run.bytes == 0) return RaiseResult::kCorrupt;
     if (found.run.value >= update.value) return RaiseResult::kNo;
-    std::string split;
-    append_run(split, found.run.value, update.index - found.first);
-    append_run(split, update.value, 1);
-    append_run(split, found.run.value, found.first + found.run.registers - update.index - 1);
-    if (split.size() <= found.run.bytes || bytes.size() + split.size() - found.run.bytes <= sparse_bytes) {
-      bytes.replace(found.at, found.run.bytes, split);
-      join_runs(bytes, found.before);
+    if (split_run(bytes, found, update, sparse_bytes)) {
       invalidate_estimate(bytes.data());
       return RaiseResult::kYes;
     }
@@ -238,43 +277,45 @@ bool raise_dense(char* bytes, RegisterUpdate update) {
 
 bool make_dense(std::string& bytes) {
   if (!is_sparse(bytes)) return true;
-  std::string dense = bytes.substr(0, kHead);
-  dense[kMagic.size()] = 0;
-  dense.resize(kDenseSize);
-  const std::string head = dense.substr(0, kHead);
-  const bool is_intact = each_register(bytes, [&](std::size_t index, std::uint8_t value) {
-    raise_dense(dense.data(), {index, value});
-  });
-  if (!is_intact) return false;
-  dense.replace(0, kHead, head);  // Restore the cached estimate, which raise_dense marked as stale.
-  bytes = std::move(dense);
+  Registers registers{};
+  if (!merge(registers, bytes)) return false;
+  store_dense(bytes, registers);
   return true;
 }
 
 bool merge(Registers& into, std::string_view bytes) {
+  if (!is_sparse(bytes)) {
+    vector_kernels().merge_registers(into.data(), &bytes[kHead]);
+    return true;
+  }
   return each_register(bytes, [&](std::size_t index, std::uint8_t value) {
     into[index] = std::max(into[index], value);
   });
 }
 
 std::uint64_t estimate(const Registers& registers) {
-  std::array<int, 64> histogram{};
-  // Test eight registers at once, because most are zero at low cardinalities.
-  for (std::size_t i = 0; i < kRegisters; i += sizeof(std::uint64_t)) {
-    std::uint64_t eight = 0;
-    std::memcpy(&eight, &registers[i], sizeof eight);
-    if (eight == 0) {
-      histogram[0] += sizeof eight;
-    } else {
-      for (std::size_t j = 0; j < sizeof eight; ++j) ++histogram[registers[i + j]];
-    }
+  Histogram histogram{};
+  vector_kernels().count_registers(histogram.data(), registers.data());
+  return estimate_from(histogram);
+}
+
+std::optional<std::uint64_t> estimate(std::string_view bytes) {
+  if (!is_sparse(bytes)) {
+    Registers registers{};
+    (void)merge(registers, bytes);
+    return estimate(registers);
   }
-  constexpr double kAll = kRegisters;
-  double z = kAll * tau((kAll - histogram[kRestBits + 1]) / kAll);
-  for (unsigned value = kRestBits; value >= 1; --value) z = (z + histogram[value]) * 0.5;
-  z += kAll * sigma(histogram[0] / kAll);
-  constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
-  return static_cast<std::uint64_t>(std::llroundl(static_cast<long double>(kAlpha * kAll * kAll / z)));
+  Histogram histogram{};
+  if (!each_register(bytes, [&](std::size_t, std::uint8_t value) { ++histogram[value]; }))
+    return std::nullopt;
+  histogram[0] = static_cast<int>(kRegisters) - std::accumulate(histogram.begin(), histogram.end(), 0);
+  return estimate_from(histogram);
+}
+
+void store_merged(std::string& bytes, const Registers& registers, bool as_dense, std::size_t sparse_bytes) {
+  if (as_dense || !is_sparse(bytes) || !raise_all_sparse(bytes, registers, sparse_bytes))
+    store_dense(bytes, registers);
+  invalidate_estimate(bytes.data());
 }
 
 std::optional<std::uint64_t> cached_estimate(std::string_view bytes) {

@@ -27,10 +27,17 @@ def number_to_set(random):
     return [b"%d" % -2**62 if word == b"%d" % -2**63 else word for word in NUMBER(random)]
 
 
+def long_bitmap(random):
+    """Returns a run of equal bits and then random ones, often longer than a vector or one of BITOP's blocks."""
+    run, rest = (random.randrange(random.choice([40, 700, 12000])) for _ in range(2))
+    return [random.choice([b"\x00", b"\xff"]) * run + random.randbytes(rest)]
+
+
 BITMAPS = [
     (8, "SETBIT", BITS_KEY, OFFSET, BIT),
     (3, "GETBIT", BITS_KEY, OFFSET),
     (2, "SET", BITS_KEY, value),
+    (2, "SET", one(*BIT_KEYS), long_bitmap),
     (4, "BITCOUNT", BITS_KEY, maybe(0.7, one(small, integer), one(small, integer), UNIT)),
     (4, "BITPOS", BITS_KEY, BIT, maybe(0.7, small, maybe(0.7, small, UNIT))),
     (4, "BITOP", one("AND", "OR", "XOR", b"nand"), BITS_KEY, many(1, 3, BITS_KEY)),

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 namespace skein {
@@ -17,5 +18,21 @@ namespace skein {
 // Reads up to 64 bits as an integer, most significant bit first. Bits past the end of the string are zero.
 [[nodiscard]] std::uint64_t read_bits(std::string_view bytes, std::uint64_t first, unsigned count);
 void write_bits(char* bytes, std::uint64_t first, unsigned count, std::uint64_t value);
+
+// DIFF, DIFF1, ANDOR and ONE were added in Redis 8.2.
+enum class BitOp : std::uint8_t {
+  kAnd,
+  kOr,
+  kXor,
+  kNot,
+  kDiff,   // Selects bits that are set in the first source and in no other.
+  kDiff1,  // Selects bits that are clear in the first source and set in any other.
+  kAndOr,  // Selects bits that are set in the first source and in at least one other.
+  kOne,    // Selects bits that are set in exactly one source.
+};
+
+// Fills `result` with the result of BITOP on at least one source. `result` must be as long as the longest
+// source; shorter sources count as padded with zeros.
+void combine_bits(BitOp op, std::span<const std::string_view> sources, std::span<char> result);
 
 }  // namespace skein

@@ -12,10 +12,13 @@
 #include <string>
 #include <string_view>
 
+#include <skein/keyspace/values/vector_kernels.h>
+
 namespace skein::hll {
 
-inline constexpr std::size_t kRegisters = 16384;
-using Registers = std::array<std::uint8_t, kRegisters>;
+inline constexpr std::size_t kRegisters = VectorKernels::kRegisters;
+// Aligned so that no vector crosses a cache line.
+struct alignas(32) Registers : std::array<std::uint8_t, kRegisters> {};
 
 // The register that an element hashes to, and the value to which the element raises it.
 struct RegisterUpdate {
@@ -46,6 +49,11 @@ bool raise_dense(char* bytes, RegisterUpdate update);
 // is corrupt.
 [[nodiscard]] bool merge(Registers& into, std::string_view bytes);
 [[nodiscard]] std::uint64_t estimate(const Registers& registers);
+// Returns nullopt if the HyperLogLog `bytes` is corrupt.
+[[nodiscard]] std::optional<std::uint64_t> estimate(std::string_view bytes);
+// Stores `registers`, into which `bytes` must have been merged. The result is that of calling raise() for
+// each register in order, but is always dense if `as_dense` is set.
+void store_merged(std::string& bytes, const Registers& registers, bool as_dense, std::size_t sparse_bytes);
 
 // Returns the estimate cached in the header, or nullopt if it is stale.
 [[nodiscard]] std::optional<std::uint64_t> cached_estimate(std::string_view bytes);

@@ -1,6 +1,8 @@
 #include <skein/keyspace/values/bits.h>
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -54,6 +56,29 @@ TEST(Bits, NumbersAreReadAsTheyWereWritten) {
     }
   }
   EXPECT_EQ(read_bits("\xff", 4, 8), 0xF0U) << "zeros follow";
+}
+
+TEST(Bits, CombineSourcesOfDifferentLengths) {
+  Random random{5};
+  for (int round = 0; round < 160; ++round) {
+    const auto op = static_cast<BitOp>(round % 8);
+    std::vector<std::string> sources(op == BitOp::kNot ? 1 : 1 + random.below(4));
+    std::string result;
+    for (std::string& source : sources) {
+      source.resize(random.below(3) * 8190 + random.below(5));
+      for (char& byte : source) byte = static_cast<char>(random.next());
+      result.resize(std::max(result.size(), source.size()), '?');
+    }
+    combine_bits(op, std::vector<std::string_view>(sources.begin(), sources.end()), result);
+    for (std::uint64_t bit = 0; bit < result.size() * 8; bit += 7) {
+      std::size_t set = 0;
+      for (const std::string& source : sources) set += bit_of(source, bit) ? 1 : 0;
+      const bool first = bit_of(sources[0], bit);
+      const bool expected[] = {set == sources.size(), set > 0,           set % 2 == 1,     !first,
+                               first && set == 1,     !first && set > 0, first && set > 1, set == 1};
+      ASSERT_EQ(bit_of(result, bit), expected[round % 8]) << round << " " << bit;
+    }
+  }
 }
 
 }  // namespace bits_test

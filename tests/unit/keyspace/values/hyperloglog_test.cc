@@ -28,6 +28,31 @@ TEST(HyperLogLog, BothFormsSayTheSame) {
   EXPECT_NEAR(static_cast<double>(hll::estimate(one)), 30'000, 30'000 * 0.03);
 }
 
+TEST(HyperLogLog, AMergeGivesTheBytesOfRaisingEachRegister) {
+  Random random{9};
+  for (int round = 0; round < 300; ++round) {
+    // Few values in a narrow range of registers make many runs split and join.
+    const std::size_t range = hll::kRegisters >> random.below(10);
+    const std::size_t limit = 20 + random.below(1500);
+    std::string merged = hll::make();
+    std::string other = hll::make();
+    for (std::uint64_t left = random.below(600); left > 0; --left) {
+      const auto value = static_cast<std::uint8_t>(random.below(3000) == 0 ? 33 : 1 + random.below(2));
+      (void)hll::raise(left % 2 == 0 ? merged : other, {random.below(range), value}, limit);
+    }
+    hll::Registers registers{};
+    ASSERT_TRUE(hll::merge(registers, merged) && hll::merge(registers, other));
+    std::string expected = merged;
+    for (std::size_t i = 0; i < range; ++i) {
+      if (registers[i] != 0) (void)hll::raise(expected, {i, registers[i]}, limit);
+    }
+    hll::invalidate_estimate(expected.data());
+    hll::store_merged(merged, registers, false, limit);
+    ASSERT_EQ(merged, expected) << round;
+    ASSERT_EQ(hll::estimate(merged), hll::estimate(registers));
+  }
+}
+
 TEST(HyperLogLog, AnEstimateHoldsUntilSomethingChanges) {
   std::string bytes = hll::make();
   EXPECT_EQ(hll::cached_estimate(bytes), 0U);
