@@ -6,6 +6,8 @@
 #include <cmath>
 #include <memory>
 
+#include "distinct_members.h"
+
 namespace skein {
 
 using packed::Listpack;
@@ -23,6 +25,11 @@ double read_score(const packed::Element& element) {
 void append_score(std::string& to, double score) {
   // As in Redis, a listpack stores -0 as 0.
   if (score == 0) return packed::append_element(to, std::int64_t{0});
+  // The shortest form of a whole number has an exponent only if the number ends in five zeros.
+  if (std::abs(score) < 0x1p53) {
+    const auto whole = static_cast<std::int64_t>(score);
+    if (static_cast<double>(whole) == score && whole % 100000 != 0) return packed::append_element(to, whole);
+  }
   std::array<char, 32> text;
   const auto end = std::to_chars(text.begin(), text.end(), score).ptr;
   packed::append_element(to, std::string_view(text.data(), static_cast<std::size_t>(end - text.data())));
@@ -30,21 +37,34 @@ void append_score(std::string& to, double score) {
 
 namespace {
 
-bool is_before(double score, std::string_view member, double other_score, std::string_view other) {
-  return score < other_score || (score == other_score && member < other);
+struct PackedRank {
+  std::size_t rank;
+  std::size_t offset;
+};
+
+// Finds the first member of a listpack for which `is_before(offset)` is false. Skipping a member is cheaper
+// than parsing its score, so the search tests both ends, then every eighth, and only then each one.
+template <typename IsBefore>
+PackedRank find_partition(const Listpack& list, IsBefore&& is_before) {
+  constexpr std::size_t kStride = 8;
+  const std::size_t size = list.count() / 2;
+  PackedRank found{0, list.begin()};
+  if (size == 0 || !is_before(found.offset)) return found;
+  if (is_before(list.previous(list.previous(list.end())))) return {size, list.end()};
+  while (found.rank + kStride < size) {
+    std::size_t ahead = found.offset;
+    for (std::size_t i = 0; i < kStride; ++i) ahead = list.next(list.next(ahead));
+    if (!is_before(ahead)) break;
+    found = {found.rank + kStride, ahead};
+  }
+  do {
+    found = {found.rank + 1, list.next(list.next(found.offset))};
+  } while (is_before(found.offset));
+  return found;
 }
 
-// Counts the leading members of a listpack for which `is_before(member, score)` is true.
-template <typename IsBefore>
-std::size_t count_first(const Listpack& list, IsBefore&& is_before) {
-  std::size_t rank = 0;
-  packed::Element::Scratch scratch;
-  for (std::size_t at = list.begin(); at != list.end(); ++rank) {
-    const std::size_t score = list.next(at);
-    if (!is_before(list.at(at).bytes(scratch), read_score(list.at(score)))) break;
-    at = list.next(score);
-  }
-  return rank;
+double score_after(const Listpack& list, std::size_t member) {
+  return read_score(list.at(list.next(member)));
 }
 
 // Builds a listpack from members added in sorted order. fits() becomes false once a listpack limit is
@@ -91,18 +111,25 @@ std::optional<std::size_t> ZsetView::rank(std::string_view member) const {
 
 std::size_t ZsetView::rank_of_score(double score, bool inclusive) const {
   if (tree_ != nullptr) return tree_->rank_of_score(score, inclusive);
-  return count_first(list_,
-                     [&](std::string_view, double s) { return s < score || (inclusive && s == score); });
+  const auto is_before = [&](std::size_t at) {
+    const double there = score_after(list_, at);
+    return there < score || (inclusive && there == score);
+  };
+  return find_partition(list_, is_before).rank;
 }
 
 std::size_t ZsetView::rank_of_member(std::string_view member, bool inclusive) const {
   if (tree_ != nullptr) return tree_->rank_of_member(member, inclusive);
-  return count_first(list_,
-                     [&](std::string_view m, double) { return m < member || (inclusive && m == member); });
+  const auto is_before = [&](std::size_t at) {
+    packed::Element::Scratch scratch;
+    const std::string_view there = list_.at(at).bytes(scratch);
+    return inclusive ? there <= member : there < member;
+  };
+  return find_partition(list_, is_before).rank;
 }
 
-void ZsetEditor::unpack() {
-  auto tree = std::make_unique<SortedSet>(rules_.hash_seed);
+void ZsetEditor::unpack(std::size_t expected) {
+  auto tree = std::make_unique<SortedSet>(rules_.hash_seed, std::max(size(), expected));
   if (entry_ == nullptr) {
     entry_ = Entry::create_object(key_, Encoding::kZsetTree, std::move(tree), std::nullopt);
     return;
@@ -125,22 +152,49 @@ SortedSet::Put ZsetEditor::put(std::string_view member, double score) {
   if (tree() == nullptr && !(is_short && listpack_can_grow(*entry_, member.size()))) unpack();
   if (tree() != nullptr) return tree()->put(member, score);
 
-  const auto before = ZsetView(*entry_).score(member);
-  if (before == score) return SortedSet::Put::kSame;
-  if (!before && size() >= rules_.zset_entries) {
+  const Listpack list(packed_bytes(*entry_));
+  const std::size_t old = list.find(list.begin(), SearchValue(member), 2);
+  const bool exists = old != list.end();
+  if (exists && score_after(list, old) == score) return SortedSet::Put::kSame;
+  if (!exists && list.count() / 2 >= rules_.zset_entries) {
     unpack();
     return tree()->put(member, score);
   }
-  if (before) erase(member);
-  const Listpack list(packed_bytes(*entry_));
-  const std::size_t rank =
-      count_first(list, [&](std::string_view m, double s) { return is_before(s, m, score, member); });
+  const auto is_before = [&](std::size_t at) {
+    packed::Element::Scratch scratch;
+    const double there = score_after(list, at);
+    return there < score || (there == score && list.at(at).bytes(scratch) < member);
+  };
+  const std::size_t to = find_partition(list, is_before).offset;
+  // An update rewrites everything between the old and the new position, so that it resizes the entry only
+  // once.
+  const std::size_t old_end = exists ? list.next(list.next(old)) : old;
   packed_.clear();
+  if (to > old_end) packed_ += list.bytes().substr(old_end, to - old_end);
   packed::append_element(packed_, member);
   append_score(packed_, score);
-  entry_ = splice(entry_,
-                  {.at = list.seek(static_cast<std::int64_t>(2 * rank)), .inserted = packed_, .elements = 2});
-  return before ? SortedSet::Put::kChanged : SortedSet::Put::kAdded;
+  if (!exists) {
+    entry_ = splice(entry_, {.at = to, .inserted = packed_, .elements = 2});
+    return SortedSet::Put::kAdded;
+  }
+  if (to < old) packed_ += list.bytes().substr(to, old - to);
+  const std::size_t from = std::min(to, old);
+  entry_ = splice(entry_, {.at = from, .removed = std::max(to, old_end) - from, .inserted = packed_});
+  return SortedSet::Put::kChanged;
+}
+
+void ZsetEditor::create_from(std::vector<ScoredMember>& members) {
+  // Whether -0 keeps its sign depends on the encoding at the time of its insertion.
+  const auto is_minus_zero = [](const ScoredMember& one) {
+    return one.score == 0 && std::signbit(one.score);
+  };
+  if (entry_ != nullptr || members.size() < 2 || std::any_of(members.begin(), members.end(), is_minus_zero))
+    return;
+  DistinctMembers distinct(rules_.hash_seed, members.size());
+  std::vector<ScoredMember> repeats;
+  distinct.add_all(members, [&](const ScoredMember&, const ScoredMember& one) { repeats.push_back(one); });
+  members = std::move(repeats);
+  entry_ = create_zset(key_, std::move(distinct).take(), rules_);
 }
 
 bool ZsetEditor::erase(std::string_view member) {
@@ -165,16 +219,14 @@ void ZsetEditor::erase_ranks(std::size_t first, std::size_t count) {
 
 Entry* create_zset(std::string_view key, std::vector<ScoredMember> members, const ValueRules& rules) {
   if (members.empty()) return nullptr;
+  sort_members(members);
   if (members.size() <= rules.zset_entries) {
-    std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {
-      return is_before(a.score, a.member, b.score, b.member);
-    });
     Packing packing(rules);
     for (const ScoredMember& one : members) packing.add(one.member, one.score);
     if (packing.fits()) return Entry::create(key, Encoding::kPackedZset, packing.listpack(), std::nullopt);
   }
-  auto tree = std::make_unique<SortedSet>(rules.hash_seed);
-  for (const ScoredMember& one : members) tree->put(one.member, one.score);
+  auto tree = std::make_unique<SortedSet>(rules.hash_seed, members.size());
+  tree->add_new(members);
   return Entry::create_object(key, Encoding::kZsetTree, std::move(tree), std::nullopt);
 }
 
@@ -185,9 +237,9 @@ Entry* create_zset(std::string_view key, std::string_view listpack, std::optiona
   const ZsetView set(*entry);
   set.each([&](std::string_view member, double) { fits = fits && member.size() <= rules.zset_value; });
   if (fits && set.size() <= rules.zset_entries) return entry;
-  auto tree = std::make_unique<SortedSet>(rules.hash_seed);
-  set.each([&](std::string_view member, double score) { tree->put(member, score); });
-  return Entry::assign_object(entry, Encoding::kZsetTree, std::move(tree), true);
+  ZsetEditor editor(key, entry, rules);
+  editor.unpack();
+  return editor.entry();
 }
 
 void digest_zset(const Entry& entry, ValueDigest& digest) {

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include <skein/keyspace/entry.h>
@@ -28,6 +29,7 @@ inline constexpr UnixMillis kLatestFieldExpiry{(std::int64_t{1} << 46) - 1};
 class HashView {
  public:
   using Scratch = packed::Element::Scratch;
+  using Visited = std::tuple<std::string_view, std::string_view>;  // The arguments that visitors receive.
 
   // Fields that expire before `expired_before` are hidden: the view treats them as missing.
   [[gnu::always_inline]] explicit HashView(const Entry& entry, UnixMillis expired_before = {})

@@ -5,9 +5,10 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include <skein/base/text.h>
 #include <skein/keyspace/entry.h>
@@ -15,12 +16,15 @@
 #include <skein/keyspace/packed_entry.h>
 #include <skein/keyspace/value_rules.h>
 #include <skein/keyspace/values/field_table.h>
+#include <skein/keyspace/values/scored_member.h>
 
 namespace skein {
 
 // Read-only access to a set in any encoding.
 class SetView {
  public:
+  using Visited = std::tuple<std::string_view>;  // The arguments that visitors receive.
+
   explicit SetView(const Entry& entry)
       : table_(static_cast<const FieldTable*>(entry.object())),
         bytes_(packed_bytes(entry)),
@@ -41,28 +45,28 @@ class SetView {
     return holds_integers_ ? std::optional(packed::Intset(bytes_)) : std::nullopt;
   }
 
-  // Calls `visit` for each member. The string is valid only during the call.
+  // Calls `visit` for each member. If is_packed(), the string is valid only during the call.
   template <typename Visit>
   void each(Visit&& visit) const {
-    packed::Element::Scratch scratch;
-    if (table_ != nullptr) {
-      table_->each([&](const FieldTable::Field& field) { visit(field.name); });
-    } else if (holds_integers_) {
-      const packed::Intset set(bytes_);
-      for (std::size_t i = 0; i < set.count(); ++i) visit(text_of(set.at(i), scratch));
-    } else {
-      const packed::Listpack list(bytes_);
-      for (std::size_t at = list.begin(); at != list.end(); at = list.next(at))
-        visit(list.at(at).bytes(scratch));
-    }
+    each_while([&](std::string_view member) {
+      visit(member);
+      return true;
+    });
   }
   // Like each(), but stops when `visit` returns false.
   template <typename Visit>
   void each_while(Visit&& visit) const {
-    if (table_ != nullptr)
-      return table_->each_while([&](const FieldTable::Field& field) { return visit(field.name); });
-    bool continues = true;  // Listpacks and intsets are small, so the loop need not exit early.
-    each([&](std::string_view member) { continues = continues && visit(member); });
+    packed::Element::Scratch scratch;
+    if (table_ != nullptr) {
+      table_->each_while([&](const FieldTable::Field& field) { return visit(field.name); });
+    } else if (holds_integers_) {
+      const packed::Intset set(bytes_);
+      for (std::size_t i = 0; i < set.count() && visit(text_of(set.at(i), scratch));) ++i;
+    } else {
+      const packed::Listpack list(bytes_);
+      for (std::size_t at = list.begin(); at != list.end() && visit(list.at(at).bytes(scratch));)
+        at = list.next(at);
+    }
   }
   // Runs one SSCAN step, and returns the next cursor, or 0 at the end. A listpack or intset is visited
   // completely in one step.
@@ -113,17 +117,28 @@ class SetEditor {
 
   // Adds a member, or returns false if it already exists. `member` must not point into the set.
   bool put(std::string_view member);
+  // Has the same result as put() for each member. Returns the number of new members.
+  std::size_t put_all(std::span<const std::string_view> members);
+  // If the set is a table, allocates the buckets for `total` members.
+  void reserve(std::size_t total);
   // Returns false if the member did not exist.
   bool erase(std::string_view member);
+  // Returns the number of members that existed.
+  std::size_t erase_all(std::span<const std::string_view> members);
 
  private:
   [[nodiscard]] FieldTable* table() const { return static_cast<FieldTable*>(entry_->object()); }
-  [[nodiscard]] bool fits_packed(std::string_view member) const;
-  bool put_integer(std::int64_t number);
+  // Returns whether `member` may be added to a listpack of `count` members and `bytes` bytes.
+  [[nodiscard]] bool fits_packed(std::string_view member, std::size_t count, std::size_t bytes) const;
+  // These add leading members in one step, and return how many they consumed. If the result would exceed the
+  // limits of the encoding, they only convert the set to a table.
+  std::size_t fill_intset(std::span<const std::string_view> members);
+  std::size_t fill_listpack(std::span<const std::string_view> members);
   // Converts an intset to a listpack, so that the non-integer `member` can be added. If `member` would exceed
   // the listpack limits, converts to a table instead.
   void widen(std::string_view member);
-  void unpack();
+  // Converts to a table with buckets for at least `expected` members.
+  void unpack(std::size_t expected = 0);
 
   std::string_view key_;
   const ValueRules& rules_;
@@ -135,8 +150,9 @@ class SetEditor {
 [[nodiscard]] Entry* create_set(std::string_view key, std::string_view intset,
                                 std::optional<UnixMillis> expiry, const ValueRules& rules);
 
-// Creates a set in the most compact encoding that `rules` allow. `members` must not be empty.
-[[nodiscard]] Entry* create_set(std::string_view key, std::unique_ptr<FieldTable> members,
+// Creates a set in the most compact encoding that `rules` allow. The members must be distinct, and their
+// scores are ignored. Returns null if there are none.
+[[nodiscard]] Entry* create_set(std::string_view key, std::span<const ScoredMember> members,
                                 const ValueRules& rules);
 
 }  // namespace skein

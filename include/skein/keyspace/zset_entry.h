@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include <skein/base/random.h>
@@ -20,12 +21,15 @@
 namespace skein {
 
 // Decode and encode a score in a listpack, where it is stored as the shortest string that round-trips.
-[[nodiscard]] double read_score(const packed::Element& element);
+// read_score is declared pure, so that a walk whose visitor ignores the scores does not parse them.
+[[nodiscard, gnu::pure]] double read_score(const packed::Element& element);
 void append_score(std::string& to, double score);
 
 // Read-only access to a sorted set in either encoding.
 class ZsetView {
  public:
+  using Visited = std::tuple<std::string_view, double>;  // The arguments that visitors receive.
+
   explicit ZsetView(const Entry& entry)
       : tree_(static_cast<const SortedSet*>(entry.object())), list_(packed_bytes(entry)) {}
 
@@ -41,7 +45,7 @@ class ZsetView {
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
   // Calls `visit(member, score)` for up to `count` members, starting at `rank` and moving forwards or
-  // backwards. The string is valid only during the call.
+  // backwards. If is_packed(), the string is valid only during the call.
   template <typename Visit>
   void walk(std::size_t rank, std::size_t count, bool backwards, Visit&& visit) const {
     if (tree_ != nullptr) {
@@ -113,14 +117,20 @@ class ZsetEditor {
 
   // Adds a member or updates its score. `score` must not be NaN, and `member` must not point into the set.
   SortedSet::Put put(std::string_view member, double score);
+  // Creates the set in one step, if it does not exist yet. Leaves in `members` those that the caller must
+  // still put(), such as repeats. The result is the same as if it had put() them all.
+  void create_from(std::vector<ScoredMember>& members);
+  // Returns the value for each_prefetched(), or null if there is no tree.
+  [[nodiscard]] const ValueObject* object() const { return entry_ != nullptr ? tree() : nullptr; }
   // Returns false if the member did not exist.
   bool erase(std::string_view member);
   // Removes `count` members, starting at rank `first`.
   void erase_ranks(std::size_t first, std::size_t count);
 
   // Converts to the tree encoding regardless of size. Use it before a bulk insertion: an intermediate
-  // listpack would turn a score of -0 into 0, whereas Redis keeps the sign.
-  void unpack();
+  // listpack would turn a score of -0 into 0, whereas Redis keeps the sign. The index is allocated for at
+  // least `expected` members.
+  void unpack(std::size_t expected = 0);
   // Converts back to a listpack if the set is within the zset-max-listpack limits.
   void pack();
 

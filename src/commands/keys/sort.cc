@@ -1,16 +1,20 @@
 // Implements SORT and SORT_RO.
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <clocale>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
-#include <memory>
+#include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include <skein/acl/verdict.h>
 #include <skein/base/checksums.h>
+#include <skein/base/string_arena.h>
 #include <skein/command/handling/effect_unit.h>
 #include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/handling/typed_key.h>
@@ -47,41 +51,9 @@ struct SortOptions {
   }
 };
 
-struct SortElement {
-  std::string_view text;
-  double weight = 0;
-  std::uint32_t index = 0;  // The element's index before sorting.
-};
-
-// An arena that holds copies of the elements in few allocations. Each copy is NUL-terminated for strcoll().
-class StringArena {
- public:
-  std::string_view add(std::string_view text) {
-    if (left_ < text.size() + 1) {
-      constexpr std::size_t kChunk = 64 * 1024;
-      left_ = std::max(kChunk, text.size() + 1);
-      chunks_.push_back(std::make_unique_for_overwrite<char[]>(left_));
-      at_ = chunks_.back().get();
-    }
-    char* const begin = at_;
-    if (!text.empty()) std::memcpy(begin, text.data(), text.size());
-    begin[text.size()] = '\0';
-    at_ += text.size() + 1;
-    left_ -= text.size() + 1;
-    return {begin, text.size()};
-  }
-
- private:
-  std::vector<std::unique_ptr<char[]>> chunks_;
-  char* at_ = nullptr;
-  std::size_t left_ = 0;
-};
-
 struct SortElements {
   StringArena arena;
-  std::vector<SortElement> all;
-  // The sort keys that BY looked up for an ALPHA sort, in the elements' original order.
-  std::vector<std::optional<std::string>> sort_keys;
+  std::vector<ScoredMember> all;  // The score is the weight of a numeric sort, and otherwise 0.
   bool is_set = false;
   bool has_odd_weights = false;
 };
@@ -145,27 +117,76 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
   return options;
 }
 
-// Resolves a BY or GET pattern: substitutes `element` for the "*" and returns the string at that key, or the
-// hash field named after "->". The pattern "#" returns the element itself.
-std::optional<std::string> look_up_pattern(Call& call, std::string_view pattern, std::string_view element) {
-  if (pattern == "#") return std::string(element);
-  const std::size_t star = pattern.find('*');
-  if (star == std::string_view::npos) return std::nullopt;
-  const std::size_t arrow = pattern.find("->", star + 1);
-  const bool has_field = arrow != std::string_view::npos && arrow + 2 < pattern.size();
-  std::string name(pattern.substr(0, star));
-  name += element;
-  name += pattern.substr(star + 1, has_field ? arrow - star - 1 : std::string_view::npos);
-  const Entry* entry = call.db().find(call.db().ref(name), Use::kRead);
-  if (entry == nullptr || entry->type() != (has_field ? ValueType::kHash : ValueType::kString))
-    return std::nullopt;
-  if (!has_field) {
-    Entry::Scratch scratch;
-    return std::string(entry->bytes(scratch));
+// A BY or GET pattern. It names a string key, or a hash field after "->", with the element in place of the
+// "*".
+struct SortPattern {
+  explicit SortPattern(std::string_view text) : is_element(text == "#") {
+    const std::size_t star = text.find('*');
+    names_key = star != std::string_view::npos;
+    if (!names_key) return;
+    prefix = text.substr(0, star);
+    suffix = text.substr(star + 1);
+    if (const std::size_t arrow = suffix.find("->");
+        arrow != std::string_view::npos && arrow + 2 < suffix.size()) {
+      field = suffix.substr(arrow + 2);
+      suffix = suffix.substr(0, arrow);
+    }
   }
-  HashView::Scratch scratch;
-  const auto value = HashView(*entry, call.db().expired_before()).find(pattern.substr(arrow + 2), scratch);
-  return value ? std::optional<std::string>(*value) : std::nullopt;
+
+  bool is_element;
+  bool names_key;
+  std::string_view prefix;
+  std::string_view suffix;
+  std::string_view field;  // Empty if the pattern names a string key.
+};
+
+using SortValue = std::optional<std::string_view>;
+
+// Calls `take` with the value of each pattern for each element. A value is valid only during the call. The
+// keys are looked up in batches, so that their cache misses overlap.
+void look_up_patterns(Call& call, std::span<const std::string_view> texts,
+                      std::span<const ScoredMember> elements, const std::function<void(SortValue)>& take) {
+  struct PatternLookup {
+    const SortPattern* pattern;
+    std::string_view element;
+    std::string name;
+    KeyRef key;
+  };
+  Database& db = call.db();
+  const auto resolve = [&](const PatternLookup& lookup) {
+    const SortPattern& pattern = *lookup.pattern;
+    if (pattern.is_element) return take(lookup.element);
+    const Entry* entry = pattern.names_key ? db.find(lookup.key, Use::kRead) : nullptr;
+    if (entry == nullptr || entry->type() != (pattern.field.empty() ? ValueType::kString : ValueType::kHash))
+      return take(std::nullopt);
+    if (Entry::Scratch scratch; pattern.field.empty()) return take(entry->bytes(scratch));
+    HashView::Scratch scratch;
+    take(HashView(*entry, db.expired_before()).find(pattern.field, scratch));
+  };
+  std::array<PatternLookup, 16> batch{};
+  std::size_t count = 0;
+  const auto flush = [&] {
+    for (std::size_t i = 0; i < count; ++i) {
+      if (batch[i].pattern->names_key) db.prefetch_entry(batch[i].key);
+    }
+    for (std::size_t i = 0; i < count; ++i) resolve(batch[i]);
+    count = 0;
+  };
+  const std::vector<SortPattern> patterns(texts.begin(), texts.end());
+  for (const ScoredMember& element : elements) {
+    for (const SortPattern& pattern : patterns) {
+      PatternLookup& lookup = batch[count++];
+      lookup.pattern = &pattern;
+      lookup.element = element.member;
+      if (pattern.names_key) {
+        lookup.key = db.ref(lookup.name.assign(pattern.prefix).append(element.member).append(pattern.suffix));
+        db.prefetch_bucket(lookup.key);
+      }
+      // A long name ends the batch, which limits the memory for names.
+      if (count == batch.size() || lookup.name.size() > 4096) flush();
+    }
+  }
+  flush();
 }
 
 // The offset and count of LIMIT, clamped to a collection of `size` elements.
@@ -193,9 +214,7 @@ std::size_t collection_size(const Entry& entry) {
 void read_elements(const Entry& entry, const SortRange& range, bool backwards, SortElements& into) {
   if (range.count == 0) return;
   into.all.reserve(range.count);
-  const auto take = [&](std::string_view text) {
-    into.all.push_back({.text = into.arena.add(text), .index = static_cast<std::uint32_t>(into.all.size())});
-  };
+  const auto take = [&](std::string_view text) { into.all.emplace_back().member = into.arena.add(text); };
   const std::size_t first = backwards ? collection_size(entry) - 1 - range.first : range.first;
   if (entry.type() == ValueType::kList) {
     ListView::Scratch scratch;
@@ -207,90 +226,130 @@ void read_elements(const Entry& entry, const SortRange& range, bool backwards, S
     ZsetView(entry).walk(first, range.count, backwards, [&](std::string_view text, double) { take(text); });
   } else {
     std::size_t at = 0;
-    SetView(entry).each([&](std::string_view text) {
-      if (at >= range.first && at - range.first < range.count) take(text);
-      ++at;
+    SetView(entry).each_while([&](std::string_view text) {
+      if (at >= range.first) take(text);
+      return ++at < range.first + range.count;
     });
   }
 }
 
-// Parses a sort weight with strtod(), and returns nullopt unless the whole text is a valid number. `text`
-// must be NUL-terminated.
+// Parses a sort weight with strtod(), and returns nullopt unless the whole text is a valid number.
 std::optional<double> weight_of(std::string_view text) {
   if (const auto number = parse_int64(text)) return static_cast<double>(*number);
+  // parse_double is faster, but accepts fewer forms, and accepts numbers that underflow.
+  if (const auto number = parse_double(text); number && std::abs(*number) > 1e-300) return number;
+  const std::string terminated(text);
   errno = 0;
   char* end = nullptr;
-  const double weight = std::strtod(text.data(), &end);
+  const double weight = std::strtod(terminated.c_str(), &end);
   if (*end != '\0' || errno == ERANGE || std::isnan(weight)) return std::nullopt;
   return weight;
 }
 
-// Computes each element's sort key, using the BY pattern if there is one. Returns false if a numeric sort
-// meets a value that is not a number.
-bool load_sort_keys(Call& call, const SortOptions& options, SortElements& elements) {
+// Sets each element's weight, using the BY pattern if there is one. Returns false if a weight is not a
+// number.
+bool load_weights(Call& call, const SortOptions& options, SortElements& elements) {
   bool are_numbers = true;
-  if (options.alpha && options.by) elements.sort_keys.resize(elements.all.size());
-  if (options.alpha && !options.by) return true;
-  for (SortElement& element : elements.all) {
-    auto found = options.by ? look_up_pattern(call, *options.by, element.text) : std::nullopt;
-    if (options.by && !found) continue;
-    if (options.alpha) {
-      elements.sort_keys[element.index] = std::move(found);
-    } else {
-      const std::string_view text = found ? std::string_view(*found) : element.text;
-      const auto weight = weight_of(text);
-      if (options.target_at != 0 && is_nonstandard_float(text)) elements.has_odd_weights = true;
-      are_numbers = are_numbers && weight.has_value();
-      element.weight = weight.value_or(0);
-    }
+  auto next = elements.all.begin();
+  const auto set_weight = [&](SortValue text) {
+    ScoredMember& element = *next++;
+    if (!text) return;
+    const auto weight = weight_of(*text);
+    if (options.target_at != 0 && is_nonstandard_float(*text)) elements.has_odd_weights = true;
+    are_numbers = are_numbers && weight.has_value();
+    element.score = weight.value_or(0);
+  };
+  if (options.by) {
+    look_up_patterns(call, {&*options.by, 1}, elements.all, set_weight);
+  } else {
+    for (const ScoredMember& element : elements.all) set_weight(element.member);
   }
   return are_numbers;
 }
 
-// Compares two NUL-terminated strings using the locale. SORT with STORE compares bytes instead, so that
-// replicas get the same order whatever their locale.
-int compare_text(std::string_view a, std::string_view b, bool by_bytes) {
-  return by_bytes ? a.compare(b) : std::strcoll(a.data(), b.data());
+// If only a few of `items` are needed, discards all but the `needed` first ones in the given order.
+template <typename Item, typename IsBefore>
+void keep_first(std::vector<Item>& items, std::size_t needed, IsBefore&& is_before) {
+  if (needed >= items.size() / 4) return;
+  const auto end = items.begin() + static_cast<std::ptrdiff_t>(needed);
+  std::nth_element(items.begin(), end, items.end(), is_before);
+  items.resize(needed);
 }
 
-// Sorts the elements and discards those outside LIMIT. The sort is stable.
-void sort_elements(SortElements& elements, const SortOptions& options) {
-  const SortRange range(options, elements.all.size());
-  const bool by_bytes = options.target_at != 0;
-  const auto compare = [&](const SortElement& a, const SortElement& b) {
-    if (!options.alpha) return a.text.compare(b.text);
-    if (!options.by) return compare_text(a.text, b.text, by_bytes);
-    const auto& first = elements.sort_keys[a.index];
-    const auto& second = elements.sort_keys[b.index];
-    if (!first || !second) return static_cast<int>(first.has_value()) - static_cast<int>(second.has_value());
-    return compare_text(*first, *second, by_bytes);
+// Returns whether an ALPHA sort orders the elements by their own bytes. With STORE it ignores the locale, so
+// that replicas get the same order. In the C locale, strcoll() differs only in that it stops at a NUL byte.
+bool sorts_by_bytes(const SortOptions& options, std::span<const ScoredMember> elements) {
+  if (options.by) return false;
+  const auto has_nul = [](const ScoredMember& one) {
+    return one.member.find('\0') != std::string_view::npos;
   };
-  const auto is_before = [&](const SortElement& a, const SortElement& b) {
-    if (a.weight != b.weight) return (a.weight < b.weight) != options.is_descending;
-    const int order = compare(a, b);
+  return options.target_at != 0 || (std::string_view(std::setlocale(LC_COLLATE, nullptr)) == "C" &&
+                                    std::none_of(elements.begin(), elements.end(), has_nul));
+}
+
+// The ALPHA sort for a BY pattern or a locale. It is stable, and yields at least the first `needed` elements.
+void collate_elements(Call& call, const SortOptions& options, std::size_t needed, SortElements& elements) {
+  struct Collated {
+    std::string_view key;  // NUL-terminated. Its data() is null if BY found nothing.
+    std::size_t index;
+  };
+  std::vector<Collated> items;
+  items.reserve(elements.all.size());
+  if (options.by) {
+    look_up_patterns(call, {&*options.by, 1}, elements.all, [&](SortValue key) {
+      items.push_back({key ? elements.arena.add(*key) : std::string_view(), items.size()});
+    });
+  } else {
+    for (const ScoredMember& element : elements.all) items.push_back({element.member, items.size()});
+  }
+  const auto compare = [&](std::string_view a, std::string_view b) {
+    if (a.data() == nullptr || b.data() == nullptr)
+      return static_cast<int>(a.data() != nullptr) - static_cast<int>(b.data() != nullptr);
+    return options.target_at != 0 ? a.compare(b) : std::strcoll(a.data(), b.data());
+  };
+  const auto is_before = [&](const Collated& a, const Collated& b) {
+    const int order = compare(a.key, b.key);
     return order != 0 ? (order < 0) != options.is_descending : a.index < b.index;
   };
-  auto& all = elements.all;
-  const auto first = all.begin() + static_cast<std::ptrdiff_t>(range.first);
-  const auto end = first + static_cast<std::ptrdiff_t>(range.count);
-  if (range.first + range.count < all.size() / 8) {
-    std::partial_sort(all.begin(), end, all.end(), is_before);
-  } else {
-    std::sort(all.begin(), all.end(), is_before);
-  }
-  all.erase(end, all.end());
-  all.erase(all.begin(), first);
+  keep_first(items, needed, is_before);
+  // A merge sort needs fewer of the expensive comparisons than std::sort.
+  std::stable_sort(items.begin(), items.end(), is_before);
+  std::vector<ScoredMember> sorted;
+  sorted.reserve(items.size());
+  for (const Collated& item : items) sorted.push_back(elements.all[item.index]);
+  elements.all = std::move(sorted);
 }
 
-void reply_sorted(Call& call, const SortOptions& options, const std::vector<SortElement>& elements) {
-  call.reply.array(elements.size() * std::max<std::size_t>(options.gets.size(), 1));
-  for (const SortElement& element : elements) {
-    if (options.gets.empty()) call.reply.bulk(element.text);
-    for (const std::string_view pattern : options.gets) {
-      const auto found = look_up_pattern(call, pattern, element.text);
-      found ? call.reply.bulk(*found) : call.reply.null();
-    }
+// Sorts the elements and discards those outside LIMIT.
+void sort_elements(Call& call, const SortOptions& options, SortElements& elements) {
+  auto& all = elements.all;
+  const SortRange range(options, all.size());
+  const std::size_t needed = range.first + range.count;
+  if (options.alpha && !sorts_by_bytes(options, all)) {
+    collate_elements(call, options, needed, elements);
+  } else {
+    keep_first(all, needed, [&](const ScoredMember& a, const ScoredMember& b) {
+      return options.is_descending ? b < a : a < b;
+    });
+    sort_members(all);
+    if (options.is_descending) std::reverse(all.begin(), all.end());
   }
+  all.resize(needed);
+  all.erase(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(range.first));
+}
+
+// Calls `take` with each element, or with the values of its GET patterns.
+template <typename Take>
+void each_sort_result(Call& call, const SortOptions& options, std::span<const ScoredMember> elements,
+                      Take&& take) {
+  if (!options.gets.empty()) return look_up_patterns(call, options.gets, elements, take);
+  for (const ScoredMember& element : elements) take(element.member);
+}
+
+void reply_sorted(Call& call, const SortOptions& options, std::span<const ScoredMember> elements) {
+  call.reply.array(elements.size() * std::max<std::size_t>(options.gets.size(), 1));
+  each_sort_result(call, options, elements,
+                   [&](SortValue value) { value ? call.reply.bulk(*value) : call.reply.null(); });
 }
 
 // Returns whether SORT with STORE must be propagated as DEL and RPUSH, because a replica could not reproduce
@@ -304,7 +363,7 @@ bool must_propagate_result(const Call& call, const SortOptions& options, const S
                                                                call.db().expiring_hashes() > 0));
 }
 
-void propagate_list(Call& call, std::string_view target, const std::vector<std::string>& values) {
+void propagate_list(Call& call, std::string_view target, std::span<const std::string_view> values) {
   constexpr std::size_t kElementsPerCommand = 1024;
   const EffectUnit unit(call);
   call.propagate({"DEL", target});
@@ -320,19 +379,19 @@ void store_sorted(Call& call, const SortOptions& options, const SortElements& el
   const KeyRef target = call.key(options.target_at);
   ListEditor list(target.bytes, nullptr, call.db().value_rules());
   const bool propagates_result = must_propagate_result(call, options, elements);
-  std::vector<std::string> propagated;
-  const auto push = [&](std::string_view value) {
-    list.push(List::End::kTail, value);
-    if (propagates_result) propagated.emplace_back(value);
-  };
-  for (const SortElement& element : elements.all) {
-    if (options.gets.empty()) push(element.text);
-    for (const std::string_view pattern : options.gets)
-      push(look_up_pattern(call, pattern, element.text).value_or(""));
-  }
+  // The elements are already copies, but a value of GET is valid only during the callback.
+  StringArena arena;
+  std::vector<std::string_view> values;
+  values.reserve(elements.all.size());
+  each_sort_result(call, options, elements.all, [&](SortValue value) {
+    if (options.gets.empty()) return values.push_back(*value);
+    list.push(List::End::kTail, value.value_or(""));
+    if (propagates_result) values.push_back(arena.add(value.value_or("")));
+  });
+  if (options.gets.empty() && !values.empty()) list.push_all(List::End::kTail, values);
   const std::size_t size = list.size();
   const bool has_changed = store_value(call, target, OwnedEntry(list.entry()), KeyEvent::kSortstore, size);
-  if (has_changed && propagates_result) propagate_list(call, target.bytes, propagated);
+  if (has_changed && propagates_result) propagate_list(call, target.bytes, values);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
@@ -363,8 +422,9 @@ void sort(Call& call, bool may_store) {
       read_elements(*entry, SortRange(*options, collection_size(*entry)), backwards, elements);
     } else {
       read_elements(*entry, SortRange({}, collection_size(*entry)), false, elements);
-      if (!load_sort_keys(call, *options, elements)) return call.reply.error(errors::kSortedNotNumbers);
-      sort_elements(elements, *options);
+      if (!options->alpha && !load_weights(call, *options, elements))
+        return call.reply.error(errors::kSortedNotNumbers);
+      sort_elements(call, *options, elements);
     }
   }
   options->target_at != 0 ? store_sorted(call, *options, elements)

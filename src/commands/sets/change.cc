@@ -1,9 +1,11 @@
 // Implements SADD, SREM, SMOVE and SPOP.
+#include <algorithm>
+#include <span>
 #include <vector>
 
 #include "family.h"
 
-#include <skein/command/handling/reply_elements.h>
+#include <skein/base/string_arena.h>
 #include <skein/command/handling/sampling.h>
 #include <skein/command/table/grammar.h>
 
@@ -13,10 +15,8 @@ namespace {
 
 void sadd(Call& call) {
   std::size_t added = 0;
-  const bool done = edit_set(call, call.key(1), KeyEvent::kSadd, [&](SetEditor& set) {
-    for (std::size_t i = 2; i < call.size(); ++i) added += set.put(call.arg(i)) ? 1 : 0;
-    return added;
-  });
+  const bool done = edit_set(call, call.key(1), KeyEvent::kSadd,
+                             [&](SetEditor& set) { return added = set.put_all(call.arguments.subspan(2)); });
   if (done) call.reply.integer(static_cast<std::int64_t>(added));
 }
 
@@ -39,8 +39,7 @@ constexpr CommandSpec kSadd{
 void srem(Call& call) {
   std::size_t removed = 0;
   const bool done = edit_set(call, call.key(1), KeyEvent::kSrem, [&](SetEditor& set) {
-    for (std::size_t i = 2; i < call.size() && !set.empty(); ++i) removed += set.erase(call.arg(i)) ? 1 : 0;
-    return removed;
+    return removed = set.erase_all(call.arguments.subspan(2));
   });
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
@@ -95,47 +94,62 @@ constexpr CommandSpec kSmove{
 };
 
 // Propagates SPOP as SREM commands, because a replica would choose different random members.
-void propagate_srem(Call& call, const ReplyElements& members) {
-  constexpr std::size_t kMaxSremArguments = 1024;
-  std::vector<std::string_view> effect{"SREM", call.arg(1)};
-  members.each([&](std::string_view member) {
-    effect.push_back(member);
-    if (effect.size() < kMaxSremArguments) return;
+void propagate_srem(Call& call, std::span<const std::string_view> members) {
+  constexpr std::size_t kMembersPerSrem = 1022;
+  for (std::size_t first = 0; first < members.size(); first += kMembersPerSrem) {
+    const auto some = members.subspan(first, std::min(kMembersPerSrem, members.size() - first));
+    std::vector<std::string_view> effect(2 + some.size());
+    effect[0] = "SREM";
+    effect[1] = call.arg(1);
+    std::copy(some.begin(), some.end(), effect.begin() + 2);
     call.propagate(effect);
-    effect.resize(2);
+  }
+}
+
+void pop_one_random(Call& call) {
+  StringArena arena;
+  std::optional<std::string_view> taken;
+  const bool done = edit_set(call, call.key(1), KeyEvent::kSpop, [&](SetEditor& set) {
+    if (set.entry() == nullptr) return 0U;
+    SetView(*set.entry()).pick(call.keyspace.context().random, [&](std::string_view member) {
+      taken = arena.add(member);
+    });
+    set.erase(*taken);
+    return 1U;
   });
-  if (effect.size() > 2) call.propagate(effect);
+  if (!done) return;
+  if (!taken) return call.reply.null();
+  call.propagate({"SREM", call.arg(1), *taken});
+  call.reply.bulk(*taken);
 }
 
 // Removes up to `count` random members and replies with them.
 void pop_random(Call& call, std::size_t count) {
-  ReplyElements taken;
+  StringArena arena;
+  std::vector<std::string_view> taken;
   bool is_all = false;
-  Random& random = call.keyspace.context().random;
-  const bool done = edit_set(call, call.key(1), KeyEvent::kSpop, [&](SetEditor& set) -> std::size_t {
-    if (set.empty()) return 0;
-    is_all = count >= set.size();
-    sample_distinct(SetView(*set.entry()), count, random,
-                    [&](std::string_view member) { taken.add(member); });
-    taken.each([&](std::string_view member) { set.erase(member); });
-    return taken.size();
+  call.db().alter(call.key(1), KeyEvent::kSpop, [&](Entry* entry) -> Alteration {
+    if (entry == nullptr) call.reply.set(0);
+    if (entry == nullptr || !is_of_type(call, *entry, ValueType::kSet)) return {entry};
+    const SetView view(*entry);
+    is_all = count >= view.size();
+    call.reply.set(std::min(count, view.size()));
+    if (!is_all) taken.reserve(count);
+    sample_distinct(view, count, call.keyspace.context().random, [&](std::string_view member) {
+      call.reply.bulk(member);
+      if (!is_all) taken.push_back(arena.add(member));
+    });
+    // Deleting the key is cheaper than erasing each member first.
+    if (is_all) return {entry, view.size(), true};
+    SetEditor set(call.arg(1), entry, call.db().value_rules());
+    set.erase_all(taken);
+    return {set.entry(), count};
   });
-  if (!done) return;
-  if (is_all && call.size() > 2) {
-    call.propagate({"DEL", call.arg(1)});
-  } else if (taken.size() > 0) {
-    propagate_srem(call, taken);
-  }
-  if (call.size() > 2) {
-    call.reply.set(taken.size());
-  } else if (taken.size() == 0) {
-    call.reply.null();
-  }
-  taken.each([&](std::string_view member) { call.reply.bulk(member); });
+  is_all ? call.propagate({"DEL", call.arg(1)}) : propagate_srem(call, taken);
 }
 
 void spop(Call& call) {
-  if (call.size() == 2) return pop_random(call, 1);
+  if (call.size() == 2) return pop_one_random(call);
   if (call.size() > 3) return call.reply.error(errors::kSyntax);
   if (const auto count = read_count(call, 2)) pop_random(call, *count);
 }

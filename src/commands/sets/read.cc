@@ -6,6 +6,7 @@
 #include <skein/command/table/grammar.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/sets/specs.h>
+#include <skein/keyspace/member_lookup.h>
 
 namespace skein {
 
@@ -38,9 +39,10 @@ void smismember(Call& call) {
     for (std::size_t i = 0; i < count; ++i) call.reply.integer(0);
   });
   if (entry == nullptr) return;
-  const SetView set(*entry);
   call.reply.array(count);
-  for (std::size_t i = 2; i < call.size(); ++i) call.reply.integer(set.has(call.arg(i)) ? 1 : 0);
+  MemberLookup(*entry).find_each(
+      count, [&](std::size_t i) { return call.arg(2 + i); },
+      [&](std::size_t, std::optional<double> score) { call.reply.integer(score ? 1 : 0); });
 }
 
 constexpr CommandSpec kSmismember{

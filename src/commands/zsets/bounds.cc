@@ -5,13 +5,21 @@
 #include <cstdlib>
 #include <string>
 
+#include <skein/base/text.h>
+
 namespace skein {
 
 // Parses a score bound with strtod(), as Redis does: an empty string is 0, and leading whitespace is allowed.
 std::optional<ZsetBounds::End> ZsetBounds::read_score_end(std::string_view text) {
   End end;
   end.excluded = text.starts_with('(');
-  const std::string digits(text.substr(end.excluded ? 1 : 0));
+  if (end.excluded) text.remove_prefix(1);
+  // parse_double is faster, but accepts fewer forms.
+  if (const auto score = parse_double(text)) {
+    end.score = *score;
+    return end;
+  }
+  const std::string digits(text);
   char* rest = nullptr;
   end.score = std::strtod(digits.c_str(), &rest);
   if (*rest != '\0' || std::isnan(end.score)) return std::nullopt;
@@ -92,20 +100,20 @@ RankRange ZsetBounds::find_packed_lex_range(const ZsetView& set, bool backwards)
   const End& near = backwards ? high_ : low_;
   const End& far = backwards ? low_ : high_;
   const std::size_t size = set.size();
-  std::size_t seen = 0;
+  const packed::Listpack& list = set.listpack();
+  const std::size_t tail = list.seek(-2);
+  packed::Element::Scratch scratch;
+  // Redis treats the range as empty if the last member in scan order is before the range's start.
+  if (is_beyond(list.at(backwards ? list.begin() : tail).bytes(scratch), near, !backwards)) return {};
   std::size_t before = 0;
   RankRange found;
-  bool is_over = false;
-  set.walk(backwards ? size - 1 : 0, size, backwards, [&](std::string_view member, double) {
-    const bool is_near = is_beyond(member, near, !backwards);
-    const bool is_far = is_beyond(member, far, backwards);
-    is_over = is_over || is_far;
-    if (!is_over && (found.count > 0 || !is_near)) {
-      if (found.count++ == 0) before = seen;
-    }
-    // Redis treats the range as empty if the last member in scan order is before the range's start.
-    if (++seen == size && is_near) found.count = 0;
-  });
+  for (std::size_t at = backwards ? tail : list.begin();;) {
+    const std::string_view member = list.at(at).bytes(scratch);
+    if (is_beyond(member, far, backwards)) break;
+    ++(found.count == 0 && is_beyond(member, near, !backwards) ? before : found.count);
+    if (before + found.count == size) break;
+    at = backwards ? list.previous(list.previous(at)) : list.next(list.next(at));
+  }
   found.first = backwards ? size - before - found.count : before;
   return found.count > 0 ? found : RankRange{};
 }

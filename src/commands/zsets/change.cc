@@ -28,6 +28,8 @@ struct ZaddOptions {
 std::optional<ZaddOptions> read_zadd_options(Call& call, bool incr) {
   ZaddOptions options{.incr = incr};
   for (; options.first < call.size(); ++options.first) {
+    // Scores usually start with a digit or sign, which sort before all letters.
+    if (const std::string_view arg = call.arg(options.first); arg.empty() || arg[0] <= '9') break;
     if (call.is_word(options.first, "nx")) {
       options.nx = true;
     } else if (call.is_word(options.first, "xx")) {
@@ -69,7 +71,8 @@ struct ZaddResult {
 
 void zadd_member(Call& call, const ZaddOptions& options, ZsetEditor& set, std::string_view member,
                  double score, ZaddResult& done) {
-  const auto before = set.score(member);
+  const bool needs_old_score = options.nx || options.xx || options.gt || options.lt || options.incr;
+  const auto before = needs_old_score ? set.score(member) : std::nullopt;
   if (before ? options.nx : options.xx) return;
   if (before && options.incr) score += *before;
   if (std::isnan(score)) {
@@ -89,19 +92,27 @@ void zadd_member(Call& call, const ZaddOptions& options, ZsetEditor& set, std::s
 void zadd_members(Call& call, bool incr) {
   const auto options = read_zadd_options(call, incr);
   if (!options) return;
-  std::vector<double> scores;
+  std::vector<ScoredMember> members;
+  members.reserve((call.size() - options->first) / 2);
   NonstandardFloats odd;
   for (std::size_t i = options->first; i < call.size(); i += 2) {
     const auto score = parse_double(call.arg(i));
     if (!score) return call.reply.error(errors::kNotFloat);
-    scores.push_back(*score);
+    members.emplace_back() = {*score, call.arg(i + 1)};
     odd.note(call, i);
   }
   ZaddResult done;
   const bool is_zset =
       edit_zset(call, call.key(1), options->incr ? KeyEvent::kZincr : KeyEvent::kZadd, [&](ZsetEditor& set) {
-        for (std::size_t i = 0; i < scores.size() && !done.is_refused; ++i)
-          zadd_member(call, *options, set, call.arg(options->first + 2 * i + 1), scores[i], done);
+        if (set.entry() == nullptr && !options->xx && !options->incr) {
+          set.create_from(members);
+          done.added = set.size();
+        }
+        each_prefetched(
+            set.object(), members.size(), [&](std::size_t i) { return members[i].member; },
+            [&](std::size_t i) {
+              zadd_member(call, *options, set, members[i].member, members[i].score, done);
+            });
         return done.added + done.changed;
       });
   if (!is_zset || done.is_refused) return;
@@ -160,7 +171,9 @@ constexpr CommandSpec kZincrby{
 void zrem(Call& call) {
   std::size_t removed = 0;
   const bool done = edit_zset(call, call.key(1), KeyEvent::kZrem, [&](ZsetEditor& set) {
-    for (std::size_t i = 2; i < call.size() && !set.empty(); ++i) removed += set.erase(call.arg(i)) ? 1 : 0;
+    each_prefetched(
+        set.object(), call.size() - 2, [&](std::size_t i) { return call.arg(2 + i); },
+        [&](std::size_t i) { removed += set.erase(call.arg(2 + i)) ? 1 : 0; });
     return removed;
   });
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));

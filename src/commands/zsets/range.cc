@@ -1,6 +1,9 @@
 // Implements ZRANGE, ZRANGESTORE and the older variants, such as ZREVRANGE and ZRANGEBYSCORE.
 #include "bounds.h"
 
+#include <vector>
+
+#include <skein/base/string_arena.h>
 #include <skein/command/table/grammar.h>
 
 #include "family.h"
@@ -87,23 +90,25 @@ void walk_ranks(const ZsetView& set, const RankRange& range, bool backwards, Vis
 // not exist.
 void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& options) {
   const KeyRef target = call.key(1);
-  ZsetEditor result(target.bytes, nullptr, call.db().value_rules());
+  const ValueRules& rules = call.db().value_rules();
+  std::vector<ScoredMember> members;
+  StringArena arena;
   if (from != nullptr) {
     const ZsetView set(*from);
     const RankRange range = apply_limit(bounds.find(set, options.backwards), options);
-    // Build the result without a listpack in two cases. The first is a range by rank that exceeds the
-    // listpack limit, as in Redis. Clients could see the difference, because a listpack turns the score -0
-    // into 0. The second is a listpack that would be long, because each insert takes linear time.
-    constexpr std::size_t kLongListpack = 1024;
-    const std::size_t max_packed = call.db().value_rules().zset_entries;
-    const bool are_too_many = options.by == RangeBy::kRank && range.count > max_packed;
-    if (are_too_many || std::min(range.count, max_packed) > kLongListpack) result.unpack();
-    walk_ranks(set, range, options.backwards,
-               [&](std::string_view member, double score) { result.put(member, score); });
-    result.pack();
+    // Redis adds the members to a listpack until one does not fit, which turns their scores of -0 into 0. It
+    // skips the listpack only for a range by rank that exceeds the limit.
+    bool drops_sign = options.by != RangeBy::kRank || range.count <= rules.zset_entries;
+    members.reserve(range.count);
+    walk_ranks(set, range, options.backwards, [&](std::string_view member, double score) {
+      drops_sign = drops_sign && members.size() < rules.zset_entries && member.size() <= rules.zset_value;
+      members.emplace_back() = {drops_sign && score == 0 ? 0 : score,
+                                set.is_packed() ? arena.add(member) : member};
+    });
   }
-  const std::size_t size = result.size();
-  if (store_value(call, target, OwnedEntry(result.entry()), KeyEvent::kZrangestore))
+  const std::size_t size = members.size();
+  OwnedEntry result(create_zset(target.bytes, std::move(members), rules));
+  if (store_value(call, target, std::move(result), KeyEvent::kZrangestore))
     bounds.odd_numbers().propagate(call);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
@@ -124,9 +129,13 @@ void zset_range(Call& call, const RangeKind& kind) {
   const ZsetView set(*entry);
   const RankRange found = apply_limit(bounds->find(set, options->backwards), *options);
   reply_members_header(call, options->with_scores, found.count);
-  walk_ranks(set, found, options->backwards, [&](std::string_view member, double score) {
-    reply_member(call, options->with_scores, member, score);
-  });
+  if (options->with_scores) {
+    walk_ranks(set, found, options->backwards,
+               [&](std::string_view member, double score) { reply_member(call, true, member, score); });
+  } else {
+    walk_ranks(set, found, options->backwards,
+               [&](std::string_view member, double) { call.reply.bulk(member); });
+  }
 }
 
 void zrange(Call& call) { zset_range(call, {}); }

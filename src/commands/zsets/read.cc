@@ -4,6 +4,7 @@
 #include <skein/command/handling/sampling.h>
 #include <skein/command/handling/scan_options.h>
 #include <skein/command/table/grammar.h>
+#include <skein/keyspace/member_lookup.h>
 
 #include "family.h"
 
@@ -61,9 +62,10 @@ void zmscore(Call& call) {
     for (std::size_t i = 0; i < count; ++i) call.reply.null();
   });
   if (entry == nullptr) return;
-  const ZsetView set(*entry);
   call.reply.array(count);
-  for (std::size_t i = 2; i < call.size(); ++i) reply_score(call, set.score(call.arg(i)));
+  MemberLookup(*entry).find_each(
+      count, [&](std::size_t i) { return call.arg(2 + i); },
+      [&](std::size_t, std::optional<double> score) { reply_score(call, score); });
 }
 
 constexpr CommandSpec kZmscore{
@@ -163,7 +165,7 @@ void zscan(Call& call) {
                               constexpr double kMaxInteger = 4611686018427387904.0;
                               if (set.is_packed() && std::abs(score) <= kMaxInteger &&
                                   score == std::trunc(score))
-                                return reply.bulk(fmt::format_int(static_cast<std::int64_t>(score)).c_str());
+                                return reply.bulk_integer(static_cast<std::int64_t>(score));
                               std::array<char, kMaxDoubleText> text;
                               reply.bulk(format_double(text, score, call.compat().doubles));
                             });

@@ -1,6 +1,7 @@
 #include <skein/keyspace/packed/listpack.h>
 
 #include <algorithm>
+#include <bit>
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,7 +79,7 @@ std::int64_t read_number(const char* at) {
   }
   switch (first) {
     case 0xf1: return load<std::int16_t>(at + 1);
-    case 0xf2: return load_signed(at + 1, 3);
+    case 0xf2: return load<std::int32_t>(at) >> 8;  // The shift drops the encoding byte.
     case 0xf3: return load<std::int32_t>(at + 1);
     default: return load<std::int64_t>(at + 1);
   }
@@ -114,12 +115,12 @@ std::size_t detail::any_size_before(const char* end) {
   return size;
 }
 
-std::size_t detail::any_size_at(const char* at) {
+[[gnu::flatten]] std::size_t detail::any_size_at(const char* at) {
   const std::size_t size = read_head(at).size();
   return size + backlen_size(size);
 }
 
-Element detail::read_any_element(const char* at) {
+[[gnu::flatten]] Element detail::read_any_element(const char* at) {
   if (!is_text(static_cast<std::uint8_t>(*at))) return {.number = read_number(at), .is_number = true};
   const Head head = read_head(at);
   return {.text = {at + head.code, head.data}};
@@ -146,7 +147,7 @@ namespace {
 template <typename Put>
 void put_element(std::int64_t n, Put&& put) {
   const std::size_t size = number_size(n);
-  char bytes[9];
+  char bytes[10];
   const auto bits = static_cast<std::uint64_t>(n);
   switch (size) {
     case 1: bytes[0] = static_cast<char>(n); break;
@@ -157,10 +158,10 @@ void put_element(std::int64_t n, Put&& put) {
     default:
       // The encodings 0xf1 to 0xf4 are integers of 2, 3, 4 and 8 bytes.
       bytes[0] = static_cast<char>(size == 9 ? 0xf4 : 0xf1 + (size - 3));
-      std::memcpy(bytes + 1, &bits, size - 1);
+      std::memcpy(bytes + 1, &bits, sizeof bits);
   }
-  put(bytes, size);
-  put_backlen(size, put);
+  bytes[size] = static_cast<char>(size);  // The backlen.
+  put(bytes, size + 1);
 }
 
 template <typename Put>
@@ -184,21 +185,27 @@ void put_element(std::string_view text, Put&& put) {
   put_backlen(size + text.size(), put);
 }
 
-auto appending_to(std::string& to) {
-  return [&to](const char* bytes, std::size_t size) { to.append(bytes, size); };
+auto writing_to(char*& to) {
+  return [&to](const char* bytes, std::size_t size) {
+    if (size > 0) std::memcpy(to, bytes, size);
+    to += size;
+  };
 }
 
 }  // namespace
 
-void append_element(std::string& to, std::int64_t number) { put_element(number, appending_to(to)); }
-void append_element(std::string& to, std::string_view text) { put_element(text, appending_to(to)); }
+void append_element(std::string& to, std::int64_t number) {
+  put_element(number, [&to](const char* bytes, std::size_t size) { to.append(bytes, size); });
+}
 
-void write_element(char* to, std::string_view text) {
+void append_element(std::string& to, std::string_view text) {
   put_element(text, [&to](const char* bytes, std::size_t size) {
-    if (size > 0) std::memcpy(to, bytes, size);
-    to += size;
+    if (size == 1) return to.push_back(*bytes);
+    to.append(bytes, size);
   });
 }
+
+void write_element(char* to, std::string_view text) { put_element(text, writing_to(to)); }
 
 std::size_t Listpack::count() const {
   const auto header_count = load<std::uint16_t>(bytes_.data() + 4);
@@ -256,6 +263,9 @@ const char* skip_back(const char* end, std::size_t count, const char* limit) {
 }
 
 std::size_t Listpack::seek(std::int64_t index) const {
+  // Start from the tail if it is nearer.
+  const std::int64_t total = load<std::uint16_t>(bytes_.data() + 4);
+  if (total != kUncounted && index > total / 2 && index < total) index -= total;
   if (index >= 0) {
     std::size_t at = begin();
     for (; index > 0 && at != end(); --index) at = next(at);
@@ -269,12 +279,24 @@ std::size_t Listpack::seek(std::int64_t index) const {
   return at;
 }
 
-std::size_t Listpack::find(std::size_t from, const SearchValue& wanted, std::size_t step) const {
-  for (std::size_t offset = from; offset != end();) {
-    if (wanted.is(at(offset))) return offset;
-    for (std::size_t i = 0; i < step && offset != end(); ++i) offset = next(offset);
+[[gnu::flatten]] std::size_t Listpack::find(std::size_t from, const SearchValue& wanted,
+                                            std::size_t step) const {
+  const std::string_view text = wanted.text_;
+  const int short_head = !text.empty() && text.size() < 64 ? static_cast<int>(0x80 | text.size()) : -1;
+  const char* const last = bytes_.data() + end();
+  const char* element = bytes_.data() + from;
+  while (element != last) {
+    if (static_cast<std::uint8_t>(*element) == short_head) {
+      // The size is known here, so the CPU can go on to the next element before this one is loaded.
+      if (wanted.is({.text = {element + 1, text.size()}})) break;
+      element += text.size() + 2;
+    } else {
+      if (wanted.is(read_element(element))) break;
+      element += size_at(element);
+    }
+    for (std::size_t i = 1; i < step && element != last; ++i) element += size_at(element);
   }
-  return end();
+  return static_cast<std::size_t>(element - bytes_.data());
 }
 
 void splice(char* bytes, std::size_t size, const Splice& change) {
@@ -313,7 +335,7 @@ std::string make_listpack(std::string_view elements, std::size_t count) {
   return bytes;
 }
 
-const char* check_listpack(std::string_view bytes) {
+[[gnu::flatten]] const char* check_listpack(std::string_view bytes) {
   if (bytes.size() < kEmptyListpack) return "a listpack that is too short for its header";
   if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a listpack has a wrong size in its header";
   if (static_cast<std::uint8_t>(bytes.back()) != kEnd) return "a listpack has no end marker";
@@ -333,7 +355,7 @@ const char* check_listpack(std::string_view bytes) {
     }
     // Reject an integer that is encoded as a string, because searches would not find it.
     if (const Element element = read_element(bytes.data() + at);
-        !element.is_number && parse_int64(element.text))
+        !element.is_number && as_number(element.text))
       return "a listpack has an integer encoded as a string";
     at += size + backlen_size(size);
   }
@@ -409,7 +431,7 @@ std::string_view with_minimal_backlens(std::string_view listpack, std::string& s
 bool has_duplicates(const Listpack& list, std::size_t step, std::uint64_t hash_seed) {
   // An open-addressing set of element offsets, in which 0 marks a free slot. Its size is a power of two, and
   // doubles when it is half full.
-  std::vector<std::uint32_t> offsets(64);
+  std::vector<std::uint32_t> offsets(std::bit_ceil(2 * std::min<std::size_t>(list.count() / step, 1024) + 4));
   std::size_t count = 0;
   // Returns the slot that holds `text`, or the free slot where it would be inserted.
   const auto slot_of = [&](std::string_view text) {

@@ -14,15 +14,14 @@ std::uint32_t hash_of(std::string_view text) { return static_cast<std::uint32_t>
 }  // namespace
 
 ListpackIndex::ListpackIndex(const Listpack& list, std::size_t step)
-    : list_(list), slots_(std::bit_ceil(2 * (list.count() / step) + 1)) {
+    : list_(list), slots_(std::bit_ceil(3 * (list.count() / step) + 1)) {
   Element::Scratch scratch;
-  std::size_t i = 0;
-  for (std::size_t at = list.begin(); at != list.end(); at = list.next(at), ++i) {
-    if (i % step != 0) continue;
+  for (std::size_t at = list.begin(); at != list.end();) {
     const std::uint32_t hash = hash_of(list.at(at).bytes(scratch));
     std::size_t slot = hash & (slots_.size() - 1);
     while (slots_[slot].at != 0) slot = (slot + 1) & (slots_.size() - 1);
     slots_[slot] = {static_cast<std::uint32_t>(at), hash};
+    for (std::size_t i = 0; i < step && at != list.end(); ++i) at = list.next(at);
   }
 }
 

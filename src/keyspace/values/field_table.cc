@@ -1,5 +1,6 @@
 #include <skein/keyspace/values/field_table.h>
 
+#include <array>
 #include <cstring>
 
 #include <skein/base/hash.h>
@@ -99,7 +100,7 @@ void FieldTable::untrack_expiry(const Record& record) {
 }
 
 FieldTable::~FieldTable() {
-  table_.for_each([](Record& record) { Record::destroy(&record); });
+  table_.walk([](Record& record) { Record::destroy(&record); });
 }
 
 std::optional<FieldTable::Field> FieldTable::find(std::string_view name) const {
@@ -151,19 +152,14 @@ bool FieldTable::erase(std::string_view name) {
   return true;
 }
 
-// Uses rejection sampling: picks a random bucket and a random index in it, and retries if the bucket has
-// fewer records. Fields in crowded buckets are therefore as likely to be chosen as any others.
+void FieldTable::reserve(std::size_t total) {
+  table_.reserve(total, [this](const Record& record) { return hash_key(record.field().name, seed_); });
+}
+
+void FieldTable::shrink_to_fit() { table_.shrink_to_fit(); }
+
 FieldTable::Field FieldTable::pick(Random& random) const {
-  constexpr std::size_t kSampleRange = 24;
-  for (;;) {
-    std::size_t wanted = random.below(kSampleRange);
-    const Record* found = nullptr;
-    const auto below = [&random](std::uint64_t bound) { return random.below(bound); };
-    table_.sample(below, 1, 1, false, [&](const Record& record) {
-      if (wanted-- == 0) found = &record;
-    });
-    if (found != nullptr) return found->field();
-  }
+  return table_.pick([&random] { return random.next(); })->field();
 }
 
 void FieldTable::each(const std::function<void(const Field&)>& visit) const {
@@ -195,27 +191,28 @@ void FieldTable::each_while(const std::function<bool(const Field&)>& visit) cons
   table_.walk([&](const Record& record) { continues = continues && visit(record.field()); }, continues);
 }
 
-std::uint64_t FieldTable::scan(std::uint64_t cursor, const std::function<void(const Field&)>& visit) const {
-  return table_.scan_step(cursor, [&](const Record& record) { visit(record.field()); });
-}
-
 std::uint64_t FieldTable::scan_some(std::uint64_t cursor, std::size_t count,
                                     const std::function<void(const Field&)>& visit) const {
   std::size_t seen = 0;
   // As in Redis, take at most ten steps per requested field.
   std::size_t steps_left = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
-  const std::function<void(const Field&)> counted = [&](const Field& field) {
-    ++seen;
-    visit(field);
-  };
+  // Each record is prefetched when the scan finds it, and visited kDelay records later.
+  constexpr std::size_t kDelay = 16;
+  std::array<const Record*, kDelay> pending{};
   do {
-    cursor = scan(cursor, counted);
+    cursor = table_.scan_step(cursor, [&](const Record& record) {
+      __builtin_prefetch(&record);
+      if (seen >= kDelay) visit(pending[seen % kDelay]->field());
+      pending[seen++ % kDelay] = &record;
+    });
   } while (cursor != 0 && seen < count && --steps_left > 0);
+  for (std::size_t i = seen - std::min(seen, kDelay); i < seen; ++i) visit(pending[i % kDelay]->field());
   return cursor;
 }
 
 std::unique_ptr<ValueObject> FieldTable::copy() const {
   auto other = std::make_unique<FieldTable>(seed_);
+  other->reserve(size());
   each([&](const Field& field) { other->put(field.name, field.value, field.expiry()); });
   return other;
 }

@@ -15,6 +15,7 @@
 #include <skein/base/scan_cursor.h>
 
 #include "paged_array.h"
+#include "score_leaf.h"
 
 namespace skein {
 
@@ -48,10 +49,18 @@ class MemberIndex {
     if (heads_.size() != 0) __builtin_prefetch(&head(hash));
   }
 
+  [[nodiscard]] bool exceeds_cache() const { return heads_.size() > 2048; }
+
+  // Allocates the buckets for `total` members, so that inserting them needs no split. The index must be
+  // empty.
+  void reserve(std::size_t total) {
+    SKEIN_ASSERT(size_ == 0);
+    while (heads_.size() * kLoad < total) heads_.push().clear();
+  }
   // Indexes a member that the caller has already inserted into the B+ tree leaf `leaf`. The callbacks are
   // used if a bucket must be split. `hash_of(leaf, tag, is_wanted, nth)` considers the leaf's members that
   // have this tag and whose hash satisfies `is_wanted`, and returns the hash of the nth. `leaf_at(leaf)`
-  // returns the leaf's address for prefetching.
+  // returns the ScoreLeaf, for prefetching.
   template <typename HashOf, typename LeafAt>
   void insert(std::uint64_t hash, LeafId leaf, HashOf&& hash_of, LeafAt&& leaf_at) {
     if (heads_.size() == 0) heads_.push().clear();
@@ -62,7 +71,7 @@ class MemberIndex {
     Bucket& first = head(hash);
     auto [bucket, i] = find_slot(first, tag_of(hash), leaf);
     bucket->used = static_cast<std::uint16_t>(bucket->used & ~(1U << i));
-    if (first.chained) drain(first, first);
+    if (first.chained != 0 && first.can_shorten_chain()) drain(first, first);
     --size_;
     if (heads_.size() > 1 && size_ * 8 < heads_.size() * kLoad * 5) merge_one();
   }
@@ -75,20 +84,23 @@ class MemberIndex {
   // Runs one scan step with the same guarantees as SCAN. Calls `visit(leaf, tag, is_wanted, nth)` for each
   // slot in the buckets at `cursor`; the arguments identify a member as in insert(). Returns the next cursor,
   // or 0 at the end.
-  template <typename Visit>
-  std::uint64_t scan_step(std::uint64_t cursor, Visit&& visit) const {
+  template <typename Visit, typename LeafAt>
+  std::uint64_t scan_step(std::uint64_t cursor, Visit&& visit, LeafAt&& leaf_at) const {
     if (heads_.size() == 0) return 0;
     const std::uint64_t mask = (std::uint64_t{1} << low_bits()) - 1;
     const std::uint64_t low = cursor & mask;
     const auto visit_at = [&](std::uint64_t index) {
+      prefetch_members(heads_[index], leaf_at);
       each_in(heads_[index], [&](std::uint8_t tag, LeafId leaf, unsigned nth) {
         visit(
             leaf, tag, [this, index](std::uint64_t hash) { return index_of(hash) == index; }, nth);
       });
     };
+    const std::uint64_t next = next_scan_cursor(cursor, mask);
+    __builtin_prefetch(&heads_[next & mask]);
     visit_at(low);
     if (low + mask + 1 < heads_.size()) visit_at(low + mask + 1);
-    return next_scan_cursor(cursor, mask);
+    return next;
   }
 
   // Defragments group number `step` of eight buckets, including their overflow buckets. Returns false if the
@@ -163,6 +175,14 @@ class MemberIndex {
       used &= 0x3ff;
       chained = 1;
     }
+    // Returns whether the chain's slots would fit in one bucket fewer.
+    [[nodiscard]] bool can_shorten_chain() const {
+      unsigned slots = 0;
+      unsigned buckets = 0;
+      for (const Bucket* bucket = this; bucket != nullptr; bucket = bucket->next(), ++buckets)
+        slots += static_cast<unsigned>(std::popcount(bucket->used));
+      return slots <= (buckets - 1) * (kSlots - 2) + 2;
+    }
     // Frees the overflow buckets, and returns their number.
     std::size_t free_chain() const {
       std::size_t count = 0;
@@ -235,6 +255,18 @@ class MemberIndex {
     }
   }
 
+  template <typename LeafAt>
+  void prefetch_members(const Bucket& first, LeafAt& leaf_at) const {
+    for (int step = 0; step < (exceeds_cache() ? ScoreLeaf::kPrefetchSteps : 1); ++step) {
+      for (const Bucket* bucket = &first; bucket != nullptr; bucket = bucket->next()) {
+        for (unsigned used = bucket->used; used != 0; used &= used - 1) {
+          const int i = std::countr_zero(used);
+          leaf_at(bucket->leaves[i])->prefetch(bucket->tags[i], step);
+        }
+      }
+    }
+  }
+
   // Moves all slots from the chain `first` to the chain `into`. If they are the same, this compacts the
   // chain.
   void drain(Bucket& first, Bucket& into) {
@@ -253,10 +285,7 @@ class MemberIndex {
   void split_one(HashOf&& hash_of, LeafAt&& leaf_at) {
     const int bits = low_bits();
     const std::size_t source = heads_.size() - (std::size_t{1} << bits);
-    for (const Bucket* bucket = &heads_[source]; bucket != nullptr; bucket = bucket->next()) {
-      for (unsigned used = bucket->used; used != 0; used &= used - 1)
-        __builtin_prefetch(leaf_at(bucket->leaves[std::countr_zero(used)]));
-    }
+    prefetch_members(heads_[source], leaf_at);
     // Partition the slots before growing the table, while index_of() still maps all of them to the old
     // bucket.
     Bucket moving;

@@ -96,28 +96,31 @@ struct ScoreLeaf {
 
   // Returns the member's index, or `count` if it is not in this leaf.
   [[nodiscard]] unsigned find(std::uint8_t tag, std::string_view wanted) const {
-    const std::uint8_t* first = tags();
-    const std::uint8_t* end = first + count;
-    for (const std::uint8_t* at = first; at != end; ++at) {
-      at = static_cast<const std::uint8_t*>(std::memchr(at, tag, static_cast<std::size_t>(end - at)));
-      if (at == nullptr) break;
-      const auto i = static_cast<unsigned>(at - first);
-      if (member(i) == wanted) return i;
+    unsigned i = find_tag(tag, 0);
+    while (i < count && member(i) != wanted) i = find_tag(tag, i + 1);
+    return i;
+  }
+  // Returns the first index from `from` on that has this tag, or `count`.
+  [[nodiscard]] unsigned find_tag(std::uint8_t tag, unsigned from) const {
+    const auto* at = static_cast<const std::uint8_t*>(std::memchr(tags() + from, tag, count - from));
+    return at != nullptr ? static_cast<unsigned>(at - tags()) : count;
+  }
+  // Prefetches for find(). Each step reads what the previous one fetched: the header, then the tags and
+  // offsets, and then the first record and score with this tag.
+  static constexpr int kPrefetchSteps = 3;
+  void prefetch(std::uint8_t tag, int step) const {
+    asm volatile("");  // Without this, gcc 12 removes calls whose only effect is a prefetch.
+    if (step == 0) {
+      __builtin_prefetch(this);
+    } else if (step == 1) {
+      __builtin_prefetch(tags());
+      __builtin_prefetch(tags() + kCacheLine);
+      __builtin_prefetch(offsets());
+      __builtin_prefetch(offsets() + kCacheLine / sizeof(std::uint16_t));
+    } else if (const unsigned i = find_tag(tag, 0); i < count) {
+      __builtin_prefetch(bytes() + offsets()[i]);
+      __builtin_prefetch(scores() + i);
     }
-    return count;
-  }
-  // These two functions prefetch for find(): first the tag and offset arrays, and then the first record with
-  // a matching tag.
-  [[gnu::always_inline]] void prefetch_tags() const {
-    __builtin_prefetch(tags());
-    __builtin_prefetch(tags() + kCacheLine);
-    __builtin_prefetch(offsets());
-    __builtin_prefetch(offsets() + kCacheLine / sizeof(std::uint16_t));
-  }
-  [[gnu::always_inline]] void prefetch_record(std::uint8_t tag) const {
-    const void* at = std::memchr(tags(), tag, count);
-    if (at == nullptr) return;
-    __builtin_prefetch(bytes() + offsets()[static_cast<const std::uint8_t*>(at) - tags()]);
   }
   // Returns the index of the first member that does not sort before (score, wanted), like std::lower_bound.
   [[nodiscard]] unsigned lower(double score, std::string_view wanted) const {
@@ -154,9 +157,11 @@ struct ScoreLeaf {
   char* insert(unsigned at, double score, std::uint8_t tag, std::size_t record) {
     const unsigned wanted = slots_for(count + 1U);
     if (slots_ < count + 1U || array_end(slots_) + record > records_) resize_arrays(wanted);
-    std::memmove(tags() + at + 1, tags() + at, count - at);
-    std::memmove(offsets() + at + 1, offsets() + at, (count - at) * sizeof(std::uint16_t));
-    std::memmove(scores() + at + 1, scores() + at, (count - at) * sizeof(double));
+    if (at < count) {
+      std::memmove(tags() + at + 1, tags() + at, count - at);
+      std::memmove(offsets() + at + 1, offsets() + at, (count - at) * sizeof(std::uint16_t));
+      std::memmove(scores() + at + 1, scores() + at, (count - at) * sizeof(double));
+    }
     records_ = static_cast<std::uint16_t>(records_ - record);
     scores()[at] = score;
     offsets()[at] = records_;
@@ -173,9 +178,13 @@ struct ScoreLeaf {
     const std::uint16_t gone = offsets()[at];
     const std::size_t size = record(at).size();
     std::memmove(bytes() + records_ + size, bytes() + records_, gone - records_);
-    std::uint16_t* all = offsets();
-    for (unsigned i = 0; i < count; ++i) {
-      if (all[i] < gone) all[i] = static_cast<std::uint16_t>(all[i] + size);
+    // The arrays grow by kStep slots, so the offsets can be updated in whole vectors.
+    using Offsets [[gnu::vector_size(kStep * sizeof(std::int16_t))]] = std::int16_t;
+    for (std::uint16_t *group = offsets(), *end = group + count; group < end; group += kStep) {
+      Offsets some;
+      std::memcpy(&some, group, sizeof some);
+      some += (some < static_cast<std::int16_t>(gone)) & static_cast<std::int16_t>(size);
+      std::memcpy(group, &some, sizeof some);
     }
     records_ = static_cast<std::uint16_t>(records_ + size);
     const unsigned after = count - at - 1;
@@ -183,6 +192,11 @@ struct ScoreLeaf {
     std::memmove(offsets() + at, offsets() + at + 1, after * sizeof(std::uint16_t));
     std::memmove(tags() + at, tags() + at + 1, after);
     --count;
+  }
+  // Like erase(), for `number` members starting at index `first`.
+  void erase(unsigned first, unsigned number) {
+    if (number == count) return clear();
+    while (number > 0) erase(first + --number);
   }
 
  private:

@@ -30,6 +30,15 @@ unsigned half_of(std::initializer_list<const ScoreLeaf*> leaves) {
   return keep;
 }
 
+// Returns the first child for which `ends_before` is false, or else the last child.
+template <typename EndsBefore>
+unsigned choose_child(const ScoreNode& node, EndsBefore&& ends_before) {
+  unsigned first = 0;
+  for (unsigned count = node.count; count > 1; count -= count / 2)
+    first += count / 2 * static_cast<unsigned>(ends_before(first + count / 2 - 1));
+  return first;
+}
+
 }  // namespace
 
 ScoreTree::~ScoreTree() {
@@ -79,17 +88,7 @@ ScoreTree::Position ScoreTree::descend(const Key& key) const {
   const void* at = root_;
   for (unsigned level = level_; level > 0; --level) {
     const auto* node = static_cast<const ScoreNode*>(at);
-    unsigned from = 0;
-    unsigned to = node->count - 1U;
-    while (from < to) {
-      const unsigned middle = (from + to) / 2;
-      if (is_after(key, *node, middle)) {
-        from = middle + 1;
-      } else {
-        to = middle;
-      }
-    }
-    at = node->children[from];
+    at = node->children[choose_child(*node, [&](unsigned i) { return is_after(key, *node, i); })];
   }
   auto* leaf = static_cast<ScoreLeaf*>(const_cast<void*>(at));
   return {leaf, leaf->lower(key.score, key.member)};
@@ -110,9 +109,29 @@ void ScoreTree::add_size(const ScoreLeaf& leaf, std::int64_t change) {
   size_ += static_cast<std::size_t>(change);
 }
 
+ScoreTree::Position ScoreTree::append(double score, std::uint8_t tag, std::string_view record,
+                                      std::string_view member) {
+  void* at = root_;
+  for (unsigned level = level_; level > 0; --level) {
+    const auto* node = static_cast<const ScoreNode*>(at);
+    if (node->count > 1 && score < node->separators[node->count - 2].score) return {};
+    at = node->children[node->count - 1];
+  }
+  auto* leaf = static_cast<ScoreLeaf*>(at);
+  const unsigned end = leaf->count;
+  if (end == 0 || !leaf->fits(record.size())) return {};
+  const double last = leaf->score(end - 1);
+  if (score < last || (score == last && member < leaf->member(end - 1))) return {};
+  std::memcpy(leaf->insert(end, score, tag, record.size()), record.data(), record.size());
+  for (ScoreNode* node = leaf->parent; node != nullptr; node = node->parent) ++node->sizes[node->count - 1];
+  ++size_;
+  return {leaf, end};
+}
+
 ScoreTree::Position ScoreTree::insert(double score, std::uint8_t tag, std::string_view record,
                                       std::string_view member) {
   if (root_ == nullptr) root_ = first_ = create_leaf(ScoreLeaf::kFirstBytes);
+  if (const Position last = append(score, tag, record, member)) return last;
   const Key key = key_of(score, member);
   Position position = descend(key);
   while (!position.leaf->fits(record.size()) && position.leaf->capacity() < ScoreLeaf::kBytes)
@@ -140,9 +159,9 @@ ScoreLeaf* ScoreTree::enlarge_only_leaf() {
   return fresh;
 }
 
-void ScoreTree::erase(Position position) {
-  position.leaf->erase(position.at);
-  add_size(*position.leaf, -1);
+void ScoreTree::erase(Position first, unsigned count) {
+  first.leaf->erase(first.at, count);
+  add_size(*first.leaf, -std::int64_t{count});
 }
 
 void ScoreTree::make_room(Position position) {
@@ -200,6 +219,7 @@ void ScoreTree::split(ScoreLeaf& leaf, unsigned keep) {
   if (leaf.next != nullptr) leaf.next->previous = fresh;
   leaf.next = fresh;
   insert_child(*leaf.parent, child_index(*leaf.parent, &leaf) + 1, fresh, 0);
+  if (keep == leaf.count) return set_separator(*leaf.parent, child_index(*leaf.parent, &leaf));
   redistribute(leaf, *fresh, keep);
 }
 
@@ -394,9 +414,9 @@ std::size_t ScoreTree::count_before(EndsBefore&& ends_before, IsBefore&& is_befo
   const void* at = root_;
   for (unsigned level = level_; level > 0; --level) {
     const auto* node = static_cast<const ScoreNode*>(at);
-    unsigned i = 0;
-    for (; i + 1U < node->count && ends_before(*node, i); ++i) rank += node->sizes[i];
-    at = node->children[i];
+    const unsigned child = choose_child(*node, [&](unsigned i) { return ends_before(*node, i); });
+    for (unsigned i = 0; i < child; ++i) rank += node->sizes[i];
+    at = node->children[child];
   }
   const auto* leaf = static_cast<const ScoreLeaf*>(at);
   return rank + leaf->partition([&](unsigned i) { return is_before(*leaf, i); });

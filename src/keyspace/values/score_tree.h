@@ -57,8 +57,9 @@ class ScoreTree {
   // Inserts a (score, member) pair that is not in the tree yet. `record` comes from ScoreLeaf::write_record,
   // and the tree takes ownership of a long member's allocation.
   Position insert(double score, std::uint8_t tag, std::string_view record, std::string_view member);
-  // Removes a member without freeing a long member's allocation. Call rebalance() on the leaf afterwards.
-  void erase(Position position);
+  // Removes `count` members of one leaf, without freeing the allocations of long members. Call rebalance() on
+  // the leaf afterwards.
+  void erase(Position first, unsigned count = 1);
   // Removes the leaf if it is empty, or merges it with a sibling if it is small. Invalidates all positions.
   void rebalance(ScoreLeaf* leaf);
 
@@ -102,6 +103,9 @@ class ScoreTree {
   [[nodiscard]] static bool is_after(const Key& key, const ScoreNode& node, unsigned child);
   [[nodiscard]] static const ScoreLeaf* last_leaf(const ScoreNode& node, unsigned child);
   [[nodiscard]] Position descend(const Key& key) const;
+  // The fast path of insert() for a member that sorts last and fits in the last leaf. Returns an empty
+  // Position for any other member.
+  Position append(double score, std::uint8_t tag, std::string_view record, std::string_view member);
   template <typename EndsBefore, typename IsBefore>
   [[nodiscard]] std::size_t count_before(EndsBefore&& ends_before, IsBefore&& is_before) const;
 

@@ -38,8 +38,7 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
   template <typename IsWanted>
   [[nodiscard]] std::pair<unsigned, std::uint64_t> find_nth(const ScoreLeaf& leaf, std::uint8_t tag,
                                                             IsWanted&& is_wanted, unsigned nth) const {
-    for (unsigned i = 0; i < leaf.count; ++i) {
-      if (leaf.tag(i) != tag) continue;
+    for (unsigned i = leaf.find_tag(tag, 0); i < leaf.count; i = leaf.find_tag(tag, i + 1)) {
       const std::uint64_t hash = hash_key(leaf.member(i), seed);
       if (is_wanted(hash) && nth-- == 0) return {i, hash};
     }
@@ -99,13 +98,22 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
     return tree.find(score, member);
   }
 
-  void erase(std::uint64_t hash, ScoreTree::Position at) {
-    const std::string_view record = at.leaf->record(at.at);
-    long_bytes -= ScoreLeaf::long_size(record);
-    ScoreLeaf::free_long(record);
-    index.erase(hash, at.leaf->id);
-    tree.erase(at);
-    tree.rebalance(at.leaf);
+  // Removes consecutive members of one leaf, given their hashes.
+  void erase(std::span<const std::uint64_t> hashes, ScoreTree::Position first) {
+    for (unsigned i = 0; i < hashes.size(); ++i) {
+      const std::string_view record = first.leaf->record(first.at + i);
+      long_bytes -= ScoreLeaf::long_size(record);
+      ScoreLeaf::free_long(record);
+      index.erase(hashes[i], first.leaf->id);
+    }
+    tree.erase(first, static_cast<unsigned>(hashes.size()));
+    tree.rebalance(first.leaf);
+  }
+
+  [[nodiscard]] std::uint64_t hash_and_prefetch(std::string_view member) const {
+    const std::uint64_t hash = hash_key(member, seed);
+    index.prefetch(hash);
+    return hash;
   }
 
   std::uint64_t seed;
@@ -114,7 +122,10 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
   ScoreTree tree{*this};
 };
 
-SortedSet::SortedSet(std::uint64_t hash_seed) : state_(std::make_unique<State>(hash_seed)) {}
+SortedSet::SortedSet(std::uint64_t hash_seed, std::size_t expected)
+    : state_(std::make_unique<State>(hash_seed)) {
+  state_->index.reserve(expected);
+}
 SortedSet::~SortedSet() = default;
 
 std::size_t SortedSet::size() const { return state_->tree.size(); }
@@ -141,10 +152,19 @@ bool SortedSet::fetch_part(std::span<const std::string_view> args, int step) con
   const ScoreLeaf* leaf = nullptr;
   state_->index.find(hash, [&](std::uint32_t id) { return leaf = state_->tree.leaf(id), true; });
   if (leaf == nullptr) return false;
-  switch (step) {
-    case 1: __builtin_prefetch(leaf); return true;
-    case 2: leaf->prefetch_tags(); return true;
-    default: leaf->prefetch_record(MemberIndex::tag_of(hash)); return false;
+  leaf->prefetch(MemberIndex::tag_of(hash), step - 1);
+  return step < ScoreLeaf::kPrefetchSteps;
+}
+
+bool SortedSet::exceeds_cache() const { return state_->index.exceeds_cache(); }
+
+void SortedSet::add_new(std::span<const ScoredMember> members) {
+  std::array<std::uint64_t, 16> hashes;
+  while (!members.empty()) {
+    const std::size_t count = std::min(members.size(), hashes.size());
+    for (std::size_t i = 0; i < count; ++i) hashes[i] = state_->hash_and_prefetch(members[i].member);
+    for (std::size_t i = 0; i < count; ++i) state_->add(hashes[i], members[i].member, members[i].score);
+    members = members.subspan(count);
   }
 }
 
@@ -164,14 +184,22 @@ bool SortedSet::erase(std::string_view member) {
   const std::uint64_t hash = hash_key(member, state_->seed);
   const auto at = state_->find(hash, member);
   if (!at) return false;
-  state_->erase(hash, at);
+  state_->erase({&hash, 1}, at);
   return true;
 }
 
 void SortedSet::erase_ranks(std::size_t first, std::size_t count) {
-  for (; count > 0 && first < size(); --count) {
+  if (first == 0 && count >= size()) {
+    state_ = std::make_unique<State>(state_->seed);
+    return;
+  }
+  std::array<std::uint64_t, ScoreLeaf::kMaxCount> hashes;
+  while (count > 0 && first < size()) {
     const auto at = state_->tree.at_rank(first);
-    state_->erase(hash_key(at.leaf->member(at.at), state_->seed), at);
+    const std::size_t in_leaf = std::min<std::size_t>(count, at.leaf->count - at.at);
+    for (unsigned i = 0; i < in_leaf; ++i) hashes[i] = state_->hash_and_prefetch(at.leaf->member(at.at + i));
+    state_->erase({hashes.data(), in_leaf}, at);
+    count -= in_leaf;
   }
 }
 
@@ -184,18 +212,22 @@ std::size_t SortedSet::rank_of_member(std::string_view member, bool inclusive) c
 
 std::uint64_t SortedSet::scan(std::uint64_t cursor,
                               const std::function<void(const ScoredMember&)>& visit) const {
-  return state_->index.scan_step(cursor, [&](std::uint32_t id, std::uint8_t tag, const auto& is_wanted,
-                                             unsigned nth) {
-    ScoreLeaf* leaf = state_->tree.leaf(id);
-    visit(member_at({leaf, state_->find_nth(*leaf, tag, is_wanted, nth).first}));
-  });
+  const auto leaf_at = [this](std::uint32_t id) { return state_->tree.leaf(id); };
+  const auto visit_slot = [&](std::uint32_t id, std::uint8_t tag, const auto& is_wanted, unsigned nth) {
+    const ScoreLeaf& leaf = *leaf_at(id);
+    const unsigned i = state_->find_nth(leaf, tag, is_wanted, nth).first;
+    visit({leaf.score(i), leaf.member(i)});
+  };
+  return state_->index.scan_step(cursor, visit_slot, leaf_at);
 }
 
 std::unique_ptr<ValueObject> SortedSet::copy() const {
-  auto other = std::make_unique<SortedSet>(state_->seed);
-  walk(0, size(), false, [&](const ScoredMember& m) {
-    other->state_->add(hash_key(m.member, state_->seed), m.member, m.score);
-  });
+  auto other = std::make_unique<SortedSet>(state_->seed, size());
+  std::array<ScoredMember, ScoreLeaf::kMaxCount> members{};
+  for (const ScoreLeaf* leaf = at_rank(0).leaf; leaf != nullptr; leaf = leaf->next) {
+    for (unsigned i = 0; i < leaf->count; ++i) members[i] = {leaf->score(i), leaf->member(i)};
+    other->add_new({members.data(), leaf->count});
+  }
   return other;
 }
 
@@ -223,14 +255,12 @@ SortedSet::Position SortedSet::at_rank(std::size_t rank) const {
   const auto at = state_->tree.at_rank(rank);
   return {at.leaf, at.at};
 }
-SortedSet::Position SortedSet::next(Position at) {
-  const auto there = ScoreTree::next({at.leaf, at.at});
-  return {there.leaf, there.at};
+
+[[gnu::flatten]] ScoredMember SortedSet::advance(Position& at, bool backwards) {
+  const ScoreTree::Position here{at.leaf, at.at};
+  const auto there = backwards ? ScoreTree::previous(here) : ScoreTree::next(here);
+  at = {there.leaf, there.at};
+  return {here.leaf->score(here.at), here.leaf->member(here.at)};
 }
-SortedSet::Position SortedSet::previous(Position at) {
-  const auto there = ScoreTree::previous({at.leaf, at.at});
-  return {there.leaf, there.at};
-}
-ScoredMember SortedSet::member_at(Position at) { return {at.leaf->score(at.at), at.leaf->member(at.at)}; }
 
 }  // namespace skein

@@ -62,6 +62,10 @@ struct PartValue {
 inline constexpr const char* kFieldTwice = "duplicate field";
 inline constexpr const char* kMemberTwice = "duplicate member";
 
+// The most members that a builder allocates buckets for in advance, because the announced count may be
+// corrupt.
+inline constexpr std::uint64_t kMaxReservedMembers = 1 << 18;
+
 // Names of the fields of a hash, apart from their values.
 class FieldNames {
  public:

@@ -1,4 +1,5 @@
 // Loads and saves sorted sets in RDB format.
+#include <algorithm>
 #include <cmath>
 
 #include <skein/keyspace/packed/legacy.h>
@@ -21,7 +22,10 @@ class ZsetBuilder final : public ValueBuilder {
   }
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
-    if (index == 0) return nullptr;
+    if (index == 0) {
+      expected_ = std::min(part.number, kMaxReservedMembers);
+      return nullptr;
+    }
     is_empty_ = false;
     if (index == 1) {
       packed::Element::Scratch scratch;
@@ -33,7 +37,7 @@ class ZsetBuilder final : public ValueBuilder {
     if (!score || std::isnan(*score)) return "a score is invalid";
     if (!target.keep) return nullptr;
     ZsetEditor set(target.key, set_.release(), *target.rules);
-    if (set.entry() == nullptr) set.unpack();
+    if (set.entry() == nullptr) set.unpack(expected_);
     const auto put = set.put(member_, *score);
     set_.reset(set.entry());
     return put == SortedSet::Put::kAdded || !target.refuses_twice ? nullptr : kMemberTwice;
@@ -50,6 +54,7 @@ class ZsetBuilder final : public ValueBuilder {
   bool has_text_scores_;
   OwnedEntry set_;
   bool is_empty_ = true;
+  std::size_t expected_ = 0;
   std::string member_;
 };
 

@@ -117,6 +117,57 @@ TEST(CollectionEntries, ASetIsASet) {
   });
 }
 
+TEST(CollectionEntries, BulkInsertionBuildsTheSameSetAsSingleInsertions) {
+  Random random(1);
+  for (int round = 0; round < 600; ++round) {
+    const ValueRules rules{.set_integers = random.below(40),
+                           .set_entries = random.below(40),
+                           .set_value = 3 + random.below(9)};
+    SetEditor single("key", nullptr, rules);
+    SetEditor bulk("key", nullptr, rules);
+    for (int step = 0; step < 3; ++step) {
+      std::vector<std::string> members(1 + random.below(20));
+      std::size_t added = 0;
+      for (std::string& member : members) {
+        member =
+            std::to_string(random.below(30) << (random.one_in(20) ? 30 : 0)) + (random.one_in(20) ? "x" : "");
+        added += single.put(member) ? 1 : 0;
+      }
+      EXPECT_EQ(bulk.put_all(std::vector<std::string_view>(members.begin(), members.end())), added);
+    }
+    const OwnedEntry expected(single.entry());
+    const OwnedEntry built(bulk.entry());
+    ASSERT_EQ(built->encoding(), expected->encoding());
+    ASSERT_EQ(packed_bytes(*built), packed_bytes(*expected));
+    SetView(*expected).each([&](std::string_view member) { EXPECT_TRUE(bulk.has(member)); });
+  }
+}
+
+TEST(CollectionEntries, BulkInsertionBuildsTheSameSortedSetAsSingleInsertions) {
+  const auto text_of = [](const Entry& entry) {
+    std::string text(packed_bytes(entry));
+    ZsetView(entry).each(
+        [&](std::string_view member, double score) { text.append(member).append(std::to_string(score)); });
+    return text;
+  };
+  Random random(1);
+  for (int round = 0; round < 600; ++round) {
+    const ValueRules rules{.zset_entries = random.below(40)};
+    ZsetEditor single("key", nullptr, rules);
+    ZsetEditor bulk("key", nullptr, rules);
+    std::vector<std::string> names(1 + random.below(50));
+    std::vector<ScoredMember> members;
+    for (std::string& name : names) {
+      name = some_text(random, 40);
+      members.push_back({random.one_in(80) ? -0.0 : static_cast<double>(random.below(20)) / 4, name});
+      single.put(name, members.back().score);
+    }
+    bulk.create_from(members);
+    for (const ScoredMember& one : members) bulk.put(one.member, one.score);
+    ASSERT_EQ(text_of(*OwnedEntry(bulk.entry())), text_of(*OwnedEntry(single.entry())));
+  }
+}
+
 TEST(CollectionEntries, ASortedSetIsInOrder) {
   play([](Random& random, std::uint64_t kinds) {
     std::map<std::string, double> scores;

@@ -1,32 +1,40 @@
-// Buffers the elements of an array reply whose length is not known in advance.
+// Buffers the elements that a view of a hash, set or sorted set visits, so that a command can reply with them
+// later. The collection must not change meanwhile.
 #pragma once
 
 #include <cstddef>
-#include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
+
+#include <skein/base/string_arena.h>
 
 namespace skein {
 
+template <typename View>
 class ReplyElements {
  public:
-  void add(std::string_view element) {
-    bytes_ += element;
-    ends_.push_back(bytes_.size());
+  ReplyElements(const View& view, std::size_t expected) : copies_(view.is_packed()) {
+    elements_.reserve(expected);
   }
-  [[nodiscard]] std::size_t size() const { return ends_.size(); }
+
+  template <typename... Part>
+  void add(const Part&... parts) {
+    elements_.emplace_back(keep(parts)...);
+  }
+  [[nodiscard]] std::size_t size() const { return elements_.size(); }
   template <typename Visit>
-  void each(Visit&& visit) const {
-    std::size_t begin = 0;
-    for (const std::size_t end : ends_) {
-      visit(std::string_view(bytes_).substr(begin, end - begin));
-      begin = end;
-    }
+  void visit_at(std::size_t index, Visit& visit) const {
+    std::apply(visit, elements_[index]);
   }
 
  private:
-  std::string bytes_;
-  std::vector<std::size_t> ends_;
+  std::string_view keep(std::string_view text) { return copies_ ? arena_.add(text) : text; }
+  static double keep(double score) { return score; }
+
+  bool copies_;  // The strings of a listpack or intset are valid only while they are visited.
+  std::vector<typename View::Visited> elements_;
+  StringArena arena_;
 };
 
 }  // namespace skein

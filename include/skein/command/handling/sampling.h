@@ -5,14 +5,40 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
-#include <unordered_set>
+#include <cstdint>
+#include <vector>
 
 #include <skein/base/random.h>
 #include <skein/base/text.h>
+#include <skein/command/handling/reply_elements.h>
 #include <skein/command/handling/typed_key.h>
 
 namespace skein {
+
+// A hash set for up to `count` nonzero numbers that identify the elements of a sample.
+class SampledIds {
+ public:
+  explicit SampledIds(std::size_t count) : slots_(std::bit_ceil(2 * count)) {}
+
+  // Returns false if the ID was added before.
+  bool add(std::uint64_t id) {
+    for (std::uint64_t i = (id * 0x9e3779b97f4a7c15) >> 32;; ++i) {
+      std::uint64_t& slot = slots_[i & (slots_.size() - 1)];
+      if (slot == id) return false;
+      if (slot != 0) continue;
+      slot = id;
+      ++size_;
+      return true;
+    }
+  }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+ private:
+  std::vector<std::uint64_t> slots_;
+  std::size_t size_ = 0;
+};
 
 // Calls `take` with `count` random elements, which may repeat. Stops early if the client exceeds its output
 // buffer limit.
@@ -20,46 +46,60 @@ template <typename View, typename Take>
 void sample_any(const Call& call, const View& view, std::size_t count, Take&& take) {
   if (call.reply.muted()) return;
   Random& random = call.keyspace.context().random;
-  for (; count > 0 && !call.session.output().has_passed_bound(); --count) view.pick(random, take);
+  bool is_listpack = view.is_packed();
+  if constexpr (requires { view.intset(); }) is_listpack = is_listpack && !view.intset();
+  // A pick takes linear time in a listpack, and several tries in a table, so many picks are cheaper from an
+  // array.
+  constexpr std::size_t kMaxArray = 65536;
+  if (count < 16 || (!is_listpack && (count < view.size() / 2 || view.size() > kMaxArray))) {
+    for (; count > 0 && !call.session.output().has_passed_bound(); --count) view.pick(random, take);
+    return;
+  }
+  ReplyElements<View> all(view, view.size());
+  view.each([&](const auto&... parts) { all.add(parts...); });
+  for (; count > 0 && !call.session.output().has_passed_bound(); --count)
+    all.visit_at(random.below(all.size()), take);
 }
 
 // Calls `take` with `count` distinct random elements, or with all elements if there are too few. An element
 // may become invalid when `take` returns.
 template <typename View, typename Take>
 void sample_distinct(const View& view, std::size_t count, Random& random, Take&& take) {
-  std::size_t left = view.size();
-  if (count >= left) {
+  const std::size_t size = view.size();
+  if (count >= size) {
     view.each(take);
     return;
   }
   if (count == 1) return view.pick(random, take);
   // For a small sample of a large collection, retrying on duplicates is cheaper than a full scan.
-  if (!view.is_packed() && count < left / 3) {
-    std::unordered_set<const char*> taken;
+  if (!view.is_packed() && count < size / 3) {
+    SampledIds taken(count);
     while (taken.size() < count) {
       view.pick(random, [&](std::string_view name, const auto&... rest) {
-        if (taken.insert(name.data()).second) take(name, rest...);
+        if (taken.add(reinterpret_cast<std::uintptr_t>(name.data()))) take(name, rest...);
       });
     }
     return;
   }
   if constexpr (requires { view.intset(); }) {
-    if (const auto numbers = view.intset(); numbers && count < left / 3) {
-      std::unordered_set<std::size_t> taken;
+    if (const auto numbers = view.intset(); numbers && count < size / 3) {
+      SampledIds taken(count);
       while (taken.size() < count) {
-        const std::size_t index = random.below(left);
-        if (taken.insert(index).second) take(Digits(numbers->at(index)));
+        const std::size_t index = random.below(size);
+        if (taken.add(index + 1)) take(Digits(numbers->at(index)));
       }
       return;
     }
   }
-  // Selection sampling: take each element with probability count / left, so all subsets are equally likely.
+  // Floyd's algorithm makes all subsets equally likely with one random number per chosen element.
+  std::vector<bool> chosen(size);
+  for (std::size_t last = size - count; last < size; ++last) {
+    const std::size_t index = random.below(last + 1);
+    chosen[chosen[index] ? last : index] = true;
+  }
+  std::size_t rank = 0;
   view.each([&](const auto&... parts) {
-    if (count > 0 && random.below(left) < count) {
-      take(parts...);
-      --count;
-    }
-    --left;
+    if (chosen[rank++]) take(parts...);
   });
 }
 

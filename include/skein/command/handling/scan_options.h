@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/command/handling/reply_elements.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/encoding.h>
 
@@ -112,23 +113,29 @@ void scan_collection(Call& call, ValueType type, const ReplyValue&... reply_valu
                                           : type == ValueType::kZset ? ScanKind::kZset
                                                                      : ScanKind::kSet);
   if (!options) return;
-  // How many there are is told before them. A step may come upon many, so what it hands out is not copied: it
-  // goes twice over the same.
   const View view = view_of<View>(call, *entry);
-  std::size_t count = 0;
-  const auto wants = [&](std::string_view name) { return options->wants(name); };
-  const std::uint64_t next = view.scan(*cursor, options->count, [&](std::string_view name, const auto&...) {
-    if (wants(name)) ++count;
-  });
-  call.reply.array(2);
-  call.reply.bulk(fmt::format_int(next).c_str());
-  call.reply.array(options->names_only ? count : count * (1 + sizeof...(reply_value)));
-  view.scan(*cursor, options->count, [&](std::string_view name, const auto&... values) {
-    if (!wants(name)) return;
+  const auto reply_header = [&](std::uint64_t next, std::size_t count) {
+    call.reply.array(2);
+    call.reply.bulk(fmt::format_int(next).c_str());
+    call.reply.array(options->names_only ? count : count * (1 + sizeof...(reply_value)));
+  };
+  const auto reply = [&](std::string_view name, const auto&... values) {
     call.reply.bulk(name);
     if (options->names_only) return;
     (reply_value(call.reply, view, values), ...);
-  });
+  };
+  if (view.is_packed() && !options->pattern) {
+    reply_header(0, view.size());
+    return view.each(reply);
+  }
+  // A step visits whole buckets, so it usually exceeds COUNT a little.
+  ReplyElements<View> found(view, std::min<std::size_t>(options->count, 1000) + 24);
+  const std::uint64_t next =
+      view.scan(*cursor, options->count, [&](std::string_view name, const auto&... values) {
+        if (options->wants(name)) found.add(name, values...);
+      });
+  reply_header(next, found.size());
+  for (std::size_t i = 0; i < found.size(); ++i) found.visit_at(i, reply);
 }
 
 }  // namespace skein

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -45,10 +46,17 @@ class Intset {
 };
 
 [[nodiscard]] std::string empty_intset();
+// `numbers` must be distinct and in ascending order.
+[[nodiscard]] std::string make_intset(std::span<const std::int64_t> numbers);
 // Returns false if the number was already in the set.
 bool insert(std::string& intset, std::int64_t number);
-// Returns false if the number was not in the set. The element width never shrinks.
-bool erase(std::string& intset, std::int64_t number);
+
+// Returns the size in bytes that the intset needs to hold one more number.
+[[nodiscard]] std::size_t size_with(std::string_view intset, std::int64_t number);
+// Inserts a number at the index that Intset::find returned. The buffer must have size_with() bytes.
+void insert_at(char* intset, std::size_t index, std::int64_t number);
+// Removes a number and returns the intset's new size in bytes. The element width never shrinks.
+[[nodiscard]] std::size_t erase_at(char* intset, std::size_t index);
 
 // Validates an untrusted intset. Returns an error message, or null if it is valid.
 [[nodiscard]] const char* check_intset(std::string_view bytes);

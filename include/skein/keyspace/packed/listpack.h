@@ -38,11 +38,14 @@ class SearchValue {
   explicit SearchValue(std::string_view text);
   [[nodiscard]] bool is(const Element& element) const {
     if (element.is_number) return number_ && *number_ == element.number;
-    return !number_ && element.text.size() == text_.size() &&
-           std::memcmp(element.text.data(), text_.data(), text_.size()) == 0;
+    // Names often share a prefix, so the last byte rules out most of them without a call to memcmp.
+    return element.text.size() == text_.size() &&
+           (text_.empty() || (element.text.back() == text_.back() && element.text == text_));
   }
 
  private:
+  friend class Listpack;
+
   std::string_view text_;
   std::optional<std::int64_t> number_;
 };
@@ -56,24 +59,26 @@ void write_element(char* to, std::string_view text);
 
 namespace detail {
 // The slow paths of read_element, size_at and size_before. These paths handle every element encoding.
-[[nodiscard]] Element read_any_element(const char* at);
-[[nodiscard]] std::size_t any_size_at(const char* at);
-[[nodiscard]] std::size_t any_size_before(const char* end);
+[[nodiscard, gnu::pure]] Element read_any_element(const char* at);
+[[nodiscard, gnu::pure]] std::size_t any_size_at(const char* at);
+[[nodiscard, gnu::pure]] std::size_t any_size_before(const char* end);
 }  // namespace detail
 
 // read_element decodes the element at `at`, and size_at returns its encoded size. size_before returns the
-// encoded size of the element that ends at `end`. None of them validates the element. The common case, a
-// string of under 64 bytes, is handled inline.
+// encoded size of the element that ends at `end`. None of them validates the element. The common cases,
+// strings of under 64 bytes and small integers, are handled inline.
 [[nodiscard]] inline Element read_element(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if ((first & 0xc0) == 0x80) [[likely]]
     return {.text = {at + 1, first & 0x3fU}};
+  if (first < 0x80) return {.number = first, .is_number = true};
   return detail::read_any_element(at);
 }
 [[nodiscard]] inline std::size_t size_at(const char* at) {
   const auto first = static_cast<std::uint8_t>(*at);
   if ((first & 0xc0) == 0x80) [[likely]]
     return 2 + (first & 0x3fU);
+  if (first < 0xe0) return 2U + (first >> 7U);
   return detail::any_size_at(at);
 }
 [[nodiscard]] inline std::size_t size_before(const char* end) {

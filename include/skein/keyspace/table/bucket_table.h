@@ -194,6 +194,29 @@ class BucketTable {
     }
   }
 
+  // Returns an entry chosen uniformly at random. `draw()` returns 64 random bits. It tries random slots of
+  // random chains until one is in use, so entries in crowded buckets are as likely as any others.
+  template <typename Draw>
+  [[nodiscard]] T* pick(Draw&& draw) const {
+    SKEIN_ASSERT(size_ > 0);
+    constexpr int kLinkSlot = Bucket::kSlots - 1;
+    constexpr std::uint64_t kChainSlots = 2 * kLinkSlot + Bucket::kSlots;
+    for (;;) {
+      // Several tries are prepared together, so that their cache misses overlap.
+      std::pair<const Bucket*, int> tries[4];
+      for (auto& [bucket, slot] : tries) {
+        const std::uint64_t bits = draw();
+        bucket = bucket_at(static_cast<std::uint32_t>(((bits >> 32) * buckets_) >> 32));
+        slot = static_cast<int>(((bits & UINT32_MAX) * kChainSlots) >> 32);
+        __builtin_prefetch(bucket);
+      }
+      for (auto [bucket, slot] : tries) {
+        for (; bucket->chained() && slot >= kLinkSlot; slot -= kLinkSlot) bucket = bucket->next();
+        if (((bucket->in_use() >> slot) & 1) != 0) return untag(bucket->slot(slot));
+      }
+    }
+  }
+
   // Whoever keeps the small array has moved it.
   void moved_to(Bucket* array) { storage_ = array; }
 

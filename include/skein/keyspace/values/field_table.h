@@ -11,6 +11,7 @@
 #include <skein/base/random.h>
 #include <skein/keyspace/table/bucket_table.h>
 #include <skein/keyspace/values/expiry_queue.h>
+#include <skein/keyspace/values/prefetch.h>
 #include <skein/keyspace/values/value_object.h>
 
 namespace skein {
@@ -39,6 +40,10 @@ class FieldTable final : public ValueObject {
            std::optional<UnixMillis> expiry = std::nullopt);
   // Returns false if the field did not exist.
   bool erase(std::string_view name);
+  // Allocates the buckets for `total` fields. Call shrink_to_fit() afterwards if far fewer may have been
+  // added.
+  void reserve(std::size_t total);
+  void shrink_to_fit();
 
   // Returns the queue of fields that have a TTL, or null if there are none.
   [[nodiscard]] const ExpiryQueue* expiries() const { return expiries_.get(); }
@@ -51,11 +56,8 @@ class FieldTable final : public ValueObject {
   void each_unexpired(UnixMillis time, const std::function<void(const Field&)>& visit) const;
   // Like each(), but stops when `visit` returns false.
   void each_while(const std::function<bool(const Field&)>& visit) const;
-  // Runs one scan step with the same guarantees as SCAN. Returns the next cursor, or 0 at the end.
-  [[nodiscard]] std::uint64_t scan(std::uint64_t cursor,
-                                   const std::function<void(const Field&)>& visit) const;
-  // Repeats scan() until it has visited at least `count` fields, taken 10 * `count` steps, or reached the
-  // end.
+  // Scans with the same guarantees as SCAN, until it has visited at least `count` fields or taken 10 *
+  // `count` steps. Returns the next cursor, or 0 at the end.
   [[nodiscard]] std::uint64_t scan_some(std::uint64_t cursor, std::size_t count,
                                         const std::function<void(const Field&)>& visit) const;
 
@@ -68,6 +70,7 @@ class FieldTable final : public ValueObject {
   }
   // Prefetches the field or member named by the first of `args`.
   bool fetch_part(std::span<const std::string_view> args, int step) const override;
+  [[nodiscard]] bool exceeds_cache() const override { return buckets() > 2048; }
 
  private:
   // One field in a single allocation: the lengths, the name, the value and an optional expiry time.

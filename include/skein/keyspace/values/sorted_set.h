@@ -10,20 +10,18 @@
 #include <optional>
 #include <string_view>
 
+#include <skein/keyspace/values/prefetch.h>
+#include <skein/keyspace/values/scored_member.h>
 #include <skein/keyspace/values/value_object.h>
 
 namespace skein {
 
 struct ScoreLeaf;
 
-struct ScoredMember {
-  double score;
-  std::string_view member;  // Valid until the set changes.
-};
-
 class SortedSet final : public ValueObject {
  public:
-  explicit SortedSet(std::uint64_t hash_seed);
+  // Allocates the index for `expected` members. They are fastest to add in ascending order.
+  explicit SortedSet(std::uint64_t hash_seed, std::size_t expected = 0);
   ~SortedSet() override;
 
   [[nodiscard]] std::size_t size() const;
@@ -33,6 +31,8 @@ class SortedSet final : public ValueObject {
   enum class Put : std::uint8_t { kAdded, kChanged, kSame };
   // Adds a member or updates its score. `score` must not be NaN.
   Put put(std::string_view member, double score);
+  // Adds distinct members that are not in the set yet.
+  void add_new(std::span<const ScoredMember> members);
   // Returns false if the member did not exist.
   bool erase(std::string_view member);
   // Removes `count` members, starting at rank `first`.
@@ -46,13 +46,10 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::size_t rank_of_member(std::string_view member, bool inclusive) const;
 
   // Calls `take` for up to `count` members, starting at `rank` and moving forwards or backwards. `take` must
-  // not modify the set.
+  // not modify the set. The strings are valid until the set changes.
   template <typename Take>
   void walk(std::size_t rank, std::size_t count, bool backwards, Take&& take) const {
-    for (Position at = at_rank(rank); count > 0 && at.leaf != nullptr; --count) {
-      take(member_at(at));
-      at = backwards ? previous(at) : next(at);
-    }
+    for (Position at = at_rank(rank); count > 0 && at.leaf != nullptr; --count) take(advance(at, backwards));
   }
   // Runs one scan step with the same guarantees as SCAN. Returns the next cursor, or 0 at the end.
   [[nodiscard]] std::uint64_t scan(std::uint64_t cursor,
@@ -68,6 +65,7 @@ class SortedSet final : public ValueObject {
   // Prefetches the member that a command will access. It uses the last of `args`, because the first may be a
   // score.
   bool fetch_part(std::span<const std::string_view> args, int step) const override;
+  [[nodiscard]] bool exceeds_cache() const override;
 
  private:
   struct State;
@@ -76,9 +74,8 @@ class SortedSet final : public ValueObject {
     unsigned at;
   };
   [[nodiscard]] Position at_rank(std::size_t rank) const;
-  [[nodiscard]] static Position next(Position at);
-  [[nodiscard]] static Position previous(Position at);
-  [[nodiscard]] static ScoredMember member_at(Position at);
+  // Returns the member at `at`, and moves `at` to its neighbor.
+  [[nodiscard]] static ScoredMember advance(Position& at, bool backwards);
 
   std::unique_ptr<State> state_;
 };

@@ -51,6 +51,8 @@ class ValueObject {
   // whoever has many such calls takes each step, from 0 on, for all of them, as a step reads what the one
   // before fetched. False when there is no further one.
   virtual bool fetch_part(std::span<const std::string_view> /*words*/, int /*step*/) const { return false; }
+  // Returns whether the value is so large that lookups miss the CPU cache even if it is used all the time.
+  [[nodiscard]] virtual bool exceeds_cache() const { return false; }
 
  protected:
   ValueObject(ValueObject&&) = default;

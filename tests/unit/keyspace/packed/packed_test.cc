@@ -198,8 +198,9 @@ TEST(Intsets, AreWrittenAsRedisWritesThem) {
   EXPECT_EQ(check_intset(ours), nullptr);
   EXPECT_TRUE(Intset(ours).has(-5));
   EXPECT_FALSE(Intset(ours).has(-4));
-  EXPECT_TRUE(erase(ours, 5000000000));
-  EXPECT_FALSE(erase(ours, 5000000000));
+  EXPECT_EQ(make_intset(std::vector<std::int64_t>{-5, 1, 40000, 5000000000}), kIntset);
+  ours.resize(erase_at(ours.data(), 3));
+  EXPECT_EQ(check_intset(ours), nullptr);
   EXPECT_EQ(Intset(ours).count(), 3U);
   EXPECT_EQ(Intset(ours).at(2), 40000);
 }

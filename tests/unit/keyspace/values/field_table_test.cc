@@ -40,7 +40,9 @@ TEST(FieldTable, IsWhatAMapIs) {
     ASSERT_FALSE(table.has("not there"));
     std::set<std::string> seen;
     std::uint64_t cursor = 0;
-    do cursor = table.scan(cursor, [&](const FieldTable::Field& field) { seen.emplace(field.name); });
+    do
+      cursor = table.scan_some(cursor, 1 + random.below(100),
+                               [&](const FieldTable::Field& field) { seen.emplace(field.name); });
     while (cursor != 0);
     ASSERT_EQ(seen.size(), expected.size());
   }

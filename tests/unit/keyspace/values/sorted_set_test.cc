@@ -166,6 +166,55 @@ TEST(SortedSet, TakesMembersInEitherOrder) {
   }
 }
 
+TEST(SortedSet, ErasesRangesAcrossLeaves) {
+  Model model(1);
+  model.members_ = 20000;
+  for (int round = 0; round < 12; ++round) {
+    for (int i = 0; i < 1500; ++i) ASSERT_NO_FATAL_FAILURE(model.put());
+    const std::size_t first = round % 3 == 0 ? 0 : model.random_.below(model.set_.size());
+    const std::size_t count = round == 9 ? model.set_.size() : model.random_.below(2000);
+    for (const auto& gone : content_of(model.set_, first, count)) {
+      model.order_.erase(gone);
+      model.scores_of_.erase(gone.second);
+    }
+    model.set_.erase_ranks(first, count);
+    ASSERT_NO_FATAL_FAILURE(model.check()) << round;
+  }
+}
+
+TEST(SortedSet, RadixSortAgreesWithComparisonSort) {
+  constexpr double kOddScores[] = {0.0, -0.0, HUGE_VAL, -HUGE_VAL, 5e-324, -5e-324, 1e300, -1};
+  Random random(1);
+  for (unsigned round = 0; round < 90; ++round) {
+    Pairs pairs(random.below(round < 6 ? 5000 : 300));
+    for (auto& [score, name] : pairs) {
+      if (round % 3 == 1) score = kOddScores[random.below(std::size(kOddScores))];
+      if (round % 3 == 2) score = static_cast<double>(random.below(1000)) / 7 - 50;
+      name.assign(round / 2, 'p');
+      for (auto size = random.below(12); size > 0; --size) name += "\0a\xff"[random.below(3)];
+    }
+    std::vector<ScoredMember> members;
+    for (const auto& [score, name] : pairs) members.push_back({score, name});
+    sort_members(members);
+    Pairs sorted;
+    for (const ScoredMember& one : members) sorted.emplace_back(one.score, one.member);
+    std::sort(pairs.begin(), pairs.end());
+    ASSERT_EQ(sorted, pairs) << round;
+  }
+}
+
+TEST(SortedSet, PrefetchingVisitsEachMemberOnceWhileTheSetChanges) {
+  std::vector<std::string> names(20001);
+  SortedSet set(1, names.size());
+  for (std::size_t i = 0; i < names.size(); ++i)
+    set.put(names[i] = std::to_string(i), static_cast<double>(i));
+  ASSERT_TRUE(set.exceeds_cache());
+  each_prefetched(
+      &set, names.size(), [&](std::size_t i) { return std::string_view(names[i]); },
+      [&](std::size_t i) { ASSERT_TRUE(set.erase(names[i])); });
+  EXPECT_EQ(set.size(), 0U);
+}
+
 TEST(SortedSet, FindsPlacesAmongEqualScores) {
   SortedSet set(1);
   for (int i = 0; i < 20000; i += 2) set.put(fmt::format("{:05}", i), 0);
