@@ -268,6 +268,7 @@ void Output::clear() {
 
 std::string Output::str() const {
   std::string text;
+  text.reserve(size());
   for_each_piece(SIZE_MAX, [&](std::string_view piece) { text += piece; });
   return text;
 }

@@ -13,35 +13,26 @@ namespace {
 constexpr std::int64_t kUnauthenticatedArguments = 10;
 constexpr std::int64_t kUnauthenticatedBulk = 16 * 1024;
 
-// The number between the type byte and the carriage return. Short ones, nearly all there
-// are, take a few steps without a call.
-std::optional<std::int64_t> parse_length(const char* at, const char* end) {
-  const auto size = static_cast<std::size_t>(end - at);
-  if (size >= 1 && size <= 4 && *at != '0') {
-    std::int64_t value = 0;
-    for (; at != end; ++at) {
-      const auto digit = static_cast<unsigned>(*at - '0');
-      if (digit > 9) return parse_int64({end - size, size});
-      value = value * 10 + digit;
-    }
-    return value;
-  }
-  return parse_int64({at, size});
-}
+// Nearly all headers, such as "*3\r\n" and "$100\r\n", have a number of one to four digits.
+constexpr std::size_t kMaxShortLength = 9999;
+constexpr std::ptrdiff_t kMaxShortHead = 7;
+static_assert(kMaxShortLength <= kUnauthenticatedBulk);
 
-// "$5\r\n", "*3\r\n" and "$16\r\n", which nearly all heads are, without a search.
-struct ShortHead {
-  std::int64_t value = 0;
-  std::size_t size = 0;  // of the head; 0: not so short, or not complete
-};
-ShortHead short_head(const char* at, std::size_t rest) {
-  if (rest < 5) return {};
-  const auto first = static_cast<unsigned>(at[1] - '0');
-  if (first > 9) return {};
-  if (at[2] == '\r') return {first, 4};
-  const auto second = static_cast<unsigned>(at[2] - '0');
-  if (first == 0 || second > 9 || at[3] != '\r') return {};
-  return {first * 10 + second, 5};
+// Parses such a header, and returns its end. Returns null for any other header. At least kMaxShortHead bytes
+// must be readable.
+[[gnu::always_inline]] inline const char* parse_short_head(const char* at, std::size_t& value) {
+  const auto digit_at = [at](int i) { return static_cast<unsigned char>(at[i]) - std::size_t{'0'}; };
+  value = digit_at(1);
+  if (value > 9) return nullptr;
+  if (at[2] == '\r') return at + 4;
+  if (value == 0) return nullptr;
+#pragma GCC unroll 3
+  for (int i = 2; i <= 4; ++i) {
+    if (digit_at(i) > 9) return nullptr;
+    value = value * 10 + digit_at(i);
+    if (at[i + 1] == '\r') return at + i + 3;
+  }
+  return nullptr;
 }
 
 // Redis looks for a line's end as C strings are searched: a zero byte hides what follows
@@ -59,6 +50,24 @@ void RequestParser::start_over() {
   resumable_ = false;
   pending_.clear();
   if (pending_.capacity() > kKeptPending) std::vector<Pending>().swap(pending_);
+}
+
+// Calls `add(data, size)` for the next arguments, as long as they are complete and have a short header.
+// Errors and all other cases are left to parse_array.
+template <typename Add>
+[[gnu::always_inline]] inline void RequestParser::parse_short_arguments(std::string_view input, Add add) {
+  const char* at = input.data() + position_;
+  const char* const end = input.data() + input.size();
+  std::int64_t left = left_;
+  for (; left > 0 && end - at >= kMaxShortHead && *at == '$'; --left) {
+    std::size_t size = 0;
+    const char* const bytes = parse_short_head(at, size);
+    if (bytes == nullptr || static_cast<std::size_t>(end - bytes) < size + 2) break;
+    add(bytes, size);
+    at = bytes + size + 2;
+  }
+  left_ = left;
+  position_ = static_cast<std::size_t>(at - input.data());
 }
 
 RequestParser::Status RequestParser::parse(std::string_view input, const RequestLimits& limits,
@@ -120,16 +129,17 @@ RequestParser::Status RequestParser::parse_array(std::string_view input, const R
                                                  Arguments& arguments, SetAsides asides) {
   const std::size_t first = arguments.size();
   const char* const data = input.data();
-  if (position_ == 0) {
-    const ShortHead head = short_head(data, input.size());
-    if (head.size == 4 && head.value > 0) {
-      position_ = head.size;
-      left_ = head.value;
+  if (position_ == 0 && std::ssize(input) >= kMaxShortHead) {
+    std::size_t count = 0;
+    const char* const end = parse_short_head(data, count);
+    if (end != nullptr && count > 0 && !limits.unauthenticated) {
+      position_ = static_cast<std::size_t>(end - data);
+      left_ = static_cast<std::int64_t>(count);
     }
   }
   if (position_ == 0) {
     const auto* end = static_cast<const char*>(std::memchr(data, '\r', input.size()));
-    const auto count = end != nullptr ? parse_length(data + 1, end) : std::nullopt;
+    const auto count = end != nullptr ? parse_int64({data + 1, end}) : std::nullopt;
     if (end == nullptr || (!count && never_ends(data, end))) {
       if (input.size() > kMaxInline) return fail(arguments, first, "too big mbulk count string");
       return Status::kNeedMore;
@@ -144,12 +154,17 @@ RequestParser::Status RequestParser::parse_array(std::string_view input, const R
     left_ = *count;
   }
   while (left_ > 0) {
-    if (bulk_size_ < 0 && position_ < input.size() && data[position_] == '$') {
-      const ShortHead head = short_head(data + position_, input.size() - position_);
-      if (head.size != 0 && static_cast<std::uint64_t>(head.value) <= limits.max_bulk) {
-        bulk_size_ = head.value;
-        position_ += head.size;
+    if (bulk_size_ < 0 && asides.list.empty() && limits.max_bulk >= kMaxShortLength) [[likely]] {
+      if (resumable_) [[unlikely]] {
+        parse_short_arguments(input, [&](const char* at, std::size_t size) {
+          keep(input, {at, size}, false);
+        });
+      } else {
+        parse_short_arguments(input,
+                              [&](const char* at, std::size_t size) { arguments.emplace_back(at, size); });
       }
+      if (left_ == 0) [[likely]]
+        break;
     }
     if (bulk_size_ < 0) {
       const std::size_t rest = input.size() - position_;
@@ -158,7 +173,7 @@ RequestParser::Status RequestParser::parse_array(std::string_view input, const R
           rest == 0 ? nullptr
                     : static_cast<const char*>(std::memchr(at, '\r', std::min<std::size_t>(rest, 32)));
       if (end == nullptr && rest > 32) end = static_cast<const char*>(std::memchr(at, '\r', rest));
-      const auto size = end != nullptr && *at == '$' ? parse_length(at + 1, end) : std::nullopt;
+      const auto size = end != nullptr && *at == '$' ? parse_int64({at + 1, end}) : std::nullopt;
       if (end == nullptr || (!size && never_ends(at, end))) {
         if (rest > kMaxInline) return fail(arguments, first, "too big bulk count string");
         return suspend(input, arguments, first, asides);

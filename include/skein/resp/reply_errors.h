@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
+
 namespace skein::errors {
 
 inline constexpr std::string_view kWrongType =
@@ -125,7 +127,7 @@ inline std::string file_lacks_change(std::string_view trouble) {
 }
 
 inline std::string wrong_arity(std::string_view full_name) {
-  return fmt::format("ERR wrong number of arguments for '{}' command", full_name);
+  return concat({"ERR wrong number of arguments for '", full_name, "' command"});
 }
 
 // A command that the configuration does not allow; `option` is the directive.

@@ -33,39 +33,8 @@ class ReplyWriter {
   void status(std::string_view text) { line('+', text); }
   // `text` begins with its code, as "ERR ...". Line ends inside become blanks.
   void error(std::string_view text);
-  void integer(std::int64_t value) {
-    if (value >= 0 && value < 10) {
-      const char bytes[] = {':', static_cast<char>('0' + value), '\r', '\n'};
-      raw({bytes, 4});
-    } else {
-      number_line(':', value);
-    }
-  }
-  void bulk(std::string_view value) {
-    if (muted_) [[unlikely]]
-      return;
-    if (value.size() < kUndivided ||
-        (value.size() < kLargeBulk && output_->has_room(value.size() + kHeadRoom))) [[likely]] {
-      char* p = output_->reserve(value.size() + kHeadRoom);
-      *p++ = '$';
-      if (value.size() < 10) {
-        *p++ = static_cast<char>('0' + value.size());
-      } else if (value.size() < 100) {
-        *p++ = static_cast<char>('0' + value.size() / 10);
-        *p++ = static_cast<char>('0' + value.size() % 10);
-      } else {
-        p = write_number(p, static_cast<std::int64_t>(value.size()));
-      }
-      *p++ = '\r';
-      *p++ = '\n';
-      p = std::copy(value.begin(), value.end(), p);  // memcpy would not take a default-made view
-      *p++ = '\r';
-      *p++ = '\n';
-      output_->commit(p);
-      return;
-    }
-    large_bulk(value);
-  }
+  void integer(std::int64_t value) { number_line(':', value); }
+  void bulk(std::string_view value);
   // A value that the keyspace keeps as it is until the command has ended: it may be sent without a copy.
   void stored_bulk(std::string_view value) {
     if (value.size() < Output::kLent) [[likely]]
@@ -111,9 +80,11 @@ class ReplyWriter {
   static constexpr std::size_t kLargeBulk = 16 * 1024;
   static constexpr std::size_t kHeadRoom = 32;
 
-  static char* write_number(char* out, std::int64_t value);
   void line(char kind, std::string_view text);
   void number_line(char kind, std::int64_t value);
+  // These handle the cases that need a function call, so that the common case saves no registers.
+  [[gnu::noinline]] void any_number_line(char kind, std::int64_t value);
+  [[gnu::noinline]] void any_bulk(std::string_view value);
   void large_bulk(std::string_view value, bool is_stored = false);
 
   Output* output_;

@@ -82,6 +82,8 @@ class RequestParser {
   Status parse_inline(std::string_view input, Arguments& arguments);
   Status parse_array(std::string_view input, const RequestLimits& limits, Arguments& arguments,
                      SetAsides asides);
+  template <typename Add>
+  void parse_short_arguments(std::string_view input, Add add);
   void keep(std::string_view input, std::string_view argument, bool aside);
   Status suspend(std::string_view input, Arguments& arguments, std::size_t first, SetAsides asides);
   void complete(std::string_view input, Arguments& arguments);

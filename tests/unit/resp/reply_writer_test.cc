@@ -104,5 +104,20 @@ TEST(ReplyWriter, AMutedOneWritesNothingAndStillCounts) {
   EXPECT_EQ(writer.errors(), 1U);
 }
 
+TEST(ReplyWriter, EncodesEveryShortLengthAndNumber) {
+  std::string expected;
+  const std::string actual = written(2, [&](ReplyWriter& writer) {
+    std::string value;
+    for (int i = 0; i < 1100; ++i) {
+      writer.bulk(value);
+      writer.integer(i - 5);
+      expected.append("$").append(std::to_string(i)).append("\r\n").append(value);
+      expected.append("\r\n:").append(std::to_string(i - 5)).append("\r\n");
+      value += static_cast<char>(i);
+    }
+  });
+  EXPECT_TRUE(actual == expected);
+}
+
 }  // namespace
 }  // namespace skein

@@ -208,5 +208,21 @@ TEST(RequestParser, TheLimitHoldsForTheShortestHeadsToo) {
   EXPECT_EQ(parse("*1\r\n$16\r\n", limits).error, protocol_error("invalid bulk length"));
 }
 
+TEST(RequestParser, ParsesLengthsWithAnyNumberOfDigits) {
+  std::vector<std::string> request;
+  std::string input = "*12\r\n";
+  for (const std::size_t size : {0, 1, 9, 10, 99, 100, 999, 1000, 9999, 10000, 5, 0}) {
+    request.emplace_back(size, '$');
+    input.append("$").append(std::to_string(size)).append("\r\n").append(request.back()).append("\r\n");
+  }
+  for (const std::size_t step : {7, 1000, 100000})
+    EXPECT_EQ(parse_in_steps(input, step), Outcome{.requests = {request}});
+  EXPECT_EQ(parse(input.substr(0, 13000), {.max_bulk = 9998}).error, protocol_error("invalid bulk length"));
+  for (const std::string length : {"01", "001", "1:", "10/", "100x", "-1", ""}) {
+    EXPECT_EQ(parse("*1\r\n$" + length + "\r\n" + input).error, protocol_error("invalid bulk length"))
+        << length;
+  }
+}
+
 }  // namespace
 }  // namespace skein
