@@ -13,6 +13,7 @@
 #include <asio/local/stream_protocol.hpp>
 #include <asio/steady_timer.hpp>
 
+#include <skein/base/concat.h>
 #include <skein/net/socket_options.h>
 
 namespace skein {
@@ -28,9 +29,9 @@ std::string endpoint_text(const Protocol::endpoint& endpoint) {
   if (endpoint.size() > tcp.capacity()) return "?:0";
   std::memcpy(tcp.data(), endpoint.data(), endpoint.size());
   tcp.resize(endpoint.size());
-  const auto text = tcp.address().to_string();
-  return tcp.address().is_v6() ? fmt::format("[{}]:{}", text, tcp.port())
-                               : fmt::format("{}:{}", text, tcp.port());
+  if (tcp.address().is_v6()) return concat({"[", tcp.address().to_string(), "]:", tcp.port()});
+  const auto ip = tcp.address().to_v4().to_bytes();
+  return concat({ip[0], ".", ip[1], ".", ip[2], ".", ip[3], ":", tcp.port()});
 }
 
 bool is_loopback(const Protocol::endpoint& endpoint) {
@@ -215,16 +216,16 @@ void Listeners::close() {
 
 namespace {
 
+// Accepts one connection, or returns nullopt and sets errno. asio's accept would take five more system calls,
+// because it registers the socket with its own epoll set and leaves it blocking.
 template <typename Acceptor>
-Accepted describe_accepted(const Acceptor& acceptor, Protocol::socket socket,
-                           std::chrono::seconds keepalive) {
-  asio::error_code ignored;
-  const auto remote = socket.remote_endpoint(ignored);
-  const bool gone = static_cast<bool>(ignored);
-  const auto local = socket.local_endpoint(ignored);
-  asio::error_code unreleased;
-  // The socket leaves asio's own readiness set for the loop's front.
-  Accepted accepted{.stream = ByteStream(socket.release(unreleased)),
+std::optional<Accepted> accept_one(Acceptor& acceptor, std::chrono::seconds keepalive) {
+  Protocol::endpoint remote;
+  auto size = static_cast<socklen_t>(remote.capacity());
+  const int descriptor = ::accept4(acceptor.acceptor.native_handle(), remote.data(), &size, SOCK_NONBLOCK);
+  if (descriptor < 0) return std::nullopt;
+  remote.resize(size);
+  Accepted accepted{.stream = ByteStream::adopt_non_blocking(descriptor),
                     .port = acceptor.port,
                     .unix_socket = !acceptor.unix_path.empty()};
   if (accepted.unix_socket) {
@@ -233,9 +234,11 @@ Accepted describe_accepted(const Acceptor& acceptor, Protocol::socket socket,
   } else {
     accepted.stream.options().set_no_delay(true);
     accepted.stream.options().set_keep_alive(keepalive);
-    accepted.address = gone ? "?:0" : endpoint_text(remote);
-    accepted.local = !gone && is_loopback(remote);
-    accepted.local_address = ignored ? "?:0" : endpoint_text(local);
+    accepted.address = endpoint_text(remote);
+    accepted.local = is_loopback(remote);
+    Protocol::endpoint local = remote;
+    accepted.local_address =
+        ::getsockname(descriptor, local.data(), &size) == 0 ? endpoint_text(local) : "?:0";
   }
   return accepted;
 }
@@ -243,9 +246,21 @@ Accepted describe_accepted(const Acceptor& acceptor, Protocol::socket socket,
 }  // namespace
 
 void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
-  acceptor->acceptor.async_accept([this, acceptor](const asio::error_code& error, Protocol::socket socket) {
+  acceptor->acceptor.async_wait(asio::socket_base::wait_read, [this, acceptor](asio::error_code error) {
     if (!acceptor->acceptor.is_open() || error == asio::error::operation_aborted) return;
-    if (error) {
+    if (!error && !acceptor->acceptor.non_blocking()) acceptor->acceptor.non_blocking(true, error);
+    const bool is_tls = acceptor->port != 0 && acceptor->port == batch_sizes_.tls_port;
+    for (int count = 0; count < (is_tls ? batch_sizes_.tls : batch_sizes_.plain) && !error; ++count) {
+      auto accepted = accept_one(*acceptor, keepalive_);
+      if (!accepted) {
+        // Only the first attempt is known to have a connection waiting.
+        if (count == 0 && errno != ECONNABORTED && errno != EPROTO)
+          error = {errno, asio::error::get_system_category()};
+        break;
+      }
+      on_accept_(std::move(*accepted));
+    }
+    if (error && !would_block(error)) {
       // Out of descriptors or memory: waiting connections stay in the backlog for a while.
       if (on_failure_) on_failure_(error.message());
       acceptor->pause.expires_after(std::chrono::milliseconds{100});
@@ -253,15 +268,6 @@ void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
         if (!cancelled && acceptor->acceptor.is_open()) accept_next(acceptor);
       });
       return;
-    }
-    on_accept_(describe_accepted(*acceptor, std::move(socket), keepalive_));
-    const bool is_tls = acceptor->port != 0 && acceptor->port == batch_sizes_.tls_port;
-    asio::error_code stop;
-    if (!acceptor->acceptor.non_blocking()) acceptor->acceptor.non_blocking(true, stop);
-    for (int left = (is_tls ? batch_sizes_.tls : batch_sizes_.plain) - 1; left > 0 && !stop; --left) {
-      Protocol::socket next(loop_);
-      acceptor->acceptor.accept(next, stop);
-      if (!stop) on_accept_(describe_accepted(*acceptor, std::move(next), keepalive_));
     }
     accept_next(acceptor);
   });

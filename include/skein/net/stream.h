@@ -57,6 +57,12 @@ class ByteStream {
   ByteStream() = default;
   // Takes the descriptor over.
   explicit ByteStream(int descriptor);
+  // The same for a descriptor that already has O_NONBLOCK.
+  [[nodiscard]] static ByteStream adopt_non_blocking(int descriptor) {
+    ByteStream stream;
+    stream.descriptor_ = descriptor;
+    return stream;
+  }
   ByteStream(ByteStream&& other) noexcept;
   ByteStream& operator=(ByteStream&& other) noexcept;
   ~ByteStream();
