@@ -13,7 +13,7 @@ skein_unit(tools LEVEL -Og SOURCES tools/ config/ doctor/ commands/cluster/docto
                                    server/monitoring/peer_summaries server/monitoring/http_request)
 skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replication/)
 skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
-                                   commands/sentinel/ commands/server/)
+                                   commands/sentinel/ commands/server/ config/lookup sentinel/listing)
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
 skein_unit(main LEVEL -Og SOURCES main/)
 

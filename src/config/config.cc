@@ -3,7 +3,6 @@
 #include <skein/config/config.h>
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "values.h"
 
@@ -209,27 +208,6 @@ std::string idle_notice(const Config& config, const Directive& row) {
   text += " is accepted but has no effect";
   if (!row.note.empty()) text += " (" + std::string(row.note) + ")";
   return text;
-}
-
-std::vector<NamedValue> get_matching(const Config& config, std::span<const std::string_view> patterns) {
-  std::vector<NamedValue> found;
-  std::unordered_set<std::string> seen;
-  const auto add = [&](std::string_view name, const Directive& row) {
-    if (seen.insert(to_lower(name)).second) found.emplace_back(name, config.text(row));
-  };
-  for (const auto pattern : patterns) {
-    if (pattern.find_first_of("*?[") == std::string_view::npos) {
-      const Directive* row = find_directive(pattern);
-      if (row != nullptr && row->has_value()) add(pattern, *row);
-      continue;
-    }
-    for (const auto& row : all_directives()) {
-      if (!row.has_value() || row.is(kHidden)) continue;
-      if (glob_match(pattern, row.name, true)) add(row.name, row);
-      if (!row.alias.empty() && glob_match(pattern, row.alias, true)) add(row.alias, row);
-    }
-  }
-  return found;
 }
 
 }  // namespace skein

@@ -1,7 +1,6 @@
 #include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/config/directives.h>
-#include <skein/config/later_directives.h>
 
 #include <algorithm>
 #include <array>
@@ -46,15 +45,6 @@ constexpr auto kDirectives =
 }  // namespace
 
 std::span<const Directive> all_directives() { return kDirectives; }
-
-const Directive* find_directive(std::string_view name) {
-  for (const auto& row : kDirectives) {
-    if (equals_ignore_case(row.name, name)) return &row;
-    if (!row.alias.empty() && equals_ignore_case(row.alias, name)) return &row;
-  }
-  const LaterDirective* later = find_later_directive(name);
-  return later != nullptr && !later->same_as.empty() ? &directive(later->same_as) : nullptr;
-}
 
 const Directive& directive(std::string_view name) {
   for (const auto& row : kDirectives) {

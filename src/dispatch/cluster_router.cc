@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include <skein/base/checksums.h>
+#include <skein/base/concat.h>
 #include <skein/command/table/key_finder.h>
 #include <skein/resp/reply_errors.h>
 
@@ -146,7 +145,7 @@ std::string ClusterRouter::redirect(std::string_view word, Slot slot, NodeIndex 
   const auto target = format_target(topology_->node(to), settings_.cluster_preferred_endpoint_type,
                                     {session.uses_tls, session.uses_ipv6()});
   // If the address is unknown, the slot is reported as unowned, so that the client tries again.
-  return target ? fmt::format("{} {} {}", word, slot.value, *target) : std::string(errors::kSlotUnbound);
+  return target ? concat({word, " ", slot.value, " ", *target}) : std::string(errors::kSlotUnbound);
 }
 
 std::string ClusterRouter::redirect_from_leaving_slot(Slot slot, const Session& session) const {

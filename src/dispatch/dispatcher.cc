@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/acl/verdict.h>
+#include <skein/base/concat.h>
 #include <skein/base/text.h>
 #include <skein/command/table/later_commands.h>
 #include <skein/dispatch/transactions.h>
@@ -30,10 +31,10 @@ std::string unknown_command(const CommandTable& commands, std::span<const std::s
   }
   std::string rest;
   for (std::size_t i = 1; i < arguments.size() && rest.size() < kShown; ++i) {
-    rest += fmt::format("'{}' ", errors::shown(arguments[i], kShown - rest.size()));
+    rest += concat({"'", errors::shown(arguments[i], kShown - rest.size()), "' "});
   }
-  return fmt::format("ERR unknown command '{}', with args beginning with: {}{}",
-                     errors::shown(arguments[0], kShown), rest, whose(arguments[0].substr(0, kShown), ""));
+  return concat({"ERR unknown command '", errors::shown(arguments[0], kShown),
+                 "', with args beginning with: ", rest, whose(arguments[0].substr(0, kShown), "")});
 }
 
 // EXECABORT quotes this error without its code, and others with it.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
 #include <skein/base/wire_words.h>
 #include <skein/sentinel/sentinel.h>
 
@@ -16,11 +17,11 @@ using Reconfiguration = Instance::Reconfiguration;
 namespace {
 
 std::string text_of(nanoseconds span) {
-  return fmt::format("{}", std::max<std::int64_t>(std::chrono::duration_cast<milliseconds>(span).count(), 0));
+  return concat({std::max<std::int64_t>(std::chrono::duration_cast<milliseconds>(span).count(), 0)});
 }
 template <typename Number>
 std::string text_of(Number number) {
-  return fmt::format("{}", number);
+  return concat({number});
 }
 
 std::string flags_of(const Instance& instance) {
@@ -112,6 +113,7 @@ Sentinel::Fields Sentinel::fields_of(const Instance& instance, MonoTime now) con
              {"flags", flags_of(instance)},
              {"link-pending-commands", text_of(link.requests.pending.size())},
              {"link-refcount", text_of(instance.link.use_count())}};
+  all.reserve(24);
   const auto add = [&](std::string_view name, std::string value) {
     all.emplace_back(name, std::move(value));
   };

@@ -1,7 +1,5 @@
 #include <skein/session/key_waits.h>
 
-#include <algorithm>
-
 #include <skein/session/session.h>
 
 namespace skein {
@@ -9,7 +7,11 @@ namespace skein {
 void KeyWaits::enter(SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
   if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
-  for (const DbKey& db_key : wanted.keys) waits_[db_key].by_arrival.emplace(wait.arrival, &wait);
+  for (const DbKey& db_key : wanted.keys) {
+    Waits& waits = waits_[db_key];
+    const bool is_new = waits.by_arrival.emplace(wait.arrival, &wait).second;
+    if (is_new && wanted.loss == KeyLoss::kEndsWait) keys_needed_ += ++waits.needed_by == 1 ? 1 : 0;
+  }
   if (wanted.is_polled) polled_.insert(&wait);
 }
 
@@ -24,7 +26,8 @@ void KeyWaits::leave(const SuspendedCall& wait) {
     const auto at = waits_.find(db_key);
     // The entry may already be gone if the command listed the same key twice.
     if (at == waits_.end()) continue;
-    at->second.by_arrival.erase(wait.arrival);
+    if (at->second.by_arrival.erase(wait.arrival) != 0 && wanted.loss == KeyLoss::kEndsWait)
+      keys_needed_ -= --at->second.needed_by == 0 ? 1 : 0;
     if (at->second.by_arrival.empty()) waits_.erase(at);
   }
   if (waits_.empty()) wanted.keyspace.context().events.stop(*this);
@@ -35,14 +38,6 @@ void KeyWaits::wake_polled() {
   for (const SuspendedCall* wait : polled_) {
     for (const DbKey& db_key : wait->wanted_keys->keys) mark_ready(db_key, waits_.at(db_key));
   }
-}
-
-std::size_t KeyWaits::count_keys_needed() const {
-  return static_cast<std::size_t>(std::ranges::count_if(waits_, [](const auto& key) {
-    return std::ranges::any_of(key.second.by_arrival, [](const auto& wait) {
-      return wait.second->wanted_keys->loss == KeyLoss::kEndsWait;
-    });
-  }));
 }
 
 void KeyWaits::mark_ready(const DbKey& db_key, Waits& waits) {

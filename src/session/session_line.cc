@@ -1,6 +1,5 @@
-#include <fmt/format.h>
-
 #include <skein/acl/user.h>
+#include <skein/base/concat.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/table/command.h>
@@ -16,12 +15,6 @@ constexpr std::size_t kReplyBlock = 16 * 1024;
 
 // Bytes that a replica has still to be sent. They are in the replication log.
 std::size_t owed_to(const Session& session) { return session.is_replica() ? session.replica->owed : 0; }
-
-std::string library_fields(const Session& session, const Compat& compat) {
-  if (session.library == nullptr && !compat.shows_empty_client_library) return {};
-  const ClientLibrary library = session.library != nullptr ? *session.library : ClientLibrary{};
-  return fmt::format(" lib-name={} lib-ver={}", library.name, library.version);
-}
 
 std::size_t count_of(const Session& session, ChannelKind kind) {
   return session.subscriptions != nullptr ? session.subscriptions->count(kind) : 0;
@@ -94,26 +87,37 @@ std::string describe_session(const Session& session, MonoTime now, std::size_t a
   const Output& output = session.output();
   const std::size_t owed = owed_to(session);
   const bool waits_to_send = session.peer() != nullptr && session.peer()->waits_to_send();
-  return fmt::format(
-      "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={}{} "
-      "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
-      "events={} cmd={} user={} redir={} resp={}{}\n",
-      session.id(), session.address, session.local_address, session.descriptor, session.name,
-      seconds_since(session.created, now), seconds_since(session.last_active, now), client_flags(session),
-      session.db, count_of(session, ChannelKind::kPlain), count_of(session, ChannelKind::kPattern),
-      count_of(session, ChannelKind::kShard),
-      session.transaction != nullptr ? static_cast<std::int64_t>(session.transaction->calls.size()) : -1,
-      compat.shows_client_watch
-          ? fmt::format(" watch={}", session.watch_is_spent ? 0 : session.watched.size())
-          : "",
-      input.unread, input.memory - std::min(input.memory, input.unread), argument_bytes,
-      queue_memory(session), output.memory(), output.memory(), output.size(),
-      (output.size() + owed) / kReplyBlock, output.memory() + owed,
-      sizeof session + memory_of(session) + owed + argument_bytes, waits_to_send ? "rw" : "r",
-      session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL",
-      session.user != nullptr ? std::string_view(session.user->name) : "(superuser)",
-      session.tracking != nullptr ? static_cast<std::int64_t>(session.tracking->redirect) : -1,
-      session.protocol(), library_fields(session, compat));
+  const std::size_t output_memory = output.memory();
+  std::string line;
+  line.reserve(400);
+  append_all(line, {"id=", session.id(), " addr=", session.address, " laddr=", session.local_address, " fd=",
+                    session.descriptor, " name=", session.name, " age=", seconds_since(session.created, now),
+                    " idle=", seconds_since(session.last_active, now), " flags=", client_flags(session)});
+  append_all(line, {" db=", session.db, " sub=", count_of(session, ChannelKind::kPlain),
+                    " psub=", count_of(session, ChannelKind::kPattern),
+                    " ssub=", count_of(session, ChannelKind::kShard),
+                    " multi=", session.transaction != nullptr ? std::ssize(session.transaction->calls) : -1});
+  if (compat.shows_client_watch)
+    append_all(line, {" watch=", session.watch_is_spent ? 0 : session.watched.size()});
+  append_all(line,
+             {" qbuf=", input.unread, " qbuf-free=", input.memory - std::min(input.memory, input.unread),
+              " argv-mem=", argument_bytes, " multi-mem=", queue_memory(session), " rbs=", output_memory,
+              " rbp=", output_memory, " obl=", output.size(), " oll=", (output.size() + owed) / kReplyBlock,
+              " omem=", output_memory + owed});
+  append_all(line, {" tot-mem=", sizeof session + memory_of(session) + owed + argument_bytes,
+                    " events=", waits_to_send ? "rw" : "r", " cmd=",
+                    session.last_command != nullptr ? std::string_view(session.last_command->name) : "NULL",
+                    " user=", session.user != nullptr ? std::string_view(session.user->name) : "(superuser)",
+                    " redir=",
+                    session.tracking != nullptr ? static_cast<std::int64_t>(session.tracking->redirect) : -1,
+                    " resp=", session.protocol()});
+  if (session.library != nullptr) {
+    append_all(line, {" lib-name=", session.library->name, " lib-ver=", session.library->version});
+  } else if (compat.shows_empty_client_library) {
+    line += " lib-name= lib-ver=";
+  }
+  line += '\n';
+  return line;
 }
 
 }  // namespace skein

@@ -12,11 +12,15 @@ auto position(Places& places, std::uint64_t id) {
 }
 }  // namespace
 
-void SessionRegistry::add(Session& session) { places_.push_back({session.id(), &session}); }
+void SessionRegistry::add(Session& session) {
+  places_.push_back({session.id(), &session});
+  totals_.add(session);
+}
 
 void SessionRegistry::remove(Session& session) {
   const auto at = position(places_, session.id());
   if (at == places_.end() || at->session != &session) return;
+  totals_.remove(session);
   if (walks_ == 0) {
     places_.erase(at);
   } else {

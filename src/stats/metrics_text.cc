@@ -7,6 +7,8 @@
 #include <fmt/compile.h>
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
+
 namespace skein {
 
 namespace {
@@ -41,17 +43,16 @@ void MetricsText::add(const Metric& metric, std::string_view help, double value,
   const auto [found, is_new] = family_of_.try_emplace(metric.name, families_.size());
   if (is_new)
     families_.push_back(
-        fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name, help, type_name(metric)));
+        concat({"# HELP ", metric.name, " ", help, "\n# TYPE ", metric.name, " ", type_name(metric), "\n"}));
   std::string& text = families_[found->second];
-  text.append(metric.name).append(suffix);
-  if (!labels.empty()) text.append("{").append(labels).append("}");
+  labels.empty() ? append_all(text, {metric.name, suffix})
+                 : append_all(text, {metric.name, suffix, "{", labels, "}"});
   // Convert times to seconds. A negative time means "unknown", and is not converted.
   if (metric.unit != Metric::Unit::kAsNamed && value > 0)
     value /= metric.unit == Metric::Unit::kMilliseconds ? 1e3 : 1e6;
   constexpr double kExactIntegers = 0x1p53;
   if (std::abs(value) < kExactIntegers && value == std::trunc(value)) {
-    const fmt::format_int digits(static_cast<std::int64_t>(value));
-    text.append(" ").append(digits.data(), digits.size()).append("\n");
+    append_all(text, {" ", static_cast<std::int64_t>(value), "\n"});
   } else {
     fmt::format_to(std::back_inserter(text), FMT_COMPILE(" {}\n"), value);
   }

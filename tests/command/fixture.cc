@@ -48,7 +48,7 @@ void RecordedActions::free_later(std::vector<DetachedTables> tables) {
   for (const auto& detached : tables) freed_keys += detached.keys();
 }
 
-InfoFacts RecordedActions::info_facts() { return info; }
+InfoFacts RecordedActions::collect_info(unsigned /*wanted*/) { return info; }
 void RecordedActions::reset_statistics() { asked.emplace_back("reset_statistics"); }
 void RecordedActions::carry_out_command() { asked.emplace_back("carry_out_command"); }
 

@@ -85,7 +85,7 @@ class RecordedActions : public ClientActions,
   [[nodiscard]] bool waits_to_shut_down() const override { return shutdown_waits; }
   bool abort_shutdown() override;
   void free_later(std::vector<DetachedTables> tables) override;
-  InfoFacts info_facts() override;
+  InfoFacts collect_info(unsigned wanted) override;
   NodeCondition condition() override { return told_condition; }
   void reset_statistics() override;
   void carry_out_command() override;

@@ -118,6 +118,7 @@ integration_test(manual/links_test 30 QUICK)
 integration_test(monitoring/outage_test 120)
 integration_test(monitoring/dashboard_test 180 EXTRA_TOOLS HEAVY)
 integration_test(monitoring/metrics_port_test 60 QUICK)
+integration_test(monitoring/polled_replies_test 60)
 integration_test(monitoring/prometheus_test 120 EXTRA_TOOLS)
 integration_test(monitoring/traffic_test 60)
 

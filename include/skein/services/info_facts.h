@@ -44,6 +44,15 @@ struct IoThreadFigures {
   double cpu_seconds = 0;
 };
 
+// Groups of InfoFacts that are only collected on request. The other fields are always set.
+namespace info_part {
+inline constexpr unsigned kServer = 1;
+inline constexpr unsigned kMemory = 2;
+inline constexpr unsigned kStats = 4;
+inline constexpr unsigned kCpu = 8;
+inline constexpr unsigned kAll = kServer | kMemory | kStats | kCpu;
+}  // namespace info_part
+
 struct InfoFacts {
   // Server.
   std::string executable;

@@ -48,7 +48,9 @@ class ProcessActions {
   virtual void free_later(std::vector<DetachedTables> tables) = 0;
 
   // Figures for INFO, read now.
-  [[nodiscard]] virtual InfoFacts info_facts() = 0;
+  [[nodiscard]] InfoFacts info_facts() { return collect_info(info_part::kAll); }
+  // The same, but only for `wanted`, which is a set of info_part bits.
+  [[nodiscard]] virtual InfoFacts collect_info(unsigned wanted) = 0;
   virtual void reset_statistics() = 0;
   // What CLUSTER DOCTOR examines of the node itself.
   [[nodiscard]] virtual NodeCondition condition() { return {}; }

@@ -4,7 +4,11 @@
 // more: whoever uses one includes its header.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include <skein/command/call.h>
+#include <skein/resp/cached_reply.h>
 
 namespace skein {
 
@@ -66,6 +70,13 @@ class Services final : public NodeView, public ServiceParts {
   SlotMigrationActions* slot_migrations = nullptr;
   // Null in everything that is no Sentinel.
   SentinelActions* sentinel = nullptr;
+
+  // The rows of COMMAND INFO, by Command::index. They never change.
+  std::vector<CachedReply> command_rows;
+  // The replies to CLUSTER SLOTS for each kind of connection, and the ClusterNode::slots_view_version that
+  // they show.
+  std::vector<CachedReply> slots_replies;
+  std::string slots_version;
 };
 
 // Of the node that runs the call: whoever has these families in its table gives its dispatcher a Services.

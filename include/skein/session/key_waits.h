@@ -55,7 +55,7 @@ class KeyWaits final : public KeyListener {
   // count_keys() returns the number of keys that have blocked clients. count_keys_needed() counts only the
   // keys whose deletion would unblock a client.
   [[nodiscard]] std::size_t count_keys() const { return waits_.size(); }
-  [[nodiscard]] std::size_t count_keys_needed() const;
+  [[nodiscard]] std::size_t count_keys_needed() const { return keys_needed_; }
 
   [[nodiscard]] bool has_ready() const { return !ready_.empty(); }
   // Calls `run(SuspendedCall&, key)` to retry each command that is blocked on a ready key. The command may
@@ -78,7 +78,8 @@ class KeyWaits final : public KeyListener {
  private:
   struct Waits {
     std::map<std::uint64_t, SuspendedCall*> by_arrival;
-    bool is_ready = false;  // True while the key is in the ready queue.
+    std::uint32_t needed_by = 0;  // The number of those commands that have KeyLoss::kEndsWait.
+    bool is_ready = false;        // True while the key is in the ready queue.
   };
 
   // Returns the next command blocked on the key that can proceed, or null. `served` is a cursor that holds
@@ -87,6 +88,7 @@ class KeyWaits final : public KeyListener {
   void mark_ready(const DbKey& db_key, Waits& waits);
 
   DbKeyMap<Waits> waits_;
+  std::size_t keys_needed_ = 0;
   std::deque<DbKey> ready_;
   std::set<const SuspendedCall*> polled_;
 };

@@ -18,6 +18,7 @@
 #include <skein/command/table/gates.h>
 #include <skein/resp/output.h>
 #include <skein/resp/reply_writer.h>
+#include <skein/session/client_totals.h>
 #include <skein/session/replica_session.h>
 #include <skein/session/subscriptions.h>
 #include <skein/session/tracking_session.h>
@@ -222,9 +223,12 @@ class Session {
   std::optional<std::int64_t> frozen_time;
   MonoTime created{};
   MonoTime last_active{};
+  ClientTotals::Entry totals_entry;
   const Command* last_command = nullptr;
   ReplyMode reply_mode = ReplyMode::kOn;
   DebugMode debug_mode = DebugMode::kOff;
+  bool is_monitor = false;
+  bool is_primary_link = false;  // the stream of our primary
   std::unique_ptr<Transaction> transaction;
   std::vector<WatchedKey> watched;
   std::size_t watched_memory = 0;
@@ -233,9 +237,7 @@ class Session {
   std::unique_ptr<ReplicaSession> replica;       // once REPLCONF or PSYNC came
   std::unique_ptr<Subscriptions> subscriptions;  // null: it listens to no channel
   std::unique_ptr<TrackingSession> tracking;     // null: nothing that it caches is followed
-  bool is_monitor = false;
-  bool is_primary_link = false;  // the stream of our primary
-  ReplOffset written;            // where the effects of its writes end
+  ReplOffset written;                            // where the effects of its writes end
   // Since when the output is above its soft limit; MonoTime{}: it is not.
   MonoTime above_soft_limit{};
 

@@ -59,6 +59,7 @@ class SessionRegistry {
   // Oldest first.
   [[nodiscard]] Walk all() const { return Walk(*this); }
   [[nodiscard]] std::size_t size() const { return places_.size() - gaps_; }
+  [[nodiscard]] ClientTotals& totals() { return totals_; }
 
  private:
   struct Place {
@@ -67,6 +68,7 @@ class SessionRegistry {
   };
   void close_gaps() const;
 
+  ClientTotals totals_;
   std::uint64_t last_id_ = 0;
   mutable std::vector<Place> places_;  // by id, which only grows
   mutable std::size_t gaps_ = 0;

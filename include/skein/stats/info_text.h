@@ -2,12 +2,12 @@
 // declaration produces both the INFO line and the metric.
 #pragma once
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
 #include <skein/stats/metrics_text.h>
 
 namespace skein {
@@ -16,7 +16,15 @@ namespace skein {
 // Names and values may contain user text, so characters that would break that structure become underscores.
 class InfoText {
  public:
-  InfoText() = default;
+  // A field's name. A string literal is not searched for characters that must be replaced.
+  struct Name {
+    consteval Name(const char* literal) : text(literal), is_literal(true) {}
+    Name(const std::string& name) : text(name) {}
+    std::string_view text;
+    bool is_literal = false;
+  };
+
+  InfoText() { text_.reserve(1000); }
   // Creates an InfoText that exports fields to `metrics` instead of formatting them as INFO lines.
   explicit InfoText(MetricsText& metrics) : metrics_(&metrics) {}
 
@@ -24,60 +32,29 @@ class InfoText {
   // the page directly for metrics that need labels.
   [[nodiscard]] MetricsText* metrics() const { return metrics_; }
 
-  void section(std::string_view title) {
-    text_.append(text_.empty() ? "# " : "\r\n# ").append(title).append("\r\n");
-  }
+  void section(std::string_view title);
+  void field(const Name& name, const TextPiece& value);
   template <typename Value>
-  void field(std::string_view name, const Value& value) {
-    if (metrics_ != nullptr) return;
-    append_escaped(name, "#:");
-    text_.push_back(':');
-    if constexpr (std::is_same_v<Value, bool>) {
-      text_.push_back(value ? '1' : '0');
-    } else if constexpr (std::is_integral_v<Value>) {
-      const fmt::format_int digits(value);
-      text_.append(digits.data(), digits.size());
-    } else if constexpr (std::is_convertible_v<const Value&, std::string_view>) {
-      append_escaped(value);
-    } else {
-      append_escaped(fmt::format("{}", value));
-    }
-    text_ += "\r\n";
+  void field(const Name& name, const Value& value, const Metric& metric, std::string_view labels = {}) {
+    metrics_ == nullptr ? field(name, value) : export_field(name, static_cast<double>(value), metric, labels);
   }
-  template <typename Value>
-  void field(std::string_view name, const Value& value, const Metric& metric, std::string_view labels = {}) {
-    field(name, value);
-    export_field(name, static_cast<double>(value), metric, labels);
-  }
-  void decimals(std::string_view name, double value, int digits = 2, const Metric& metric = {});
+  void decimals(const Name& name, double value, int digits = 2, const Metric& metric = {});
   // Writes the number of bytes, and a rounded form with a unit as `name`_human.
-  void bytes(std::string_view name, std::uint64_t value, const Metric& metric = {});
-  void human(std::string_view name, std::uint64_t value);
+  void bytes(const Name& name, std::uint64_t value, const Metric& metric = {});
+  void human(const Name& name, std::uint64_t value);
   // Writes a status field. Its metric is 1 if the value is "ok" or "up", and otherwise 0.
-  void status(std::string_view name, std::string_view word, const Metric& metric,
-              std::string_view labels = {});
+  void status(const Name& name, std::string_view word, const Metric& metric, std::string_view labels = {});
   // Writes a string field. Its metric is always 1, and has the string as its `state` label.
-  void state(std::string_view name, std::string_view word, const Metric& metric);
+  void state(const Name& name, std::string_view word, const Metric& metric);
   // Writes each named field with the value 0. This is for Redis's fields about features that Skein does not
   // have.
-  void zeros(std::initializer_list<std::string_view> names) {
-    for (const std::string_view name : names) field(name, 0);
+  void zeros(std::initializer_list<Name> names) {
+    for (const Name& name : names) field(name, 0);
   }
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
-  void export_field(std::string_view name, double value, const Metric& metric, std::string_view labels = {});
-
-  // Appends `text`, replacing control characters and the characters in `reserved` with underscores.
-  void append_escaped(std::string_view text, std::string_view reserved = {}) {
-    text_.append(text);
-    std::replace_if(
-        text_.end() - std::ssize(text), text_.end(),
-        [&](char c) {
-          return static_cast<unsigned char>(c) < ' ' || std::ranges::find(reserved, c) != reserved.end();
-        },
-        '_');
-  }
+  void export_field(const Name& name, double value, const Metric& metric, std::string_view labels = {});
 
   std::string text_;
   MetricsText* metrics_ = nullptr;

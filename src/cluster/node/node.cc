@@ -261,6 +261,7 @@ std::string ClusterNode::nodes_text(Now now, ClientLink client) const {
 std::vector<SlotsEntry> ClusterNode::slots_view(ClientLink client) const {
   return member_->views.slots_view(client);
 }
+std::string ClusterNode::slots_view_version() const { return member_->views.slots_view_version(); }
 std::vector<Shard> ClusterNode::shards_view(ClientLink client) const {
   return member_->views.shards_view(client);
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/base/concat.h>
+
 namespace skein {
 
 namespace {
@@ -51,10 +53,8 @@ Route judge_route(const RouteQuery& query, const Topology& topology, const Route
 
 std::optional<std::string> format_target(const Node& node, EndpointType type, ClientLink client) {
   if (!node.address.is_known()) return std::nullopt;
-  std::string target(preferred_endpoint(node, type, client));
-  target += ':';
-  target += std::to_string(node.address_for(client).port_for(port_kind(client.uses_tls)));
-  return target;
+  return concat({preferred_endpoint(node, type, client), ":",
+                 node.address_for(client).port_for(port_kind(client.uses_tls))});
 }
 
 void fill_served_slots(std::span<std::uint8_t, kSlotCount> served, const Topology& topology,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstring>
 
 #include <skein/base/assert.h>
@@ -87,8 +88,7 @@ SlotBitmap Topology::slots_of(NodeIndex index) const {
   for (std::size_t p = 0; left > 0 && p < slot_pages_.size(); ++p) {
     const auto& owners = slot_pages_[p]->owners;
     char* const page = bytes.data() + (p * kPageSlots / 8);
-    // Most pages have a single owner, in which case each entry equals the next.
-    if (std::memcmp(owners.data(), owners.data() + 1, (kPageSlots - 1) * sizeof(NodeIndex)) == 0) {
+    if (slot_pages_[p]->has_one_owner()) {
       if (owners.front() != index) continue;
       std::memset(page, 0xff, kPageSlots / 8);
       left -= kPageSlots;
@@ -101,6 +101,29 @@ SlotBitmap Topology::slots_of(NodeIndex index) const {
     }
   }
   return SlotBitmap::from_wire({bytes.data(), bytes.size()});
+}
+
+std::vector<OwnedRange> Topology::owned_ranges() const {
+  std::vector<OwnedRange> ranges;
+  ranges.reserve(node_count());
+  NodeIndex current = kNoNode;
+  const auto begin_range = [&](std::size_t slot, NodeIndex next) {
+    if (!current.is_none()) ranges.back().last = {static_cast<std::uint16_t>(slot - 1)};
+    if (!next.is_none()) ranges.push_back({{static_cast<std::uint16_t>(slot)}, {kSlotCount - 1}, next});
+    current = next;
+  };
+  for (std::size_t p = 0; p < slot_pages_.size(); ++p) {
+    const SlotPage& page = *slot_pages_[p];
+    if (page.owners.front() != current) begin_range(p * kPageSlots, page.owners.front());
+    if (page.has_one_owner()) continue;
+    for (std::size_t word = 0; word < page.changes.size(); ++word) {
+      for (std::uint64_t bits = page.changes[word]; bits != 0; bits &= bits - 1) {
+        const std::size_t i = word * 64 + static_cast<std::size_t>(std::countr_zero(bits));
+        begin_range(p * kPageSlots + i, page.owners[i]);
+      }
+    }
+  }
+  return ranges;
 }
 
 std::vector<std::pair<Slot, Slot>> Topology::slot_ranges_of(NodeIndex index) const {
@@ -200,7 +223,14 @@ void Topology::set_owner(Slot slot, NodeIndex index) {
   };
   add_slots(before, -1);
   add_slots(index, 1);
-  writable_page(slot).owners[slot.value % kPageSlots] = index;
+  SlotPage& page = writable_page(slot);
+  const std::size_t position = slot.value % kPageSlots;
+  page.owners[position] = index;
+  for (std::size_t i = std::max<std::size_t>(position, 1); i < std::min(position + 2, kPageSlots); ++i) {
+    const std::uint64_t bit = std::uint64_t{1} << (i % 64);
+    std::uint64_t& word = page.changes[i / 64];
+    word = page.owners[i].value != page.owners[i - 1].value ? word | bit : word & ~bit;
+  }
   ++slots_revision_;
 }
 

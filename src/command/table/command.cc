@@ -176,8 +176,10 @@ void CommandTable::rebuild_index() {
   const std::size_t size = std::bit_ceil(top_level_.size() * 4 + 16);
   cells_.assign(size, {});
   cell_mask_ = size - 1;
+  listed_.clear();
   for (const Command* command : top_level_) {
     if (command->called.empty()) continue;
+    if (command->is_listed()) listed_.push_back(command);
     const Folded f = fold(command->called);
     std::uint64_t at = mix(f, command->called.size()) & cell_mask_;
     while (cells_[at].command != nullptr) at = (at + 1) & cell_mask_;
@@ -200,7 +202,7 @@ const Command* CommandTable::find(std::string_view name) const {
 
 const Command* CommandTable::find_sub(const Command& container, std::string_view name) {
   for (const Command* sub : container.subcommands) {
-    if (equals_ignore_case(sub->called, name)) return sub;
+    if (sub->called.size() == name.size() && equals_ignore_case(sub->called, name)) return sub;
   }
   return nullptr;
 }

@@ -1,5 +1,6 @@
 #include <skein/commands/cluster/cluster_info.h>
 
+#include <skein/base/concat.h>
 #include <skein/cluster/node/node.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/services.h>
@@ -17,13 +18,13 @@ void write_message_counts(InfoText& to, const std::array<std::uint64_t, kMessage
     sum += counts[type];
     if (counts[type] == 0) continue;
     const std::string_view name = message_type_name(static_cast<MessageType>(type));
-    to.field(fmt::format("cluster_stats_messages_{}_{}", name, direction), counts[type]);
+    to.field(concat({"cluster_stats_messages_", name, "_", direction}), counts[type]);
     if (to.metrics() == nullptr) continue;
     to.metrics()->add(counter("skein_cluster_messages_total"), "Cluster bus messages by type and direction",
                       static_cast<double>(counts[type]),
                       format_labels({{"type", name}, {"direction", direction}}));
   }
-  to.field(fmt::format("cluster_stats_messages_{}", direction), sum, total);
+  to.field(concat({"cluster_stats_messages_", direction}), sum, total);
 }
 
 void write_migrations(const Services& services, const Keyspace& keyspace, InfoText& to) {

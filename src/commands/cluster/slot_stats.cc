@@ -44,8 +44,11 @@ std::vector<SlotMetric> enabled_metrics(const Settings& settings) {
 
 std::vector<Slot> own_slots(const ClusterNode& member, Slot first, Slot last) {
   std::vector<Slot> slots;
-  for (Slot slot = first; slot.value <= last.value; ++slot.value) {
-    if (member.topology().is_in_own_shard(slot)) slots.push_back(slot);
+  for (const OwnedRange& range : member.topology().owned_ranges()) {
+    if (!member.topology().is_in_own_shard(range.first)) continue;
+    const Slot end = std::min(last, range.last);
+    for (Slot slot = std::max(first, range.first); slot.value <= end.value; ++slot.value)
+      slots.push_back(slot);
   }
   return slots;
 }
@@ -99,10 +102,15 @@ void slot_stats_in_order(Call& call, const ClusterNode& member) {
   std::vector<Slot> slots = own_slots(member, {0}, {kSlotCount - 1});
   std::vector<std::uint64_t> values(kSlotCount);
   for (const Slot slot : slots) values[slot.value] = metric->read(call, slot);
-  std::ranges::stable_sort(slots, [&](Slot a, Slot b) {
+  const auto comes_first = [&](Slot a, Slot b) {
+    if (values[a.value] == values[b.value]) return a.value < b.value;
     return ascending.value_or(false) ? values[a.value] < values[b.value] : values[a.value] > values[b.value];
-  });
-  slots.resize(std::min(slots.size(), static_cast<std::size_t>(limit.value_or(kSlotCount))));
+  };
+  if (limit && *limit < std::ssize(slots)) {
+    std::ranges::nth_element(slots, slots.begin() + *limit, comes_first);
+    slots.resize(static_cast<std::size_t>(*limit));
+  }
+  std::ranges::stable_sort(slots, comes_first);
   reply_slot_stats(call, slots);
 }
 

@@ -134,15 +134,25 @@ void write_slots_node(ReplyWriter& reply, const SlotsNode& node) {
   }
 }
 
-void slots(Call& call, ClusterNode& member) {
-  const auto entries = member.slots_view(link_of(call));
-  call.reply.array(entries.size());
+void write_slots(ReplyWriter& reply, const std::vector<SlotsEntry>& entries) {
+  reply.array(entries.size());
   for (const SlotsEntry& entry : entries) {
-    call.reply.array(2 + entry.nodes.size());
-    call.reply.integer(entry.first.value);
-    call.reply.integer(entry.last.value);
-    for (const SlotsNode& node : entry.nodes) write_slots_node(call.reply, node);
+    reply.array(2 + entry.nodes.size());
+    reply.integer(entry.first.value);
+    reply.integer(entry.last.value);
+    for (const SlotsNode& node : entry.nodes) write_slots_node(reply, node);
   }
+}
+
+void slots(Call& call, ClusterNode& member) {
+  Services& services = services_of(call);
+  if (std::string version = member.slots_view_version(); version != services.slots_version) {
+    services.slots_version = std::move(version);
+    services.slots_replies = std::vector<CachedReply>(4);
+  }
+  const auto [uses_tls, uses_ipv6] = link_of(call);
+  CachedReply& cached = services.slots_replies[(uses_tls ? 2U : 0U) + (uses_ipv6 ? 1U : 0U)];
+  cached.write(call.reply, [&](ReplyWriter& to) { write_slots(to, member.slots_view(link_of(call))); });
 }
 
 constexpr HistoryEntry kSlotsHistory[] = {{"4.0.0", "Ids of the nodes."},

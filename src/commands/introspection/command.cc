@@ -13,19 +13,18 @@ namespace skein {
 
 namespace {
 
-std::vector<const Command*> listed_commands(const Call& call) {
-  std::vector<const Command*> commands;
-  for (const Command* command : services_of(call).commands.top_level()) {
-    // A command that was renamed to nothing is gone.
-    if (command->is_listed() && !command->called.empty()) commands.push_back(command);
-  }
-  return commands;
+void write_cached_row(Call& call, const Command& command) {
+  Services& services = services_of(call);
+  if (services.command_rows.empty()) services.command_rows.resize(services.commands.all().size());
+  services.command_rows[command.index].write(call.reply, [&](ReplyWriter& to) {
+    write_command_row(to, command, services.settings.compat());
+  });
 }
 
 void write_all_rows(Call& call) {
-  const auto commands = listed_commands(call);
+  const auto& commands = services_of(call).commands.listed();
   call.reply.array(commands.size());
-  for (const Command* command : commands) write_command_row(call.reply, *command, call.compat());
+  for (const Command* command : commands) write_cached_row(call, *command);
 }
 
 // By the name given, "config|get" included; null when there is none.
@@ -43,7 +42,7 @@ void command_info(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i) {
     const Command* command = find_listed(call, call.arg(i));
     if (command != nullptr) {
-      write_command_row(call.reply, *command, call.compat());
+      write_cached_row(call, *command);
     } else {
       call.reply.null();
     }
@@ -71,7 +70,7 @@ constexpr CommandSpec kCommandInfo{
 };
 
 void command_count(Call& call) {
-  call.reply.integer(static_cast<std::int64_t>(listed_commands(call).size()));
+  call.reply.integer(static_cast<std::int64_t>(services_of(call).commands.listed().size()));
 }
 
 constexpr CommandSpec kCommandCount{
@@ -88,7 +87,7 @@ constexpr CommandSpec kCommandCount{
 
 void command_docs(Call& call) {
   std::vector<const Command*> commands;
-  if (call.size() == 2) commands = listed_commands(call);
+  if (call.size() == 2) commands = services_of(call).commands.listed();
   for (std::size_t i = 2; i < call.size(); ++i) {
     if (const Command* command = find_listed(call, call.arg(i))) commands.push_back(command);
   }
@@ -149,7 +148,7 @@ void command_list(Call& call) {
     return;
   }
   std::vector<std::string_view> names;
-  for (const Command* command : listed_commands(call)) {
+  for (const Command* command : services_of(call).commands.listed()) {
     if (filter->takes(*command)) names.push_back(command->name);
     for (const Command* sub : command->subcommands) {
       if (filter->takes(*sub)) names.push_back(sub->name);

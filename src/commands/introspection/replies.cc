@@ -4,6 +4,7 @@
 #include <bit>
 
 #include <skein/base/compat.h>
+#include <skein/base/concat.h>
 #include <skein/command/table/command.h>
 #include <skein/command/table/spec.h>
 #include <skein/command/table/spec_words.h>
@@ -52,7 +53,7 @@ bool has_movable_keys(const CommandSpec& spec) {
 void write_names(ReplyWriter& reply, std::span<const BitName> names, std::uint32_t bits,
                  std::string_view before) {
   for (const auto& [bit, name] : names) {
-    if ((bits & bit) != 0) reply.status(fmt::format("{}{}", before, name));
+    if ((bits & bit) != 0) reply.status(concat({before, name}));
   }
 }
 

@@ -2,7 +2,9 @@
 #include "info.h"
 
 #include <algorithm>
+#include <bitset>
 
+#include <skein/base/concat.h>
 #include <skein/base/text.h>
 #include <skein/cluster/node/node.h>
 #include <skein/commands/reports/metrics.h>
@@ -105,7 +107,7 @@ void write_keyspace_section(const InfoSource& from, InfoText& to) {
     const Database& db = keyspace.db(i);
     const auto [keys, expiring] = db.count_visible();
     if (MetricsText* const metrics = to.metrics(); metrics != nullptr && (keys > 0 || i == 0)) {
-      const std::string labels = format_labels({{"db", fmt::format("db{}", i)}});
+      const std::string labels = format_labels({{"db", concat({"db", i})}});
       metrics->add(gauge("redis_db_keys"), "The keys of a database", static_cast<double>(keys), labels);
       metrics->add(gauge("redis_db_keys_expiring"), "The keys of a database that have a TTL",
                    static_cast<double>(expiring), labels);
@@ -113,11 +115,11 @@ void write_keyspace_section(const InfoSource& from, InfoText& to) {
                    "The estimated mean TTL in a database", static_cast<double>(db.average_ttl()), labels);
     }
     if (keys == 0) continue;
-    auto line = fmt::format("keys={},expires={},avg_ttl={}", keys, expiring, db.average_ttl());
+    auto line = concat({"keys=", keys, ",expires=", expiring, ",avg_ttl=", db.average_ttl()});
     // Tools that are made for 7.0 see its line for as long as no field expires.
     if (db.expiring_hashes() > 0 || from.services.settings.compat().shows_zero_subexpiry)
       line += fmt::format(",subexpiry={}", db.expiring_hashes());
-    to.field(fmt::format("db{}", i), line);
+    to.field(concat({"db", i}), line);
   }
 }
 
@@ -127,16 +129,17 @@ struct Section {
   bool usual;  // told when nothing is asked for
   void (*write)(const InfoSource&, InfoText&);
   enum class Where : std::uint8_t { kServer, kSentinel, kBoth } where = Where::kServer;
+  unsigned parts = 0;  // The info_part bits that `write` needs.
 };
 
 constexpr Section kSections[] = {
-    {"server", "Server", true, write_server_section, Section::Where::kBoth},
+    {"server", "Server", true, write_server_section, Section::Where::kBoth, info_part::kServer},
     {"clients", "Clients", true, write_clients_section, Section::Where::kBoth},
-    {"memory", "Memory", true, write_memory_section},
+    {"memory", "Memory", true, write_memory_section, Section::Where::kServer, info_part::kMemory},
     {"persistence", "Persistence", true, write_persistence_section},
-    {"stats", "Stats", true, write_stats_section, Section::Where::kBoth},
+    {"stats", "Stats", true, write_stats_section, Section::Where::kBoth, info_part::kStats},
     {"replication", "Replication", true, write_replication_section},
-    {"cpu", "CPU", true, write_cpu_section, Section::Where::kBoth},
+    {"cpu", "CPU", true, write_cpu_section, Section::Where::kBoth, info_part::kCpu},
     {"modules", "Modules", true, write_modules_section},
     {"commandstats", "Commandstats", false, write_commandstats_section},
     {"errorstats", "Errorstats", true, write_errorstats_section},
@@ -146,34 +149,41 @@ constexpr Section kSections[] = {
     {"sentinel", "Sentinel", true, write_sentinel_section, Section::Where::kSentinel},
 };
 
-// Whether one of the call's words asks for the section. Words nobody knows ask for none.
-bool is_wanted(const Call& call, const Section& section) {
-  if (call.size() == 1) return section.usual;
-  for (std::size_t i = 1; i < call.size(); ++i) {
-    if (call.is_word(i, "all") || call.is_word(i, "everything") || call.is_word(i, section.name)) return true;
-    if (call.is_word(i, "default") && section.usual) return true;
-    if (call.is_word(i, "module_list") && section.name == "modules") return true;
+using SectionSet = std::bitset<std::size(kSections)>;
+
+// Returns the sections that an argument of INFO selects. An unknown name selects none.
+SectionSet sections_named(std::string_view argument) {
+  const std::string lower = to_lower(argument.substr(0, 16));
+  const std::string_view word = lower == "module_list" ? "modules" : std::string_view(lower);
+  SectionSet sections;
+  if (word == "all" || word == "everything") return sections.set();
+  const bool is_default = word == "default";
+  for (std::size_t i = 0; i < sections.size(); ++i) {
+    if (is_default ? kSections[i].usual : word == kSections[i].name) sections.set(i);
   }
-  return false;
+  return sections;
 }
 
-template <typename Filter>
 void write_sections(const Services& services, const Keyspace& keyspace, Now now, InfoText& to,
-                    Filter&& is_selected) {
-  const InfoFacts facts = services.process.info_facts();
+                    SectionSet selected) {
+  unsigned parts = 0;
+  for (std::size_t i = 0; i < selected.size(); ++i) parts |= selected[i] ? kSections[i].parts : 0;
+  const InfoFacts facts = services.process.collect_info(parts);
   const auto elsewhere = services.sentinel == nullptr ? Section::Where::kSentinel : Section::Where::kServer;
   const InfoSource source{.keyspace = keyspace, .now = now, .services = services, .facts = facts};
-  for (const Section& section : kSections) {
-    if (section.where == elsewhere || !is_selected(section)) continue;
+  for (std::size_t i = 0; i < selected.size(); ++i) {
+    const Section& section = kSections[i];
+    if (!selected[i] || section.where == elsewhere) continue;
     to.section(section.title);
     section.write(source, to);
   }
 }
 
 void info(Call& call) {
+  SectionSet selected = call.size() == 1 ? sections_named("default") : SectionSet{};
+  for (const std::string_view argument : call.arguments.subspan(1)) selected |= sections_named(argument);
   InfoText text;
-  write_sections(services_of(call), call.keyspace, call.now, text,
-                 [&](const Section& section) { return is_wanted(call, section); });
+  write_sections(services_of(call), call.keyspace, call.now, text, selected);
   call.reply.verbatim("txt", text.text());
 }
 
@@ -182,7 +192,7 @@ void info(Call& call) {
 void write_info_metrics(const Services& services, const Keyspace& keyspace, Now now, MetricsText& to) {
   to.add(gauge("redis_up"), "Always 1. Use Prometheus's own metric `up` to detect a server that is down", 1);
   InfoText text(to);
-  write_sections(services, keyspace, now, text, [](const Section& /*section*/) { return true; });
+  write_sections(services, keyspace, now, text, SectionSet{}.set());
   if (services.sentinel != nullptr) return;
   const auto& slow = services.slowlog.calls();
   to.add(gauge("redis_slowlog_length"), "The number of entries in the slow log",

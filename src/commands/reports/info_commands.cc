@@ -1,6 +1,7 @@
 // The sections of INFO that have a line for each command or error code.
 #include <array>
 
+#include <skein/base/concat.h>
 #include <skein/base/text.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/command.h>
@@ -69,16 +70,16 @@ void write_commandstats_section(const InfoSource& from, InfoText& to) {
                    static_cast<double>(f.failed), labels);
       continue;
     }
-    to.field(fmt::format("cmdstat_{}", command->name),
-             fmt::format("calls={},usec={},usec_per_call={:.2f},rejected_calls={},failed_calls={}", f.calls,
-                         static_cast<std::uint64_t>(micros),
-                         f.calls == 0 ? 0.0 : micros / static_cast<double>(f.calls), f.rejected, f.failed));
+    to.field(concat({"cmdstat_", command->name}),
+             concat({"calls=", f.calls, ",usec=", static_cast<std::uint64_t>(micros), ",usec_per_call=",
+                     Decimals{f.calls == 0 ? 0.0 : micros / static_cast<double>(f.calls), 2},
+                     ",rejected_calls=", f.rejected, ",failed_calls=", f.failed}));
   }
 }
 
 void write_errorstats_section(const InfoSource& from, InfoText& to) {
   for (const auto& [code, count] : from.services.stats.errors()) {
-    to.field(fmt::format("errorstat_{}", code), fmt::format("count={}", count));
+    to.field(concat({"errorstat_", code}), concat({"count=", count}));
     if (to.metrics() == nullptr) continue;
     // Scripts choose their own error codes. Quoting keeps two unprintable codes from getting the same label.
     const std::string quoted = quote(code);
@@ -88,6 +89,9 @@ void write_errorstats_section(const InfoSource& from, InfoText& to) {
 }
 
 void write_latencystats_section(const InfoSource& from, InfoText& to) {
+  std::vector<std::pair<double, std::string>> percentiles;
+  for (const double percentile : from.services.config->latency_tracking_info_percentiles)
+    percentiles.emplace_back(percentile, fmt::format("{}p{:g}=", percentiles.empty() ? "" : ",", percentile));
   const auto figures = from.services.stats.figures();
   for (const auto& command : from.services.commands.all()) {
     const auto& latency = figures[command->index].latency;
@@ -97,12 +101,12 @@ void write_latencystats_section(const InfoSource& from, InfoText& to) {
       continue;
     }
     std::string values;
-    for (const double percentile : from.services.config->latency_tracking_info_percentiles) {
+    for (const auto& [percentile, label] : percentiles) {
       const double micros =
           static_cast<double>(latency->value_at(percentile)) / from.services.facts.ticks_per_micro;
-      values += fmt::format("{}p{:g}={:.3f}", values.empty() ? "" : ",", percentile, micros);
+      append_all(values, {label, Decimals{micros, 3}});
     }
-    to.field(fmt::format("latency_percentiles_usec_{}", command->name), values);
+    to.field(concat({"latency_percentiles_usec_", command->name}), values);
   }
 }
 

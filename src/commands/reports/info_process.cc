@@ -1,6 +1,7 @@
 // INFO's sections about the process: server, clients, memory and CPU.
 #include <algorithm>
 
+#include <skein/base/concat.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/wire_words.h>
 #include <skein/config/config.h>
@@ -29,11 +30,12 @@ void write_usage(const InfoSource& from, InfoText& to) {
   to.bytes("used_memory", used, gauge("redis_memory_used_bytes"));
   to.bytes("used_memory_rss", facts.resident, gauge("redis_memory_used_rss_bytes"));
   to.bytes("used_memory_peak", peak, gauge("redis_memory_used_peak_bytes"));
-  to.field("used_memory_peak_perc", fmt::format("{:.2f}%", ratio(used, peak) * 100));
+  to.field("used_memory_peak_perc", concat({Decimals{ratio(used, peak) * 100, 2}, "%"}));
   to.field("used_memory_overhead", beside_data, gauge("redis_memory_used_overhead_bytes"));
   to.field("used_memory_startup", facts.startup_memory, gauge("redis_memory_used_startup_bytes"));
   to.field("used_memory_dataset", used - beside_data, gauge("redis_memory_used_dataset_bytes"));
-  to.field("used_memory_dataset_perc", fmt::format("{:.2f}%", ratio(used - beside_data, since_start) * 100));
+  to.field("used_memory_dataset_perc",
+           concat({Decimals{ratio(used - beside_data, since_start) * 100, 2}, "%"}));
   to.field("allocator_allocated", facts.allocator_allocated, gauge("redis_allocator_allocated_bytes"));
   to.field("allocator_active", facts.allocator_active, gauge("redis_allocator_active_bytes"));
   to.field("allocator_resident", facts.allocator_resident, gauge("redis_allocator_resident_bytes"));
@@ -116,7 +118,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   if (!settings.availability_zone.empty()) to.field("availability_zone", settings.availability_zone);
   if (facts.shutdown_in_millis) to.field("shutdown_in_milliseconds", *facts.shutdown_in_millis);
   for (std::size_t i = 0; i < facts.listeners.size(); ++i)
-    to.field(fmt::format("listener{}", i), facts.listeners[i]);
+    to.field(concat({"listener", i}), facts.listeners[i]);
   for (const InfoFacts::Certificate& certificate : facts.certificates) {
     to.field(fmt::format("tls_{}_cert_serial", certificate.use), certificate.serial);
     to.field(fmt::format("tls_{}_cert_expires_in_seconds", certificate.use), certificate.expires_in_seconds,
@@ -126,27 +128,19 @@ void write_server_section(const InfoSource& from, InfoText& to) {
 }
 
 void write_clients_section(const InfoSource& from, InfoText& to) {
-  std::size_t input = 0;
-  std::size_t output = 0;
-  std::size_t replicas = 0;
-  std::size_t subscribers = 0;
-  std::size_t watchers = 0;
-  for (const Session* session : from.services.sessions.all()) {
-    if (session->peer() != nullptr) input = std::max(input, session->peer()->input_figures().memory);
-    output = std::max(output, session->output().memory());
-    if (session->is_replica()) ++replicas;
-    if (session->subscriptions != nullptr) ++subscribers;
-    if (!session->watched.empty()) ++watchers;
-  }
-  to.field("connected_clients", from.services.sessions.size() - replicas, gauge("redis_connected_clients"));
+  const ClientTotals::Totals clients = from.services.sessions.totals().count();
+  to.field("connected_clients", from.services.sessions.size() - clients.replicas,
+           gauge("redis_connected_clients"));
   to.field("cluster_connections", from.facts.cluster_connections, gauge("redis_cluster_connections"));
   to.field("maxclients", from.services.config->maxclients, gauge("redis_config_maxclients"));
-  to.field("client_recent_max_input_buffer", input, gauge("redis_client_recent_max_input_buffer_bytes"));
-  to.field("client_recent_max_output_buffer", output, gauge("redis_client_recent_max_output_buffer_bytes"));
+  to.field("client_recent_max_input_buffer", clients.max_input,
+           gauge("redis_client_recent_max_input_buffer_bytes"));
+  to.field("client_recent_max_output_buffer", clients.max_output,
+           gauge("redis_client_recent_max_output_buffer_bytes"));
   to.field("blocked_clients", from.services.waiting.size(), gauge("redis_blocked_clients"));
   to.field("tracking_clients", from.services.tracking.stats().clients, gauge("redis_tracking_clients"));
-  to.field("pubsub_clients", subscribers, gauge("redis_pubsub_clients"));
-  to.field("watching_clients", watchers, gauge("redis_watching_clients"));
+  to.field("pubsub_clients", clients.subscribers, gauge("redis_pubsub_clients"));
+  to.field("watching_clients", clients.watchers, gauge("redis_watching_clients"));
   to.zeros({"clients_in_timeout_table"});
   to.field("total_watched_keys", from.services.watch.watched_keys(), gauge("redis_total_watched_keys"));
   const KeyWaits& blocking = from.services.waiting.keys();

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include <skein/base/concat.h>
 #include <skein/base/wire_words.h>
 #include <skein/config/config.h>
 #include <skein/services/followed_primary.h>
@@ -85,9 +86,9 @@ void write_replicas(const InfoSource& from, const ReplicationFacts& facts, InfoT
   if (to.metrics() != nullptr) return export_replicas(facts, *to.metrics());
   for (std::size_t i = 0; i < facts.replicas.size(); ++i) {
     const auto& replica = facts.replicas[i];
-    to.field(fmt::format("slave{}", i),
-             fmt::format("ip={},port={},state={},offset={},lag={}", replica.ip, replica.port, replica.state,
-                         replica.offset.value, replica.lag_seconds));
+    to.field(concat({"slave", i}),
+             concat({"ip=", replica.ip, ",port=", replica.port, ",state=", replica.state,
+                     ",offset=", replica.offset.value, ",lag=", replica.lag_seconds}));
   }
 }
 

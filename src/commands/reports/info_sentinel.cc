@@ -1,6 +1,7 @@
 // Writes the Sentinel section of INFO, which shows the monitored primaries and their status.
 #include <algorithm>
 
+#include <skein/base/concat.h>
 #include <skein/services/sentinel_actions.h>
 
 #include "info.h"
@@ -33,10 +34,10 @@ void write_sentinel_section(const InfoSource& from, InfoText& to) {
   for (const auto& shard : sentinel.shards()) {
     const sentinel::Instance& primary = *shard->primary;
     const std::string_view status = shard->is_objectively_down ? "odown" : primary.is_down ? "sdown" : "ok";
-    to.field(fmt::format("master{}", number++),
-             fmt::format("name={},status={},address={}:{},slaves={},sentinels={}", shard->name, status,
-                         sentinel.shown(primary.address), primary.address.port, shard->replicas.size(),
-                         shard->voters()));
+    to.field(concat({"master", number++}),
+             concat({"name=", shard->name, ",status=", status, ",address=", sentinel.shown(primary.address),
+                     ":", primary.address.port, ",slaves=", shard->replicas.size(),
+                     ",sentinels=", shard->voters()}));
     if (to.metrics() == nullptr) continue;
     const std::string labels = format_labels(
         {{"master_name", shard->name},

@@ -64,7 +64,7 @@ constexpr CommandSpec kMemoryUsage{
 
 void memory_doctor(Call& call) {
   constexpr std::uint64_t kTooLittle = 5 * 1024 * 1024;
-  const InfoFacts facts = services_of(call).process.info_facts();
+  const InfoFacts facts = services_of(call).process.collect_info(info_part::kMemory);
   std::string report;
   const auto used = static_cast<double>(facts.used_memory);
   if (facts.used_memory < kTooLittle) {
@@ -123,7 +123,7 @@ void reply_databases(Call& call) {
 }
 
 void memory_stats(Call& call) {
-  const InfoFacts facts = services_of(call).process.info_facts();
+  const InfoFacts facts = services_of(call).process.collect_info(info_part::kMemory);
   const InfoSource from{.keyspace = call.keyspace,
                         .now = call.now,
                         .services = services_of(call),

@@ -4,20 +4,13 @@
 
 #include <skein/scripting/scripts.h>
 #include <skein/services/replication_actions.h>
-#include <skein/session/session_line.h>
 #include <skein/session/session_registry.h>
 
 #include "info.h"
 
 namespace skein {
 
-std::uint64_t clients_memory(const Services& services) {
-  std::uint64_t sum = 0;
-  for (const Session* session : services.sessions.all()) {
-    if (!session->is_replica() && !session->is_primary_link) sum += sizeof *session + memory_of(*session);
-  }
-  return sum;
-}
+std::uint64_t clients_memory(const Services& services) { return services.sessions.totals().count().memory; }
 
 std::uint64_t table_memory(const Database& db) {
   constexpr std::uint64_t kBucketBytes = 64;

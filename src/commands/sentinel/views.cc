@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
 #include <skein/base/text.h>
 
 #include "family.h"
@@ -56,7 +57,7 @@ void get_master_addr_by_name(Call& call) {
   const sentinel::Address& address = shard->current_address();
   call.reply.array(2);
   call.reply.bulk(sentinel_of(call).shown(address));
-  call.reply.bulk(fmt::format("{}", address.port));
+  call.reply.bulk(concat({address.port}));
 }
 
 void sentinel_myid(Call& call) { call.reply.bulk(sentinel_of(call).run_id()); }
@@ -132,11 +133,12 @@ void pending_scripts(Call& call) {
     call.reply.bulk("argv");
     call.reply.array(script.words.size());
     for (const std::string& word : script.words) call.reply.bulk(word);
-    const std::pair<std::string_view, std::string> fields[] = {
-        {"flags", script.runs ? "running" : "scheduled"},
-        {"pid", fmt::format("{}", script.process)},
-        {script.runs ? "run-time" : "run-delay", fmt::format("{}", script.time.count())},
-        {"retry-num", fmt::format("{}", script.tries)}};
+    const std::pair<std::string_view, std::string> fields[] = {{"flags",
+                                                                script.runs ? "running" : "scheduled"},
+                                                               {"pid", concat({script.process})},
+                                                               {script.runs ? "run-time" : "run-delay",
+                                                                concat({script.time.count()})},
+                                                               {"retry-num", concat({script.tries})}};
     for (const auto& [name, value] : fields) {
       call.reply.bulk(name);
       call.reply.bulk(value);

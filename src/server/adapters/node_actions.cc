@@ -24,7 +24,7 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->lazy_free.free_tables(std::move(tables));
   }
 
-  InfoFacts info_facts() override { return collect<InfoFacts>(); }
+  InfoFacts collect_info(unsigned wanted) override { return collect<InfoFacts>(wanted); }
   void reset_statistics() override {
     node_->network_report.reset_statistics();
     node_->keyspace_report.reset_statistics();
@@ -62,11 +62,11 @@ class NodeActions final : public Adapter<ProcessActions> {
 
  private:
   template <typename Report>
-  Report collect() {
+  Report collect(auto... wanted) {
     Report report;
-    node_->process_report.fill(report);
-    node_->keyspace_report.fill(report);
-    node_->network_report.fill(report);
+    node_->process_report.fill(report, wanted...);
+    node_->keyspace_report.fill(report, wanted...);
+    node_->network_report.fill(report, wanted...);
     node_->durability_report.fill(report);
     return report;
   }

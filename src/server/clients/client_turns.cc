@@ -60,9 +60,11 @@ void ClientTurns::forget(Client& client) {
 void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   parts_.turn.begin();
   in_turn_ = true;
+  parts_.sessions.totals().begin_turn();
   for (ClientConnection* connection : ready) {
     Client& client = Client::of(*connection);
     client.turn = {};
+    clients_.touch(client);
     client.session.last_active = parts_.facts.now.mono;
   }
   // Before what was too much has become a value, and so that nobody is shown who has gone.
@@ -95,6 +97,7 @@ void ClientTurns::limit_memory(std::span<ClientConnection* const> served) {
 void ClientTurns::expect_push(Client& client) {
   if (client.is_pushed || client.life == Client::Life::kClosed) return;
   client.is_pushed = true;
+  clients_.touch(client);
   // The client may have begun to listen since its last request.
   client.session.output().set_bound(outputs_.room_of(client.session).bound);
   if (pushed_.empty() && !in_turn_) asio::post(net_.loop(), [this] { flush_pushes(); });

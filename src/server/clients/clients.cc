@@ -22,7 +22,10 @@ OwnedBytes Client::take_argument(std::string_view argument) { return connection.
 
 void Client::on_output_grown(std::size_t bytes) { counted_by->on_grown(*this, bytes); }
 
-void Client::wake() { clients_.net().make_ready(connection); }
+void Client::wake() {
+  clients_.touch(*this);
+  clients_.net().make_ready(connection);
+}
 
 void Client::expect_push() { clients_.expect_push(*this); }
 

@@ -146,12 +146,8 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
   const Topology& topology = cluster.topology();
   const std::vector<std::string> hosts = cluster.host_names();
   std::vector<DashboardJson> ranges(hosts.size(), DashboardJson::array());
-  for (std::uint16_t first = 0, end = 1; first < kSlotCount; ++end) {
-    const NodeIndex owner = topology.owner(Slot{first});
-    if (end < kSlotCount && topology.owner(Slot{end}) == owner) continue;
-    if (!owner.is_none()) ranges[owner.value].push_back({first, end - 1});
-    first = end;
-  }
+  for (const auto& [first, last, owner] : topology.owned_ranges())
+    ranges[owner.value].push_back({first.value, last.value});
   const ShardOutages outages = cluster.shard_outages(now);
   std::string list;
   topology.for_each_node([&](NodeIndex index, const Node& node) {

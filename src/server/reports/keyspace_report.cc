@@ -28,13 +28,15 @@ std::uint64_t resident_bytes() {
 
 }  // namespace
 
-void KeyspaceReport::fill(InfoFacts& facts) {
+void KeyspaceReport::fill_memory(InfoFacts& facts) {
   // As in Redis, cache the allocator statistics and the RSS, because reading them takes as long as the rest
   // of INFO.
   if (const MonoTime now = read_boot_clock(); now - cached_at_ >= milliseconds{100}) {
     cached_at_ = now;
     allocator_ = read_allocator_figures();
     resident_ = resident_bytes();
+    system_memory_ = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
+                     static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   }
   facts.used_memory = allocated_bytes();
   facts.peak_memory = peak_memory_ = std::max(peak_memory_, facts.used_memory);
@@ -43,18 +45,24 @@ void KeyspaceReport::fill(InfoFacts& facts) {
   facts.allocator_active = allocator_.active;
   facts.allocator_resident = allocator_.resident;
   facts.allocator_muzzy = allocator_.muzzy;
-  facts.total_system_memory =
-      static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  facts.total_system_memory = system_memory_;
+  static const std::string kAllocator = allocator_name();
+  facts.allocator = kAllocator;
   facts.lazyfree_pending = parts_.lazy_free.pending();
   facts.lazyfreed = parts_.lazy_free.freed();
+  facts.uncounted_memory = parts_.memory_limit.uncounted();
+}
+
+void KeyspaceReport::fill(InfoFacts& facts, unsigned wanted) {
   facts.kept_copy_error = parts_.loaded_keys.error();
+  if ((wanted & info_part::kMemory) != 0) fill_memory(facts);
+  if ((wanted & (info_part::kMemory | info_part::kStats)) == 0) return;
   facts.defrag = parts_.defrag.figures();
   facts.expire_cycle_cpu_ms = static_cast<std::uint64_t>(parts_.expiry.time_spent().count()) / 1000;
   facts.expire_time_cap_reached = parts_.expiry.time_cap_hits();
   for (int i = 0; i < parts_.keyspace.count(); ++i)
     facts.expired_stale_percent =
         std::max(facts.expired_stale_percent, 100 * parts_.keyspace.db(i).stale_share());
-  facts.uncounted_memory = parts_.memory_limit.uncounted();
   facts.eviction_exceeded_ms = parts_.memory_limit.exceeded_in_all().count() / 1000;
   facts.eviction_exceeded_now_ms = parts_.memory_limit.exceeded_now().count() / 1000;
 }

@@ -1,6 +1,5 @@
 // Collects port, connection, traffic and TLS statistics for INFO and DOCTOR.
-#include <fmt/format.h>
-
+#include <skein/base/concat.h>
 #include <skein/config/config.h>
 #include <skein/net/loop_stats.h>
 #include <skein/server/clients/client_turns.h>
@@ -24,21 +23,26 @@ void NetworkReport::sample(std::uint64_t total_calls, MonoTime now) {
   rates_.loop_busy_ticks.sample(loop.busy_ticks, now);
 }
 
-void NetworkReport::fill(InfoFacts& facts) const {
-  fill_traffic(facts);
+void NetworkReport::fill_listeners(InfoFacts& facts) const {
   const Settings& settings = parts_.config.settings();
   for (const auto& address : parts_.acceptor.listeners().tcp_addresses()) {
     if (settings.port != 0 || settings.tls_port == 0)
-      facts.listeners.push_back(fmt::format("name=tcp,bind={},port={}", address, settings.port));
+      facts.listeners.push_back(concat({"name=tcp,bind=", address, ",port=", settings.port}));
     if (settings.tls_port != 0)
-      facts.listeners.push_back(fmt::format("name=tls,bind={},port={}", address, settings.tls_port));
+      facts.listeners.push_back(concat({"name=tls,bind=", address, ",port=", settings.tls_port}));
   }
   if (!settings.unixsocket.empty())
-    facts.listeners.push_back(fmt::format("name=unix,bind={}", settings.unixsocket));
+    facts.listeners.push_back(concat({"name=unix,bind=", settings.unixsocket}));
+}
+
+void NetworkReport::fill(InfoFacts& facts, unsigned wanted) const {
+  if ((wanted & info_part::kServer) != 0) fill_listeners(facts);
+  // All three sections have fields about the I/O threads.
+  if ((wanted & (info_part::kServer | info_part::kStats | info_part::kCpu)) != 0) fill_traffic(facts);
   if (parts_.role.is_in_cluster()) {
-    const auto figures = parts_.role.cluster().figures();
-    facts.cluster_connections = figures.connections;
-    facts.cluster_links_memory = figures.links_memory;
+    facts.cluster_connections = parts_.role.cluster().link_count();
+    if ((wanted & info_part::kMemory) != 0)
+      facts.cluster_links_memory = parts_.role.cluster().figures().links_memory;
     const Bus& bus = parts_.role.cluster().bus();
     if (!bus.secrets().empty()) facts.bus_secret = {bus.signers().size(), bus.packets_refused()};
   }

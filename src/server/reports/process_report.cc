@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
 #include <skein/server/clients/gates/gate_mask.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/services/long_calls.h>
@@ -45,26 +46,34 @@ std::pair<double, double> read_cpu_seconds(int who) {
 
 }  // namespace
 
-void ProcessReport::fill(InfoFacts& facts) const {
+void ProcessReport::fill(InfoFacts& facts, unsigned wanted) const {
+  facts.startup_memory = parts_.process.startup_memory;
+  if (const auto& until = parts_.sentinels.write_fence().refuses_until())
+    facts.resigned_seconds =
+        std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);
+  if ((wanted & info_part::kServer) != 0) fill_server(facts);
+  if ((wanted & info_part::kCpu) == 0) return;
+  std::tie(facts.cpu_system, facts.cpu_user) = read_cpu_seconds(RUSAGE_SELF);
+  std::tie(facts.cpu_system_children, facts.cpu_user_children) = read_cpu_seconds(RUSAGE_CHILDREN);
+  std::tie(facts.cpu_system_main_thread, facts.cpu_user_main_thread) = read_cpu_seconds(RUSAGE_THREAD);
+}
+
+void ProcessReport::fill_server(InfoFacts& facts) const {
   facts.executable = parts_.process.executable;
   facts.commit = parts_.process.build.commit;
   facts.commit_modified = parts_.process.build.modified;
   facts.commit_time = parts_.process.build.time;
-  facts.build_id = build_id(parts_.process.build);
+  if (build_id_.empty()) build_id_ = build_id(parts_.process.build);
+  facts.build_id = build_id_;
   facts.config_file = parts_.process.config_file;
   facts.run_id = parts_.process.run_id;
-  facts.startup_memory = parts_.process.startup_memory;
   if (const Readiness readiness = parts_.status.readiness(); readiness != Readiness::kReady)
     facts.not_ready_reason = readiness_name(readiness);
-  if (const auto& until = parts_.sentinels.write_fence().refuses_until())
-    facts.resigned_seconds =
-        std::max<std::int64_t>(std::chrono::ceil<seconds>(*until - read_boot_clock()).count(), 1);
   static const std::string kSystem = system_name();
   facts.os = kSystem;
   facts.multiplexing_api = "epoll";
-  facts.compiler_version = fmt::format("{}.{}.{}", __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__);
+  facts.compiler_version = concat({__GNUC__, ".", __GNUC_MINOR__, ".", __GNUC_PATCHLEVEL__});
   facts.supervised = parts_.process.supervised;
-  facts.allocator = allocator_name();
   facts.process_id = getpid();
   facts.uptime_seconds = std::chrono::duration_cast<seconds>(read_boot_clock() - started_).count();
   facts.wall_micros = read_wall_micros();
@@ -74,9 +83,6 @@ void ProcessReport::fill(InfoFacts& facts) const {
         std::chrono::duration_cast<milliseconds>(parts_.stopping.ending.deadline() - read_boot_clock())
             .count();
   }
-  std::tie(facts.cpu_system, facts.cpu_user) = read_cpu_seconds(RUSAGE_SELF);
-  std::tie(facts.cpu_system_children, facts.cpu_user_children) = read_cpu_seconds(RUSAGE_CHILDREN);
-  std::tie(facts.cpu_system_main_thread, facts.cpu_user_main_thread) = read_cpu_seconds(RUSAGE_THREAD);
 }
 
 void ProcessReport::fill(NodeCondition& node) const {

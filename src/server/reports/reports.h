@@ -55,11 +55,14 @@ class ProcessReport {
   };
   explicit ProcessReport(Parts parts) : parts_(parts) {}
 
-  void fill(InfoFacts& facts) const;
+  void fill(InfoFacts& facts, unsigned wanted) const;
   void fill(NodeCondition& node) const;
 
  private:
+  void fill_server(InfoFacts& facts) const;
+
   Parts parts_;
+  mutable std::string build_id_;
   MonoTime started_ = read_boot_clock();
 };
 
@@ -78,17 +81,20 @@ class KeyspaceReport {
   };
   explicit KeyspaceReport(Parts parts) : parts_(parts) {}
 
-  void fill(InfoFacts& facts);
+  void fill(InfoFacts& facts, unsigned wanted);
   void fill(NodeCondition& node) const;
   void sample() { peak_memory_ = std::max<std::uint64_t>(peak_memory_, allocated_bytes()); }
   void reset_statistics();
 
  private:
+  void fill_memory(InfoFacts& facts);
+
   Parts parts_;
   std::uint64_t peak_memory_ = 0;
-  MonoTime cached_at_{};  // The next two members were read at this time.
+  MonoTime cached_at_{};  // The next three members were read at this time.
   AllocatorFigures allocator_;
   std::uint64_t resident_ = 0;
+  std::uint64_t system_memory_ = 0;
 };
 
 // Reports ports, connections, traffic and encryption.
@@ -105,12 +111,13 @@ class NetworkReport {
   };
   explicit NetworkReport(Parts parts) : parts_(parts) {}
 
-  void fill(InfoFacts& facts) const;
+  void fill(InfoFacts& facts, unsigned wanted) const;
   void fill(NodeCondition& node) const;
   void sample(std::uint64_t total_calls, MonoTime now);
   void reset_statistics();
 
  private:
+  void fill_listeners(InfoFacts& facts) const;
   void fill_traffic(InfoFacts& facts) const;
 
   Parts parts_;

@@ -232,6 +232,8 @@ class ClusterNode {
   // The views for CLUSTER NODES, SLOTS, SHARDS, INFO, LINKS.
   [[nodiscard]] std::string nodes_text(Now now, ClientLink client = {}) const;
   [[nodiscard]] std::vector<SlotsEntry> slots_view(ClientLink client = {}) const;
+  // Returns a string that changes whenever the result of `slots_view` does, and is much cheaper to compute.
+  [[nodiscard]] std::string slots_view_version() const;
   [[nodiscard]] std::vector<Shard> shards_view(ClientLink client = {}) const;
   [[nodiscard]] std::vector<LinkView> links_view(Now now) const;
   [[nodiscard]] ClusterInfo info() const;

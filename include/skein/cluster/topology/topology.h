@@ -111,6 +111,14 @@ struct OpenSlot {
   friend bool operator==(const OpenSlot&, const OpenSlot&) = default;
 };
 
+// Consecutive slots with the same owner.
+struct OwnedRange {
+  Slot first;
+  Slot last;
+  NodeIndex owner;
+  friend bool operator==(const OwnedRange&, const OwnedRange&) = default;
+};
+
 // What is counted of all nodes, and kept with each edit: packets ask for it all the time.
 struct Census {
   std::size_t voters = 0;            // redis's "size"
@@ -160,6 +168,8 @@ class Topology {
   }
   [[nodiscard]] std::size_t assigned_slots() const { return census_.assigned_slots; }
   [[nodiscard]] SlotBitmap slots_of(NodeIndex node) const;
+  // Returns the ranges of all assigned slots in ascending order, without visiting each slot.
+  [[nodiscard]] std::vector<OwnedRange> owned_ranges() const;
   // First and last slot of every unbroken run of `node`'s slots, rising.
   [[nodiscard]] std::vector<std::pair<Slot, Slot>> slot_ranges_of(NodeIndex node) const;
   [[nodiscard]] NodeIndex migrating_to(Slot slot) const;    // kNoNode when it is not leaving
@@ -197,6 +207,12 @@ class Topology {
   static constexpr std::size_t kPageSlots = 256;
   struct SlotPage {
     std::array<NodeIndex, kPageSlots> owners{};
+    // Has a bit for each slot whose owner differs from that of the previous slot in this page.
+    std::array<std::uint64_t, kPageSlots / 64> changes{};
+
+    [[nodiscard]] bool has_one_owner() const {
+      return (changes[0] | changes[1] | changes[2] | changes[3]) == 0;
+    }
   };
   struct NodeTable {
     std::vector<std::optional<Node>> entries;

@@ -77,6 +77,8 @@ class CommandTable {
 
   // Containers and plain commands, without subcommands, in a stable order.
   [[nodiscard]] std::span<const Command* const> top_level() const { return top_level_; }
+  // The top-level commands that COMMAND shows.
+  [[nodiscard]] const std::vector<const Command*>& listed() const { return listed_; }
   // The top-level commands that clients have to call by another name, or cannot call.
   [[nodiscard]] std::span<const Command* const> renamed() const { return renamed_; }
   // Everything that can be executed or counted; `index` points here.
@@ -98,6 +100,7 @@ class CommandTable {
 
   std::vector<std::unique_ptr<Command>> all_;
   std::vector<const Command*> top_level_;
+  std::vector<const Command*> listed_;
   std::vector<const Command*> renamed_;
   std::vector<const Command*> words_of_primaries_;  // in no other list but `all_`
   std::vector<Cell> cells_;

@@ -38,6 +38,8 @@ class Clients {
   void let_go_closed();
   // Nothing refers to it any more.
   void destroy(Client& client) { clients_.erase(&client); }
+  // Makes the next INFO count this client again.
+  void touch(Client& client) { sessions_.totals().touch(client.session); }
   void expect_push(Client& client) const { on_push_(client); }
 
   [[nodiscard]] ClientNet& net() { return net_; }

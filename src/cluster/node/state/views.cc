@@ -5,6 +5,8 @@
 
 #include "types/node_lines.h"
 
+#include <skein/base/concat.h>
+
 namespace skein::member {
 
 LineFacts Views::line_facts(NodeIndex index, Now now) const {
@@ -51,21 +53,26 @@ std::vector<SlotsEntry> Views::slots_view(ClientLink client) const {
   });
 
   std::vector<SlotsEntry> entries;
-  NodeIndex open = kNoNode;
-  for (std::uint16_t s = 0; s < kSlotCount; ++s) {
-    const NodeIndex owner = topology_.owner({s});
-    if (owner == open) {
-      if (!owner.is_none() && is_shown(owner)) entries.back().last = {s};
-      continue;
-    }
-    open = owner;
-    if (owner.is_none() || !is_shown(owner)) continue;
-    SlotsEntry entry{.first = {s}, .last = {s}};
+  for (const auto& [first, last, owner] : topology_.owned_ranges()) {
+    if (!is_shown(owner)) continue;
+    SlotsEntry entry{.first = first, .last = last};
     entry.nodes.push_back(slots_node(owner, client));
     for (const NodeIndex replica : replicas[owner.value]) entry.nodes.push_back(slots_node(replica, client));
     entries.push_back(std::move(entry));
   }
   return entries;
+}
+
+// This must cover everything that the two functions above read.
+std::string Views::slots_view_version() const {
+  std::string version = concat({topology_.revision(), " ", static_cast<int>(settings_.endpoint_type)});
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.is_replica() && shown_offset(index) <= DataStatus::kUnknownOffset)
+      append_all(version, {"-", index.value});
+    if (const std::string& zone = health_.at(index).zone; !zone.empty())
+      append_all(version, {"+", index.value, ":", zone.size(), ":", zone});
+  });
+  return version;
 }
 
 ShardNode Views::shard_node(NodeIndex index, ClientLink client) const {
@@ -91,13 +98,14 @@ ShardNode Views::shard_node(NodeIndex index, ClientLink client) const {
 }
 
 std::vector<Shard> Views::shards_view(ClientLink client) const {
-  const auto ranges = all_slot_ranges(topology_);
+  auto ranges = all_slot_ranges(topology_);
   std::vector<Shard> shards;
+  shards.reserve(topology_.voter_count());
   std::vector<std::size_t> shard_of(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_primary()) return;  // nor one that was only met
     shard_of[index.value] = shards.size();
-    shards.push_back({ranges[index.value], {}});
+    shards.push_back({std::move(ranges[index.value]), {}});
     if (is_shown(index)) shards.back().nodes.push_back(shard_node(index, client));
   });
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

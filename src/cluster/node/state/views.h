@@ -11,6 +11,7 @@ class Views final : public Part {
 
   [[nodiscard]] std::string nodes_text(Now now, ClientLink client) const;
   [[nodiscard]] std::vector<SlotsEntry> slots_view(ClientLink client) const;
+  [[nodiscard]] std::string slots_view_version() const;
   [[nodiscard]] std::vector<Shard> shards_view(ClientLink client) const;
   [[nodiscard]] std::vector<LinkView> links_view(Now now) const;
   [[nodiscard]] ClusterInfo info() const;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/concat.h>
 #include <skein/cluster/node/shard_record/message.h>
 #include <iterator>
 
@@ -21,12 +22,8 @@ Epoch shown_epoch(const Topology& topology, const Node& node) {
 
 std::vector<SlotRanges> all_slot_ranges(const Topology& topology) {
   std::vector<SlotRanges> ranges(topology.index_limit());
-  for (std::uint16_t next = 0; next < kSlotCount;) {
-    const Slot first{next};
-    const NodeIndex owner = topology.owner(first);
-    while (next < kSlotCount && topology.owner({next}) == owner) ++next;
-    if (!owner.is_none()) ranges[owner.value].emplace_back(first, Slot{static_cast<std::uint16_t>(next - 1)});
-  }
+  for (const auto& [first, last, owner] : topology.owned_ranges())
+    ranges[owner.value].emplace_back(first, last);
   return ranges;
 }
 
@@ -35,33 +32,18 @@ std::string format_node_line(const Topology& topology, NodeIndex index, const Sl
   const Node& node = topology.node(index);
   std::string line;
   line.reserve(kUsualLine);
-  // By hand: a thousand lines are written whenever one member of a thousand changes.
-  const auto number = [&](auto value) {
-    const fmt::format_int digits(value);
-    line.append(digits.data(), digits.size());
-  };
   const NodeAddress address = client ? node.address_for(*client) : node.address;
-  line.append(node.id.view()).append(" ").append(address.ip).append(":");
-  number(address.port_for(client ? port_kind(client->uses_tls) : PortKind::kBase));
-  line += '@';
-  number(node.address.bus_port);
-  if (!node.hostname.empty()) line.append(",").append(node.hostname);
-  line.append(" ").append(format_node_flags(node.flags)).append(" ");
-  line.append(node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : "-");
-  for (const auto value : {facts.ping_sent.value, facts.pong_received.value}) {
-    line += ' ';
-    number(value);
-  }
-  line += ' ';
-  number(shown_epoch(topology, node).value);
-  line += facts.connected ? " connected" : " disconnected";
-  for (const auto& [first, last] : ranges) {
-    line += ' ';
-    number(first.value);
-    if (first == last) continue;
-    line += '-';
-    number(last.value);
-  }
+  const std::uint16_t port = address.port_for(client ? port_kind(client->uses_tls) : PortKind::kBase);
+  const std::string_view primary =
+      node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : "-";
+  append_all(line, {node.id.view(), " ", address.ip, ":", port, "@", node.address.bus_port});
+  if (!node.hostname.empty()) append_all(line, {",", node.hostname});
+  append_all(line, {" ", format_node_flags(node.flags), " ", primary, " ", facts.ping_sent.value, " ",
+                    facts.pong_received.value, " ", shown_epoch(topology, node).value,
+                    facts.connected ? " connected" : " disconnected"});
+  for (const auto& [first, last] : ranges)
+    first == last ? append_all(line, {" ", first.value})
+                  : append_all(line, {" ", first.value, "-", last.value});
   if (index != kSelf) return line;
   const auto out = std::back_inserter(line);
   // In the order of slots, as redis lists them.

@@ -262,8 +262,14 @@ TEST(ClusterNode, EndpointsAndShards) {
   Loopback net(3);
   net.form(2);
   ASSERT_TRUE(net.node(2).replicate(net.id(0), net.now()));
+  net.run_for(3000ms);
+  const std::string without_replica = net.node(1).slots_view_version();
   net.node(2).on_data({.offset = {40}}, net.now());
   net.run_for(3000ms);
+  const std::string with_replica = net.node(1).slots_view_version();
+  EXPECT_NE(with_replica, without_replica);
+  net.run_for(3000ms);
+  EXPECT_EQ(net.node(1).slots_view_version(), with_replica);
   const auto slots = net.node(1).slots_view();
   ASSERT_EQ(slots.size(), 2u);
   EXPECT_EQ(slots[0].first, Slot{0});

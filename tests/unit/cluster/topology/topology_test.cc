@@ -250,5 +250,30 @@ TEST(NodeFlags, WordsThereAndBack) {
   EXPECT_EQ(NodeFlags::from_wire(0xffff).wire(), 0x3ff);
 }
 
+TEST(Topology, OwnedRangesMatchTheOwnerOfEachSlot) {
+  Topology topology = cluster_of_one();
+  const std::array owners{kNoNode, kSelf, *topology.add(node_called('b'))};
+  Random random(1);
+  for (int round = 0; round < 100; ++round) {
+    // Half of the edits are aligned with the words and pages of the slot map.
+    const std::size_t unit = round % 2 == 0 ? 64 : 1;
+    const std::size_t first = random.below(kSlotCount) * unit;
+    const std::size_t end = first + (1 + random.below(20)) * unit;
+    const NodeIndex next = owners.at(random.below(owners.size()));
+    for (std::size_t i = first; i < end; ++i)
+      topology.set_owner({static_cast<std::uint16_t>(i % kSlotCount)}, next);
+
+    std::vector<OwnedRange> expected;
+    NodeIndex previous = kNoNode;
+    for (Slot slot{0}; slot.value < kSlotCount; ++slot.value) {
+      const NodeIndex owner = topology.owner(slot);
+      if (!owner.is_none() && owner != previous) expected.push_back({slot, slot, owner});
+      if (!owner.is_none()) expected.back().last = slot;
+      previous = owner;
+    }
+    ASSERT_EQ(topology.owned_ranges(), expected);
+  }
+}
+
 }  // namespace
 }  // namespace skein
