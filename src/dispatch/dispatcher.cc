@@ -189,7 +189,7 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   const std::uint64_t errors_before = reply.errors();
   const std::uint64_t dirty_before = parts_.keyspace.context().unsaved.count();
   parts_.keyspace.context().caller = session.id();
-  parts_.keyspace.context().caller_touches = !session.no_touch;
+  parts_.keyspace.context().caller_no_touch = session.no_touch;
   const char* const reply_mark = reply.output().mark();
   command.handler(call);
   const Ticks now = read_ticks();

@@ -114,7 +114,7 @@ void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered&
         if (due.object != nullptr) due_hashes_.insert(due);
       }
     }
-    freshen(*done.entry);
+    done.changes > 0 ? freshen(*done.entry) : freshen_unchanged(*done.entry);
   }
   if (done.changes > 0) touched(key, event, done.changes);
   if (done.is_empty) {

@@ -85,9 +85,9 @@ class KeyWriter {
  private:
   void write_slots(const Database& db) {
     for (const Slot slot : options_.slots) {
-      for (const std::string& key : db.keys_in_slot(slot, SIZE_MAX)) {
-        if (!out_.failed()) write(db, *db.peek(db.ref(key)));
-      }
+      db.walk_slot(slot, [&](const Entry& entry) {
+        if (!out_.failed()) write(db, entry);
+      });
     }
   }
 

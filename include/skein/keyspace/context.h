@@ -116,8 +116,11 @@ class UnsavedChanges {
 struct KeyspaceContext {
   KeyspaceRules rules;
   UnixMillis now{};
-  std::uint64_t caller = 0;    // The ID of the client whose command is running, or 0.
-  bool caller_touches = true;  // Whether lookups update LRU/LFU data. CLIENT NO-TOUCH turns this off.
+  std::uint64_t caller = 0;      // The ID of the client whose command is running, or 0.
+  bool caller_no_touch = false;  // CLIENT NO-TOUCH: the command does not update LRU/LFU data.
+  // Set while a snapshot child shares the dataset's memory. Reads must then not write to keys or values,
+  // because the kernel would copy each page that they touch.
+  bool has_child = false;
   KeyEvents events;
   UnsavedChanges unsaved;
   KeyspaceCounters counters;

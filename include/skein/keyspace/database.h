@@ -59,6 +59,8 @@ struct Alteration {
 //   kInspect   yes                   yes                   EXISTS, TYPE, TTL
 //   kLookInto  yes                                         OBJECT
 //   kCheck
+//
+// While a child process runs, only a change to the key updates its access clock.
 enum class Use : std::uint8_t { kRead, kChange, kInspect, kLookInto, kCheck };
 
 class Database {
@@ -116,7 +118,7 @@ class Database {
     if (entry == nullptr) {
       if (use == Use::kRead || use == Use::kInspect) tell(key, KeyEvent::kKeymiss);
     } else if (use == Use::kRead || use == Use::kChange) {
-      freshen(*entry);
+      freshen_unchanged(*entry);
     }
     return entry;
   }
@@ -339,9 +341,13 @@ class Database {
     return entry;
   }
   void freshen(Entry& entry) const {
+    if (context_.caller_no_touch) return;
     const AccessClock before = entry.access_clock();
     const AccessClock after = context_.rules.access.used(before, context_.now, context_.random);
-    if (after != before && context_.caller_touches) entry.set_access_clock(after);
+    if (after != before) entry.set_access_clock(after);
+  }
+  void freshen_unchanged(Entry& entry) const {
+    if (!context_.has_child) freshen(entry);
   }
   // An expired key was doomed before, and what is evicted is not to come back: neither is a change that a
   // snapshot waits for.

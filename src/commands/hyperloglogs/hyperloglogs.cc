@@ -121,9 +121,12 @@ void pfcount(Call& call) {
     estimate = hll::estimate(hll_bytes(*entry));
     if (!estimate) return call.reply.error(kCorruptHllError);
     // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
-    // identical value.
-    hll::cache_estimate(entry->mutable_bytes(), *estimate);
-    call.db().edited(key, *entry, KeyEvent::kRecounted);
+    // identical value. While a child runs, the write would copy a page, so only the primary's stream makes
+    // it.
+    if (!call.keyspace.context().has_child || call.origin == CallOrigin::kPrimary) {
+      hll::cache_estimate(entry->mutable_bytes(), *estimate);
+      call.db().edited(key, *entry, KeyEvent::kRecounted);
+    }
   }
   call.reply.integer(static_cast<std::int64_t>(*estimate));
 }

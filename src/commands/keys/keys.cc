@@ -80,7 +80,7 @@ constexpr CommandSpec kExists{
 };
 
 void touch(Call& call) {
-  call.keyspace.context().caller_touches = true;  // also after CLIENT NO-TOUCH
+  call.keyspace.context().caller_no_touch = false;  // also after CLIENT NO-TOUCH
   count_keys(call, [](Database& db, const KeyRef& key) { return db.find(key, Use::kRead) != nullptr; });
 }
 

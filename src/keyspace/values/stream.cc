@@ -93,14 +93,13 @@ void Stream::Cursor::read(std::size_t at) {
 
 bool Stream::Cursor::is_deleted() const { return (list_.at(at_).number & kDeleted) != 0; }
 
-StreamId Stream::first_id() const {
-  if (first_id_ == StreamId{} && size_ != 0) {
-    walk({}, kLastStreamId, [&](const Entry& entry) {
-      first_id_ = entry.id();
-      return false;
-    });
+void Stream::update_first_id() {
+  first_id_ = {};
+  if (nodes_.empty()) return;
+  Cursor cursor(nodes_.front());
+  while (cursor.next() && cursor.is_deleted()) {
   }
-  return first_id_;
+  first_id_ = cursor.entry().id();
 }
 
 StreamId Stream::newest_id() const {
@@ -219,24 +218,24 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   packed::splice(bytes,
                  {.at = bytes.size() - 1, .inserted = added, .elements = static_cast<int>(elements) + 1});
   count(bytes, 1, 0);
-  ++size_;
+  if (++size_ == 1) first_id_ = id;
   ++entries_added_;
   last_id_ = id;
 }
 
 void Stream::drop(std::size_t node) {
-  if (node == 0) first_id_ = {};
   size_ -= live_of(Listpack(nodes_[node].bytes()));
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
+  if (node == 0) update_first_id();
 }
 
 void Stream::mark_deleted(std::size_t node, std::size_t offset) {
   if (live_of(Listpack(nodes_[node].bytes())) == 1) return drop(node);
-  if (node == 0) first_id_ = {};
   std::string& bytes = nodes_[node].edit();
   replace_number(bytes, offset, Listpack(bytes).at(offset).number | kDeleted);
   count(bytes, -1, 1);
   --size_;
+  if (node == 0) update_first_id();
 }
 
 bool Stream::erase(StreamId id) {
@@ -281,6 +280,7 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
   std::size_t removed = 0;
   for (Cursor cursor(nodes_.front()); cursor.next();) {
     if (cursor.is_deleted()) continue;
+    first_id_ = cursor.entry().id();
     if (size_ - removed <= trim.length && cursor.entry().id() >= trim.before) break;
     // The flags always take one byte, so they can be changed in place.
     bytes[cursor.offset()] = static_cast<char>(bytes[cursor.offset()] | kDeleted);
@@ -291,7 +291,6 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
   } else if (removed > 0) {
     count(bytes, -static_cast<std::int64_t>(removed), static_cast<std::int64_t>(removed));
     size_ -= removed;
-    first_id_ = {};
   }
   return removed;
 }
@@ -347,6 +346,7 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   Node::pack_last_nodes(nodes_);
   nodes_.emplace_back(first, std::string(bytes));
   size_ += static_cast<std::size_t>(alive);
+  if (nodes_.size() == 1) update_first_id();
   return nullptr;
 }
 

@@ -433,6 +433,7 @@ void Snapshots::begin(std::unique_ptr<SnapshotChild> child, bool is_base) {
   job.begun = read_boot_clock();
   job.keys = keyspace_.total_keys();
   job.dirty = keyspace_.context().unsaved.count();
+  keyspace_.context().has_child = true;
   ++forks_;
   fork_micros_ = job.child->child().fork_time().count();
   owner_.on_forked(job.child->child().pid(), job.child->child().fork_time());
@@ -441,6 +442,7 @@ void Snapshots::begin(std::unique_ptr<SnapshotChild> child, bool is_base) {
 Snapshots::Job Snapshots::take_job() {
   Job job = std::move(*job_);
   job_.reset();
+  keyspace_.context().has_child = false;
   (job.is_base ? last_base_seconds_ : last_seconds_) =
       std::chrono::duration_cast<seconds>(read_boot_clock() - job.begun).count();
   return job;

@@ -71,7 +71,7 @@ class Stream final : public ValueObject {
   [[nodiscard]] std::uint64_t entries_added() const { return entries_added_; }
   void set_entries_added(std::uint64_t count) { entries_added_ = count; }
   // Returns the ID of the oldest existing entry, or 0-0 if the stream is empty.
-  [[nodiscard]] StreamId first_id() const;
+  [[nodiscard]] StreamId first_id() const { return first_id_; }
   // Returns the ID of the newest existing entry, which can be lower than last_id() after a deletion.
   [[nodiscard]] StreamId newest_id() const;
   [[nodiscard]] bool has(StreamId id) const;
@@ -187,12 +187,13 @@ class Stream final : public ValueObject {
   // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node.
   void mark_deleted(std::size_t node, std::size_t offset);
   void drop(std::size_t node);
+  void update_first_id();
   // Trims within the first node, which has `live` undeleted entries. Returns the number of entries removed.
   std::size_t trim_first_node(const Trim& trim, std::size_t live);
 
   std::deque<Node> nodes_;  // Every node has at least one entry that is not deleted.
   std::size_t size_ = 0;
-  mutable StreamId first_id_;  // Caches first_id(). 0-0 means that it is not computed yet.
+  StreamId first_id_;
   StreamId last_id_;
   StreamId max_deleted_id_;
   std::uint64_t entries_added_ = 0;
