@@ -89,24 +89,36 @@ bool ends_word(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' 
 
 // Only the last star ever needs to be widened again, so one place to go back to is enough.
 bool glob_match(std::string_view pattern, std::string_view text, bool ignore_case) {
+  constexpr std::size_t kNone = std::string_view::npos;
+  const auto is_literal = [&](char c) {
+    return !ignore_case && c != '*' && c != '?' && c != '[' && c != '\\';
+  };
   std::size_t p = 0;
   std::size_t t = 0;
-  std::size_t star = std::string_view::npos;
+  std::size_t after_star = kNone;
   std::size_t star_text = 0;
   while (t < text.size()) {
-    std::size_t next = 0;
+    std::size_t next = p + 1;
     if (p < pattern.size() && pattern[p] == '*') {
-      star = p++;
+      if (next == pattern.size()) return true;
+      after_star = next;
       star_text = t;
-    } else if (p < pattern.size() && element_matches(pattern, p, text[t], ignore_case, next)) {
+    } else if (p < pattern.size() &&
+               (is_literal(pattern[p]) ? pattern[p] == text[t]
+                                       : element_matches(pattern, p, text[t], ignore_case, next))) {
       p = next;
       ++t;
-    } else if (star != std::string_view::npos) {
-      p = star + 1;
-      t = ++star_text;
-    } else {
+      continue;
+    } else if (after_star == kNone) {
       return false;
+    } else {
+      ++star_text;
     }
+    p = after_star;
+    // If a literal follows the star, the star extends at least to its next occurrence.
+    if (is_literal(pattern[p]) && !text.substr(star_text).starts_with(pattern[p]))
+      star_text = text.find(pattern[p], star_text);
+    t = star_text;
   }
   while (p < pattern.size() && pattern[p] == '*') ++p;
   return p == pattern.size();

@@ -26,7 +26,7 @@ const Entry* find_living(Database& db, std::uint64_t cursor, UnixMillis now) {
 }  // namespace
 
 DetachedTables::~DetachedTables() {
-  for (const auto& table : tables_) table.for_each([](Entry& entry) { Entry::destroy(&entry); });
+  tables_.walk(0, tables_.count(), [](Entry& entry) { Entry::destroy(&entry); });
 }
 
 std::size_t DetachedTables::keys() const {
@@ -83,7 +83,7 @@ void Database::add(const KeyRef& key, Entry* entry) {
 void Database::insert(const KeyRef& key, Entry* entry) {
   tables_.insert(key.slot.value, key.hash, entry, rehash());
   counts_.add(key.slot, 1, entry->has_expiry() ? 1 : 0);
-  note_expiry(key, *entry);
+  if (entry->has_expiry()) sweep_.note(entry->expiry());
   enlist(*entry);
 }
 
@@ -104,8 +104,7 @@ void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered&
       remove(key, altered.at.get());
     add(key, done.entry);
   } else {
-    if (done.entry != altered.before || altered.had_expiry != done.entry->has_expiry())
-      put(key, altered.at, done.entry);
+    relink(key, altered.at, altered.before, altered.had_expiry, done.entry);
     if (altered.due.object != nullptr || done.entry->has_expiring_fields()) [[unlikely]] {
       // Most changes leave the earliest expiry, and the entry where it lies.
       const auto due = done.entry->has_expiring_fields() ? due_item(*done.entry) : ExpiryQueue::Item{};
@@ -125,8 +124,8 @@ void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered&
 
 void Database::put(const KeyRef& key, Table::Place at, Entry* entry) {
   const auto before = table(key).marked();
-  tables_.replace(key.slot.value, at, entry);
-  note_expiry(key, *entry);
+  tables_.replace(key.slot.value, key.hash, at, entry);
+  sweep_.note(entry->expiry());
   const auto change = static_cast<int>(table(key).marked() - before);
   if (change != 0) counts_.add(key.slot, 0, change);
 }
@@ -207,9 +206,10 @@ bool Database::set_expiry(const KeyRef& key, std::optional<UnixMillis> expiry) {
   Entry* entry = live(key, at);
   if (entry == nullptr) return false;
   unlist(*entry);
+  const bool had_expiry = entry->has_expiry();
   entry = Entry::set_expiry(entry, expiry);
   enlist(*entry);
-  put(key, at, entry);
+  relink(key, at, at.get(), had_expiry, entry);
   freshen(*entry);
   touched(key, expiry ? KeyEvent::kExpire : KeyEvent::kPersist);
   return true;
@@ -271,12 +271,24 @@ void Database::sample(std::size_t count, bool expiring_only, const std::function
   constexpr int kTables = 4;
   constexpr std::uint32_t kBuckets = 1024;
   const auto below = [&](std::uint64_t bound) { return context_.random.below(bound); };
+  count = std::min(count, expiring_only ? expiring() : size());
   std::size_t seen = 0;
-  for (int tables = 0; tables < kTables && seen < count && (expiring_only ? expiring() : size()) > 0;
-       ++tables) {
-    seen +=
-        tables_[counts_.pick(tables_, expiring_only, context_.random)].sample(below, count - seen, kBuckets,
-                                                                              expiring_only, visit);
+  for (int tables = 0; tables < kTables && seen < count; ++tables) {
+    const std::size_t slot = counts_.pick(tables_, expiring_only, context_.random);
+    const Table& keys = tables_[slot];
+    if (expiring_only) {
+      const std::size_t enough = std::min(count, seen + keys.marked());
+      std::size_t budget = kBuckets;
+      const auto counted = [&](const Entry& entry) {
+        visit(entry);
+        if (++seen == enough) budget = 0;
+      };
+      const auto start = static_cast<std::uint32_t>(below(keys.group_count()));
+      tables_.walk_expiring(slot, start, keys.group_count(), budget, counted);
+      if (budget > 0) tables_.walk_expiring(slot, 0, start, budget, counted);
+    } else {
+      seen += keys.sample(below, count - seen, kBuckets, false, visit);
+    }
     if (!context_.rules.cluster_mode) return;
   }
 }
@@ -309,26 +321,34 @@ std::uint64_t Database::scan(std::uint64_t cursor, std::size_t count,
   constexpr int kSlotBits = 14;
   // A sparse table may have long runs of empty buckets: ten looks per key asked for, as redis.
   std::size_t looks = count > SIZE_MAX / 10 ? SIZE_MAX : count * 10;
-  std::size_t seen = 0;
-  const auto counted = [&](const Entry& entry) {
-    ++seen;
-    visit(entry);
+  const bool has_slots = context_.rules.cluster_mode;
+  std::size_t slot = has_slots ? cursor & (kSlotCount - 1) : 0;
+  std::uint64_t at = has_slots ? cursor >> kSlotBits : cursor;
+  const auto steps = [&](const auto& add) {
+    std::size_t seen = 0;
+    const auto counted = [&](const Entry& entry) {
+      ++seen;
+      add(entry);
+    };
+    while (slot < end_slot && looks-- > 0 && seen < count) {
+      at = is_hidden(slot) ? 0 : tables_[slot].scan_step(at, counted);
+      if (at != 0) continue;
+      slot = has_slots ? counts_.next_used(tables_, slot + 1) : end_slot;
+      tables_.prefetch_ahead_of(slot);
+    }
   };
-  std::size_t slot = context_.rules.cluster_mode ? cursor & (kSlotCount - 1) : 0;
-  std::uint64_t at = context_.rules.cluster_mode ? cursor >> kSlotBits : cursor;
-  while (looks-- > 0 && seen < count) {
-    at = is_hidden(slot) ? 0 : tables_[slot].scan_step(at, counted);
-    if (at != 0) continue;
-    if (!context_.rules.cluster_mode) return 0;
-    slot = counts_.next_used(tables_, slot + 1);
-    if (slot >= end_slot) return 0;
-  }
-  return context_.rules.cluster_mode ? (at << kSlotBits) | slot : at;
+  visit_prefetched<const Entry>(steps, visit);
+  if (slot >= end_slot) return 0;
+  return has_slots ? (at << kSlotBits) | slot : at;
 }
 
-void Database::for_each(const std::function<void(const Entry&)>& visit) const {
-  for (std::size_t slot = 0; slot < tables_.count(); ++slot) {
-    if (tables_[slot].size() > 0 && !is_hidden(slot)) tables_[slot].for_each(visit);
+void Database::for_each(const std::function<void(const Entry&)>& visit, std::optional<Slot> slot) const {
+  if (!context_.rules.cluster_mode) return walk(visit);
+  const std::size_t end = slot ? slot->value + 1U : kSlotCount;
+  for (std::size_t first = slot ? slot->value : 0; first < end;) {
+    const std::size_t stop = std::min({end, counts_.next_unused_group(first), context_.hidden.next(first)});
+    tables_.walk(first, stop, visit);
+    first = counts_.next_used(tables_, stop + 1);
   }
 }
 
@@ -346,16 +366,22 @@ std::size_t Database::count_in_slot(Slot slot) const {
   return context_.rules.cluster_mode ? tables_[slot.value].size() : 0;
 }
 
-std::vector<std::string> Database::keys_in_slot(Slot slot, std::size_t limit) const {
-  std::vector<std::string> keys;
-  if (!context_.rules.cluster_mode) return keys;
-  std::uint64_t cursor = 0;
-  do {
+// A key-by-key migration lists a few keys, deletes them and repeats. Each call therefore starts where the
+// previous one found its first key; otherwise it would pass more and more empty buckets.
+std::vector<const Entry*> Database::entries_in_slot(Slot slot, std::size_t limit) const {
+  std::vector<const Entry*> entries;
+  limit = std::min(limit, count_in_slot(slot));
+  entries.reserve(limit);
+  if (std::exchange(listed_slot_, slot) != slot || limit == count_in_slot(slot)) listed_from_ = 0;
+  for (std::uint64_t cursor = listed_from_; entries.size() < limit;) {
+    if (entries.empty()) listed_from_ = cursor;
     cursor = tables_[slot.value].scan_step(cursor, [&](const Entry& entry) {
-      if (keys.size() < limit) keys.emplace_back(entry.key());
+      if (entries.size() == limit) return;
+      __builtin_prefetch(&entry);
+      entries.push_back(&entry);
     });
-  } while (cursor != 0 && keys.size() < limit);
-  return keys;
+  }
+  return entries;
 }
 
 std::size_t Database::erase_slot(Slot slot) {
@@ -367,17 +393,18 @@ std::size_t Database::erase_slot(Slot slot) {
 std::vector<std::string> Database::erase_some_in_slot(Slot slot, std::uint64_t& cursor, std::size_t count) {
   std::vector<std::string> keys;
   if (count_in_slot(slot) == 0) return keys;
+  std::vector<Entry*> entries;
   do {
-    cursor =
-        tables_[slot.value].scan_step(cursor, [&](const Entry& entry) { keys.emplace_back(entry.key()); });
-  } while (cursor != 0 && keys.size() < count);
-  for (const auto& key : keys) {
+    cursor = tables_[slot.value].scan_step(cursor, [&](Entry& entry) { entries.push_back(&entry); });
+  } while (cursor != 0 && entries.size() < count);
+  keys.reserve(entries.size());
+  visit_prefetched(entries, [&](Entry& entry) {
+    const std::string& key = keys.emplace_back(entry.key());
     const KeyRef where{key, hash_key(key, context_.rules.hash_seed), slot};
-    const auto at = place(where);
     // The key was not deleted by a client: it is on another node.
     touched(where, KeyEvent::kRecounted);
-    remove(where, at.get());
-  }
+    remove(where, &entry);
+  });
   return keys;
 }
 
@@ -394,8 +421,6 @@ void Database::swap_content(Database& other) {
   std::swap(counts_, other.counts_);
   std::swap(sweep_, other.sweep_);
   std::swap(due_hashes_, other.due_hashes_);
-  sweep_.start_over();
-  other.sweep_.start_over();
 }
 
 std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocator,
@@ -420,14 +445,12 @@ std::size_t Database::bucket_count() const {
   return size() / 4 + 1;
 }
 
-void Database::note_expiry(const KeyRef& key, const Entry& entry) {
-  if (entry.has_expiry() && tables_.count() == 1) sweep_.note(key.hash);
-}
-
 std::size_t Database::expire_some(std::size_t buckets) {
   if (expiring() == 0 || !context_.rules.delete_expired) return 0;
   const auto expired = sweep_.go_on(tables_, counts_, buckets, context_.now, context_.hidden);
-  for (const auto& key : expired) (void)find_live(ref(key));
+  for (Entry* entry : expired) {
+    if (const KeyRef key = ref(entry->key()); !context_.is_pinned(key)) remove_expired(key, entry);
+  }
   return expired.size();
 }
 

@@ -37,20 +37,23 @@ bool has_candidates(const Keyspace& keyspace, const EvictionRule& rule) {
 
 // All of them may go where no key is safe: how large they are need not be known then. Otherwise as if all
 // were as large as the largest of those that chance picks.
-std::size_t most_evictable(Keyspace& keyspace, const EvictionRule& rule) {
-  if (!has_candidates(keyspace, rule)) return 0;
-  if (!rule.expiring_only) return SIZE_MAX;
-  constexpr std::size_t kLook = 64;
-  std::size_t sum = 0;
-  for (int i = 0; i < keyspace.count(); ++i) {
-    std::size_t largest = 0;
-    keyspace.db(i).sample(kLook, true,
-                          [&](const Entry& entry) { largest = std::max(largest, entry.memory()); });
-    // Expiring keys that sampling does not find are there nevertheless.
-    if (largest == 0 && keyspace.db(i).expiring() > 0) return SIZE_MAX;
-    sum += largest * keyspace.db(i).expiring();
+bool may_free(Keyspace& keyspace, const EvictionRule& rule, std::size_t bytes) {
+  if (!has_candidates(keyspace, rule)) return false;
+  if (!rule.expiring_only) return true;
+  // The small sample is usually enough.
+  for (const std::size_t samples : {1U, 64U}) {
+    std::size_t sum = 0;
+    for (int i = 0; i < keyspace.count(); ++i) {
+      Database& db = keyspace.db(i);
+      if (db.expiring() == 0) continue;
+      std::size_t largest = 0;
+      db.sample(samples, true, [&](const Entry& entry) { largest = std::max(largest, entry.memory()); });
+      sum += largest * db.expiring();
+      // Expiring keys that sampling does not find are there nevertheless.
+      if (largest == 0 || sum >= bytes) return true;
+    }
   }
-  return sum;
+  return false;
 }
 
 std::optional<Victim> VictimChooser::next(Keyspace& keyspace, const EvictionRule& rule) {
@@ -65,11 +68,7 @@ std::optional<Victim> VictimChooser::next(Keyspace& keyspace, const EvictionRule
   }
   look_at_some(*db);
   while (size_ > 0) {
-    const auto begin = pool_.begin();
-    const auto best = std::max_element(begin, begin + static_cast<std::ptrdiff_t>(size_),
-                                       [](const auto& a, const auto& b) { return a.urgency < b.urgency; });
-    std::swap(*best, pool_[--size_]);
-    if (const auto victim = judge_again(keyspace, pool_[size_])) return victim;
+    if (const auto victim = judge_again(keyspace, pool_[--size_])) return victim;
   }
   return std::nullopt;
 }
@@ -86,32 +85,31 @@ std::optional<Victim> VictimChooser::any(Keyspace& keyspace, Database& db, const
 }
 
 void VictimChooser::look_at_some(Database& db) {
-  db.sample(rule_.samples, rule_.expiring_only, [&](const Entry& entry) { remember(db, entry); });
+  visit_prefetched<const Entry>(
+      [&](const auto& add) { db.sample(rule_.samples, rule_.expiring_only, std::cref(add)); },
+      [&](const Entry& entry) { remember(db, entry); });
 }
 
 void VictimChooser::remember(const Database& db, const Entry& entry) {
   const std::uint64_t urgent = urgency(db, entry);
-  std::size_t place = size_;
+  std::size_t at = 0;
   if (size_ < kRemembered) {
-    ++size_;
+    for (at = size_++; at > 0 && pool_[at - 1].urgency > urgent; --at) pool_[at] = pool_[at - 1];
   } else {
-    const auto worst = std::min_element(pool_.begin(), pool_.end(),
-                                        [](const auto& a, const auto& b) { return a.urgency < b.urgency; });
-    if (urgent <= worst->urgency) return;
-    place = static_cast<std::size_t>(worst - pool_.begin());
+    if (urgent <= pool_[0].urgency) return;
+    for (; at + 1 < size_ && pool_[at + 1].urgency < urgent; ++at) pool_[at] = pool_[at + 1];
   }
-  KeyRef where = db.ref(entry.key());
-  where.bytes = {};
-  pool_[place] = {.urgency = urgent, .db = db.index(), .where = where, .entry = &entry};
+  const KeyRef key = db.ref(entry.key());
+  pool_[at] = {.urgency = urgent, .db = db.index(), .slot = key.slot, .hash = key.hash, .entry = &entry};
 }
 
 // Since it was remembered it may have gone, been used or been given another expiry: only what has
 // become no less urgent is still one of the best. Rarely used and soon over stays so by itself.
 std::optional<Victim> VictimChooser::judge_again(Keyspace& keyspace, const Candidate& candidate) const {
   Database& db = keyspace.db(candidate.db);
-  const Entry* entry = db.find_again(candidate.where, candidate.entry);
+  KeyRef key{{}, candidate.hash, candidate.slot};
+  const Entry* entry = db.find_again(key, candidate.entry);
   if (entry == nullptr || (rule_.expiring_only && !entry->has_expiry())) return std::nullopt;
-  KeyRef key = candidate.where;
   key.bytes = entry->key();
   if (urgency(db, *entry) < candidate.urgency || keyspace.context().is_pinned(key)) return std::nullopt;
   return Victim{&db, key};

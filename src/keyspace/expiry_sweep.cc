@@ -1,76 +1,52 @@
 #include <skein/keyspace/expiry_sweep.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace skein {
 
-// They cover several buckets each, which do not lie side by side.
-bool ExpirySweep::goes_by_hints(const TableSet& tables) const {
-  constexpr std::size_t kRare = 32;  // buckets for each key with an expiry
-  return tables.count() == 1 && hints_ != nullptr && tables[0].bucket_count() >= kHints &&
-         tables[0].marked() < tables[0].bucket_count() / kRare;
-}
-
-template <typename Look>
-bool ExpirySweep::follow_hints(const TableSet::Table& table, std::size_t buckets, Look&& look) {
-  for (; bucket_ < kHints; ++bucket_) {
-    if (!hints_->test(bucket_)) continue;
-    if (buckets == 0) return false;
-    bool is_right = false;
-    for (std::size_t i = bucket_; i < table.bucket_count(); i += kHints) {
-      table.sweep_marked(static_cast<std::uint32_t>(i), 1, [&](const Entry& entry) {
-        is_right = true;
-        look(entry);
-      });
-      buckets -= buckets > 0 ? 1 : 0;
+template <typename Visit>
+bool ExpirySweep::advance(TableSet& tables, const SlotCounts& counts, std::size_t buckets,
+                          const HiddenSlots& hidden, Visit&& visit) {
+  while (slot_ < tables.count()) {
+    if (tables[slot_].marked() > 0) {
+      const std::uint32_t groups = tables[slot_].group_count();
+      const bool is_hidden = hidden.has(Slot{static_cast<std::uint16_t>(slot_)});
+      // A shrinking table moves keys to groups that were already scanned. If this round can miss a key, it
+      // must not raise the bound.
+      if (is_hidden || (group_ > 0 && groups < group_count_)) note(earliest_);
+      group_count_ = groups;
+      tables.prefetch_ahead_of(slot_);
+      group_ = is_hidden ? groups : tables.walk_expiring(slot_, group_, groups, buckets, visit);
+      if (group_ < groups) return false;
     }
-    if (!is_right) hints_->reset(bucket_);
+    group_ = 0;
+    slot_ = tables.count() > 1 ? counts.next_expiring_group(slot_ + 1) : 1;
   }
-  bucket_ = 0;
+  slot_ = 0;
   return true;
 }
 
-std::vector<std::string> ExpirySweep::go_on(const TableSet& tables, const SlotCounts& counts,
-                                            std::size_t buckets, UnixMillis now, const HiddenSlots& hidden) {
-  std::vector<std::string> expired;
+std::vector<Entry*> ExpirySweep::go_on(TableSet& tables, const SlotCounts& counts, std::size_t buckets,
+                                       UnixMillis now, const HiddenSlots& hidden) {
+  std::vector<Entry*> expired;
   double ttl_sum = 0;  // two keys may each live to the end of time
   std::int64_t ttl_count = 0;
-  const auto look = [&](const Entry& entry) {
+  const auto look = [&](Entry& entry) {
+    note(entry.expiry());
     if (entry.expired_at(now)) {
-      expired.emplace_back(entry.key());
+      expired.push_back(&entry);
     } else {
       ttl_sum += static_cast<double>((entry.expiry() - now).count());
       ++ttl_count;
     }
   };
-  // One full round at most: whoever calls in a loop decides how often.
-  std::size_t slots_left = tables.count();
-  if (goes_by_hints(tables)) {
-    bucket_ %= kHints;
-    rounds_ += follow_hints(tables[0], buckets, look) ? 1 : 0;
-    slots_left = 0;
-  }
-  while (buckets > 0 && slots_left > 0) {
-    const std::size_t next = tables.count() > 1 ? counts.next_expiring_group(slot_) : slot_;
-    if (next != slot_) {
-      slots_left -= std::min<std::size_t>(slots_left, next - slot_);
-      rounds_ += next >= tables.count() ? 1 : 0;
-      slot_ = static_cast<std::uint32_t>(next % tables.count());
-      bucket_ = 0;
-      continue;
-    }
-    const TableSet::Table& here = tables[slot_];
-    if (here.marked() > 0 && !hidden.has(Slot{static_cast<std::uint16_t>(slot_)})) {
-      const auto step = static_cast<std::uint32_t>(std::min<std::size_t>(buckets, 64));
-      const std::uint32_t start = bucket_;
-      bucket_ = here.sweep_marked(start, step, look);
-      buckets -= std::min<std::size_t>(buckets, (bucket_ != 0 ? bucket_ : here.bucket_count()) - start);
-      if (bucket_ != 0) continue;
-    }
-    bucket_ = 0;
-    slot_ = static_cast<std::uint32_t>((slot_ + 1) % tables.count());
-    rounds_ += slot_ == 0 ? 1 : 0;
-    --slots_left;
+  bool is_round_over = false;
+  visit_prefetched<Entry>(
+      [&](const auto& add) { is_round_over = advance(tables, counts, buckets, hidden, add); }, look);
+  if (is_round_over) {
+    ++rounds_;
+    earliest_ = std::exchange(earliest_in_round_, kNever);
   }
   if (const std::size_t seen = expired.size() + static_cast<std::size_t>(ttl_count); seen > 0) {
     constexpr double kNews = 0.05;  // against what was known before, as redis weighs it

@@ -16,6 +16,12 @@ std::size_t SlotCounts::next_used(const TableSet& tables, std::size_t from) cons
   return kSlotCount;
 }
 
+std::size_t SlotCounts::next_unused_group(std::size_t from) const {
+  while (from < kSlotCount && keys_of_[from >> kGroupBits] != 0)
+    from = ((from >> kGroupBits) + 1) << kGroupBits;
+  return from;
+}
+
 std::size_t SlotCounts::next_expiring_group(std::size_t from) const {
   while (from < kSlotCount && expiring_of_[from >> kGroupBits] == 0)
     from = ((from >> kGroupBits) + 1) << kGroupBits;

@@ -44,8 +44,10 @@ void Encoder::overflow(std::size_t size) {
     used_ = 0;
     return;
   }
-  // By an eighth, and some bytes for what stands behind a value: a large one must not be taken twice over.
-  capacity_ = used_ + size + std::max((used_ + size) / 8, kTail);
+  // Double a small buffer. A large one grows by an eighth, so that it needs little more memory than the
+  // value.
+  constexpr std::size_t kMaxDoubled = 1024UL * 1024;
+  capacity_ = used_ + size + std::max({(used_ + size) / 8, std::min(used_, kMaxDoubled), kTail});
   auto grown = std::make_unique_for_overwrite<char[]>(capacity_);
   std::memcpy(grown.get(), buffer_.get(), used_);
   buffer_ = std::move(grown);
@@ -107,7 +109,7 @@ bool Encoder::as_compressed(std::string_view bytes) {
   // Saving less than its longer head costs is no saving.
   const std::size_t room = bytes.size() - 4;
   if (packed_size_ < room) {
-    packed_size_ = std::max(room, kPiece);
+    packed_size_ = std::max(room, std::min(2 * room, kPiece));
     packed_ = std::make_unique_for_overwrite<char[]>(packed_size_);
   }
   const unsigned size = lzf_compress(bytes.data(), static_cast<unsigned>(bytes.size()), packed_.get(),

@@ -221,24 +221,21 @@ class Database {
   // In cluster mode, the cursor is `position * kSlotCount + slot`, and the scan ends before `end_slot`.
   std::uint64_t scan(std::uint64_t cursor, std::size_t count, const std::function<void(const Entry&)>& visit,
                      std::size_t end_slot = kSlotCount);
-  void for_each(const std::function<void(const Entry&)>& visit) const;
-  // As for_each, for a walk over everything, where waiting for memory would be most of the time.
+  // Visits the entries of all visible slots, or only those of `slot`.
+  void for_each(const std::function<void(const Entry&)>& visit, std::optional<Slot> slot = {}) const;
+  // These two also visit hidden slots.
   template <typename Visit>
   void walk(Visit&& visit) const {
-    for (std::size_t i = 0; i < tables_.count(); ++i) {
-      if (i + 1 < tables_.count()) tables_[i + 1].prefetch_walk();
-      tables_[i].walk(visit);
-    }
+    tables_.walk(0, tables_.count(), visit);
   }
-
   template <typename Visit>
   void walk_slot(Slot slot, Visit&& visit) const {
-    tables_[slot.value].walk(visit);
+    tables_.walk(slot.value, slot.value + 1U, visit);
   }
 
   [[nodiscard]] std::size_t count_in_slot(Slot slot) const;
-  // Up to `limit` keys of a slot.
-  [[nodiscard]] std::vector<std::string> keys_in_slot(Slot slot, std::size_t limit) const;
+  // Returns up to `limit` entries of a slot.
+  [[nodiscard]] std::vector<const Entry*> entries_in_slot(Slot slot, std::size_t limit) const;
   // Removes all keys of a slot; how many there were.
   std::size_t erase_slot(Slot slot);
   // Removes about `count` keys of a slot, continuing at `cursor`, and returns their names.
@@ -255,6 +252,8 @@ class Database {
 
   // Removes expired keys in about `buckets` more buckets, going round. How many were removed.
   std::size_t expire_some(std::size_t buckets);
+  // Returns false if it is certain that no key has expired.
+  [[nodiscard]] bool may_have_expired() const { return sweep_.may_have_expired(context_.now); }
   // Removes some expired fields, the earliest first. False when none was due.
   bool expire_some_fields();
   // Removes those fields of a hash that have expired and are named by every `step`th word. A write to fields
@@ -307,7 +306,6 @@ class Database {
   void take_alteration(const KeyRef& key, KeyEvent event, const Altered& altered, const Alteration& done);
   void add(const KeyRef& key, Entry* entry);
   void insert(const KeyRef& key, Entry* entry);
-  void note_expiry(const KeyRef& key, const Entry& entry);
   // As `insert`, and listeners are told of the new key.
   void insert_new(const KeyRef& key, Entry* entry) {
     insert(key, entry);
@@ -315,6 +313,14 @@ class Database {
   }
   [[nodiscard]] Entry* take(const KeyRef& key);
   void put(const KeyRef& key, Table::Place place, Entry* entry);
+  // Updates the table after a change that may have moved the entry or changed its TTL.
+  void relink(const KeyRef& key, Table::Place at, const Entry* before, bool had_expiry, Entry* entry) {
+    if (entry != before || had_expiry != entry->has_expiry()) {
+      put(key, at, entry);
+    } else if (had_expiry) {
+      sweep_.note(entry->expiry());
+    }
+  }
   void remove(const KeyRef& key, Entry* entry);
   // The entry is about to lose its value, which an object of many parts takes long to free.
   void discard(Entry& entry) {
@@ -330,7 +336,7 @@ class Database {
     if (before != nullptr) {
       const bool had_expiry = before->has_expiry();
       entry = change(before);
-      if (entry != before || had_expiry != entry->has_expiry()) put(key, at, entry);
+      relink(key, at, before, had_expiry, entry);
       enlist(*entry);
       freshen(*entry);
     } else {
@@ -363,6 +369,9 @@ class Database {
   SlotCounts counts_;
   ExpirySweep sweep_;
   ExpiryQueue due_hashes_;  // entries whose fields expire, by the earliest
+  // The slot that entries_in_slot() listed last, and the cursor at which it found the first entry.
+  mutable Slot listed_slot_{};
+  mutable std::uint64_t listed_from_ = 0;
 };
 
 }  // namespace skein

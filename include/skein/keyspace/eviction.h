@@ -37,8 +37,8 @@ struct Victim {
 // Whether the rule lets any key go.
 [[nodiscard]] bool has_candidates(const Keyspace& keyspace, const EvictionRule& rule);
 
-// How many bytes all keys that the rule lets go take at most, as far as a look at some of them tells.
-[[nodiscard]] std::size_t most_evictable(Keyspace& keyspace, const EvictionRule& rule);
+// Returns whether evicting all candidates might free this many bytes, judging optimistically from a sample.
+[[nodiscard]] bool may_free(Keyspace& keyspace, const EvictionRule& rule, std::size_t bytes);
 
 class VictimChooser {
  public:
@@ -52,7 +52,8 @@ class VictimChooser {
   struct Candidate {
     std::uint64_t urgency = 0;
     int db = 0;
-    KeyRef where;                  // its hash and slot; of keys no copy is kept, they may be large
+    Slot slot{};
+    std::uint64_t hash = 0;
     const Entry* entry = nullptr;  // to be found again by; it may have been freed since
   };
 
@@ -63,7 +64,7 @@ class VictimChooser {
   [[nodiscard]] std::uint64_t urgency(const Database& db, const Entry& entry) const;
 
   EvictionRule rule_;
-  std::array<Candidate, kRemembered> pool_;  // the first `size_`, in no order
+  std::array<Candidate, kRemembered> pool_;  // the first `size_`, by ascending urgency
   std::size_t size_ = 0;
 };
 

@@ -1,14 +1,12 @@
-// Finds expired keys that nobody asks for, by going round a database's buckets a few at a time.
+// Finds the expired keys of a database by scanning its buckets a few at a time. It reads only entries that
+// have a TTL, and leaves their deletion to the database.
 //
-// Looks at those entries alone that have an expiry, and removes none: that is the database's business. Where
-// few have one among many that have none, it goes from one to the next: whoever gives a key an expiry says
-// so, and by the low bits of its hash, which are its bucket's, the rest is passed over.
+// It also keeps a lower bound of all expiry times, so that the server can skip the scan while no key is due.
+// A new TTL lowers the bound, and a round that has seen every key raises it.
 #pragma once
 
-#include <bitset>
+#include <algorithm>
 #include <cstdint>
-#include <memory>
-#include <string>
 #include <vector>
 
 #include <skein/base/time.h>
@@ -20,40 +18,35 @@ namespace skein {
 
 class ExpirySweep {
  public:
-  // The key with this hash has an expiry now.
-  void note(std::uint64_t hash) {
-    if (hints_ == nullptr) hints_ = std::make_unique<Hints>();
-    hints_->set(hash % kHints);
+  // Must be called whenever a key gets a TTL or its TTL changes.
+  void note(UnixMillis expiry) { earliest_in_round_ = std::min(earliest_in_round_, expiry); }
+  [[nodiscard]] bool may_have_expired(UnixMillis now) const {
+    return std::min(earliest_, earliest_in_round_) < now;
   }
-  // The expired keys in about `buckets` more buckets, and in no bucket twice.
-  [[nodiscard]] std::vector<std::string> go_on(const TableSet& tables, const SlotCounts& counts,
-                                               std::size_t buckets, UnixMillis now,
-                                               const HiddenSlots& hidden = {});
+  // Scans about `buckets` more buckets, or up to the end of the round, and returns their expired entries.
+  [[nodiscard]] std::vector<Entry*> go_on(TableSet& tables, const SlotCounts& counts, std::size_t buckets,
+                                          UnixMillis now, const HiddenSlots& hidden);
   // The mean time to live of the keys last seen, in milliseconds; 0 if unknown.
   [[nodiscard]] std::int64_t average_ttl() const { return average_ttl_; }
   // Of the keys with an expiry that were looked at lately, how many had expired.
   [[nodiscard]] double stale_share() const { return stale_share_; }
   // How often all have been gone through.
   [[nodiscard]] std::uint64_t rounds() const { return rounds_; }
-  // Other keys are there: the next round begins at the beginning. The mean stays.
-  void start_over() {
-    slot_ = bucket_ = 0;
-    if (hints_ != nullptr) hints_->set();
-  }
 
  private:
-  static constexpr std::uint32_t kHints = 1U << 16;
-  using Hints = std::bitset<kHints>;
+  static constexpr UnixMillis kNever{INT64_MAX};
 
-  [[nodiscard]] bool goes_by_hints(const TableSet& tables) const;
-  // Hands out marked entries of about so many buckets. Whether the round is over.
-  template <typename Look>
-  bool follow_hints(const TableSet::Table& table, std::size_t buckets, Look&& look);
+  // Passes the entries with a TTL in the next buckets to `visit`. Returns true at the end of the round.
+  template <typename Visit>
+  bool advance(TableSet& tables, const SlotCounts& counts, std::size_t buckets, const HiddenSlots& hidden,
+               Visit&& visit);
 
-  std::unique_ptr<Hints> hints_;
+  UnixMillis earliest_ = kNever;           // The bound when the current round began.
+  UnixMillis earliest_in_round_ = kNever;  // The earliest time that was seen or noted since then.
   std::uint64_t rounds_ = 0;
-  std::uint32_t slot_ = 0;
-  std::uint32_t bucket_ = 0;
+  std::size_t slot_ = 0;
+  std::uint32_t group_ = 0;
+  std::uint32_t group_count_ = 0;  // The number of groups that the current table had at the previous step.
   std::int64_t average_ttl_ = 0;
   double stale_share_ = 0;
 };

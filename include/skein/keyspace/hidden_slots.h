@@ -20,6 +20,11 @@ class HiddenSlots {
 
   [[nodiscard]] bool empty() const { return slots_.empty(); }
   [[nodiscard]] bool has(Slot slot) const { return !empty() && std::ranges::binary_search(slots_, slot); }
+  // Returns the first hidden slot at or after `from`, or kSlotCount.
+  [[nodiscard]] std::size_t next(std::size_t from) const {
+    const auto found = std::ranges::lower_bound(slots_, Slot{static_cast<std::uint16_t>(from)});
+    return found != slots_.end() ? found->value : kSlotCount;
+  }
   [[nodiscard]] std::span<const Slot> all() const { return slots_; }
 
  private:

@@ -32,6 +32,8 @@ class SlotCounts {
 
   // In cluster mode. The first slot with keys from `from` on, or kSlotCount.
   [[nodiscard]] std::size_t next_used(const TableSet& tables, std::size_t from) const;
+  // In cluster mode, returns the first slot at or after `from` whose group has no keys, or kSlotCount.
+  [[nodiscard]] std::size_t next_unused_group(std::size_t from) const;
   // In cluster mode. The first slot from `from` on whose group has a key with an expiry, or kSlotCount.
   [[nodiscard]] std::size_t next_expiring_group(std::size_t from) const;
   // The table of a key that chance picks, or of one with an expiry; there are some.

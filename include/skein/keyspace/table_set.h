@@ -12,6 +12,8 @@
 #include <skein/keyspace/bucket_shelves.h>
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/table/bucket_table.h>
+#include <skein/keyspace/table/prefetch_queue.h>
+#include <skein/keyspace/ttl_hints.h>
 
 namespace skein {
 
@@ -36,6 +38,7 @@ class TableSet {
     own_.swap(other.own_);
     std::swap(tables_, other.tables_);
     std::swap(count_, other.count_);
+    std::swap(hints_, other.hints_);
   }
 
   [[nodiscard]] std::size_t count() const { return count_; }
@@ -49,6 +52,7 @@ class TableSet {
       make_own();
     if (is_single()) {
       own_[table].insert(hash, entry, entry->has_expiry(), rehash);
+      if (entry->has_expiry()) hints_.add(hash, own_[0].bucket_count());
     } else {
       own_[table].insert(hash, entry, entry->has_expiry(), rehash, ShelvedArrays{*this, table});
     }
@@ -60,9 +64,53 @@ class TableSet {
       own_[table].erase(hash, entry, ShelvedArrays{*this, table});
     }
   }
-  void replace(std::size_t table, Table::Place place, Entry* entry) {
+  void replace(std::size_t table, std::uint64_t hash, Table::Place place, Entry* entry) {
     own_[table].replace(place, entry, entry->has_expiry());
+    if (entry->has_expiry() && is_single()) hints_.add(hash, own_[0].bucket_count());
   }
+
+  // A walk over many tables calls this for each of them, to prefetch the buckets of a later one.
+  [[gnu::always_inline]] void prefetch_ahead_of(std::size_t table) const {
+    constexpr std::size_t kTablesAhead = 4;
+    if (table + kTablesAhead < count_) tables_[table + kTablesAhead].prefetch_walk();
+  }
+  // Visits the entries of the tables in [first, end), with prefetching. The tables must not change meanwhile,
+  // but `visit` may free the entries if the tables are not used afterwards.
+  template <typename Visit>
+  void walk(std::size_t first, std::size_t end, Visit&& visit) const {
+    if (own_ == nullptr) return;
+    const auto each = [&](const auto& add) {
+      for (std::size_t table = first; table < end; ++table) {
+        if (tables_[table].size() == 0) continue;
+        prefetch_ahead_of(table);
+        tables_[table].for_each(add);
+      }
+    };
+    visit_prefetched<Entry>(each, visit);
+  }
+  // Visits the entries with a TTL in one table's bucket groups [group, end), without reading them. Each
+  // bucket is subtracted from `budget`, and the walk stops when that is 0. Returns the group at which to
+  // continue, which is at least `end` if the walk is complete.
+  template <typename Visit>
+  std::uint32_t walk_expiring(std::size_t table, std::uint32_t group, std::uint32_t end, std::size_t& budget,
+                              Visit&& visit) {
+    const Table& keys = tables_[table];
+    const bool has_hints = is_single() && hints_.fit(keys.bucket_count());
+    const auto skip_empty = [&](std::uint32_t from) { return has_hints ? hints_.next(from) : from; };
+    for (group = skip_empty(group); group < end && budget > 0;) {
+      const std::uint32_t next = skip_empty(group + 1);
+      if (next < end) keys.prefetch_group(next);
+      bool has_found = false;
+      for (std::size_t i = group; i < keys.bucket_count(); i += keys.group_count()) {
+        if (keys.visit_marked(static_cast<std::uint32_t>(i), visit)) has_found = true;
+        if (budget > 0) --budget;
+      }
+      if (has_hints && !has_found) hints_.clear(group);
+      group = next;
+    }
+    return group;
+  }
+
   // Shelves keep their arrays compact, so only a single table's array is moved.
   template <typename Move>
   std::uint32_t defragment_step(std::size_t table, std::uint32_t bucket, Relocator& relocator, Move&& move) {
@@ -112,6 +160,7 @@ class TableSet {
   std::unique_ptr<Table[]> own_;            // null before the first key
   const Table* tables_;                     // to be read
   std::size_t count_;
+  TtlHints hints_;  // Only for a single table. In cluster mode, SlotCounts serves this purpose.
 };
 
 }  // namespace skein

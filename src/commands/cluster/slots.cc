@@ -100,9 +100,9 @@ void getkeysinslot(Call& call, ClusterNode&) {
   }
   const Slot which{static_cast<std::uint16_t>(*slot)};
   if (call.keyspace.context().hidden.has(which)) return call.reply.array(0);
-  const auto keys = call.keyspace.db(0).keys_in_slot(which, static_cast<std::size_t>(*count));
-  call.reply.array(keys.size());
-  for (const auto& key : keys) call.reply.bulk(key);
+  const auto entries = call.keyspace.db(0).entries_in_slot(which, static_cast<std::size_t>(*count));
+  call.reply.array(entries.size());
+  for (const Entry* entry : entries) call.reply.bulk(entry->key());
 }
 
 void keyslot(Call& call, ClusterNode&) { call.reply.integer(slot_of_key(call.arg(2)).value); }

@@ -23,18 +23,29 @@ bool may_be_told(const Call& call, std::string_view key) {
   return !hides_keys(call) || may_read_key(*call.session.user, key);
 }
 
+// Returns the only slot that can have keys matching the pattern, if there is such a slot.
+std::optional<Slot> only_slot_of(const Call& call, std::optional<std::string_view> pattern) {
+  return pattern && call.keyspace.context().rules.cluster_mode ? slot_of_pattern(*pattern) : std::nullopt;
+}
+
+void reply_key_names(Call& call, const std::vector<const Entry*>& entries) {
+  call.reply.array(entries.size());
+  visit_prefetched(entries, [&](const Entry& entry) { call.reply.bulk(entry.key()); });
+}
+
 // Expired keys are left out and left alone: removing them is not this command's work.
 void keys(Call& call) {
   const std::string_view pattern = call.arg(1);
   const bool all = pattern == "*";
   std::vector<const Entry*> found;
-  call.db().for_each([&](const Entry& entry) {
+  if (all && !hides_keys(call)) found.reserve(call.db().size());
+  const auto visit = [&](const Entry& entry) {
     if ((all || glob_match(pattern, entry.key())) && !entry.expired_at(call.now.wall) &&
         may_be_told(call, entry.key()))
       found.push_back(&entry);
-  });
-  call.reply.array(found.size());
-  for (const Entry* entry : found) call.reply.bulk(entry->key());
+  };
+  call.db().for_each(visit, only_slot_of(call, pattern));
+  reply_key_names(call, found);
 }
 
 constexpr ArgSpec kKeysArgs[] = {pattern_arg("pattern")};
@@ -52,43 +63,67 @@ constexpr CommandSpec kKeys{
     .handler = keys,
 };
 
-bool is_shown(Call& call, std::string_view name, const ScanOptions& options) {
-  const bool counts_miss = options.type && call.compat().scan_by_type_counts_misses;
-  const Entry* entry = call.db().find(call.db().ref(name), counts_miss ? Use::kInspect : Use::kCheck);
-  return entry != nullptr && (!options.type || equals_ignore_case(*options.type, name_of(entry->type())));
+// Returns nullopt for an unknown name, which SCAN accepts and no key matches.
+std::optional<ValueType> parse_type_name(std::string_view name) {
+  for (const EncodingRow& row : kEncodings) {
+    if (equals_ignore_case(name, name_of(row.type))) return row.type;
+  }
+  return std::nullopt;
 }
 
 struct ScanStep {
   std::uint64_t next = 0;
-  std::vector<std::string> names;
+  std::vector<const Entry*> entries;
 };
 
 // In cluster mode, the step ends before `end_slot`.
 ScanStep scan_step(Call& call, std::uint64_t cursor, const ScanOptions& options, std::size_t end_slot) {
-  // Looking at a key may remove it because it has expired, so names are taken first.
+  constexpr std::size_t kUsualEntries = 32;
   Database& db = call.db();
+  const auto type = options.type ? parse_type_name(*options.type) : std::nullopt;
+  const auto has_type = [&](const Entry& entry) { return !options.type || type == entry.type(); };
+  const bool counts_lookups = options.type && call.compat().scan_by_type_counts_misses;
   ScanStep step;
+  step.entries.reserve(kUsualEntries);
+  // The positions of entries that a lookup may delete or reallocate. That must wait until after the walk.
+  std::vector<std::size_t> expiring;
   const auto visit = [&](const Entry& entry) {
-    if (options.wants(entry.key()) && may_be_told(call, entry.key())) step.names.emplace_back(entry.key());
+    if (!options.wants(entry.key()) || !may_be_told(call, entry.key())) return;
+    if (entry.expired_at(db.now()) || entry.has_expiring_fields()) {
+      expiring.push_back(step.entries.size());
+    } else {
+      if (counts_lookups) ++call.keyspace.context().counters.hits;
+      if (!has_type(entry)) return;
+    }
+    step.entries.push_back(&entry);
   };
-  step.next = db.scan(cursor, options.count, visit, end_slot);
-  std::erase_if(step.names, [&](const std::string& name) { return !is_shown(call, name, options); });
+  step.next = db.scan(cursor, options.count, std::cref(visit), end_slot);
+  for (const std::size_t i : expiring) {
+    const std::string name(step.entries[i]->key());
+    const Entry* entry = db.find(db.ref(name), counts_lookups ? Use::kInspect : Use::kCheck);
+    step.entries[i] = entry != nullptr && has_type(*entry) ? entry : nullptr;
+  }
+  if (!expiring.empty()) std::erase(step.entries, nullptr);
   return step;
 }
 
-void reply_step(Call& call, std::string_view cursor, std::span<const std::string> names) {
+void reply_step(Call& call, std::string_view cursor, const std::vector<const Entry*>& entries) {
   call.reply.array(2);
   call.reply.bulk(cursor);
-  call.reply.array(names.size());
-  for (const auto& name : names) call.reply.bulk(name);
+  reply_key_names(call, entries);
 }
 
 void scan(Call& call) {
-  const auto cursor = read_cursor(call, 1);
-  const auto options = cursor ? parse_scan_options(call, 2, ScanKind::kKeys) : std::nullopt;
+  auto cursor = read_cursor(call, 1);
+  if (!cursor) return;
+  const auto options = parse_scan_options(call, 2, ScanKind::kKeys);
   if (!options) return;
-  const ScanStep step = scan_step(call, *cursor, *options, kSlotCount);
-  reply_step(call, fmt::format_int(step.next).c_str(), step.names);
+  // Skipping the other slots is the same as scanning them and finding no match. The cursor only moves
+  // forward, so it stays valid if the client changes the pattern.
+  const auto only = only_slot_of(call, options->pattern);
+  if (only && *cursor % kSlotCount < only->value) cursor = only->value;
+  const ScanStep step = scan_step(call, *cursor, *options, only ? only->value + 1U : kSlotCount);
+  reply_step(call, fmt::format_int(step.next).c_str(), step.entries);
 }
 
 constexpr ArgSpec kScanArgs[] = {int_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
@@ -133,19 +168,25 @@ void scan_from_cursor(Call& call, const ClusterCursor& cursor, const ScanOptions
 
   std::size_t end = std::size_t{cursor.slot.value} + 1;
   const std::size_t limit = is_last_slot || is_arriving ? end : leaving ? leaving->value : kSlotCount;
-  while (end < limit && router.has_all_keys_of(Slot{static_cast<std::uint16_t>(end)})) ++end;
+  // Check only as many slots as this step can reach.
+  for (std::size_t keys_ahead = 0; end < limit; ++end) {
+    const Slot slot{static_cast<std::uint16_t>(end)};
+    const std::size_t count = call.db().count_in_slot(slot);
+    if (!router.has_all_keys_of(slot) || (count > 0 && keys_ahead >= options.count)) break;
+    keys_ahead += count;
+  }
   // A position means nothing on another node or after a restart, so the slot then starts again.
   const std::uint64_t position = cursor.fingerprint == fingerprint ? cursor.position : 0;
   const ScanStep step = scan_step(call, position * kSlotCount + cursor.slot.value, options, end);
   if (step.next == 0 && is_leaving)
     return reply_step(call, ClusterCursor{.slot = cursor.slot, .scanned_source = fingerprint}.text(),
-                      step.names);
-  if (step.next == 0 && (is_last_slot || end == kSlotCount)) return reply_step(call, "0", step.names);
+                      step.entries);
+  if (step.next == 0 && (is_last_slot || end == kSlotCount)) return reply_step(call, "0", step.entries);
   const std::uint64_t next = step.next != 0 ? step.next : end;
   const ClusterCursor rest{next >= kSlotCount ? fingerprint : 0,
                            Slot{static_cast<std::uint16_t>(next % kSlotCount)}, next / kSlotCount,
                            is_arriving && step.next != 0 ? cursor.scanned_source : 0};
-  reply_step(call, rest.text(), step.names);
+  reply_step(call, rest.text(), step.entries);
 }
 
 void clusterscan(Call& call) {
@@ -154,7 +195,7 @@ void clusterscan(Call& call) {
   const auto options = parse_scan_options(call, 2, ScanKind::kClusterKeys);
   if (!options) return;
   const std::optional<Slot> given = options->slot;
-  const auto matched = options->pattern ? slot_of_pattern(*options->pattern) : std::nullopt;
+  const auto matched = only_slot_of(call, options->pattern);
   const std::optional<Slot> only = given ? given : matched;
 
   if (call.arg(1) == "0") {

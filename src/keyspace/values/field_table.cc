@@ -167,8 +167,7 @@ void FieldTable::each(const std::function<void(const Field&)>& visit) const {
 }
 
 void FieldTable::each_unexpired(UnixMillis time, const std::function<void(const Field&)>& visit) const {
-  if (table_.marked() > 0)
-    table_.sweep_marked(0, UINT32_MAX, [&](const Record& record) { visit(record.field()); });
+  if (table_.marked() > 0) table_.for_each_marked([&](const Record& record) { visit(record.field()); });
   if (expiries_ != nullptr)
     expiries_->walk_from(time, [&](const ExpiryQueue::Item& item) { visit(field_of(item)); });
 }

@@ -71,6 +71,8 @@ bool ActiveExpiry::run_slice() {
 bool ActiveExpiry::step(Database& db) {
   const bool had_fields = db.expire_some_fields();
   if (db.expiring() == 0) return had_fields;
+  // While no key is due, one step per cycle is enough to keep the average TTL up to date.
+  if (cycle_.scanned > 0 && !db.may_have_expired()) return had_fields;
   if (cycle_.scanned == 0) cycle_.rounds_before = db.expiry_rounds();
   // Stop when the scan cursor has wrapped around twice. One wrap does not prove that every key was visited,
   // because the scan may have begun in the middle of the table.

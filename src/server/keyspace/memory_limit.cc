@@ -60,7 +60,8 @@ bool MemoryLimit::fits(std::size_t bytes) const {
   const auto rule = eviction_rule(parts_.settings.maxmemory_policy, parts_.settings.maxmemory_samples);
   if (!rule || bytes > limit) return false;
   const std::size_t of_keys = used - std::min(used, without_keys_);
-  return used - std::min(of_keys, most_evictable(parts_.keyspace, *rule)) <= limit - bytes;
+  const std::size_t excess = used - (limit - bytes);
+  return excess <= of_keys && may_free(parts_.keyspace, *rule, excess);
 }
 
 MemoryVerdict MemoryLimit::make_room() {

@@ -307,10 +307,10 @@ void Replication::tell_removal_of(Slot slot) {
   if (!parts_.config->save.empty() && parts_.keyspace.db(0).count_in_slot(slot) > 0)
     parts_.snapshots.schedule_save();
   if (!tells_effects()) return;
-  for (const std::string& key : parts_.keyspace.db(0).keys_in_slot(slot, SIZE_MAX)) {
-    const std::string_view removal[] = {"DEL", key};
+  parts_.keyspace.db(0).walk_slot(slot, [&](const Entry& entry) {
+    const std::string_view removal[] = {"DEL", entry.key()};
     feed_.add(0, removal);
-  }
+  });
 }
 
 void Replication::discard_data() {

@@ -20,12 +20,11 @@ SlotSizes estimate_slot_sizes(const Database& db, const SlotBitmap& slots) {
     std::uint64_t sampled = 0;
     std::uint64_t without_ttl = 0;
     std::uint64_t largest = 0;
-    const std::vector<std::string> keys = db.keys_in_slot(slot, per_slot);
-    for (const std::string& key : keys) {
-      const Entry& entry = *db.peek(db.ref(key));
-      const std::uint64_t bytes = entry.memory();
+    const auto keys = db.entries_in_slot(slot, per_slot);
+    for (const Entry* entry : keys) {
+      const std::uint64_t bytes = entry->memory();
       sampled += bytes;
-      without_ttl += entry.has_expiry() ? 0 : bytes;
+      without_ttl += entry->has_expiry() ? 0 : bytes;
       largest = std::max(largest, bytes);
     }
     // Estimate the unsampled keys from the average of the sample. Leave the largest sampled key out of that

@@ -1,6 +1,8 @@
 // The generic family but for expiry: names, copies, databases, walks, OBJECT.
 #include <set>
 
+#include <skein/base/text.h>
+
 #include "fixture.h"
 
 namespace skein {
@@ -170,6 +172,57 @@ TEST_P(KeyWalks, ScanFiltersAndRemovesWhatHasExpired) {
   EXPECT_THAT(texts_of(run("SCAN", "0", "COUNT", "100", "TYPE", "nonsense")), ElementsAre("0"));
 }
 
+// Only the first hash tag of a key counts, and only if it is not empty.
+TEST_P(KeyWalks, PatternsWithHashTagsFindAllTheirKeys) {
+  std::vector<std::string> all;
+  for (const char* prefix : {"{a}", "{b}", "{ab}", "x{a}", "{b}{a}", "{}{a}", "{a", "{*}", "{{a}}", ""}) {
+    for (int i = 0; i < 60; ++i) run("SET", all.emplace_back(prefix + std::to_string(i)), "v");
+  }
+  for (const char* pattern : {"{a}*", "x{a}?", "*{a}*", "{a*}*", "{[ab]}*", "{?}1", "{}{a}*", "{a*", "{\\*}*",
+                              "\\{a}*", "{{a}*", "{b}{a}*", "17", "{c}*", ""}) {
+    std::multiset<std::string> expected;
+    for (const std::string& key : all) {
+      if (glob_match(pattern, key)) expected.insert(key);
+    }
+    const auto listed = texts_of(run("KEYS", pattern));
+    EXPECT_EQ(std::multiset(listed.begin(), listed.end()), expected) << pattern;
+    // The client changes between this pattern and "*" after each call, or never.
+    for (const unsigned uses_star : {0U, 1U, 2U}) {
+      std::multiset<std::string> seen;
+      std::string cursor = "0";
+      unsigned calls = 0;
+      do {
+        const auto texts = texts_of(run("SCAN", cursor, "MATCH", calls++ % 2 == uses_star ? "*" : pattern));
+        cursor = texts.front();
+        seen.insert(texts.begin() + 1, texts.end());
+      } while (cursor != "0");
+      if (uses_star < 2) std::erase_if(seen, [&](const std::string& key) { return !expected.contains(key); });
+      EXPECT_EQ(seen, expected) << pattern;
+    }
+  }
+}
+
+TEST_F(KeysInCluster, ScanVisitsOnlyTheSlotOfAHashTag) {
+  for (int i = 0; i < 200; ++i) run("SET", "key:" + std::to_string(i), "v");
+  run("SET", "{user}:1", "v");
+  EXPECT_THAT(texts_of(run("SCAN", "0", "MATCH", "{user}:*")), ElementsAre("0", "{user}:1"));
+  EXPECT_THAT(texts_of(run("SCAN", "16383", "MATCH", "{user}:*")), ElementsAre("0"));
+  keyspace.context().hidden = HiddenSlots({keyspace.db(0).ref("user").slot});
+  EXPECT_THAT(texts_of(run("SCAN", "0", "MATCH", "{user}:*")), ElementsAre("0"));
+  EXPECT_EQ(run("KEYS", "{user}:*"), array({}));
+  EXPECT_EQ(texts_of(run("KEYS", "*")).size(), 200U);
+}
+
+TEST_P(KeyWalks, ScanDeletesExpiredFieldsAndKeepsTheRestOfTheHash) {
+  run("HSET", "some", "a", std::string(60, 'x'), "b", std::string(60, 'x'), "c", "1");
+  run("HSET", "none", "a", "1");
+  line("HPEXPIRE some 1 FIELDS 2 a b");
+  line("HPEXPIRE none 1 FIELDS 1 a");
+  advance(2ms);
+  EXPECT_THAT(texts_of(run("SCAN", "0", "TYPE", "hash")), ElementsAre("0", "some"));
+  EXPECT_THAT(texts_of(run("SCAN", "0", "TYPE", "set")), ElementsAre("0"));
+}
+
 TEST_P(KeyWalks, ScanTakesTheCursorsRedisTakes) {
   const std::string nothing = array({bulk("0"), array({})});
   for (const std::string_view cursor : {"", "+1", "-1", "18446744073709551615", "0"}) {
@@ -233,6 +286,18 @@ TEST_F(Keys, IdleTimeGrowsUntilAKeyIsUsed) {
   EXPECT_EQ(run("OBJECT", "IDLETIME", "l"), integer(0));
   EXPECT_THAT(run("OBJECT", "FREQ", "l"),
               testing::StartsWith("-ERR An LFU maxmemory policy is not selected"));
+}
+
+TEST_F(Keys, OnlyChangesCountAsAccessesWhileAChildRuns) {
+  run("SADD", "k", "a");
+  keyspace.context().has_child = true;
+  advance(5s);
+  for (const auto* words : {"SMEMBERS k", "TOUCH k", "SETNX k v", "SADD k a"}) {
+    line(words);
+    EXPECT_EQ(run("OBJECT", "IDLETIME", "k"), integer(5)) << words;
+  }
+  run("SADD", "k", "b");
+  EXPECT_EQ(run("OBJECT", "IDLETIME", "k"), integer(0));
 }
 
 TEST_F(Keys, FrequencyDecaysAMinuteAtATime) {

@@ -39,7 +39,7 @@ class SlotWords : public CommandTest {
 TEST_F(SlotWords, TrimslotsDropsTheKeysOfItsRanges) {
   fill();
   EXPECT_EQ(outcome_of("TRIMSLOTS RANGES 2 0 449 4577 16383"), "done");
-  EXPECT_THAT(keyspace.db(0).keys_in_slot(Slot{4576}, 9), testing::ElementsAre("k3"));
+  EXPECT_EQ(keyspace.db(0).entries_in_slot(Slot{4576}, 9).at(0)->key(), "k3");
   EXPECT_EQ(keyspace.total_keys(), 1U);
 }
 

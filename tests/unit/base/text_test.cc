@@ -1,5 +1,9 @@
 #include <skein/base/text.h>
 
+#include <fnmatch.h>
+
+#include <skein/base/random.h>
+
 namespace skein {
 namespace {
 
@@ -15,6 +19,21 @@ TEST(Glob, StarsClassesAndEscapes) {
   EXPECT_FALSE(glob_match("", "x"));
   EXPECT_TRUE(glob_match("a*b*c", "a-b-b-c"));
   EXPECT_FALSE(glob_match("a*b*c", "a-b-b"));
+}
+
+TEST(Glob, AgreesWithFnmatch) {
+  constexpr std::string_view kParts[] = {"a", "b", "A", "*", "*", "?", "[ab]", "[^a]", "\\*", "\\a"};
+  Random random{1};
+  for (int round = 0; round < 50'000; ++round) {
+    std::string pattern;
+    std::string text;
+    for (auto n = random.below(6); n > 0; --n) pattern += kParts[random.below(std::size(kParts))];
+    for (auto n = random.below(8); n > 0; --n) text += kParts[random.below(4)];
+    for (const int flags : {0, FNM_CASEFOLD}) {
+      ASSERT_EQ(glob_match(pattern, text, flags != 0), fnmatch(pattern.c_str(), text.c_str(), flags) == 0)
+          << pattern << ' ' << text;
+    }
+  }
 }
 
 TEST(Glob, ManyStarsStayCheap) {

@@ -136,10 +136,7 @@ TEST(BucketTable, SweepsOnlyTheMarked) {
   Shelf shelf;
   for (std::uint64_t k = 0; k < 1000; ++k) shelf.add(k);
   std::set<std::uint64_t> seen;
-  std::uint32_t at = 0;
-  do {
-    at = shelf.table.sweep_marked(at, 10, [&](const Item& item) { seen.insert(item.key); });
-  } while (at != 0);
+  shelf.table.for_each_marked([&](const Item& item) { seen.insert(item.key); });
   EXPECT_EQ(seen.size(), 334U);
   for (const auto key : seen) EXPECT_EQ(key % 3, 0U);
 }

@@ -78,6 +78,10 @@ TEST(Bucket, WhatIsBehindIsNoLargerThanItNeedsToBe) {
   }
   EXPECT_EQ(taken, (std::array<std::size_t, 20>{0,  0,  0,  0,  0,  0,  0,  0,  0,  0,
                                                 32, 32, 64, 64, 64, 64, 64, 64, 96, 96}));
+  for (std::size_t i = taken.size() - 1; i > 10; --i) {
+    head.erase_from_chain(head, 0);
+    EXPECT_EQ(allocated_bytes() - before, taken[i - 1]);
+  }
   head.free_chain();
   EXPECT_EQ(allocated_bytes(), before);
 }

@@ -151,6 +151,60 @@ TEST_P(DatabaseTest, FewThatExpireAreFoundAmongMany) {
   EXPECT_EQ(db().expiring(), 0U);
 }
 
+TEST_P(DatabaseTest, KnowsWhenNoKeyIsDue) {
+  set_string_until(db(), db().ref("a"), "v", UnixMillis{3'000'000});
+  set_string_until(db(), db().ref("b"), "v", UnixMillis{3'000'000});
+  set_string_until(db(), db().ref("c"), "v", UnixMillis{3'000'000});
+  for (const bool overwrites : {false, true}) {
+    EXPECT_FALSE(db().may_have_expired());
+    const UnixMillis soon{db().now().value + 10};
+    if (overwrites) set_string_until(db(), db().ref("a"), "v", soon);
+    if (!overwrites) db().set_expiry(db().ref("b"), soon);
+    set_now(soon.value + 1);
+    EXPECT_TRUE(db().may_have_expired());
+    EXPECT_EQ(db().expire_some(1000), 1U);
+    EXPECT_EQ(db().expire_some(1000), 0U);
+  }
+  set_now(3'000'001);
+  EXPECT_TRUE(db().may_have_expired());
+}
+
+// The table grows and shrinks between the steps of the sweep, which moves the only key with a TTL.
+TEST_P(DatabaseTest, ResizingHidesNoKeyFromExpiryOrSampling) {
+  const auto name = [](int i) { return "{tag}" + std::to_string(i); };
+  for (int round = 1; round <= 40; ++round) {
+    const UnixMillis soon{db().now().value + 10};
+    set_string_until(db(), db().ref(name(-round)), "v", soon);
+    (void)db().expire_some(SIZE_MAX);
+    for (int i = 0; i < 4000; ++i) set_string(db(), db().ref(name(i)), "v");
+    (void)db().expire_some(GetParam() ? 200 : 2);
+    for (int i = round * 10; i < 4000; ++i) db().erase(db().ref(name(i)));
+    (void)db().expire_some(SIZE_MAX);
+    int sampled = 0;
+    db().sample(5, true, [&](const Entry&) { ++sampled; });
+    ASSERT_EQ(sampled, 1);
+    set_now(soon.value + 1);
+    ASSERT_TRUE(db().may_have_expired());
+    ASSERT_EQ(db().expire_some(SIZE_MAX), 1U);
+  }
+}
+
+TEST(DatabaseSlots, ListingAndDeletingInTurnFindsEveryKeyOnce) {
+  Keyspace keyspace{1, true, 42};
+  Database& db = keyspace.db(0);
+  const Slot slot = db.ref("tag").slot;
+  int added = 0;
+  const auto add = [&] { set_string(db, db.ref("{tag}" + std::to_string(added++)), "v"); };
+  while (added < 3000) add();
+  while (db.size() > 1) {
+    const auto entries = db.entries_in_slot(slot, 10);
+    ASSERT_EQ(std::set(entries.begin(), entries.end()).size(), std::min<std::size_t>(10, db.size()));
+    ASSERT_EQ(db.entries_in_slot(slot, 10), entries);
+    for (const Entry* entry : entries) db.erase(db.ref(std::string(entry->key())));
+    add();
+  }
+}
+
 TEST_P(DatabaseTest, ScanVisitsEverything) {
   for (int i = 0; i < 3000; ++i) set_string(db(), db().ref("k" + std::to_string(i)), "v");
   std::map<std::string, int> seen;
@@ -402,7 +456,7 @@ TEST(ClusterDatabase, CountsListsAndErasesASlot) {
   for (int i = 0; i < 100; ++i) set_string(db, db.ref("{foo}" + std::to_string(i)), "v");
   set_string(db, db.ref("bar"), "v");
   EXPECT_EQ(db.count_in_slot(Slot{12182}), 100U);
-  EXPECT_EQ(db.keys_in_slot(Slot{12182}, 10).size(), 10U);
+  EXPECT_EQ(db.entries_in_slot(Slot{12182}, 10).size(), 10U);
   EXPECT_EQ(db.erase_slot(Slot{12182}), 100U);
   EXPECT_EQ(db.size(), 1U);
 }

@@ -70,9 +70,9 @@ class Bucket {
     return first_eight | (tags_[8] == wanted ? 0x100U : 0U);
   }
 
-  // Returns false if no pointer in the chain has its lowest bit set. It is quick because it ignores the tags,
-  // so an empty slot can make it return true.
-  [[nodiscard]] bool may_have_marked() const {
+  // Returns whether a pointer in the chain has its lowest bit set. That bit is clear in empty slots and
+  // links.
+  [[nodiscard]] bool has_marked() const {
     for (const Bucket* bucket = this;; bucket = bucket->next()) {
       if (bucket->has_odd_pointer<kSlots>()) return true;
       if (bucket->link_ != Link::kWhole)
@@ -80,7 +80,29 @@ class Bucket {
     }
   }
   void clear() { *this = Bucket{}; }
-  void erase(int i) { tags_[i] = 0; }
+  void erase(int i) {
+    tags_[i] = 0;
+    *pointer(i) = 0;
+  }
+  // Erases slot `i` of `holder`, a bucket of this chain. A pointer from the last bucket fills the gap, so
+  // that the chain is never longer than necessary.
+  void erase_from_chain(Bucket& holder, int i) {
+    holder.erase(i);
+    if (!chained()) return;
+    Bucket* parent = this;
+    while (parent->next()->chained()) parent = parent->next();
+    Bucket* const last = parent->next();
+    if (last != &holder) last->move_one_to(holder, i);
+    const unsigned left = last->in_use();
+    if (parent->link_ == Link::kWhole) {
+      if (std::popcount(left) <= kHalfSlots)
+        parent->drain([&](std::uint8_t its_tag, std::uintptr_t value) { parent->put(its_tag, value); });
+    } else if ((left & (left - 1)) == 0) {
+      last->move_one_to(*parent, kSlots - 1);
+      parent->link_ = Link::kNone;
+      release(last, kHalf);
+    }
+  }
 
   // Stores a pointer in the first empty slot of the chain. The tag must not be 0.
   void put(std::uint8_t its_tag, std::uintptr_t value) {
@@ -147,6 +169,13 @@ class Bucket {
     tags_[i] = its_tag;
     store(pointer(i), value);
     return true;
+  }
+
+  void move_one_to(Bucket& other, int to) {
+    const int from = std::countr_zero(in_use());
+    other.tags_[to] = tags_[from];
+    store(other.pointer(to), slot(from));
+    erase(from);
   }
 
   void link_to(const Bucket* overflow, Link kind) {

@@ -76,6 +76,9 @@ class BucketTable {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::size_t marked() const { return marked_; }
   [[nodiscard]] std::size_t bucket_count() const { return buckets_; }
+  // A group is a bucket and, if it has been split at this table size, its other half. The number of groups is
+  // a power of two, so the low bits of a hash select the group.
+  [[nodiscard]] std::uint32_t group_count() const { return std::bit_floor(buckets_); }
 
   // Where an entry is stored; good until the next insert or erase.
   class Place {
@@ -179,9 +182,8 @@ class BucketTable {
         const int i = std::countr_zero(hits);
         if (untag(bucket->slot(i)) != entry) continue;
         marked_ -= bucket->slot(i) & 1;
-        bucket->erase(i);
+        head->erase_from_chain(*bucket, i);
         --size_;
-        if (head->chained()) compact(head);
         if (size_ == 0) {
           clear(arrays);
         } else if (buckets_ > 1 && size_ * 64 < std::size_t{buckets_} * kLoadTimes16) {
@@ -227,17 +229,22 @@ class BucketTable {
   template <typename Visit>
   std::uint64_t scan_step(std::uint64_t cursor, Visit&& visit) const {
     if (buckets_ == 0) return 0;
-    const std::uint64_t mask = (std::uint64_t{1} << low_bits()) - 1;
-    const std::uint64_t low = cursor & mask;
-    visit_bucket(bucket_at(static_cast<std::uint32_t>(low)), visit);
-    if (low + mask + 1 < buckets_) visit_bucket(bucket_at(static_cast<std::uint32_t>(low + mask + 1)), visit);
-    return next_scan_cursor(cursor, mask);
+    const std::uint64_t mask = group_count() - 1;
+    const std::uint64_t next = next_scan_cursor(cursor, mask);
+    // The processor cannot predict the cursor's order.
+    if (buckets_ > kFirstBuckets) prefetch_group(static_cast<std::uint32_t>(next_scan_cursor(next, mask)));
+    for (std::uint64_t i = cursor & mask; i < buckets_; i += mask + 1)
+      visit_bucket(bucket_at(static_cast<std::uint32_t>(i)), visit);
+    return next;
   }
 
   // Every entry in no order. `visit` may free the entry if the table is not used afterwards.
   template <typename Visit>
   void for_each(Visit&& visit) const {
-    for (std::uint32_t i = 0; i < buckets_; ++i) visit_bucket(bucket_at(i), visit);
+    for (std::uint32_t i = 0; i < buckets_; ++i) {
+      prefetch_ahead_of(i);
+      visit_bucket(bucket_at(i), visit);
+    }
   }
 
   // The same, with the entries of the next buckets on their way while one is visited. The table must not
@@ -251,34 +258,36 @@ class BucketTable {
       visit_bucket(bucket_at(i), visit);
     }
   }
-  // The first bucket of a walk to come.
+  // Prefetches the first buckets, which are all that a small table has.
   [[gnu::always_inline]] void prefetch_walk() const {
-    if (buckets_ != 0) __builtin_prefetch(bucket_at(0));
+    for (std::uint32_t i = 0; i < std::min(buckets_, kFirstBuckets); ++i)
+      __builtin_prefetch(bucket_at(0) + i);
+  }
+  [[gnu::always_inline]] void prefetch_group(std::uint32_t group) const {
+    __builtin_prefetch(bucket_at(group));
+    if (group + group_count() < buckets_) __builtin_prefetch(bucket_at(group + group_count()));
   }
 
-  // Calls visit(T&) for marked entries in buckets [from, from + count), without touching
-  // the others' memory; returns where to go on, 0 after the last bucket. `visit` must not
-  // change the table.
+  // Visits the marked entries of one bucket without reading any entry, and returns whether there were any.
   template <typename Visit>
-  std::uint32_t sweep_marked(std::uint32_t from, std::uint32_t count, Visit&& visit) const {
-    for (std::uint32_t i = from; i < buckets_ && count > 0; ++i, --count) {
-      // First the bucket, then what is behind it if it is full, and then both are here.
-      if (buckets_ - i > 4 * kAhead) {
-        __builtin_prefetch(bucket_at(i + 4 * kAhead));
-        if (const Bucket* const next = bucket_at(i + kAhead); next->chained())
-          __builtin_prefetch(next->next());
+  bool visit_marked(std::uint32_t index, Visit&& visit) const {
+    const Bucket* bucket = bucket_at(index);
+    if (!bucket->has_marked()) return false;
+    for (;; bucket = bucket->next()) {
+      for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
+        const std::uintptr_t slot = bucket->slot(std::countr_zero(used));
+        if ((slot & 1) != 0) visit(*untag(slot));
       }
-      from = i + 1;
-      if (!bucket_at(i)->may_have_marked()) continue;
-      for (const Bucket* bucket = bucket_at(i);; bucket = bucket->next()) {
-        for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
-          const std::uintptr_t slot = bucket->slot(std::countr_zero(used));
-          if ((slot & 1) != 0) visit(*untag(slot));
-        }
-        if (!bucket->chained()) break;
-      }
+      if (!bucket->chained()) return true;
     }
-    return from >= buckets_ ? 0 : from;
+  }
+  // Visits all marked entries. `visit` must not change the table.
+  template <typename Visit>
+  void for_each_marked(Visit&& visit) const {
+    for (std::uint32_t i = 0; i < buckets_; ++i) {
+      prefetch_ahead_of(i);
+      visit_marked(i, visit);
+    }
   }
 
   // Defragments the bucket at `index`. `move(T*)` returns an entry's address, which it may have changed.
@@ -355,6 +364,15 @@ class BucketTable {
   // How many buckets a walk asks for entries ahead: some twenty of them, about as many lines
   // as a core has on their way at once.
   static constexpr std::uint32_t kAhead = 4;
+  static constexpr std::uint32_t kFirstBuckets = 8;
+
+  // For a walk in bucket order: prefetches a later bucket, and the overflow of one that has already arrived.
+  [[gnu::always_inline]] void prefetch_ahead_of(std::uint32_t index) const {
+    if (buckets_ - index <= 4 * kAhead) return;
+    __builtin_prefetch(bucket_at(index + 4 * kAhead));
+    if (const Bucket* const soon = bucket_at(index + kAhead); soon->chained())
+      __builtin_prefetch(soon->next());
+  }
 
   [[gnu::always_inline]] static void prefetch_entries(const Bucket* bucket) {
     for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
@@ -508,11 +526,6 @@ class BucketTable {
       release(storage_, sizeof(Bucket*) * segment * 2);
       storage_ = shrunk;
     }
-  }
-
-  // Closes the gap an erase left, so that a chain is never longer than its entries need.
-  static void compact(Bucket* head) {
-    head->drain([&](std::uint8_t tag, std::uintptr_t slot) { head->put(tag, slot); });
   }
 
   template <typename Rehash, typename Arrays>
