@@ -270,7 +270,9 @@ void Database::sample(std::size_t count, bool expiring_only, const std::function
   // so many are looked at in some ten microseconds.
   constexpr int kTables = 4;
   constexpr std::uint32_t kBuckets = 1024;
-  const auto below = [&](std::uint64_t bound) { return context_.random.below(bound); };
+  const auto below = [&](std::uint64_t bound) {
+    return static_cast<std::uint32_t>(context_.random.below(bound));
+  };
   count = std::min(count, expiring_only ? expiring() : size());
   std::size_t seen = 0;
   for (int tables = 0; tables < kTables && seen < count; ++tables) {
@@ -283,11 +285,11 @@ void Database::sample(std::size_t count, bool expiring_only, const std::function
         visit(entry);
         if (++seen == enough) budget = 0;
       };
-      const auto start = static_cast<std::uint32_t>(below(keys.group_count()));
+      const auto start = below(keys.group_count());
       tables_.walk_expiring(slot, start, keys.group_count(), budget, counted);
       if (budget > 0) tables_.walk_expiring(slot, 0, start, budget, counted);
     } else {
-      seen += keys.sample(below, count - seen, kBuckets, false, visit);
+      seen += keys.sample(below(keys.bucket_count()), count - seen, kBuckets, visit);
     }
     if (!context_.rules.cluster_mode) return;
   }
@@ -299,12 +301,7 @@ const Entry* Database::random_entry() {
   for (int tries = 0; tries < kTries && size() > 0; ++tries) {
     const std::size_t slot = counts_.pick(tables_, false, context_.random);
     if (is_hidden(slot)) continue;
-    const auto below = [&](std::uint64_t bound) { return context_.random.below(bound); };
-    const Entry* chosen = nullptr;
-    std::uint64_t seen = 0;
-    tables_[slot].visit_random_bucket(below, [&](const Entry& entry) {
-      if (context_.random.one_in(++seen)) chosen = &entry;
-    });
+    const Entry* const chosen = tables_[slot].pick([&] { return context_.random.next(); });
     if (!chosen->expired_at(context_.now)) return chosen;
     if (!context_.rules.delete_expired) {
       if (tries == kTries - 1) return chosen;

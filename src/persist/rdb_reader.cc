@@ -1,5 +1,7 @@
 #include "rdb_reader.h"
 
+#include <bit>
+
 #include <skein/base/text.h>
 
 #include <liblzf/lzf.h>
@@ -101,7 +103,7 @@ char* Scratch::room(std::size_t size) {
   // The room that one huge string took is not kept for the small ones behind it.
   constexpr std::size_t kKept = 64UL * 1024;
   if (size > size_ || (size_ > kKept && size <= kKept)) {
-    size_ = size > kKept ? size : kKept;
+    size_ = size > kKept ? size : std::bit_ceil(size);
     bytes_ = std::make_unique_for_overwrite<char[]>(size_);
   }
   return bytes_.get();

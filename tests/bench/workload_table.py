@@ -116,6 +116,9 @@ KEYS = [
         scan("SCAN of 100k, COUNT 1000", "SCAN 0 COUNT 1000"),
         scan("SCAN MATCH of 100k, COUNT 100", "SCAN 0 MATCH *:10?77* COUNT 100"),
         scan("SCAN TYPE hash of 100k strings", "SCAN 0 TYPE hash COUNT 1000"),
+        scan("SCAN of 100k, default COUNT", "SCAN 0"),
+        slow("KEYS *77* of 100k", "KEYS *77*"),
+        fast("DUMP of 16 B", "DUMP key:<100000>", same=Same.NOTHING),
         slow("KEYS * of 100k", "KEYS *"),
         fast("RANDOMKEY", "RANDOMKEY", same=COUNT),
         fast("EXISTS of 10", "EXISTS " + each("key:<200000>", 10)),
@@ -143,6 +146,11 @@ KEYS = [
     Suite("eviction", [strings(100_000), (2000, "SET old:<n> <8000B> EX 3600")], [
         evict("volatile-lru, 8 kB keys among 100k without TTL", "SET new:<n> <8000B> EX 3600", clients=4),
     ], {"maxmemory": "16mb", "maxmemory-policy": "volatile-lru"}),
+    *(Suite("eviction", [(100_000, "SET key:<n> <16B>"), (2000, "SET old:<n> <8000B> EX 3600")], [
+        evict(f"{policy} in a cluster, 8 kB keys among 100k", "SET new:<n> <8000B> EX 3600", clients=4),
+    ], {"maxmemory": "22mb", "maxmemory-policy": policy}, shards=1) for policy in ("volatile-lru", "volatile-random")),
+    Suite("eviction", [(80_000, "SET old:<n> <200B>")], [evict("SET with allkeys-lru in a cluster", "SET key:<n> <200B>")],
+          {"maxmemory": "16mb", "maxmemory-policy": "allkeys-lru"}, shards=1),
 ]
 
 HASHES = [

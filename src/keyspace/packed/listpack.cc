@@ -344,6 +344,15 @@ std::string make_listpack(std::string_view elements, std::size_t count) {
   for (std::size_t at = kListpackHeader; at != end; ++count) {
     const std::size_t left = end - at;
     const auto first = static_cast<std::uint8_t>(bytes[at]);
+    // Most elements are small integers or short strings, with a one-byte backlen. Accept valid ones early.
+    if (first < 0xe0) {
+      const std::size_t whole = size_at(bytes.data() + at);
+      if (whole <= left && static_cast<std::uint8_t>(bytes[at + whole - 1]) == whole - 1 &&
+          ((first & 0xc0) != 0x80 || !as_number({bytes.data() + at + 1, whole - 2}))) {
+        at += whole;
+        continue;
+      }
+    }
     if (first > 0xf4) return "a listpack has an unknown element encoding";
     const std::size_t needed = first == 0xf0 ? 5 : first >= 0xe0 && first < 0xf0 ? 2 : 1;
     if (needed > left) return "a listpack has a truncated element";

@@ -17,7 +17,10 @@ class HashBuilder final : public ValueBuilder {
   }
 
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
-    if (index == 0) return nullptr;
+    if (index == 0) {
+      if (target.keep && part.number > target.rules->hash_entries) begin_table(target, part.number);
+      return nullptr;
+    }
     is_empty_ = false;
     if (!target.keep) return nullptr;
     packed::Element::Scratch scratch;
@@ -36,6 +39,13 @@ class HashBuilder final : public ValueBuilder {
   OwnedEntry finish(const ValueTarget& target) override { return expiring(std::move(hash_), target); }
 
  private:
+  // A hash with too many fields for a listpack starts as a table of the right size.
+  void begin_table(const ValueTarget& target, std::uint64_t fields) {
+    auto table = std::make_unique<FieldTable>(target.rules->hash_seed);
+    table->reserve(std::min(fields, kMaxReservedMembers));
+    hash_.reset(Entry::create_object(target.key, Encoding::kHashTable, std::move(table), std::nullopt));
+  }
+
   OwnedEntry hash_;
   bool is_empty_ = true;
   std::string field_;
