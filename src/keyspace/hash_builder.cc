@@ -25,8 +25,7 @@ bool HashBuilder::put(std::string_view key, std::string_view field, std::string_
     return true;
   }
   HashEditor hash(key, finish(key).release(), rules_);
-  const bool is_new = hash.put(field, value);
-  if (expiry) hash.set_expiry(field, expiry);
+  const bool is_new = hash.put(field, value, expiry);
   entry_.reset(hash.entry());
   return is_new;
 }

@@ -1,15 +1,62 @@
 #include <skein/keyspace/hash_entry.h>
 
 #include <algorithm>
+#include <bitset>
 #include <memory>
+
+#include <skein/base/hash.h>
+#include <skein/keyspace/values/prefetch.h>
 
 namespace skein {
 
 using packed::Listpack;
 using packed::SearchValue;
 
+namespace {
+
+// A Bloom filter with one hash function, which saves most searches for fields that are new.
+class FieldFilter {
+ public:
+  // Adds the field, and returns false if it was certainly not added before.
+  bool add(std::string_view field) {
+    const std::size_t bit = hash_key(field, 0) % bits_.size();
+    const bool was_set = bits_[bit];
+    bits_[bit] = true;
+    return was_set;
+  }
+
+ private:
+  std::bitset<8192> bits_;
+};
+
+}  // namespace
+
+std::size_t HashEditor::locate(const Listpack& list, std::string_view field) const {
+  const SearchValue wanted(field);
+  std::size_t at = list.find(last_field_, wanted, 2);
+  if (at == list.end()) {
+    const Listpack skipped(list.bytes().substr(0, last_field_ + 1));
+    at = skipped.find(skipped.begin(), wanted, 2);
+    if (at == skipped.end()) return list.end();
+  }
+  return last_field_ = at;
+}
+
+std::optional<std::string_view> HashEditor::find(std::string_view field, HashView::Scratch& scratch) const {
+  if (entry_ == nullptr) return std::nullopt;
+  const HashView hash(*entry_);
+  return hash.is_packed() ? hash.value_at(locate(hash.list_, field), scratch) : hash.find(field, scratch);
+}
+
+std::optional<UnixMillis> HashEditor::expiry_of(std::string_view field) const {
+  if (entry_ == nullptr || !entry_->has_expiring_fields()) return std::nullopt;
+  const HashView hash(*entry_);
+  return hash.is_packed() ? hash.times_.find(locate(hash.list_, field)) : hash.expiry_of(field);
+}
+
 void HashEditor::unpack() {
   auto table = std::make_unique<FieldTable>(rules_.hash_seed);
+  table->reserve(list().count() / 2 + incoming_);
   HashView(*entry_).each_with_expiry(
       [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
         table->put(field, value, expiry);
@@ -22,40 +69,29 @@ void HashEditor::relabel_table() {
   entry_->relabel(table()->expiries() != nullptr ? Encoding::kExpiringHashTable : Encoding::kHashTable);
 }
 
-void HashEditor::store_times(std::size_t listpack, std::span<const packed::FieldTime> times) {
-  const Encoding encoding = times.empty() ? Encoding::kPackedHash : Encoding::kExpiringPackedHash;
-  const std::size_t size = listpack + packed::FieldTimes::bytes_for(times.size());
-  entry_ = Entry::resize(entry_, encoding, size, Entry::Room::kTight);
-  packed::FieldTimes::write(entry_->mutable_bytes(), listpack, times);
-}
-
 void HashEditor::set_time(std::size_t offset, std::optional<UnixMillis> expiry) {
   if (!expiry && !entry_->has_expiring_fields()) return;
-  const HashView hash(*entry_);
-  if (const std::size_t count = hash.times_.size();
-      expiry && count > 0 && hash.times_.at(count - 1).offset < offset) {
-    const std::size_t size = packed_bytes(*entry_).size();
-    entry_ = Entry::resize(entry_, Encoding::kExpiringPackedHash, size + packed::FieldTimes::kRecordBytes,
-                           Entry::Room::kTight);
-    return packed::FieldTimes::append(entry_->mutable_bytes(), size, {offset, *expiry});
-  }
-  auto times = hash.times_.all();
-  auto at = std::find_if(times.begin(), times.end(), [&](const auto& time) { return time.offset >= offset; });
-  if (at != times.end() && at->offset == offset) at = times.erase(at);
-  if (expiry) times.insert(at, {offset, *expiry});
-  store_times(hash.list_.bytes().size(), times);
+  const std::string_view bytes = packed_bytes(*entry_);
+  const packed::FieldTimes times(bytes);
+  const std::size_t index = times.lower_bound(offset);
+  const bool had_time = index < times.size() && times.at(index).offset == offset;
+  if (!expiry && !had_time) return;
+  const std::size_t timed = times.size() - (had_time ? 1 : 0) + (expiry ? 1 : 0);
+  const std::size_t size = bytes.size() - times.bytes() + packed::FieldTimes::bytes_for(timed);
+  const Encoding encoding = timed == 0 ? Encoding::kPackedHash : Encoding::kExpiringPackedHash;
+  if (size > bytes.size()) entry_ = Entry::resize(entry_, encoding, size, Entry::Room::kTight);
+  packed::FieldTimes::replace(entry_->mutable_bytes(), bytes.size(), index, had_time,
+                              expiry ? std::optional(packed::FieldTime{offset, *expiry}) : std::nullopt);
+  if (size < bytes.size()) entry_ = Entry::resize(entry_, encoding, size, Entry::Room::kTight);
 }
 
-void HashEditor::splice_with_times(const packed::Splice& change, std::size_t field) {
-  const HashView hash(*entry_);
-  const std::size_t listpack = change.size_after(hash.list_.bytes().size());
-  auto times = hash.times_.all();
-  std::erase_if(times, [&](const auto& time) { return time.offset == field; });
-  for (auto& time : times) {
-    if (time.offset > change.at) time.offset = change.size_after(time.offset);
-  }
+void HashEditor::splice_list(const packed::Splice& change) {
+  const std::size_t times =
+      entry_->has_expiring_fields() ? packed::FieldTimes(packed_bytes(*entry_)).bytes() : 0;
   entry_ = splice(entry_, change);
-  store_times(listpack, times);
+  if (times == 0) return;
+  const std::size_t size = packed_bytes(*entry_).size();
+  packed::FieldTimes::after_splice(entry_->mutable_bytes(), size, size - times, change);
 }
 
 bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> expiry) {
@@ -68,63 +104,66 @@ bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> ex
     return found.has_value();
   }
   const Listpack list = this->list();
-  std::size_t at = next_field_ != 0 ? list.find(next_field_, SearchValue(field), 2) : list.end();
-  if (at == list.end()) at = list.find(list.begin(), SearchValue(field), 2);
+  const std::size_t at = locate(list, field);
   if (at == list.end()) return false;
-  next_field_ = list.next(list.next(at));
   set_time(at, expiry);
   return true;
 }
 
-bool HashEditor::put(std::string_view field, std::string_view value) {
+bool HashEditor::put(std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+  if (expiry) expiry = std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry);
   if (entry_ == nullptr) {
     entry_ = Entry::create(key_, Encoding::kPackedHash, packed::empty_listpack(), std::nullopt);
   }
   const bool is_short = std::max(field.size(), value.size()) <= rules_.hash_value;
-  if (table() == nullptr && !(is_short && listpack_can_grow(*entry_, field.size() + value.size()))) unpack();
-  if (table() != nullptr) {
-    const bool is_new = table()->put(field, value);
-    if (entry_->has_expiring_fields()) relabel_table();
-    return is_new;
+  if (table() == nullptr && is_short && listpack_can_grow(*entry_, field.size() + value.size())) {
+    const Listpack list = this->list();
+    const std::size_t at = locate(list, field);
+    const bool is_new = at == list.end();
+    if (!is_new || list.count() / 2 < rules_.hash_entries) {
+      packed_.clear();
+      if (is_new) packed::append_element(packed_, field);
+      packed::append_element(packed_, value);
+      if (is_new) {
+        splice_list({.at = at, .inserted = packed_, .elements = 2});
+      } else {
+        const std::size_t old = list.next(at);
+        splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_});
+      }
+      set_time(at, expiry);
+      return is_new;
+    }
   }
-
-  const Listpack list = this->list();
-  packed_.clear();
-  const std::size_t at = list.find(list.begin(), SearchValue(field), 2);
-  if (at != list.end()) {
-    const std::size_t old = list.next(at);
-    packed::append_element(packed_, value);
-    splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_}, at);
-    return false;
-  }
-  if (list.count() / 2 >= rules_.hash_entries) {
-    unpack();
-    return table()->put(field, value);
-  }
-  packed::append_element(packed_, field);
-  packed::append_element(packed_, value);
-  splice_list({.at = list.end(), .inserted = packed_, .elements = 2}, list.end());
-  return true;
+  if (table() == nullptr) unpack();
+  const bool is_new = table()->put(field, value, expiry);
+  if (expiry || entry_->has_expiring_fields()) relabel_table();
+  return is_new;
 }
 
 std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
-  constexpr std::size_t kMaxBatch = 32;  // The batch is small because the duplicate check is quadratic.
+  // After this many new fields, it pays to add the stored fields to the filter instead of searching them.
+  constexpr std::size_t kSearches = 4;
   if (entry_ != nullptr && entry_->encoding() != Encoding::kPackedHash) return 0;
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);
   const std::size_t batch =
-      std::min(kMaxBatch, rules_.hash_entries - std::min(rules_.hash_entries, list.count() / 2));
+      std::min(pairs.size() / 2, rules_.hash_entries - std::min(rules_.hash_entries, list.count() / 2));
   packed_.clear();
+  FieldFilter filter;
   std::size_t count = 0;
-  for (; count < std::min(batch, pairs.size() / 2); ++count) {
+  for (; count < batch; ++count) {
+    if (count == kSearches && entry_ != nullptr)
+      HashView(*entry_).each([&](std::string_view name, std::string_view) { filter.add(name); });
     const std::string_view field = pairs[2 * count];
     const std::string_view value = pairs[2 * count + 1];
-    bool is_new =
-        std::max(field.size(), value.size()) <= rules_.hash_value &&
-        list.bytes().size() + packed_.size() + field.size() + value.size() < packed::kMaxListpackBytes / 2 &&
-        (entry_ == nullptr || list.find(list.begin(), SearchValue(field), 2) == list.end());
-    for (std::size_t i = 0; i < count && is_new; ++i) is_new = pairs[2 * i] != field;
-    if (!is_new) break;
+    if (std::max(field.size(), value.size()) > rules_.hash_value ||
+        list.bytes().size() + packed_.size() + field.size() + value.size() >= packed::kMaxListpackBytes / 2)
+      break;
+    if (filter.add(field) || count < kSearches) {
+      bool is_new = list.empty() || locate(list, field) == list.end();
+      for (std::size_t i = 0; i < count && is_new; ++i) is_new = pairs[2 * i] != field;
+      if (!is_new) break;
+    }
     packed::append_element(packed_, field);
     packed::append_element(packed_, value);
   }
@@ -133,10 +172,32 @@ std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
   return count;
 }
 
-std::size_t HashEditor::put_all(std::span<const std::string_view> pairs) {
-  std::size_t added = pairs.size() > 2 ? put_new(pairs) : 0;
-  for (std::size_t i = 2 * added; i < pairs.size(); i += 2) added += put(pairs[i], pairs[i + 1]) ? 1 : 0;
+std::size_t HashEditor::put_all(std::span<const std::string_view> pairs, std::optional<UnixMillis> expiry) {
+  if (pairs.size() == 2) return put(pairs[0], pairs[1], expiry) ? 1 : 0;
+  std::size_t added = put_new(pairs);
+  for (std::size_t i = 0; expiry && i < added; ++i) set_expiry(pairs[2 * i], expiry);
+  pairs = pairs.subspan(2 * added);
+  if (pairs.empty()) return added;
+  const FieldTable* const old_table = entry_ != nullptr ? table() : nullptr;
+  incoming_ = pairs.size() / 2;
+  each_prefetched(
+      old_table, pairs.size() / 2, [&](std::size_t i) { return pairs[2 * i]; },
+      [&](std::size_t i) {
+        added += put(pairs[2 * i], pairs[2 * i + 1], expiry) ? 1 : 0;
+        --incoming_;
+      });
+  // The new table is too large if many fields were repeated.
+  if (table() != old_table) table()->shrink_to_fit();
   return added;
+}
+
+std::size_t HashEditor::erase_all(std::span<const std::string_view> fields) {
+  if (entry_ == nullptr) return 0;
+  std::size_t removed = 0;
+  each_prefetched(
+      table(), fields.size(), [&](std::size_t i) { return fields[i]; },
+      [&](std::size_t i) { removed += erase(fields[i]) ? 1 : 0; });
+  return removed;
 }
 
 bool HashEditor::erase(std::string_view field) {
@@ -147,9 +208,11 @@ bool HashEditor::erase(std::string_view field) {
     return was_there;
   }
   const Listpack list = this->list();
-  const std::size_t at = list.find(list.begin(), SearchValue(field), 2);
+  const std::size_t at = locate(list, field);
   if (at == list.end()) return false;
-  splice_list({.at = at, .removed = list.next(list.next(at)) - at, .elements = -2}, at);
+  const packed::Splice change{.at = at, .removed = list.next(list.next(at)) - at, .elements = -2};
+  set_time(at, std::nullopt);
+  splice_list(change);
   return true;
 }
 

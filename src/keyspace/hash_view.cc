@@ -1,6 +1,9 @@
 // Implements HashView, which reads a hash and skips fields that have expired but are not deleted yet.
 #include <skein/keyspace/hash_entry.h>
 
+#include <skein/keyspace/packed/listpack_index.h>
+#include <skein/keyspace/values/prefetch.h>
+
 namespace skein {
 
 void HashView::load_expiries(UnixMillis expired_before) {
@@ -20,9 +23,22 @@ std::optional<std::string_view> HashView::find(std::string_view field, Scratch& 
     const auto found = table_->find(field);
     return found && shows(*found) ? std::optional(found->value) : std::nullopt;
   }
-  const std::size_t at = list_.find(list_.begin(), packed::SearchValue(field), 2);
-  if (at == list_.end() || !shows(at)) return std::nullopt;
-  return list_.at(list_.next(at)).bytes(scratch);
+  return value_at(list_.find(list_.begin(), packed::SearchValue(field), 2), scratch);
+}
+
+void HashView::find_all(std::span<const std::string_view> fields,
+                        const std::function<void(const std::optional<std::string_view>&)>& visit) const {
+  constexpr std::size_t kSearchesPerIndex =
+      12;  // Building an index costs about as much as this many searches.
+  Scratch scratch;
+  if (table_ == nullptr && fields.size() > kSearchesPerIndex && stored() > 2 * kSearchesPerIndex) {
+    const packed::ListpackIndex index(list_, 2);
+    for (const std::string_view field : fields) visit(value_at(index.find(field), scratch));
+    return;
+  }
+  each_prefetched(
+      table_, fields.size(), [&](std::size_t i) { return fields[i]; },
+      [&](std::size_t i) { visit(find(fields[i], scratch)); });
 }
 
 std::optional<UnixMillis> HashView::expiry_of(std::string_view field) const {

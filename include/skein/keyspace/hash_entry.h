@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -41,6 +42,9 @@ class HashView {
   [[nodiscard]] bool is_packed() const { return table_ == nullptr; }
   [[nodiscard]] std::size_t size() const { return stored() - (hides_fields() ? count_hidden() : 0); }
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field, Scratch& scratch) const;
+  // Calls `visit` with the result of find() for each of `fields` in order, but is faster for many fields.
+  void find_all(std::span<const std::string_view> fields,
+                const std::function<void(const std::optional<std::string_view>&)>& visit) const;
 
   [[nodiscard]] bool has_expiries() const { return earliest_ != kNever; }
   // Requires has_expiries().
@@ -115,6 +119,11 @@ class HashView {
   [[nodiscard]] bool shows(std::size_t offset) const {
     return !hides_fields() || times_.find(offset).value_or(kNever) >= expired_before_;
   }
+  // Returns the value of the listpack field at offset `at`, or nullopt if that is the end or a hidden field.
+  [[nodiscard]] std::optional<std::string_view> value_at(std::size_t at, Scratch& scratch) const {
+    if (at == list_.end() || !shows(at)) return std::nullopt;
+    return list_.at(list_.next(at)).bytes(scratch);
+  }
   [[nodiscard]] FieldTable::Field pick_in_table(Random& random) const;
   [[nodiscard]] std::size_t pick_in_list(Random& random) const;
   template <typename Visit>
@@ -150,22 +159,20 @@ class HashEditor {
     return entry_ == nullptr || (table() != nullptr ? table()->size() : list().count()) == 0;
   }
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field,
-                                                     HashView::Scratch& scratch) const {
-    return entry_ != nullptr ? HashView(*entry_).find(field, scratch) : std::nullopt;
-  }
+                                                     HashView::Scratch& scratch) const;
 
-  // Sets a field and clears its TTL. Returns true if the field is new. The arguments must not point into the
-  // hash.
-  bool put(std::string_view field, std::string_view value);
+  // Sets a field, and sets or clears its expiry time as set_expiry() does. Returns true if the field is new.
+  // The arguments must not point into the hash.
+  bool put(std::string_view field, std::string_view value, std::optional<UnixMillis> expiry = std::nullopt);
   // Sets the alternating fields and values in `pairs`. Returns the number of new fields.
-  std::size_t put_all(std::span<const std::string_view> pairs);
+  std::size_t put_all(std::span<const std::string_view> pairs,
+                      std::optional<UnixMillis> expiry = std::nullopt);
   // Returns false if the field did not exist.
   bool erase(std::string_view field);
+  // Returns the number of fields that existed.
+  std::size_t erase_all(std::span<const std::string_view> fields);
 
-  [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const {
-    return entry_ != nullptr && entry_->has_expiring_fields() ? HashView(*entry_).expiry_of(field)
-                                                              : std::nullopt;
-  }
+  [[nodiscard]] std::optional<UnixMillis> expiry_of(std::string_view field) const;
   // Sets or clears a field's expiry time, clamped to [1, kLatestFieldExpiry]. Returns false if the field does
   // not exist.
   bool set_expiry(std::string_view field, std::optional<UnixMillis> expiry);
@@ -179,19 +186,14 @@ class HashEditor {
       bytes.remove_suffix(packed::FieldTimes(bytes).bytes());
     return packed::Listpack(bytes);
   }
+  // Returns the field's offset in the hash's listpack, or its end().
+  [[nodiscard]] std::size_t locate(const packed::Listpack& list, std::string_view field) const;
   void unpack();
   // Updates the entry's encoding, which records whether any field of the table has a TTL.
   void relabel_table();
-  void splice_list(const packed::Splice& change, std::size_t field) {
-    next_field_ = 0;
-    if (entry_->has_expiring_fields()) [[unlikely]]
-      return splice_with_times(change, field);
-    entry_ = splice(entry_, change);
-  }
-  // Applies `change` to a listpack that has field TTLs, and clears the TTL of the field at offset `field`.
-  void splice_with_times(const packed::Splice& change, std::size_t field);
+  // Applies `change`, which must not remove a field that has a TTL.
+  void splice_list(const packed::Splice& change);
   void set_time(std::size_t offset, std::optional<UnixMillis> expiry);
-  void store_times(std::size_t listpack, std::span<const packed::FieldTime> times);
   // The fast path of put_all: appends leading pairs in one splice, stopping at a field that exists or exceeds
   // the listpack limits. Returns the number of fields added.
   std::size_t put_new(std::span<const std::string_view> pairs);
@@ -200,9 +202,10 @@ class HashEditor {
   const ValueRules& rules_;
   Entry* entry_;
   std::string packed_;  // A reusable buffer for encoding listpack elements.
-  // The listpack offset at which set_expiry() starts its search: just after the field that it found last, or
-  // 0 if unknown. This saves time because commands usually name fields in their stored order.
-  std::size_t next_field_ = 0;
+  // The listpack offset of the field that was found last, where the next search starts. Commands often access
+  // one field several times, and usually name fields in their stored order.
+  mutable std::size_t last_field_ = packed::kListpackHeader;
+  std::size_t incoming_ = 0;  // The number of fields that put_all() has yet to set, for sizing a new table.
 };
 
 // Creates a hash from a valid listpack of alternating fields and values. Converts it to a table if it exceeds

@@ -42,8 +42,7 @@ bool edit_fields(Call& call, KeyEvent event, FieldNames args, std::size_t step, 
 inline std::optional<UnixMillis> update_field(HashEditor& hash, std::string_view field,
                                               std::string_view value) {
   const auto expiry = hash.expiry_of(field);
-  hash.put(field, value);
-  if (expiry) hash.set_expiry(field, expiry);
+  hash.put(field, value, expiry);
   return expiry;
 }
 

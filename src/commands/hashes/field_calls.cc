@@ -76,9 +76,13 @@ KeyEvent ExpiryChange::event() const {
 bool ExpiryChange::apply(HashEditor& hash, std::string_view field) {
   if (!expiry_ && !hash.expiry_of(field)) return false;
   if (!(removes_ ? hash.erase(field) : hash.set_expiry(field, expiry_))) return false;
+  record(field);
+  return true;
+}
+
+void ExpiryChange::record(std::string_view field) {
   ++changes_;
   if (call_.effects != nullptr) changed_.push_back(field);
-  return true;
 }
 
 void ExpiryChange::propagate() {

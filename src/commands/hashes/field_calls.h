@@ -67,6 +67,8 @@ class ExpiryChange {
   [[nodiscard]] KeyEvent event() const;
   // Applies the change to an existing field. Returns false if asked to persist a field that has no TTL.
   bool apply(HashEditor& hash, std::string_view field);
+  // Records a change that the caller has applied.
+  void record(std::string_view field);
   [[nodiscard]] std::size_t changes() const { return changes_; }
   void propagate();
 

@@ -82,8 +82,11 @@ void expire_fields_in(Call& call, TimeForm form) {
   if (!options) return;
   ExpiryChange change(call, options->time);
   if (!change.is_allowed()) return;
+  const ExpiryCondition& condition = options->condition;
+  const bool is_conditional =
+      condition.if_none || condition.if_some || condition.if_later || condition.if_sooner;
   change_expiries(call, options->fields, change, [&](HashEditor& hash, std::string_view field) {
-    if (!options->condition.allows(hash.expiry_of(field), options->time)) return kConditionUnmet;
+    if (is_conditional && !condition.allows(hash.expiry_of(field), options->time)) return kConditionUnmet;
     change.apply(hash, field);
     return change.removes() ? kFieldRemoved : kExpiryChanged;
   });

@@ -42,14 +42,9 @@ void hmget(Call& call) {
   if (entry == nullptr) return;
   const auto hash = view_of<HashView>(call, *entry);
   call.reply.array(count);
-  for (std::size_t i = 2; i < call.size(); ++i) {
-    HashView::Scratch scratch;
-    if (const auto value = hash.find(call.arg(i), scratch)) {
-      call.reply.bulk(*value);
-    } else {
-      call.reply.null();
-    }
-  }
+  hash.find_all(call.arguments.subspan(2), [&](const std::optional<std::string_view>& value) {
+    value ? call.reply.bulk(*value) : call.reply.null();
+  });
 }
 
 constexpr ArgSpec kHmgetArgs[] = {key_arg(), multiple(text_arg("field"))};

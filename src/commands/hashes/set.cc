@@ -86,7 +86,7 @@ constexpr CommandSpec kHsetnx{
 void hdel(Call& call) {
   std::size_t removed = 0;
   const bool done = edit_fields(call, KeyEvent::kHdel, call.arguments.subspan(2), 1, [&](HashEditor& hash) {
-    for (std::size_t i = 2; i < call.size() && !hash.empty(); ++i) removed += hash.erase(call.arg(i)) ? 1 : 0;
+    removed = hash.erase_all(call.arguments.subspan(2));
     return removed;
   });
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));

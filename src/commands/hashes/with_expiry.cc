@@ -208,7 +208,7 @@ void hsetex(Call& call) {
     if (options.has_persist_or_keepttl) {
       kept = put_keeping_expiries(hash, options.args);
     } else {
-      hash.put_all(options.args);
+      hash.put_all(options.args, change.removes() ? std::nullopt : options.expiry);
     }
     return options.args.size() / 2;
   });
@@ -216,7 +216,11 @@ void hsetex(Call& call) {
   call.reply.integer(is_met ? 1 : 0);
   if (!is_met) return;
   if (!options.expiry && kept.empty()) return propagate_pairs(call, options.args);
-  if (options.expiry) {
+  if (options.expiry && !change.removes() && !options.has_persist_or_keepttl) {
+    for (std::size_t i = 0; i < options.args.size(); i += 2) change.record(options.args[i]);
+    call.db().count_changes(change.changes());
+    call.db().tell(call.key(1), change.event());
+  } else if (options.expiry) {
     edit_hash(call, change.event(), [&](HashEditor& hash) {
       for (std::size_t i = 0; i < options.args.size(); i += 2) change.apply(hash, options.args[i]);
       return change.changes();

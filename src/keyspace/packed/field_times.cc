@@ -2,36 +2,55 @@
 
 #include <algorithm>
 
+#include "bytes.h"
+
 namespace skein::packed {
 
+std::size_t FieldTimes::lower_bound(std::size_t offset) const {
+  std::size_t low = 0;
+  for (std::size_t count = size(); count > 0; count /= 2)
+    low += at(low + count / 2).offset < offset ? (count + 1) / 2 : 0;
+  return low;
+}
+
 std::optional<UnixMillis> FieldTimes::find(std::size_t offset) const {
-  for (std::size_t low = 0, high = size(); low < high;) {
-    const std::size_t middle = (low + high) / 2;
-    const FieldTime time = at(middle);
-    if (time.offset == offset) return time.expiry;
-    if (time.offset < offset) {
-      low = middle + 1;
-    } else {
-      high = middle;
+  const std::size_t index = lower_bound(offset);
+  if (index == size() || at(index).offset != offset) return std::nullopt;
+  return at(index).expiry;
+}
+
+void FieldTimes::replace(char* bytes, std::size_t size, std::size_t index, bool removes,
+                         std::optional<FieldTime> time) {
+  const FieldTimes old({bytes, size});
+  UnixMillis earliest = time ? time->expiry : UnixMillis{INT64_MAX};
+  if (removes && old.at(index).expiry == old.earliest()) {
+    // Fields often share a time and are updated in order, so a search from the end usually stops at once.
+    for (std::size_t i = old.size(); i-- > 0 && earliest > old.earliest();) {
+      if (i != index) earliest = std::min(earliest, old.at(i).expiry);
     }
+  } else if (old.size() > 0) {
+    earliest = std::min(earliest, old.earliest());
   }
-  return std::nullopt;
+  char* const first = bytes + size - old.bytes();
+  char* const record = first + index * kRecordBytes;
+  const char* const from = record + (removes ? kRecordBytes : 0);
+  char* const to = record + (time ? kRecordBytes : 0);
+  const auto rest = static_cast<std::size_t>(first + old.size() * kRecordBytes - from);
+  if (to != from) std::memmove(to, from, rest);
+  if (time) {
+    store(record, static_cast<std::uint32_t>(time->offset));
+    store(record + sizeof(std::uint32_t), time->expiry.value);
+  }
+  if (to + rest != first) store(to + rest, earliest.value);
 }
 
-std::vector<FieldTime> FieldTimes::all() const {
-  std::vector<FieldTime> times;
-  times.reserve(size() + 1);
-  for (std::size_t i = 0; i < size(); ++i) times.push_back(at(i));
-  return times;
-}
-
-void FieldTimes::append(char* bytes, std::size_t size, const FieldTime& time) {
-  const std::int64_t earliest = std::min(FieldTimes({bytes, size}).earliest(), time.expiry).value;
-  const auto offset = static_cast<std::uint32_t>(time.offset);
-  char* const to = bytes + size - sizeof earliest;
-  std::memcpy(to, &offset, sizeof offset);
-  std::memcpy(to + sizeof offset, &time.expiry.value, sizeof time.expiry.value);
-  std::memcpy(to + kRecordBytes, &earliest, sizeof earliest);
+void FieldTimes::after_splice(char* bytes, std::size_t size, std::size_t listpack, const Splice& change) {
+  store(bytes, static_cast<std::uint32_t>(listpack));
+  if (change.inserted.size() == change.removed) return;
+  const FieldTimes times({bytes, size});
+  for (std::size_t i = times.lower_bound(change.at); i < times.size(); ++i)
+    store(bytes + listpack + i * kRecordBytes,
+          static_cast<std::uint32_t>(change.size_after(times.at(i).offset)));
 }
 
 void FieldTimes::write(char* bytes, std::size_t listpack, std::span<const FieldTime> times) {

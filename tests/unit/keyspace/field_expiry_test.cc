@@ -92,6 +92,52 @@ TEST(FieldsThatExpire, FollowTheModelInEveryForm) {
   }
 }
 
+TEST(FieldsThatExpire, CommandsWithManyFieldsFollowTheModel) {
+  Keyspace keyspace(1, false, 7);
+  keyspace.context().rules.values.hash_entries = 120;
+  keyspace.context().now = {1000};
+  Database& db = keyspace.db(0);
+  Random random{3};
+  Fields model;
+  for (int step = 0; step < 2000; ++step) {
+    if (random.one_in(8) && db.erase(db.ref("key"))) model.clear();
+    std::vector<std::string> texts;
+    std::uint64_t number = random.below(300);
+    for (std::uint64_t left = 1 + random.below(70); left > 0; --left) {
+      number = random.one_in(10) ? random.below(300) : number + 1;
+      texts.push_back(std::string(number % 3, 'f') + std::to_string(number));
+      texts.emplace_back(random.one_in(1000) ? 100 : random.below(20), 'v');
+    }
+    const std::vector<std::string_view> pairs(texts.begin(), texts.end());
+    std::vector<std::string_view> names;
+    for (std::size_t i = 0; i < pairs.size(); i += 2) names.push_back(pairs[i]);
+    const auto expiry =
+        random.one_in(2) ? std::nullopt : std::optional(UnixMillis{2000} + milliseconds{random.below(4)});
+    if (const Entry* entry = db.peek(db.ref("key"))) {
+      std::size_t seen = 0;
+      HashView(*entry).find_all(names, [&](const std::optional<std::string_view>& value) {
+        const auto at = model.find(std::string(names.at(seen++)));
+        EXPECT_EQ(value.value_or("missing"), at != model.end() ? at->second.first : "missing");
+      });
+      ASSERT_EQ(seen, names.size());
+      UnixMillis earliest{INT64_MAX};
+      for (const auto& [name, field] : model) earliest = std::min(earliest, field.second.value_or(earliest));
+      ASSERT_EQ(HashView(*entry).earliest_expiry().value, earliest.value);
+    }
+    const std::size_t before = model.size();
+    edit(db, "key", [&](HashEditor& hash) {
+      if (random.one_in(3)) {
+        for (const std::string_view name : names) model.erase(std::string(name));
+        EXPECT_EQ(hash.erase_all(names), before - model.size());
+      } else {
+        for (std::size_t i = 0; i < texts.size(); i += 2) model[texts[i]] = {texts[i + 1], expiry};
+        EXPECT_EQ(hash.put_all(pairs, expiry), model.size() - before);
+      }
+    });
+    ASSERT_TRUE(stored(db, "key") == model) << "step " << step;
+  }
+}
+
 TEST(FieldsThatExpire, ALookupRemovesOnlySomeAndAWriteThoseThatItNames) {
   Keyspace keyspace(1, false, 7);
   keyspace.context().owed.collects_removals = true;

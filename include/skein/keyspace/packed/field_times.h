@@ -10,9 +10,9 @@
 #include <optional>
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include <skein/base/time.h>
+#include <skein/keyspace/packed/listpack.h>
 
 namespace skein::packed {
 
@@ -43,7 +43,8 @@ class FieldTimes {
   // Requires size() > 0.
   [[nodiscard]] UnixMillis earliest() const { return time_at(bytes_.size() - sizeof(UnixMillis)); }
   [[nodiscard]] std::optional<UnixMillis> find(std::size_t offset) const;
-  [[nodiscard]] std::vector<FieldTime> all() const;
+  // Returns the index of the first time whose field is at or after `offset`.
+  [[nodiscard]] std::size_t lower_bound(std::size_t offset) const;
 
   [[nodiscard]] static std::size_t bytes_for(std::size_t count) {
     return count == 0 ? 0 : count * kRecordBytes + sizeof(UnixMillis);
@@ -51,10 +52,13 @@ class FieldTimes {
   // Writes `times` after the listpack at `bytes`. `listpack` is the listpack's size in bytes, and is also
   // written to its header. The caller must have allocated space for the times.
   static void write(char* bytes, std::size_t listpack, std::span<const FieldTime> times);
-  // Appends the expiry time of a field that comes after all other fields with a TTL. `size` covers the
-  // listpack and its existing times, of which there must be at least one. The caller must have allocated
-  // kRecordBytes more.
-  static void append(char* bytes, std::size_t size, const FieldTime& time);
+  // Removes the time at `index` if `removes` is set, and inserts `time` there if it is given. `size` covers
+  // the listpack and its existing times. The buffer must be large enough for both the old and the new size.
+  static void replace(char* bytes, std::size_t size, std::size_t index, bool removes,
+                      std::optional<FieldTime> time);
+  // Corrects the header and the offsets after `change` was applied to a listpack together with its times.
+  // `size` is their new total size, and `listpack` is the new size of the listpack alone.
+  static void after_splice(char* bytes, std::size_t size, std::size_t listpack, const Splice& change);
 
  private:
   [[nodiscard]] UnixMillis time_at(std::size_t offset) const {
