@@ -14,7 +14,7 @@ void WatchTable::watch(Session& session, int db, const KeyRef& key) {
   // By the key and not by the session: who watches a million keys must not look at all of them for each.
   Watchers& watchers = watchers_[{db, std::string(key.bytes), key.hash}];
   const auto is_session = [&](const Watcher& watcher) { return watcher.session == &session; };
-  if (std::any_of(watchers.begin(), watchers.end(), is_session)) return;
+  if (!session.watched.empty() && std::any_of(watchers.begin(), watchers.end(), is_session)) return;
   const Entry* entry = keyspace_.db(db).peek(key);
   session.watched.push_back({db, std::string(key.bytes)});
   session.watched_memory += sizeof(WatchedKey) + key.bytes.size();
@@ -28,8 +28,11 @@ void WatchTable::unwatch_all(Session& session) {
   for (const auto& watched : session.watched) {
     const auto at = watchers_.find(place_of(watched.db, watched.key));
     if (at == watchers_.end()) continue;
-    std::erase_if(at->second, [&](const Watcher& watcher) { return watcher.session == &session; });
-    if (at->second.empty()) watchers_.erase(at);
+    Watchers& watchers = at->second;
+    *std::find_if(watchers.rbegin(), watchers.rend(),
+                  [&](const Watcher& watcher) { return watcher.session == &session; }) = watchers.back();
+    watchers.pop_back();
+    if (watchers.empty()) watchers_.erase(at);
   }
   session.watched.clear();
   session.watched_memory = 0;
