@@ -167,6 +167,7 @@ class TrimOptionParser {
 // Propagates XADD or XTRIM in a deterministic form: with the generated ID, and with an exact threshold in
 // place of an approximate one.
 void propagate_exact(Call& call, const Stream& stream, const TrimOptions& trim, std::size_t id_at) {
+  if (call.effects == nullptr) return call.propagate_nothing();
   std::vector<std::string_view> args(call.arguments.begin(), call.arguments.end());
   const StreamIdText id(stream.last_id());
   if (id_at < args.size()) args[id_at] = id;
@@ -340,7 +341,8 @@ void xdel(Call& call) {
   if (!is_of_type(call, *entry, ValueType::kStream) || !read_stream_ids(call, 2, ids)) return;
   std::size_t removed = 0;
   edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXdel, [&](StreamEditor& editor) {
-    for (const StreamId id : ids) removed += editor.stream()->erase(id) ? 1 : 0;
+    Stream::Hint hint;
+    for (const StreamId id : ids) removed += editor.stream()->erase(id, &hint) ? 1 : 0;
     return removed;
   });
   call.reply.integer(static_cast<std::int64_t>(removed));

@@ -8,6 +8,7 @@
 namespace skein {
 
 void ClaimPropagator::add(const PendingEntry& entry) {
+  if (call_.effects == nullptr) return call_.propagate_nothing();
   // The maximum number of IDs in one propagated XCLAIM.
   constexpr std::size_t kMaxIds = 1000;
   const bool fits_batch = entry.consumer == batch_first_.consumer &&
@@ -32,6 +33,7 @@ void ClaimPropagator::finish() {
 
 void propagate_group_position(Call& call, std::string_view key, std::string_view group_name,
                               const StreamGroup& group) {
+  if (call.effects == nullptr) return call.propagate_nothing();
   const StreamIdText last(group.last_id);
   const Digits read(group.entries_read ? static_cast<std::int64_t>(*group.entries_read) : -1);
   call.propagate({"XGROUP", "SETID", key, group_name, last, "ENTRIESREAD", read});
@@ -206,7 +208,10 @@ class EntryClaimer {
 
   // If the entry no longer exists in the stream, removes it from the PEL and returns true.
   bool drop_if_deleted(StreamId id) {
-    if (stream_.has(id)) return false;
+    if (const auto entry = stream_.find(id, &hint_)) {
+      found_ = *entry;
+      return false;
+    }
     if (group_.acknowledge(id)) {
       removed_.push_back(id);
       call_.db().count_changes(1);
@@ -225,11 +230,12 @@ class EntryClaimer {
     consumer_->active = call_.now.wall;
     return *consumer_;
   }
+  // Claims the entry that drop_if_deleted() has just found.
   void take(PendingEntry& entry) {
     group_.reassign(entry, consumer());
     group_.set_delivered(entry, delivered);
     entry.deliveries = deliveries.value_or(just_id ? entry.deliveries : one_more_delivery(entry));
-    taken_.push_back(entry.id);
+    taken_.push_back(found_);
     propagator_.add(entry);
     call_.db().count_changes(1);
   }
@@ -242,16 +248,8 @@ class EntryClaimer {
   [[nodiscard]] const std::vector<StreamId>& removed() const { return removed_; }
   void reply() const {
     call_.reply.array(taken_.size());
-    for (const StreamId id : taken_) {
-      if (just_id) {
-        call_.reply.bulk(StreamIdText(id));
-        continue;
-      }
-      stream_.walk(id, id, [&](const Stream::Entry& entry) {
-        reply_entry(call_.reply, entry);
-        return false;
-      });
-    }
+    for (const Stream::Entry& entry : taken_)
+      just_id ? call_.reply.bulk(StreamIdText(entry.id())) : reply_entry(call_.reply, entry);
   }
 
  private:
@@ -260,7 +258,9 @@ class EntryClaimer {
   StreamGroup& group_;
   StreamConsumer* consumer_ = nullptr;
   ClaimPropagator propagator_;
-  std::vector<StreamId> taken_;
+  Stream::Hint hint_;
+  Stream::Entry found_;
+  std::vector<Stream::Entry> taken_;
   std::vector<StreamId> removed_;
 };
 
@@ -310,9 +310,12 @@ std::optional<XclaimOptions> read_claim(Call& call) {
       if (!id) return std::nullopt;
       options.last_id = *id;
     } else {
-      const auto number = call.integer(value, fmt::format("ERR Invalid {} option argument for XCLAIM",
-                                                          kClaimOptions.rows()[given.option()].word));
-      if (!number) return std::nullopt;
+      const auto number = parse_int64(call.arg(value));
+      if (!number) {
+        call.reply.error(fmt::format("ERR Invalid {} option argument for XCLAIM",
+                                     kClaimOptions.rows()[given.option()].word));
+        return std::nullopt;
+      }
       if (given.option() == kClaimOptions["RETRYCOUNT"]) {
         options.deliveries = *number >= 0 ? std::optional(static_cast<std::uint64_t>(*number)) : std::nullopt;
       } else {

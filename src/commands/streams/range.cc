@@ -24,6 +24,7 @@ void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, s
   // scanned twice to save memory.
   constexpr std::size_t kMaxBuffered = 1000;
   std::vector<Stream::Entry> entries;
+  entries.reserve(std::min({count != 0 ? count : 16, stream.size(), kMaxBuffered}));
   std::size_t found = 0;
   const auto walk = [&](auto&& take) {
     backwards ? stream.walk_back(from, to, take) : stream.walk(from, to, take);

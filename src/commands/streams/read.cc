@@ -150,14 +150,16 @@ bool read_start(Call& call, const XreadOptions& options, std::size_t position, S
 }
 
 bool has_entries_after(const Stream& stream, StreamId id) {
-  return stream.size() != 0 && stream.newest_id() > id;
+  return id < stream.last_id() && (id < stream.first_id() || id < stream.newest_id());
 }
 
 // Returns up to `limit` pending entries that still exist and have been idle for `idle` milliseconds. Entries
 // released by XNACK qualify, because their delivery time is 0.
 std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
                                      std::int64_t idle, std::size_t limit) {
-  return group.find_idle({now.value - idle}, limit, [&](StreamId id) { return stream.has(id); });
+  Stream::Hint hint;
+  return group.find_idle({now.value - idle}, limit,
+                         [&](StreamId id) { return stream.find(id, &hint).has_value(); });
 }
 
 // Returns whether this stream belongs in the reply. It must be called just before serving the stream, because
@@ -190,7 +192,7 @@ struct StreamReply {
 std::vector<StreamReply::Part> read_new(const XreadOptions& options, const StreamQuery& query) {
   std::vector<StreamReply::Part> parts;
   const std::size_t limit = options.count != 0 ? options.count - query.claimed.size() : SIZE_MAX;
-  if (limit == 0 || !has_entries_after(query.stream(), query.after)) return parts;
+  if (limit == 0 || query.after >= query.stream().last_id()) return parts;
   query.stream().walk(next_of(query.after).value_or(kLastStreamId), kLastStreamId,
                       [&](const Stream::Entry& entry) {
                         parts.push_back({entry.id(), entry});
@@ -210,11 +212,9 @@ std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& opti
     return parts.size() != options.count;
   });
   ClaimPropagator claims(call, query.key, call.arg(options.group_at), *query.group);
+  Stream::Hint hint;
   for (StreamReply::Part& part : parts) {
-    query.stream().walk(part.id, part.id, [&](const Stream::Entry& entry) {
-      part.entry = entry;
-      return false;
-    });
+    part.entry = query.stream().find(part.id, &hint);
     if (!part.entry) continue;
     PendingEntry& pending = *query.group->find_pending(part.id);
     query.group->set_delivered(pending, call.now.wall);
@@ -230,12 +230,11 @@ std::vector<StreamReply::Part> claim_idle_entries(Call& call, const XreadOptions
   StreamGroup& group = *query.group;
   ClaimPropagator claims(call, query.key, call.arg(options.group_at), group);
   std::vector<StreamReply::Part> parts;
+  Stream::Hint hint;
   for (const StreamId id : query.claimed) {
     PendingEntry& pending = *group.find_pending(id);
-    query.stream().walk(id, id, [&](const Stream::Entry& entry) {
-      parts.push_back({id, entry, call.now.wall.value - pending.delivered.value, pending.deliveries});
-      return false;
-    });
+    parts.push_back({id, query.stream().find(id, &hint), call.now.wall.value - pending.delivered.value,
+                     pending.deliveries});
     group.reassign(pending, consumer);
     group.set_delivered(pending, call.now.wall);
     pending.deliveries = one_more_delivery(pending);
@@ -357,6 +356,7 @@ void read_streams(Call& call, bool is_group) {
   const bool only_ready_key = serves_ready_key(call);
   if (only_ready_key && options->count == 0) options->count = kDefaultCountAfterBlock;
   std::vector<StreamQuery> all;
+  all.reserve(only_ready_key ? 1 : options->streams);
   for (std::size_t i = 0; i < options->streams; ++i) {
     const std::size_t at = options->first_key + i;
     if (only_ready_key && !concerns(call, call.arg(at))) continue;

@@ -57,7 +57,7 @@ void EntryRemoval::drop_references(StreamId id) {
 EntryRemoval::Outcome EntryRemoval::erase(StreamId id) {
   if (references_ == References::kAcked && is_referenced(id)) return Outcome::kStillReferenced;
   if (references_ == References::kDrop) drop_references(id);
-  if (!stream_.erase(id)) return Outcome::kMissing;
+  if (!stream_.erase(id, &hint_)) return Outcome::kMissing;
   deleted_.push_back(id);
   return Outcome::kDeleted;
 }
@@ -94,19 +94,20 @@ void EntryRemoval::trim(const Stream::Trim& trim) {
     // As in Redis 8, stop at the listpack node that contains the threshold, even if ACKED has kept some
     // entries.
     if (!is_wholly_due) break;
-    from = next_of(last).value_or(kLastStreamId);
+    from = std::max(from, next_of(last).value_or(kLastStreamId));
   }
   stream_.trim({.length = stream_.size() - trimmed_});
   // Erasing entries advances max-deleted-entry-id, but a trim in Redis 8 does not. So if this trim came from
   // a Redis primary, restore the old value. A Skein primary keeps the new value to match its replicas, which
   // receive these deletions as XDEL.
   const StreamId max_deleted = stream_.max_deleted_id();
-  for (const StreamId id : deleted_) stream_.erase(id);
+  for (const StreamId id : deleted_) stream_.erase(id, &hint_);
   if (call_.origin == CallOrigin::kPrimary) stream_.set_max_deleted_id(max_deleted);
 }
 
 void EntryRemoval::propagate() {
   if (acknowledged_.empty() && removed() == 0) return;
+  if (call_.effects == nullptr) return call_.propagate_nothing();
   const EffectUnit unit(call_);
   const std::string_view key = call_.arg(1);
   for (const auto& [group, ids] : acknowledged_) propagate_with_ids(call_, {"XACK", key, group}, ids);

@@ -50,6 +50,7 @@ class EntryRemoval {
 
   Call& call_;
   Stream& stream_;
+  Stream::Hint hint_;
   References references_;
   // The acknowledged IDs, by consumer group name.
   std::map<std::string_view, std::vector<StreamId>> acknowledged_;

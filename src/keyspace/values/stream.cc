@@ -41,6 +41,13 @@ void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
   replace_number(bytes, packed::kListpackHeader, now_live);
 }
 
+// Guesses whether `id` is in the second half of the entries from `first` to `last`. Requires first <= id.
+bool is_in_second_half(StreamId id, StreamId first, StreamId last) {
+  if (id >= last) return true;
+  if (first.ms == last.ms) return id.seq - first.seq > last.seq - id.seq;
+  return id.ms - first.ms > last.ms - id.ms;
+}
+
 }  // namespace
 
 Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.first) {
@@ -52,7 +59,7 @@ Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.firs
   next_ = begin_;
 }
 
-bool Stream::Cursor::next() {
+[[gnu::flatten]] bool Stream::Cursor::next() {
   if (next_ == list_.end()) return false;
   read(next_);
   // Skip the entry's data and its trailing element count, which is used for backward traversal.
@@ -63,7 +70,7 @@ bool Stream::Cursor::next() {
   return true;
 }
 
-bool Stream::Cursor::previous() {
+[[gnu::flatten]] bool Stream::Cursor::previous() {
   if (next_ == begin_) return false;
   std::size_t at = list_.previous(next_);
   for (std::int64_t left = list_.at(at).number; left > 0; --left) at = list_.previous(at);
@@ -91,15 +98,46 @@ void Stream::Cursor::read(std::size_t at) {
   entry_.value_ = at;
 }
 
-bool Stream::Cursor::is_deleted() const { return (list_.at(at_).number & kDeleted) != 0; }
+bool Stream::Cursor::is_deleted() const { return (list_.bytes()[at_] & kDeleted) != 0; }
 
 void Stream::update_first_id() {
   first_id_ = {};
   if (nodes_.empty()) return;
-  Cursor cursor(nodes_.front());
-  while (cursor.next() && cursor.is_deleted()) {
-  }
+  Cursor cursor = seek(0, {});
+  while (cursor.next() && cursor.is_deleted()) first_position_ = cursor.position();
   first_id_ = cursor.entry().id();
+}
+
+Stream::Cursor Stream::seek(std::size_t node, StreamId id, Hint* hint) const {
+  const Node& searched = nodes_[node];
+  Cursor cursor(searched);
+  if (node == 0) cursor.move_to(first_position_);
+  StreamId start = node == 0 ? first_id_ : searched.first;
+  if (id <= start) return cursor;
+  if (hint != nullptr && hint->node_ == searched.first && start < hint->id_ && hint->id_ < id) {
+    cursor.move_to(hint->position_);
+    start = hint->id_;
+  }
+  // The IDs of deleted entries are ignored, because they can be out of order (see add_node).
+  std::size_t position = cursor.position();
+  if (is_in_second_half(id, start, node + 1 < nodes_.size() ? nodes_[node + 1].first : last_id_)) {
+    cursor.to_end();
+    position = cursor.position();
+    while (cursor.previous()) {
+      if (cursor.is_deleted()) continue;
+      if (cursor.entry().id() >= id) position = cursor.position();
+      if (cursor.entry().id() <= id) break;
+    }
+  } else {
+    while (cursor.next() && (cursor.entry().id() < id || cursor.is_deleted())) position = cursor.position();
+  }
+  cursor.move_to(position);
+  if (hint != nullptr) {
+    hint->node_ = searched.first;
+    hint->id_ = id;
+    hint->position_ = cursor.position();
+  }
+  return cursor;
 }
 
 StreamId Stream::newest_id() const {
@@ -111,13 +149,11 @@ StreamId Stream::newest_id() const {
   return newest;
 }
 
-bool Stream::has(StreamId id) const {
-  bool exists = false;
-  walk(id, id, [&](const Entry&) {
-    exists = true;
-    return false;
-  });
-  return exists;
+std::optional<Stream::Entry> Stream::find(StreamId id, Hint* hint) const {
+  if (nodes_.empty()) return std::nullopt;
+  Cursor cursor = seek(node_of(id), id, hint);
+  if (!cursor.next() || cursor.entry().id() != id || cursor.is_deleted()) return std::nullopt;
+  return cursor.entry();
 }
 
 std::optional<std::uint64_t> Stream::count_up_to(StreamId id) const {
@@ -153,7 +189,8 @@ std::size_t Stream::lag_of(const StreamGroup& group) const {
   if (nodes_.empty() || group.last_id >= last_id_) return 0;
   const std::size_t node = node_of(group.last_id);
   std::size_t read_here = 0;
-  for (Cursor cursor(nodes_[node]); cursor.next() && cursor.entry().id() <= group.last_id;)
+  for (Cursor cursor(nodes_[node]);
+       cursor.next() && (cursor.is_deleted() || cursor.entry().id() <= group.last_id);)
     read_here += cursor.is_deleted() ? 0 : 1;
   const auto live_in = [&](std::size_t from, std::size_t until) {
     std::size_t live = 0;
@@ -165,6 +202,7 @@ std::size_t Stream::lag_of(const StreamGroup& group) const {
 }
 
 std::size_t Stream::node_of(StreamId id) const {
+  if (!nodes_.empty() && id >= nodes_.back().first) return nodes_.size() - 1;
   const auto after = std::upper_bound(nodes_.begin(), nodes_.end(), id,
                                       [](StreamId wanted, const Node& node) { return wanted < node.first; });
   return after == nodes_.begin() ? 0 : static_cast<std::size_t>(after - nodes_.begin()) - 1;
@@ -181,6 +219,7 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   };
   const auto fields = static_cast<std::int64_t>(pairs.size() / 2);
   std::string added;
+  added.reserve(size + 10 * (pairs.size() + 5));  // An element has at most ten bytes of overhead.
   if (nodes_.empty() || is_full(nodes_.back())) {
     if (!nodes_.empty() && !nodes_.back().is_in_shared_block()) {
       nodes_.back().edit().shrink_to_fit();
@@ -226,7 +265,9 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
 void Stream::drop(std::size_t node) {
   size_ -= live_of(Listpack(nodes_[node].bytes()));
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
-  if (node == 0) update_first_id();
+  if (node != 0) return;
+  first_position_ = 0;
+  update_first_id();
 }
 
 void Stream::mark_deleted(std::size_t node, std::size_t offset) {
@@ -238,18 +279,14 @@ void Stream::mark_deleted(std::size_t node, std::size_t offset) {
   if (node == 0) update_first_id();
 }
 
-bool Stream::erase(StreamId id) {
+bool Stream::erase(StreamId id, Hint* hint) {
   if (nodes_.empty()) return false;
   const std::size_t node = node_of(id);
-  Cursor cursor(nodes_[node]);
-  while (cursor.next()) {
-    if (cursor.entry().id() < id || cursor.is_deleted()) continue;
-    if (cursor.entry().id() != id) return false;
-    mark_deleted(node, cursor.offset());
-    max_deleted_id_ = std::max(max_deleted_id_, id);
-    return true;
-  }
-  return false;
+  Cursor cursor = seek(node, id, hint);
+  if (!cursor.next() || cursor.entry().id() != id || cursor.is_deleted()) return false;
+  mark_deleted(node, cursor.offset());
+  max_deleted_id_ = std::max(max_deleted_id_, id);
+  return true;
 }
 
 Stream::NodeSummary Stream::summarize_node(std::size_t node) const {
@@ -261,10 +298,11 @@ Stream::NodeSummary Stream::summarize_node(std::size_t node) const {
 
 std::size_t Stream::trim(const Trim& trim) {
   std::size_t removed = 0;
-  while (!nodes_.empty()) {
-    const auto [last, live] = summarize_node(0);
+  while (!nodes_.empty() && (size_ > trim.length || first_id_ < trim.before)) {
+    const std::size_t live = live_of(Listpack(nodes_.front().bytes()));
     if (trim.limit != 0 && removed + live > trim.limit) break;
-    if (size_ - std::min(size_, trim.length) >= live || last < trim.before) {
+    if (size_ - std::min(size_, trim.length) >= live ||
+        (first_id_ < trim.before && summarize_node(0).last < trim.before)) {
       drop(0);
       removed += live;
       continue;
@@ -278,7 +316,7 @@ std::size_t Stream::trim(const Trim& trim) {
 std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
   std::string& bytes = nodes_.front().edit();
   std::size_t removed = 0;
-  for (Cursor cursor(nodes_.front()); cursor.next();) {
+  for (Cursor cursor = seek(0, {}); cursor.next(); first_position_ = cursor.position()) {
     if (cursor.is_deleted()) continue;
     first_id_ = cursor.entry().id();
     if (size_ - removed <= trim.length && cursor.entry().id() >= trim.before) break;
@@ -297,12 +335,12 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
 
 const char* Stream::add_node(StreamId first, std::string_view bytes) {
   if (const char* problem = packed::check_listpack(bytes)) return problem;
-  if (!nodes_.empty() && first <= nodes_.back().first) return "a stream whose listpacks are not in order";
+  if (!nodes_.empty() && first <= newest_id()) return "a stream whose listpacks are not in order";
   // Validate the node's structure and its integer elements, because Cursor reads them without checks.
   constexpr const char* kMalformed = "a stream has a malformed listpack";
   const Listpack list(bytes);
   std::size_t at = list.begin();
-  const auto number = [&]() -> std::optional<std::int64_t> {
+  const auto number = [&]() __attribute__((always_inline))->std::optional<std::int64_t> {
     if (at == list.end()) return std::nullopt;
     const packed::Element element = list.at(at);
     at = list.next(at);
@@ -321,11 +359,13 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   std::int64_t alive = 0;
   std::int64_t marked = 0;
   StreamId before{};
-  for (bool is_first = true; at != list.end(); is_first = false) {
+  while (at != list.end()) {
+    // Deletions overwrite the flags in place, so they must have the one-byte encoding.
+    if (static_cast<std::uint8_t>(bytes[at]) > (kDeleted | kSameFields)) return kMalformed;
     const auto flags = number();
     const auto ms = flags ? number() : std::nullopt;
     const auto seq = ms ? number() : std::nullopt;
-    if (!seq || *flags < 0 || *flags > (kDeleted | kSameFields)) return kMalformed;
+    if (!seq) return kMalformed;
     const bool same = (*flags & kSameFields) != 0;
     const auto fields = same ? master : number();
     if (!fields || *fields <= 0 || *fields > INT32_MAX || !pass(same ? *fields : 2 * *fields))
@@ -333,16 +373,12 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
     if (number() != 3 + *fields + (same ? 0 : 1 + *fields)) return kMalformed;
     const StreamId id{first.ms + static_cast<std::uint64_t>(*ms),
                       first.seq + static_cast<std::uint64_t>(*seq)};
-    if (id < first || (!is_first && id <= before)) return "a stream whose entries are not in order";
-    before = id;
+    if (id < first || (alive != 0 && id <= before)) return "a stream whose entries are not in order";
+    // After XSETID has lowered the last ID, a deleted entry can be followed by entries with lower IDs.
+    if ((*flags & kDeleted) == 0) before = id;
     ((*flags & kDeleted) != 0 ? marked : alive) += 1;
   }
   if (alive != *live || marked != *deleted) return kMalformed;
-  if (!nodes_.empty()) {
-    Cursor last(nodes_.back());
-    last.to_end();
-    if (last.previous() && last.entry().id() >= first) return "a stream whose listpacks are not in order";
-  }
   Node::pack_last_nodes(nodes_);
   nodes_.emplace_back(first, std::string(bytes));
   size_ += static_cast<std::size_t>(alive);
@@ -359,6 +395,7 @@ std::unique_ptr<ValueObject> Stream::copy() const {
   other->entries_added_ = entries_added_;
   other->groups_ = groups_;
   other->first_id_ = first_id_;
+  other->first_position_ = first_position_;
   return other;
 }
 

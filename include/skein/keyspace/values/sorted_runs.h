@@ -112,6 +112,7 @@ class SortedRuns {
 
   // Returns the only run that can contain `id`: the first whose last ID is at least `id`.
   [[nodiscard]] auto run_of(StreamId id) const {
+    if (runs_.empty() || back().id < id) return runs_.end();
     return std::partition_point(runs_.begin(), runs_.end(),
                                 [&](const Run& run) { return run.back().id < id; });
   }

@@ -61,6 +61,15 @@ class Stream final : public ValueObject {
     std::size_t value_ = 0;
   };
 
+  // The position at which a search ended. Passing it to the next search saves reading a node from its start
+  // when IDs ascend. It stays usable when entries are erased, but not after append().
+  class Hint {
+    friend class Stream;
+    StreamId node_;  // The node's first ID.
+    StreamId id_ = kLastStreamId;
+    std::size_t position_ = 0;
+  };
+
   [[nodiscard]] std::size_t size() const { return size_; }
   // Returns the last generated ID, even if that entry was deleted. New IDs must be greater.
   [[nodiscard]] StreamId last_id() const { return last_id_; }
@@ -74,7 +83,8 @@ class Stream final : public ValueObject {
   [[nodiscard]] StreamId first_id() const { return first_id_; }
   // Returns the ID of the newest existing entry, which can be lower than last_id() after a deletion.
   [[nodiscard]] StreamId newest_id() const;
-  [[nodiscard]] bool has(StreamId id) const;
+  [[nodiscard]] std::optional<Entry> find(StreamId id, Hint* hint = nullptr) const;
+  [[nodiscard]] bool has(StreamId id) const { return find(id).has_value(); }
 
   [[nodiscard]] StreamGroups& groups() { return groups_; }
   [[nodiscard]] const StreamGroups& groups() const { return groups_; }
@@ -97,7 +107,7 @@ class Stream final : public ValueObject {
   // Requires id > last_id(). `pairs` holds alternating fields and values.
   void append(StreamId id, std::span<const std::string_view> pairs, const Limits& limits);
   // Returns false if the entry did not exist.
-  bool erase(StreamId id);
+  bool erase(StreamId id, Hint* hint = nullptr);
   struct Trim {
     std::size_t length = SIZE_MAX;  // MAXLEN: the maximum number of entries to keep.
     StreamId before{};              // MINID: entries with lower IDs are removed.
@@ -112,9 +122,9 @@ class Stream final : public ValueObject {
   template <typename Take>
   void walk(StreamId from, StreamId to, Take&& take) const {
     for (std::size_t node = node_of(from); node < nodes_.size() && nodes_[node].first <= to; ++node) {
-      Cursor cursor(nodes_[node]);
+      Cursor cursor = seek(node, from);
       while (cursor.next()) {
-        if (cursor.is_deleted() || cursor.entry().id() < from) continue;
+        if (cursor.is_deleted()) continue;
         if (cursor.entry().id() > to || !take(cursor.entry())) return;
       }
     }
@@ -123,8 +133,8 @@ class Stream final : public ValueObject {
   void walk_back(StreamId from, StreamId to, Take&& take) const {
     if (nodes_.empty()) return;
     for (std::size_t node = node_of(to) + 1; node-- > 0;) {
-      Cursor cursor(nodes_[node]);
-      cursor.to_end();
+      Cursor cursor = seek(node, to);
+      cursor.next();
       while (cursor.previous()) {
         if (cursor.is_deleted() || cursor.entry().id() > to) continue;
         if (cursor.entry().id() < from || !take(cursor.entry())) return;
@@ -168,6 +178,10 @@ class Stream final : public ValueObject {
     [[nodiscard]] bool is_deleted() const;
     // Returns the listpack offset of the current entry's flags.
     [[nodiscard]] std::size_t offset() const { return at_; }
+    // A position lies between two entries. Unlike an offset, it does not change with the master entry's
+    // counts.
+    [[nodiscard]] std::size_t position() const { return next_ - begin_; }
+    void move_to(std::size_t position) { next_ = begin_ + position; }
 
    private:
     void read(std::size_t at);
@@ -184,6 +198,8 @@ class Stream final : public ValueObject {
   // Returns the index of the only node that can contain `id`: the last that starts at or before it, or else
   // 0.
   [[nodiscard]] std::size_t node_of(StreamId id) const;
+  // Returns a cursor that is after the node's live entries with lower IDs than `id`, and before all others.
+  [[nodiscard]] Cursor seek(std::size_t node, StreamId id, Hint* hint = nullptr) const;
   // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node.
   void mark_deleted(std::size_t node, std::size_t offset);
   void drop(std::size_t node);
@@ -194,6 +210,7 @@ class Stream final : public ValueObject {
   std::deque<Node> nodes_;  // Every node has at least one entry that is not deleted.
   std::size_t size_ = 0;
   StreamId first_id_;
+  std::size_t first_position_ = 0;  // The Cursor position of that entry, after any deleted ones.
   StreamId last_id_;
   StreamId max_deleted_id_;
   std::uint64_t entries_added_ = 0;

@@ -131,6 +131,56 @@ TEST(Stream, IsWhatAMapIs) {
   }
 }
 
+// The last ID is sometimes lowered as by XSETID, so that deleted entries are out of order.
+TEST(Stream, FindsErasesAndReloadsAmongDeletedEntries) {
+  for (const std::size_t node_entries : {3U, 20U, 300U}) {
+    Stream stream;
+    std::map<StreamId, Words> model;
+    Random random(node_entries);
+    for (int round = 0; round < 150; ++round) {
+      if (random.one_in(2)) stream.set_last_id(stream.newest_id());
+      for (std::uint64_t left = random.below(40) + 1; left > 0; --left) {
+        const StreamId id{stream.last_id().ms + 1 + random.below(3), 0};
+        append(stream, id, model[id] = {"round", std::to_string(round)},
+               {.bytes = 0, .entries = node_entries});
+      }
+      Stream::Hint hint;
+      const std::uint64_t last = stream.last_id().ms;
+      StreamId id = stream.first_id();
+      for (int step = 0; step < 60; ++step) {
+        id.ms = random.one_in(8) ? last - random.below(std::min<std::uint64_t>(last, 90))
+                                 : id.ms + random.below(3);
+        const auto found = stream.find(id, &hint);
+        ASSERT_EQ(found ? words_of(*found) : Words{}, model.contains(id) ? model.at(id) : Words{});
+        const StreamId to{id.ms + 4, 0};
+        const Content part(model.lower_bound(id), model.upper_bound(to));
+        ASSERT_EQ(content_of(stream, id, to), part);
+        ASSERT_EQ(content_of(stream, id, to, true), Content(part.rbegin(), part.rend()));
+        if (random.one_in(2)) continue;
+        ASSERT_EQ(stream.erase(id, &hint), model.erase(id) == 1);
+      }
+      stream.trim({.length = 200});
+      while (model.size() > 200) model.erase(model.begin());
+      ASSERT_EQ(stream.first_id(), model.empty() ? StreamId{} : model.begin()->first);
+      Stream loaded;
+      stream.each_node([&](StreamId first, std::string_view bytes) {
+        ASSERT_STREQ(loaded.add_node(first, bytes), nullptr);
+      });
+      ASSERT_EQ(content_of(loaded), Content(model.begin(), model.end()));
+    }
+  }
+}
+
+TEST(Stream, RejectsFlagsThatTakeSeveralBytes) {
+  Stream whole;
+  append(whole, {1, 1}, {"a", "b"});
+  whole.each_node([](StreamId first, std::string_view bytes) {
+    std::string wide(bytes);
+    packed::splice(wide, {.at = packed::Listpack(bytes).seek(5), .removed = 2, .inserted = "\xc0\x02\x02"});
+    EXPECT_STREQ(Stream().add_node(first, wide), "a stream has a malformed listpack");
+  });
+}
+
 // Where nodes share their memory: they are read, changed and dropped like others.
 TEST(Stream, IsTheSameWhereItIsLong) {
   Stream stream;
