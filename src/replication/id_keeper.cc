@@ -29,6 +29,7 @@ bool IdKeeper::follow_grant(const std::optional<IdGrant>& grant, ReplOffset end)
   if (!grant || grant->id == granted_) return false;
   if (grant->is_deferred && held_at_) {
     deferred_ = grant->id;
+    was_deferred_ = true;
     return false;
   }
   take(grant->id, end);

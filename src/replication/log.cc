@@ -78,12 +78,13 @@ void ReplicationLog::close() {
 void ReplicationLog::restart(ReplOffset at) {
   SKEIN_ASSERT(readers_.empty());
   blocks_.clear();
-  end_ = opened_at_ = latest_start_ = no_writes_from_ = no_writes_until_ = at;
+  end_ = opened_at_ = latest_start_ = no_writes_from_ = no_writes_until_ = idle_until_ = at;
 }
 
 void ReplicationLog::note_no_writes(ReplOffset begin, ReplOffset end) {
   if (begin != no_writes_until_) no_writes_from_ = begin;
   no_writes_until_ = end;
+  note_no_client_writes(begin, end);
 }
 
 void ReplicationLog::set_backlog(std::size_t bytes) {

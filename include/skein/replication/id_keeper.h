@@ -44,6 +44,8 @@ class IdKeeper {
   void advance();
 
   [[nodiscard]] bool is_holding() const { return held_at_.has_value(); }
+  // Returns whether writes must advance the offset even without a backlog, so that the first one is noticed.
+  [[nodiscard]] bool needs_offsets() const { return held_at_ || was_deferred_; }
   [[nodiscard]] bool may_expire_keys() const { return !held_at_ || deferred_; }
   [[nodiscard]] bool uses_granted_id() const { return !granted_.is_none(); }
   // Returns the ID to write into data files.
@@ -59,6 +61,7 @@ class IdKeeper {
   std::optional<DataStamp> loaded_;  // It is set until this node takes a generation or syncs.
   std::optional<ReplOffset> held_at_;
   std::optional<ReplicationId> deferred_;
+  bool was_deferred_ = false;
   ReplicationId granted_;
   ReplicationId unversioned_;  // The ID under which this primary has written without a grant.
   // A lagging replica learns a new ID before it has all writes of the previous generation. Up to the offset

@@ -80,6 +80,12 @@ class ReplicationLog {
   void note_no_writes(ReplOffset begin, ReplOffset end);
   // Returns an offset after which the stream is known to have no writes.
   [[nodiscard]] ReplOffset last_write() const { return no_writes_until_ == end_ ? no_writes_from_ : end_; }
+  // Records that no client has caused the changes between these offsets.
+  void note_no_client_writes(ReplOffset begin, ReplOffset end) {
+    if (begin == idle_until_) idle_until_ = end;
+  }
+  // Returns whether a client may have written since the last restart().
+  [[nodiscard]] bool has_client_writes() const { return idle_until_ != end_; }
 
   void append(std::string_view bytes);
   // Room in the block that is being filled, for a caller that can write there at once; null when it has less.
@@ -120,6 +126,7 @@ class ReplicationLog {
   ReplOffset latest_start_;
   ReplOffset no_writes_from_;
   ReplOffset no_writes_until_;
+  ReplOffset idle_until_;
   std::deque<Block> blocks_;
   std::vector<Reader*> readers_;
   ReplicaOnlyRanges* asides_ = nullptr;

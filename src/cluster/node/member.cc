@@ -134,6 +134,7 @@ void Member::on_data(DataStatus facts, Now now) {
   const bool wanted = manual_failover.wants_data() || facts.has_diverged != data_.has_diverged;
   const bool has_got_copy = data_.awaits_full_sync && facts.primary_link_up && self().is_replica();
   data_ = std::move(facts);
+  recovery_log.on_data();
   following.note_data(now.mono);
   // Else the others take this replica for empty, or far behind, until its next heartbeat.
   if (has_got_copy && !data_.awaits_full_sync) heartbeats.broadcast_pong(now);
@@ -192,7 +193,7 @@ void Member::settle_input(Now now) {
                   now.mono);
   service.refresh_state(now.mono);
   following.refresh_replication();
-  recovery_log.update();
+  recovery_log.update(guard.progress());
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);
   failback.remember_handover(now.mono);

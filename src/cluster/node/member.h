@@ -124,7 +124,8 @@ class Member final : private KnowledgeOwner, public Part {
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners, marks}};
   RestartGuard guard{owned,
-                     {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records, versions}};
+                     {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records, versions,
+                      recovery_log}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats}};

@@ -100,6 +100,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     facts.stamp = stamp;
     facts.is_stopping = node_->stopping.ending.is_under_way() || node_->stopping.is_final;
     facts.uses_granted_id = node_->replication.uses_granted_id();
+    facts.has_client_writes = node_->replication.stream().has_client_writes();
     // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.
     // Report kUnknownOffset in that case. Otherwise a primary that has lost its data would consider this
     // replica empty too.

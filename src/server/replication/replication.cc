@@ -112,10 +112,9 @@ void Replication::follow_id_grant() {
   on_replicas_changed();
 }
 
-// While the ID is held, the growth of the stream is what reveals the first write.
 bool Replication::tells_effects() const {
   return !follows_primary() &&
-         (ids_.is_holding() || log_.is_open() || log_.readers() != 0 || feed_.has_tap());
+         (ids_.needs_offsets() || log_.is_open() || log_.readers() != 0 || feed_.has_tap());
 }
 
 // Effects are told only where somebody may read them.

@@ -60,6 +60,7 @@ DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId ma
 
 void DataNode::start(Dataset saved) {
   data_ = std::move(saved);
+  has_client_writes_ = false;
   ids_.emplace(data_.ids(), random_);
   const ReplicationId id = data_.history().is_none() ? make_unversioned_id(random_) : data_.history();
   ids_->on_loaded(id, data_.offset(), true);
@@ -97,6 +98,7 @@ DataStatus DataNode::facts() const {
   if (!host_.is_loading() || host_.loads_snapshot()) facts.stamp = stamp();
   facts.is_stopping = host_.is_shutting_down();
   facts.uses_granted_id = ids_->uses_granted_id();
+  facts.has_client_writes = has_client_writes_;
   if (host_.is_loading()) {
     facts.is_loading = true;
     facts.is_whole = facts.primary_link_up = false;
@@ -250,6 +252,7 @@ void DataNode::look_again() {
 }
 
 void DataNode::change(const Change& change) {
+  has_client_writes_ = has_client_writes_ || change.slot != kMarksSlot;
   data_.apply(change);
   ids_->update(data_.offset());
   if (!source_) witness_.versions().on_id_used(host_);

@@ -182,6 +182,7 @@ class DataNode final : public Peer, public SlotKeys {
   bool link_is_up_ = false;
   bool is_in_sync_ = false;
   bool has_had_data_ = false;
+  bool has_client_writes_ = false;
   MonoTime link_opened_{};
   MonoTime last_heard_{};
   std::optional<ReplOffset> sent_ack_;  // The last acknowledgement on `link_`.

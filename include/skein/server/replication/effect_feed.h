@@ -46,6 +46,11 @@ class EffectFeed final : public EffectSink {
   void add_for_file(int db, std::span<const std::string_view> arguments) override {
     writer_.add_for_file(db, arguments);
   }
+  void add_removal(int db, std::span<const std::string_view> arguments) override {
+    const ReplOffset begin = log_.end();
+    add(db, arguments);
+    log_.note_no_client_writes(begin, log_.end());
+  }
   void begin_unit() override { writer_.begin_unit(); }
   void end_unit() override { writer_.end_unit(); }
   [[nodiscard]] ReplOffset position() const override { return log_.end(); }

@@ -84,6 +84,13 @@ void RestartGuard::on_answer(const Arrival& arrival) {
   if (peer.position) uses_.versions.hear(peer.position->history);
 }
 
+std::optional<DataVersion> RestartGuard::ranked_version(const DataPosition& position,
+                                                        ReplOffset last_write) const {
+  const DataStamp ranked =
+      uses_.recovery_log.points().ranked({position.history, position.offset, last_write});
+  return uses_.versions.version_of(ranked.id, ranked.offset);
+}
+
 ShardCopy RestartGuard::own_copy() const {
   ShardCopy own{.node = self().id,
                 .state = ShardCopy::State::kLoaded,
@@ -92,7 +99,8 @@ ShardCopy RestartGuard::own_copy() const {
   if (!data_.is_whole && !data_.is_loading) return own;
   const auto& loaded = uses_.guard_state.position();
   own.has_data = loaded.has_value();
-  own.version = loaded ? uses_.versions.version_of(loaded->history, loaded->offset) : uses_.versions.own();
+  const DataPosition position = loaded.value_or(DataPosition{data_.stamp.id, data_.stamp.offset});
+  own.version = ranked_version(position, position.offset);
   if (own.version) own.last_write = own.version->offset;
   own.fallback.trust = kTrustInOwner;
   return own;
@@ -121,22 +129,25 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.has_data = held.is_whole && held.keys > 0;
     copy.is_synced = held.is_current;
     if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {
-      copy.version = uses_.versions.version_of(peer.position->history, peer.position->offset);
+      copy.version = ranked_version(*peer.position, held.last_write.value_or(peer.position->offset));
       copy.last_write =
           held.last_write.value_or(held.is_ahead || !own.has_data ? peer.position->offset : ReplOffset{});
     }
+    const bool has_own_data =
+        data_.uses_granted_id && peer.position && peer.position->history == data_.stamp.id;
     const bool is_ahead = copy.version && own.version
                               ? is_newer_data(*copy.version, copy.last_write, *own.version)
-                              : held.is_ahead;
+                              : held.is_ahead && !has_own_data;
     if (is_ahead || !own.has_data)
       copy.fallback = {held.is_current ? kTrustInSyncedReplica : kTrustInNewerFile, heard.offset, held.keys};
   } else {
     // Redis and the first Skein releases never report. The offset in their heartbeats shows only whether they
-    // have any data. They also refuse to sync their primary.
+    // have any data, and not even that once this node has sent them pings. They also refuse to sync their
+    // primary.
     const bool never_reports =
         !can_report(index) ||
         (peer.asked_since && lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
-    copy.has_data = !own.has_data && heard.offset != ReplOffset{};
+    copy.has_data = !own.has_data && heard.offset != ReplOffset{} && !data_.uses_granted_id;
     copy.has_reported = never_reports || (!own.has_data && !copy.has_data);
     copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;
     copy.fallback = {kTrustInSyncedReplica, heard.offset};

@@ -93,7 +93,7 @@ void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
 
 void RestartGuard::on_sync_request(const DataPosition& position, Now now) {
   if (!recovery_) return;
-  if (const auto version = uses_.versions.version_of(position.history, position.offset))
+  if (const auto version = ranked_version(position, position.offset))
     recovery_->on_sync_request(*version, now.mono);
   update(now);
 }
@@ -105,7 +105,7 @@ void RestartGuard::update(Now now) {
   const bool is_loading = state.phase() == GuardPhase::kLoading;
   if (is_loading && !data_.is_loading) return end(now);
   const bool is_open = state.phase() == GuardPhase::kOpen;
-  if (is_open && uses_.versions.has_taken_generation()) return end(now);
+  if (is_open && uses_.versions.has_taken_generation() && data_.has_client_writes) return end(now);
   if (!has_slots()) {
     // This node becomes a replica of the new owner only after nodes.conf is saved. Keep the guard until then,
     // or a replica could still full-sync from this node.
@@ -133,7 +133,8 @@ void RestartGuard::update(Now now) {
   if (is_best && decision.wait == RecoveryWait::kNone) return start_serving(now);
   // Only evidence of newer data interrupts the service of an open recovery.
   const bool may_be_outdated =
-      !is_best || decision.expects_newer || (expects_report() && shared_.state != ClusterState::kOk);
+      !is_best || decision.expects_newer ||
+      (expects_report() && shared_.state != ClusterState::kOk && !data_.uses_granted_id);
   if (!is_open || may_be_outdated) hold_back(copies, now);
 }
 
@@ -235,7 +236,7 @@ void RestartGuard::start_serving(Now now) {
   uses_.decisions.decide(
       EventLevel::kWarning, state.is_active() ? "kTimeIsOver" : "kRecoveryOpen",
       fmt::format(
-          "{}. If {} returns with newer data before this node's first write, expiry or sync, it takes over. Otherwise it resyncs and keeps a copy of its files",
+          "{}. If {} returns with newer data before a client has written, it takes over. Otherwise it resyncs and keeps a copy of its files",
           event, name(skipped)),
       now);
   enter(GuardPhase::kOpen, now);
@@ -276,8 +277,11 @@ bool RestartGuard::refuses_replicas() const {
 }
 
 RecoveryProgress RestartGuard::progress() const {
-  if (uses_.guard_state.phase() == GuardPhase::kOpen) return RecoveryProgress::kOpen;
-  return recovery_ ? RecoveryProgress::kWaiting : RecoveryProgress::kFinished;
+  if (!recovery_) return RecoveryProgress::kFinished;
+  // A primary that has taken its generation keeps it while it refuses clients again.
+  const bool is_open =
+      uses_.guard_state.phase() == GuardPhase::kOpen || uses_.versions.has_taken_generation();
+  return is_open ? RecoveryProgress::kOpen : RecoveryProgress::kWaiting;
 }
 
 std::string_view RestartGuard::state_name() const {

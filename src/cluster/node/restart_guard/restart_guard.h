@@ -9,6 +9,7 @@
 
 #include "state/guard_state.h"
 #include "state/member_part.h"
+#include "state/recovery_log.h"
 #include "state/versions.h"
 
 namespace skein::member {
@@ -30,6 +31,7 @@ class RestartGuard final : public Part {
     ManualFailoverState& mf_state;
     ShardRecords& records;
     Versions& versions;
+    const RecoveryLog& recovery_log;
   };
   RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -74,6 +76,8 @@ class RestartGuard final : public Part {
   [[nodiscard]] bool was_heard(NodeIndex index) const;
   [[nodiscard]] bool has_left(NodeIndex index) const;
   [[nodiscard]] bool can_report(NodeIndex index) const;
+  [[nodiscard]] std::optional<DataVersion> ranked_version(const DataPosition& position,
+                                                          ReplOffset last_write) const;
   [[nodiscard]] ShardCopy own_copy() const;
   [[nodiscard]] ShardCopy copy_of(NodeIndex index, const Peer& peer, const ShardCopy& own,
                                   MonoTime now) const;

@@ -139,8 +139,9 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
   const bool has_unreported = std::ranges::count(copies, CopyState::kUnreported, &ShardCopy::state) > 0;
   unreported_since_ =
       has_unreported ? std::optional(unreported_since_.value_or(situation.now)) : std::nullopt;
-  if (request_ &&
-      std::ranges::any_of(copies, [&](const ShardCopy& copy) { return copy.version >= request_->version; }))
+  if (request_ && std::ranges::any_of(copies, [&](const ShardCopy& copy) {
+        return copy.state != CopyState::kLoading && copy.version >= request_->version;
+      }))
     request_.reset();
 
   if (!situation.is_synchronous && (!situation.has_majority || !survey.winner->is_owner))
@@ -170,7 +171,8 @@ bool Recovery::await_copy(const Survey& survey, const ShardCopy& copy) {
   const milliseconds longest = long_wait(survey.situation.node_timeout);
   if (copy.state == CopyState::kLoaded) return await(RecoveryWait::kReport, copy, held_at_, kShortWait);
   if (copy.state == CopyState::kLoading) {
-    if (survey.skips_load(copy)) return false;
+    if (survey.skips_load(copy))
+      return request_ && await(RecoveryWait::kReport, copy, request_->first_at, longest);
     held_at_ = updated_at_;
     return await(RecoveryWait::kLoad, copy, updated_at_, std::nullopt);
   }

@@ -1,6 +1,7 @@
 #include <skein/cluster/node/rules/recovery_points.h>
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -11,6 +12,20 @@ namespace skein {
 void RecoveryPoints::add(const Point& point) {
   if (points_.size() == kMaxPoints) points_.erase(points_.begin());
   points_.push_back(point);
+}
+
+bool RecoveryPoints::set_idle_until(const Generation& next, std::optional<ReplOffset> offset) {
+  const auto point = std::ranges::find(points_, next, &Point::next);
+  return point != points_.end() && std::exchange(point->idle_until, offset) != offset;
+}
+
+DataStamp RecoveryPoints::ranked(DataStamp data) const {
+  for (auto point = points_.rbegin(); point != points_.rend(); ++point) {
+    const auto id = VersionedId::decode(data.id);
+    if (id && id->generation.first_of_series() == point->next && data.last_write <= point->idle_until)
+      data = {point->id, std::min(data.offset, point->offset), std::min(data.last_write, point->offset)};
+  }
+  return data;
 }
 
 bool RecoveryPoints::include(const DataStamp& data) const {
@@ -32,8 +47,10 @@ bool RecoveryPoints::skip_writes_of(const DataStamp& data) const {
 
 std::string RecoveryPoints::text() const {
   std::string encoded;
-  for (const Point& point : points_)
-    encoded += fmt::format("{},{},{},", point.id.view(), point.offset.value, point.next.text());
+  for (const Point& point : points_) {
+    encoded += fmt::format("{},{},{}{},", point.id.view(), point.offset.value, point.next.text(),
+                           point.idle_until ? fmt::format("+{}", point.idle_until->value) : "");
+  }
   return encoded;
 }
 
@@ -47,8 +64,12 @@ RecoveryPoints RecoveryPoints::parse(std::string_view encoded) {
   while (!encoded.empty()) {
     const auto id = ReplicationId::parse(take_field());
     const auto offset = parse_int64(take_field());
-    const auto next = Generation::parse(take_field());
-    if (id && offset && next) parsed.add({*id, ReplOffset{*offset}, *next});
+    const std::string_view last = take_field();
+    const std::size_t plus = last.find('+');
+    const auto next = Generation::parse(last.substr(0, plus));
+    const auto idle = plus == std::string_view::npos ? std::nullopt : parse_int64(last.substr(plus + 1));
+    if (id && offset && next)
+      parsed.add({*id, ReplOffset{*offset}, *next, idle ? std::optional(ReplOffset{*idle}) : std::nullopt});
   }
   return parsed;
 }

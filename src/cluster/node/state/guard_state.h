@@ -14,7 +14,7 @@ enum class GuardPhase : std::uint8_t {
   kComparing,  // The primary has loaded data, and collects its replicas' versions.
   kSilent,     // It is empty, and stays off the cluster bus so that a replica is elected.
   kOffering,   // It is empty or outdated, and needs a replica to take over or to supply the data.
-  kOpen,       // It serves without having heard from every replica, and has not taken its generation yet.
+  kOpen,       // It serves without having heard from every replica, and no client has written yet.
 };
 
 class GuardState final : public Part {

@@ -17,19 +17,37 @@ void RecoveryLog::replace(RecoveryPoints points) {
   save_lazily();
 }
 
-void RecoveryLog::update() {
+// Anything beyond the saved offset counts as a client's write, so a crash cannot hide one.
+void RecoveryLog::on_data() {
+  if (is_restarted_ && data_.uses_granted_id) {
+    if (pending_ && pending_->idle_until) open_ = pending_->next;
+    points_ = points();
+    pending_.reset();
+    is_restarted_ = false;
+  }
+  if (data_.has_client_writes || !data_.uses_granted_id) open_.reset();
+  if (open_ && points_.set_idle_until(*open_, data_.offset)) save_lazily();
+}
+
+void RecoveryLog::update(RecoveryProgress progress) {
+  if (open_ && progress == RecoveryProgress::kFinished) {
+    // The generation of a finished recovery counts even without a write (R3), unless another node has won.
+    if (self().is_voter() && points_.set_idle_until(*open_, std::nullopt)) save_lazily();
+    open_.reset();
+  }
   if (!is_restarted_) return;
   const auto& chosen = uses_.versions.chosen();
   const bool has_synced =
       self().is_replica() && data_.primary_link_up && data_.primary_silence != milliseconds::max();
-  if (data_.uses_granted_id || has_synced || chosen == Generation{}) {
-    if (data_.uses_granted_id) points_ = points();
+  if (has_synced || chosen == Generation{}) {
     pending_.reset();
     is_restarted_ = false;
     return;
   }
   std::optional<RecoveryPoints::Point> point;
   if (chosen) point = {data_.stamp.id, data_.stamp.offset, *chosen};
+  if (point && progress == RecoveryProgress::kOpen && !data_.has_client_writes)
+    point->idle_until = data_.offset;
   if (std::exchange(pending_, point) != point) save_lazily();
 }
 
@@ -39,7 +57,8 @@ RecoveryPoints RecoveryLog::points() const {
   return all;
 }
 
-bool RecoveryLog::is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const {
+bool RecoveryLog::is_discarded_by(DataStamp own, const SyncOrigin& origin) const {
+  own = origin.recoveries.ranked(points_.ranked(own));
   if (uses_.versions.generation_of(own.id)) return origin.recoveries.skip_writes_of(own);
   if (points_.include(own) || origin.recoveries.include(own)) return false;
   // A primary whose files have no version has given way to a node that does not continue their stream.

@@ -19,21 +19,25 @@ class RecoveryLog final : public Part {
   RecoveryLog(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void restore(const RecoveryPoints& saved);
-  // Adopts the points of the dataset that replaces this node's, after a full sync or a reset.
+  // Adopts the points of the dataset that replaces this node's, after a sync or a reset.
   void replace(RecoveryPoints points);
   // Called after each Versions::update().
-  void update();
+  void update(RecoveryProgress progress);
+  // Records that an open recovery still has no client writes. Call it before a report or a PSYNC is ranked.
+  void on_data();
 
   [[nodiscard]] RecoveryPoints points() const;
   // Returns whether the data at `own` may have writes that are lost because of a recovery, if a full sync
   // replaces it. Writes that an ordinary failover has lost do not count.
-  [[nodiscard]] bool is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const;
+  [[nodiscard]] bool is_discarded_by(DataStamp own, const SyncOrigin& origin) const;
 
  private:
   const Uses uses_;
   RecoveryPoints points_;
   // This node's own recovery, until it has taken the generation. An open recovery can still be abandoned.
   std::optional<RecoveryPoints::Point> pending_;
+  std::optional<Generation>
+      open_;  // The generation that this node has taken in a recovery that is still open.
   // Since its restart, this node has neither taken a generation nor synced as a replica.
   bool is_restarted_ = false;
   bool was_primary_ = false;

@@ -42,7 +42,7 @@ class Versions final : public Part {
   // The ID for this primary's writes. It is empty on a replica, and until recovery lets a primary serve.
   [[nodiscard]] const std::optional<IdGrant>& grant() const { return grant_; }
   [[nodiscard]] const std::optional<Generation>& chosen() const { return chosen_; }
-  // Returns whether the server has switched to a granted ID, which ends an open recovery.
+  // Returns whether the server has switched to a granted ID.
   [[nodiscard]] bool has_taken_generation() const { return grant_ && data_.uses_granted_id; }
   [[nodiscard]] bool refuses_replicas() const { return unsaved_ && !unsaved_->is_overdue; }
   // Returns whether this primary has recovered, and is saving its generation. A promoted node needs no such

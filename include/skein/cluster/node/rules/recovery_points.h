@@ -1,4 +1,4 @@
-// The positions from which a shard has continued after its latest recoveries. A full sync carries them, so
+// The positions from which a shard has continued after its latest recoveries. Each sync carries them, so
 // that a node that missed a recovery can tell whether the shard has continued without some of its writes.
 #pragma once
 
@@ -19,6 +19,8 @@ class RecoveryPoints {
     ReplicationId id;  // The position of the data that won the recovery.
     ReplOffset offset;
     Generation next;  // The generation that the winner took.
+    // If the recovery stayed open, `next` has no client writes up to this offset.
+    std::optional<ReplOffset> idle_until{};
 
     friend bool operator==(const Point&, const Point&) = default;
   };
@@ -26,13 +28,18 @@ class RecoveryPoints {
   // Adds the newest point, and drops the oldest if there are too many.
   void add(const Point& point);
   [[nodiscard]] bool empty() const { return points_.empty(); }
+  // Updates the point that led to `next`, and returns whether it has changed.
+  bool set_idle_until(const Generation& next, std::optional<ReplOffset> offset);
 
+  // Returns the position by which a recovery ranks `data`. Data from an open recovery has the position that
+  // it was loaded with, until a client has written.
+  [[nodiscard]] DataStamp ranked(DataStamp data) const;
   // Returns whether a recovery has continued from data that has all writes of `data`.
   [[nodiscard]] bool include(const DataStamp& data) const;
   // Returns whether `data` predates a recovery whose winner had a lower version, or could not be compared.
   [[nodiscard]] bool skip_writes_of(const DataStamp& data) const;
 
-  // The text has no spaces. It is only used to decide on a kept copy, so parse() skips malformed points.
+  // The text has no spaces. parse() skips malformed points, because a node can run without them.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] static RecoveryPoints parse(std::string_view encoded);
 

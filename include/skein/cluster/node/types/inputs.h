@@ -78,6 +78,8 @@ struct DataStatus {
   DataStamp stamp{};
   bool uses_granted_id = false;  // This primary has switched to an ID from ClusterNode::id_grant().
   bool is_stopping = false;      // A shutdown has begun.
+  // Since the data was loaded, the stream has had more than pings, migration marks, expiry and eviction.
+  bool has_client_writes = false;
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in
