@@ -96,11 +96,10 @@ std::optional<Problem> kept_copy_is_unwritten(const NodeCondition& node) {
 
 std::optional<Problem> newer_data_was_discarded(const NodeCondition& node) {
   if (!node.discarded) return std::nullopt;
-  const auto& [keys, copy, error] = *node.discarded;
+  const auto& [keys, copy, error, cause] = *node.discarded;
   return Problem{
-      fmt::format(
-          "after a restart, this shard continued from older data than this node had, so writes may be lost; this node's {} keys {}",
-          keys, copy.empty() ? "could not be copied: " + error : "are kept in " + copy),
+      fmt::format("after a restart, {}, so writes may be lost; this node's {} keys {}", cause, keys,
+                  copy.empty() ? "could not be copied: " + error : "are kept in " + copy),
       copy.empty()
           ? "restore the missing writes from a backup, or from the files that kKeptCopies lists"
           : "load the copy into a separate server, restore the keys that you need, and then move or delete it"};

@@ -199,7 +199,7 @@ void PrimaryLinkMachine::on_full_resync(std::string_view rest, MonoTime now, Eff
   fail("Master replied with wrong +FULLRESYNC syntax.", now, effects);
 }
 
-// "", " <id>" or " <id> <offset>"
+// "", " <id>", " <id> <offset>" or " <id> <offset> <recovery points>"
 void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<Place>& place, MonoTime now,
                                      Effects& effects) {
   if (!std::get<Introducing>(phase_).asked_for_more) {
@@ -208,10 +208,15 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
   }
   std::optional<ReplicationId> id;
   std::optional<std::int64_t> begins_at = 0;
+  std::string points;
   if (!rest.empty()) {
     const std::size_t id_end = rest.find(' ', 1);
     if (rest[0] == ' ') id = ReplicationId::parse(rest.substr(1, id_end - 1));
-    if (id_end != std::string_view::npos) begins_at = parse_int64(rest.substr(id_end + 1));
+    if (id_end != std::string_view::npos) {
+      const std::size_t offset_end = rest.find(' ', id_end + 1);
+      begins_at = parse_int64(rest.substr(0, offset_end).substr(id_end + 1));
+      if (offset_end != std::string_view::npos) points = rest.substr(offset_end + 1);
+    }
     if (!id || !begins_at) {
       fail("Master replied with wrong +CONTINUE syntax.", now, effects);
       return;
@@ -222,7 +227,7 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
   if (id) say(effects, Say::Level::kNotice, fmt::format("Master replication ID changed to {}", id->view()));
   say(effects, Say::Level::kNotice, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.");
   phase_ = Streaming{now};
-  effects.emplace_back(Continue{id, ReplOffset{begins_at.value_or(0)}});
+  effects.emplace_back(Continue{id, ReplOffset{begins_at.value_or(0)}, std::move(points)});
   effects.emplace_back(Acknowledge{});
 }
 

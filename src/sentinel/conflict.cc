@@ -46,12 +46,13 @@ bool promoted_manually(const Instance& replica, const Instance& primary) {
 }
 
 // Returns whether `replica` is a replaced primary that has merely booted before its successor, as after a
-// power failure. Demoting it discards its writes since that boot. The operator decides instead if it has run
-// alone for long, or if the successor has restarted with less data than it.
+// power failure. Demoting it discards its writes since that boot. The operator decides instead if it would
+// keep no copy of them, if it has run alone for long, or if the successor has restarted with less data than
+// it.
 bool has_only_booted_first(const Instance& replica, const Instance& primary) {
   const History& own = *replica.history;
   const History& other = *primary.history;
-  if (replica.past.promoted_manually || own.previous_id.empty()) return false;
+  if (replica.past.promoted_manually || own.previous_id.empty() || !own.keeps_copy_if_demoted) return false;
   if (own.previous_id != replica.past.replaced_id) return false;
   // An AOF can lose its replication ID and offset in a crash, but unlike a snapshot it is up to date.
   if (other.previous_id.empty() ? !other.has_loaded_aof : other.previous_end < own.previous_end) return false;

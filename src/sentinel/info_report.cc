@@ -71,6 +71,8 @@ void read_history(std::string_view name, std::string_view value, History& histor
     history.previous_end = offset() - (offset() > 0 ? 1 : 0);
   } else if (name == "repl_backlog_active") {
     history.has_backlog = value == "1";
+  } else if (name == "keeps_copy_if_demoted") {
+    history.keeps_copy_if_demoted = value == "1";
   } else if (name == "rdb_last_load_keys_loaded") {
     history.has_loaded_aof = leading_number(value) > 0;
   }

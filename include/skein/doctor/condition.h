@@ -34,11 +34,12 @@ struct NodeCondition {
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
   // The error from writing a backup of loaded keys whose slots this shard has lost, or empty.
   std::string kept_copy_error;
-  // Set if a full sync has replaced data that was newer than what the shard recovered after a restart.
+  // Set if a full sync has discarded writes because of a restart.
   struct DiscardedKeys {
     std::uint64_t keys = 0;
     std::string copy;   // The path of the kept copy.
     std::string error;  // Why there is no copy.
+    std::string cause{};
   };
   std::optional<DiscardedKeys> discarded;
 

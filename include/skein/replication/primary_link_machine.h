@@ -42,6 +42,7 @@ struct AbandonFullSync {};  // what there is of it is worth nothing
 struct Continue {
   std::optional<ReplicationId> id;  // the history's new name
   ReplOffset begins_at{};           // The offset at which the primary took that ID, or 0 if it did not say.
+  std::string recovery_points{};    // The shard's latest recoveries, if the primary has sent any.
 };
 struct Stream {
   std::string_view bytes;

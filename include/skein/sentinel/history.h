@@ -16,6 +16,7 @@ struct History {
   bool is_untouched = false;  // No client has written since the process started.
   bool has_keys = false;
   bool has_loaded_aof = false;  // The server is known to have loaded keys from an AOF.
+  bool keeps_copy_if_demoted = false;
 
   // Returns whether the server may have accepted writes under its current replication ID. False positives are
   // possible, because PINGs to replicas also advance the offset.

@@ -88,6 +88,7 @@ struct InfoFacts {
   std::uint64_t lazyfree_pending = 0;
   std::uint64_t lazyfreed = 0;
   std::string kept_copy_error;
+  bool keeps_copy_if_demoted = false;
   std::uint64_t cluster_links_memory = 0;
   std::uint64_t uncounted_memory = 0;  // by maxmemory
   // Stats.

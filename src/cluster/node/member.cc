@@ -193,6 +193,8 @@ void Member::settle_input(Now now) {
                   now.mono);
   service.refresh_state(now.mono);
   following.refresh_replication();
+  if (guard_state.gives_data_to_primary() || succession.recovery() != nullptr)
+    recovery_log.on_shard_recovers();
   recovery_log.update(guard.progress());
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
   decisions.tell_decisions(now);

@@ -114,6 +114,7 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   if (!kept.empty()) to.field("kept_copy", kept.back());
   if (const std::string& error = from.facts.kept_copy_error; !error.empty())
     to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
+  if (from.facts.keeps_copy_if_demoted) to.field("keeps_copy_if_demoted", 1);
   write_append_only(facts, append_only, to);
   if (facts.fork_seconds_left) to.field("current_fork_eta_seconds", *facts.fork_seconds_left);
   if (facts.loading || facts.loading_beside) write_loading(facts, from.now.wall.value / 1000, to);

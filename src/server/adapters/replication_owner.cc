@@ -23,8 +23,21 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   void on_acknowledged() override { node_->shutdown.update(); }
 
-  MissedWrites keep_newer_data(const RdbFacts& incoming) override {
-    return node_->discarded_data.before_full_sync(incoming);
+  [[nodiscard]] bool needs_snapshot(const RdbFacts& incoming) const override {
+    return node_->discarded_data.needs_snapshot(incoming);
+  }
+
+  MissedWrites keep_newer_data(const RdbFacts& incoming, const std::string& snapshot) override {
+    return node_->discarded_data.before_full_sync(incoming, snapshot);
+  }
+
+  [[nodiscard]] std::string recovery_points() const override {
+    return node_->role.is_in_cluster() ? node_->role.cluster().node().recovery_points().text() : "";
+  }
+
+  void follow_recovery_points(std::string_view points) override {
+    if (node_->role.is_in_cluster())
+      node_->role.cluster().node().follow_recovery_points(RecoveryPoints::parse(points));
   }
 
   void before_new_data(const DataReplacement& by) override { node_->append_only.before_new_data(by); }
@@ -37,7 +50,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     node_->append_only.on_new_data();
     if (!node_->role.is_in_cluster()) return;
     node_->role.cluster().node().forget_followed_moves();
-    node_->role.cluster().node().follow_recovery_points(RecoveryPoints::parse(facts.recovery_points));
+    follow_recovery_points(facts.recovery_points);
     node_->slot_migrations.follow_marks(facts.slot_migration);
   }
 

@@ -29,20 +29,44 @@ bool DiscardedData::is_all_in_rdb() const {
          file == parts_.snapshots.dumps().last();
 }
 
-MissedWrites DiscardedData::before_full_sync(const RdbFacts& incoming) {
+bool DiscardedData::keeps_copy_if_demoted() const {
+  return parts_.replication.is_restarted_primary() && may_use_disk();
+}
+
+bool DiscardedData::loses_writes(const RdbFacts& incoming) const {
   const SyncOrigin origin{incoming.replication ? incoming.replication->former_id : ReplicationId{},
                           RecoveryPoints::parse(incoming.recovery_points)};
-  if (!parts_.role.is_in_cluster() ||
-      !parts_.role.cluster().node().is_discarded_by(parts_.replication.stamp(), origin))
-    return MissedWrites::kNone;
-  const Result<std::string> copy = may_use_disk() ? parts_.snapshots.keep_slots({}, is_all_in_rdb(), {})
-                                                  : Result<std::string>(Error("this node has no data files"));
+  Replication& own = parts_.replication;
+  if (parts_.role.is_in_cluster()) return parts_.role.cluster().node().is_discarded_by(own.stamp(), origin);
+  // After an ordinary failover, the new primary continues this server's replication ID.
+  return own.is_restarted_primary() && own.has_changed_since_load() && origin.former_id != own.history().id;
+}
+
+bool DiscardedData::needs_snapshot(const RdbFacts& incoming) const {
+  return loses_writes(incoming) && may_use_disk() && !is_all_in_rdb();
+}
+
+Result<std::string> DiscardedData::make_copy(const std::string& snapshot) {
+  if (!may_use_disk()) return Error("this node has no data files");
+  if (!snapshot.empty()) {
+    if (auto kept = parts_.snapshots.keep_file(snapshot)) return kept;
+  }
+  return parts_.snapshots.keep_slots({}, is_all_in_rdb(), {});
+}
+
+MissedWrites DiscardedData::before_full_sync(const RdbFacts& incoming, const std::string& snapshot) {
+  if (!loses_writes(incoming)) return MissedWrites::kNone;
+  const Result<std::string> copy = make_copy(snapshot);
   const std::uint64_t keys = parts_.keyspace.total_keys();
-  last_ = NodeCondition::DiscardedKeys{keys, copy ? *copy : "", copy ? "" : copy.error().message()};
+  const std::string_view cause =
+      parts_.role.is_in_cluster()
+          ? "this shard has continued from older data than this node had"
+          : "this server has accepted writes as a primary that its new primary may lack";
+  last_ = NodeCondition::DiscardedKeys{keys, copy ? *copy : "", copy ? "" : copy.error().message(),
+                                       std::string(cause)};
   last_at_ = read_boot_clock();
   parts_.log.warning(fmt::format(
-      "After a restart, this shard has continued from older data than this node has, so writes may be lost. "
-      "A full sync is replacing this node's {} keys. {}",
+      "After a restart, {}, so writes may be lost. A full sync is replacing this node's {} keys. {}", cause,
       keys, copy ? "A copy is kept as " + *copy : "They could not be copied: " + copy.error().message()));
   return copy ? MissedWrites::kCopied : MissedWrites::kNotCopied;
 }

@@ -71,6 +71,7 @@ void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
 }
 
 void Replication::start() {
+  changes_at_load_ = parts_.keyspace.context().unsaved.total();
   const PrimaryAddress& primary = parts_.config->replicaof;
   if (!primary.host.empty()) (void)follow(primary.host, primary.port);
 }

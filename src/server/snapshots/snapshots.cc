@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <csignal>
+#include <cstdio>
 #include <utility>
 
 #include <unistd.h>
@@ -12,8 +13,10 @@
 
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/kept_copies.h>
+#include <skein/disk/system_error.h>
 #include <skein/disk/writable.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
@@ -97,9 +100,23 @@ SnapshotPlan Snapshots::plan_slots(std::span<const Slot> slots) {
   return partial;
 }
 
+DumpTarget Snapshots::target_of_copies() const {
+  return DumpTarget(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
+}
+
+Result<std::string> Snapshots::keep_file(const std::string& path) {
+  const DumpTarget place = target_of_copies();
+  const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock());
+  if (std::rename(path.c_str(), copy.c_str()) != 0) return system_error(copy);
+  if (auto synced = sync_folder_of(copy); !synced) return synced.error();
+  limit_copies(place.file());
+  dump_.note_copy(copy);
+  return copy;
+}
+
 Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_in_rdb,
                                           std::span<const std::string> encoded) {
-  const DumpTarget place(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
+  const DumpTarget place = target_of_copies();
   // Making the link may need a save, which requires a complete dataset.
   if (is_in_rdb &&
       (encoded.empty() || !(loading_.is_loading() || keyspace_.context().rules.is_call_suspended))) {

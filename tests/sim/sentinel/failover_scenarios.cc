@@ -180,6 +180,7 @@ SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
     kLateSuccessor,
     kLateSentinels,
     kPromoted,
+    kNoCopy,
     kReasons
   };
   const std::uint64_t reason = seed % kReasons;
@@ -189,6 +190,7 @@ SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
   world.run_for(seconds{10});
   fail_over_and_cut_power(world);
   world.start(0);
+  world.server(0).keeps_copies = reason != kNoCopy;
   if (reason == kPromoted) {
     world.decide(0, 1);
     world.promote_by_hand(0);
@@ -196,7 +198,7 @@ SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
   world.server(0).write();
   world.run_for(seconds{reason == kLateSuccessor ? 70 : 6});
   const auto left = reason == kStaleSuccessor ? Server::Left::kWhatWasSaved : Server::Left::kAll;
-  world.server(1).has_aof = reason != kStaleSuccessor && seed % 2 == 0;
+  world.server(1).has_aof = reason != kStaleSuccessor && seed / kReasons % 2 == 0;
   world.start(1, reason == kEmptySuccessor ? Server::Left::kNothing : left);
   world.server(1).write();
   if (reason == kLateSentinels) world.run_for(seconds{300});

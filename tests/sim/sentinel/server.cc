@@ -59,6 +59,7 @@ std::string Server::info() const {
     }
     text += fmt::format("slave_priority:{}\r\nreplica_announced:1\r\n", priority);
   }
+  if (keeps_copies) text += "keeps_copy_if_demoted:1\r\n";
   if (is_loading) text += "loading:1\r\n";
   if (has_aof) text += fmt::format("aof_enabled:1\r\nrdb_last_load_keys_loaded:{:d}\r\n", has_loaded_keys_);
   text += data_.info();

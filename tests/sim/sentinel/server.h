@@ -58,7 +58,8 @@ class Server {
   bool has_clients = true;    // that write where it is a primary
   bool is_loading = false;    // it answers, and does not say what data it has
   bool may_be_paused = true;  // by CLIENT PAUSE
-  bool has_aof = false;       // If set, a restart loses the replication ID.
+  bool keeps_copies = true;
+  bool has_aof = false;  // If set, a restart loses the replication ID.
 
   [[nodiscard]] bool has_synced() const { return was_linked_; }
   [[nodiscard]] const DataSet& data() const { return data_; }

@@ -35,6 +35,7 @@ class Config;
 class JobThread;
 class Log;
 class Snapshots;
+class Turn;
 
 class FullSync : public std::enable_shared_from_this<FullSync> {
  public:
@@ -46,6 +47,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
     Log& logger;
     JobThread& jobs;
     ReplicationOwner& node;
+    Turn& turn;
   };
   enum class Way : std::uint8_t { kFile, kBeside, kEmpty };
   struct Installed {
@@ -82,6 +84,9 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
 
   [[nodiscard]] Result<void> open_file();
   [[nodiscard]] Result<void> write(std::string_view bytes);
+  [[nodiscard]] bool may_discard_writes() const;
+  void on_old_data_saved();
+  void install();
   void sync_file();
   void on_synced(const Result<void>& synced);
   [[nodiscard]] Result<void> rename_file();
@@ -116,6 +121,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   std::string directory_;
   std::string temporary_;
   std::string dump_;
+  std::string old_data_;  // A temporary snapshot of the old data, which becomes its kept copy.
   Descriptor file_;
   std::uint64_t written_ = 0;
   std::uint64_t flushed_ = 0;

@@ -153,6 +153,14 @@ class Replication final : public ReplicationActions,
   void acknowledge_progress() { link_->acknowledge_progress(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
+  // Returns whether this standalone server has restarted as a primary from files with a replication ID, and
+  // has neither synced nor changed its ID since. Another server may have replaced it meanwhile.
+  [[nodiscard]] bool is_restarted_primary() const {
+    return !is_in_cluster() && loaded_position_ && history_.former == loaded_position_;
+  }
+  [[nodiscard]] bool has_changed_since_load() const {
+    return parts_.keyspace.context().unsaved.total() != changes_at_load_;
+  }
   // Adds the replication ID and the offset to a snapshot's metadata.
   void describe_snapshot(RdbFacts& facts);
 
@@ -198,6 +206,7 @@ class Replication final : public ReplicationActions,
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;
+  std::uint64_t changes_at_load_ = 0;
   Handover handover_;
   bool discards_after_loading_ = false;
   Rate input_rate_;

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <skein/base/data_version.h>
@@ -23,7 +25,7 @@ struct DataReplacement {
   bool is_emptier = false;
 };
 
-// Says whether the dataset that a full sync replaces has writes that the shard's recovery has missed.
+// Says whether the dataset that a full sync replaces has writes that are lost because of a restart.
 enum class MissedWrites : std::uint8_t { kNone, kCopied, kNotCopied };
 
 class ReplicationOwner {
@@ -39,9 +41,16 @@ class ReplicationOwner {
   // Called when a replica acknowledges a replication offset.
   virtual void on_acknowledged() = 0;
 
-  // Called when a full sync with the metadata `incoming` has been received, while the old keys are still in
-  // memory. Keeps a copy of them if they have writes that the shard's recovery has missed.
-  [[nodiscard]] virtual MissedWrites keep_newer_data(const RdbFacts& incoming) = 0;
+  // These two are called when a full sync with the metadata `incoming` has been received, while the old keys
+  // are still in memory. keep_newer_data() keeps a copy of them if they have writes that are lost because of
+  // a restart. If needs_snapshot() is true, it blocks to write that copy, unless `snapshot` names a file with
+  // all keys.
+  [[nodiscard]] virtual bool needs_snapshot(const RdbFacts& incoming) const = 0;
+  [[nodiscard]] virtual MissedWrites keep_newer_data(const RdbFacts& incoming,
+                                                     const std::string& snapshot) = 0;
+  // A partial resync passes the shard's encoded recovery points on. The text is empty outside cluster mode.
+  [[nodiscard]] virtual std::string recovery_points() const = 0;
+  virtual void follow_recovery_points(std::string_view points) = 0;
   // A full sync calls these three in order as it replaces the dataset. At on_stream_restarts() the
   // replication stream is about to jump to another offset, so all its readers must detach. At on_new_data()
   // the RDB metadata in `facts` describes this node's data.

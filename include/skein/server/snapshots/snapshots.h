@@ -120,6 +120,9 @@ class Snapshots final : public SnapshotActions {
   // been deleted, `encoded` must be the earlier result of `encode_slots`. Without slots, all keys are kept.
   [[nodiscard]] Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb,
                                                std::span<const std::string> encoded);
+  // Turns a temporary file of snapshot_to_file() into a kept copy, and returns its new path.
+  [[nodiscard]] Result<std::string> keep_file(const std::string& path);
+  [[nodiscard]] RdbWriteOptions own_form() const;
   [[nodiscard]] std::vector<std::string> encode_slots(std::span<const Slot> slots);
   void reset_statistics();
 
@@ -127,7 +130,7 @@ class Snapshots final : public SnapshotActions {
   struct Job;
 
   SnapshotPlan plan_slots(std::span<const Slot> slots);
-  [[nodiscard]] RdbWriteOptions own_form() const;
+  [[nodiscard]] DumpTarget target_of_copies() const;
   [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const;
   [[nodiscard]] SnapshotPlan base_plan() const;
   [[nodiscard]] SnapshotChild::Hooks child_hooks();

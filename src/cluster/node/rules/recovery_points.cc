@@ -37,6 +37,8 @@ bool RecoveryPoints::include(const DataStamp& data) const {
 bool RecoveryPoints::skip_writes_of(const DataStamp& data) const {
   const auto own = VersionedId::decode(data.id);
   if (!own) return !empty() && !include(data);
+  // The point that would decide may have been dropped.
+  if (points_.size() == kMaxPoints && own->generation < points_.front().next && !include(data)) return true;
   return std::ranges::any_of(points_, [&](const Point& point) {
     if (own->generation >= point.next) return false;
     const auto winner = VersionedId::decode(point.id);

@@ -6,8 +6,12 @@ namespace skein::member {
 
 void RecoveryLog::restore(const RecoveryPoints& saved) {
   points_ = saved;
-  is_restarted_ = true;
+  is_recovering_ = true;
   was_primary_ = self().is_primary();
+}
+
+void RecoveryLog::on_shard_recovers() {
+  if (self().is_replica() && !std::exchange(is_recovering_, true)) was_primary_ = false;
 }
 
 void RecoveryLog::replace(RecoveryPoints points) {
@@ -19,11 +23,11 @@ void RecoveryLog::replace(RecoveryPoints points) {
 
 // Anything beyond the saved offset counts as a client's write, so a crash cannot hide one.
 void RecoveryLog::on_data() {
-  if (is_restarted_ && data_.uses_granted_id) {
+  if (is_recovering_ && data_.uses_granted_id) {
     if (pending_ && pending_->idle_until) open_ = pending_->next;
     points_ = points();
     pending_.reset();
-    is_restarted_ = false;
+    is_recovering_ = false;
   }
   if (data_.has_client_writes || !data_.uses_granted_id) open_.reset();
   if (open_ && points_.set_idle_until(*open_, data_.offset)) save_lazily();
@@ -35,13 +39,13 @@ void RecoveryLog::update(RecoveryProgress progress) {
     if (self().is_voter() && points_.set_idle_until(*open_, std::nullopt)) save_lazily();
     open_.reset();
   }
-  if (!is_restarted_) return;
+  if (!is_recovering_) return;
   const auto& chosen = uses_.versions.chosen();
   const bool has_synced =
       self().is_replica() && data_.primary_link_up && data_.primary_silence != milliseconds::max();
   if (has_synced || chosen == Generation{}) {
     pending_.reset();
-    is_restarted_ = false;
+    is_recovering_ = false;
     return;
   }
   std::optional<RecoveryPoints::Point> point;
@@ -62,7 +66,8 @@ bool RecoveryLog::is_discarded_by(DataStamp own, const SyncOrigin& origin) const
   if (uses_.versions.generation_of(own.id)) return origin.recoveries.skip_writes_of(own);
   if (points_.include(own) || origin.recoveries.include(own)) return false;
   // A primary whose files have no version has given way to a node that does not continue their stream.
-  if (is_restarted_ && was_primary_ && !origin.former_id.is_none() && origin.former_id != own.id) return true;
+  if (is_recovering_ && was_primary_ && !origin.former_id.is_none() && origin.former_id != own.id)
+    return true;
   // Another shard's data and a replica's own changes are not writes of this shard.
   return !VersionedId::decode(own.id) && !data_.has_diverged && origin.recoveries.skip_writes_of(own);
 }

@@ -19,6 +19,8 @@ class RecoveryLog final : public Part {
   RecoveryLog(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void restore(const RecoveryPoints& saved);
+  // A replica that has kept running can win a recovery too. Its promotion then adds a point.
+  void on_shard_recovers();
   // Adopts the points of the dataset that replaces this node's, after a sync or a reset.
   void replace(RecoveryPoints points);
   // Called after each Versions::update().
@@ -38,8 +40,9 @@ class RecoveryLog final : public Part {
   std::optional<RecoveryPoints::Point> pending_;
   std::optional<Generation>
       open_;  // The generation that this node has taken in a recovery that is still open.
-  // Since its restart, this node has neither taken a generation nor synced as a replica.
-  bool is_restarted_ = false;
+  // Since its restart or the start of its shard's recovery, this node has neither taken a generation nor
+  // synced as a replica.
+  bool is_recovering_ = false;
   bool was_primary_ = false;
 };
 

@@ -191,8 +191,10 @@ void Replicas::go_on(Follower& follower, ReplOffset at) {
   follower.head += "+CONTINUE";
   if (session.replica->capable_of_psync2) {
     follower.head += fmt::format(" {}", parts_.history.id.view());
-    if (const auto& former = parts_.history.former; former && session.replica->wants_id_offset)
-      follower.head += fmt::format(" {}", former->until.value);
+    if (session.replica->wants_id_offset) {
+      const auto& former = parts_.history.former;
+      follower.head += fmt::format(" {} {}", former ? former->until.value : 0, parts_.node.recovery_points());
+    }
   }
   follower.head += "\r\n";
   ++partial_syncs_;

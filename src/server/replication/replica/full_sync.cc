@@ -14,6 +14,7 @@
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
+#include <skein/server/clients/turn.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/server/snapshots/dump_keeper.h>
@@ -69,6 +70,7 @@ FullSync::~FullSync() {
   if (beside_ != nullptr) parts_.node.free_later(beside_->flush(-1));
   file_ = {};
   remove_file();
+  if (!old_data_.empty()) ::unlink(old_data_.c_str());
 }
 
 Result<void> FullSync::begin() {
@@ -137,6 +139,32 @@ void FullSync::complete(std::function<void(Installed)> done) {
     end({.outcome = why, .facts = {}, .trouble = trouble_});
     return;
   }
+  if (!may_discard_writes() || !parts_.node.needs_snapshot(loader_->facts())) return install();
+  parts_.logger.notice("Saving a copy of this node's data before the full sync replaces it.");
+  end_snapshot();
+  const auto on_saved = [self = weak_from_this()](const Snapshots::FileOutcome& saved) {
+    if (const auto sync = self.lock()) {
+      // A shutdown kills the child. The old data must then stay, and any other cause leads to a retry.
+      if (saved.path.empty())
+        return sync->end({.outcome = Error("the copy of the old data was interrupted")});
+      if (saved.written) sync->old_data_ = saved.path;
+      sync->on_old_data_saved();
+    } else if (saved.written) {
+      ::unlink(saved.path.c_str());
+    }
+  };
+  if (!parts_.snapshots.snapshot_to_file(parts_.snapshots.own_form(), true, on_saved)) install();
+}
+
+// A script that has started meanwhile must finish before the data is replaced.
+void FullSync::on_old_data_saved() {
+  if (!parts_.turn.is_held()) return install();
+  parts_.turn.postpone([self = weak_from_this()] {
+    if (const auto sync = self.lock()) sync->on_old_data_saved();
+  });
+}
+
+void FullSync::install() {
   if (way_ == Way::kFile) return sync_file();
   // A dump that is newer than the append-only folder's note counts as one of the new data.
   end_snapshot();
@@ -250,14 +278,17 @@ bool FullSync::has_old_data() const {
          (former && former->until == source_.at && theirs.includes(former->id, source_.at));
 }
 
+bool FullSync::may_discard_writes() const {
+  return way_ != Way::kEmpty && parts_.keyspace.total_keys() > 0 && source_.ours && !has_old_data();
+}
+
 // The old files may be the only copy of a fuller data set.
 Result<void> FullSync::keep_old_files(const std::string& dump) {
   NewDataSet fresh{.keys = loader_->loaded(), .has_ours = has_old_data()};
   const std::uint64_t keys = way_ == Way::kEmpty ? 0 : parts_.keyspace.total_keys();
   is_emptier_ = !fresh.has_ours && has_more_data({.keys = keys}, {.keys = fresh.keys});
-  const bool may_be_newer = !fresh.has_ours && keys > 0 && source_.ours;
   const MissedWrites newer =
-      may_be_newer ? parts_.node.keep_newer_data(loader_->facts()) : MissedWrites::kNone;
+      may_discard_writes() ? parts_.node.keep_newer_data(loader_->facts(), old_data_) : MissedWrites::kNone;
   if (is_emptier_) {
     parts_.logger.warning(fmt::format(
         "A full sync is replacing this replica's {} keys with {} keys from a different replication history.{}",

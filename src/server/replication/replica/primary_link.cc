@@ -278,7 +278,8 @@ void PrimaryLink::carry_out(const link_effect::BeginFullSync& effect) {
                                                      .loading = parts_.loading,
                                                      .logger = parts_.logger,
                                                      .jobs = *jobs_,
-                                                     .node = parts_.node},
+                                                     .node = parts_.node,
+                                                     .turn = parts_.turn},
                                      FullSync::Source{.length = effect.length,
                                                       .id = sync_id_,
                                                       .ours = place() ? std::optional(parts_.history)
@@ -361,6 +362,7 @@ void PrimaryLink::forget_history() {
 
 void PrimaryLink::carry_out(const link_effect::Continue& effect) {
   owner_.on_continued(effect.id.value_or(parts_.history.id), effect.begins_at);
+  if (!effect.recovery_points.empty()) parts_.node.follow_recovery_points(effect.recovery_points);
 }
 
 void PrimaryLink::carry_out(const link_effect::Stream& effect) { stream_.append(effect.bytes); }

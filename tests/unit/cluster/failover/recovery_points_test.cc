@@ -58,6 +58,13 @@ TEST_F(RecoveredFrom, ParsingKeepsTheNewestValidPoints) {
   EXPECT_EQ(RecoveryPoints::parse(points_.text() + points_.text() + "x,,y,z"), points_);
 }
 
+TEST_F(RecoveredFrom, DataThatPredatesADroppedPointMayBeSkipped) {
+  for (std::uint32_t i = 0; i <= RecoveryPoints::kMaxPoints; ++i)
+    points_.add({id_in_epoch(i), {100}, {i + 1}});
+  EXPECT_TRUE(skips(id_in_epoch(0), 101));
+  EXPECT_FALSE(skips(id_in_epoch(2), 100));
+}
+
 }  // namespace
 
 }  // namespace skein
