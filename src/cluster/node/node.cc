@@ -186,6 +186,7 @@ CommitState ClusterNode::commit(std::span<const ReplicaAck> links, std::optional
 ReadLeaseStatus ClusterNode::read_lease() const { return member_->read_lease.status(); }
 
 ReadVerdict ClusterNode::admit_command(MonoTime arrived, Now now) {
+  if (member_->in_sync.on_command()) member_->settle_input(now);
   return member_->read_lease.admit(arrived, now);
 }
 

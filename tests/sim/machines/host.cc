@@ -212,7 +212,7 @@ void Host::set_clock_rate(double rate) {
 
 ReadVerdict Host::admit_command(MonoTime arrived) {
   const ReadVerdict verdict = node_->admit_command(arrived, now());
-  // The only effects are the pings that ask for a lease.
+  // Only a command that waits has effects, such as the pings that ask for a lease.
   if (verdict != ReadVerdict::kRun) {
     for (const auto& effect : node_->take_effects())
       std::visit([this](const auto& what) { carry_out(what); }, effect);

@@ -101,6 +101,23 @@ std::optional<insync::SealWrite> ShardRecords::update_seal(const insync::SealSta
   return seal_.update(incarnation_, is_needed, status, now);
 }
 
+bool ShardRecords::is_leaving(const insync::Member& member) const {
+  const auto& status = peer(member.node).status;
+  return status && status->incarnation == member.incarnation && status->is_leaving;
+}
+
+std::vector<NodeId> ShardRecords::find_older_nodes(const insync::Record& listed) const {
+  std::vector<NodeId> older;
+  const auto check = [&](const NodeId& node) {
+    const Peer& known = peer(node);
+    if ((known.is_unsupported || (known.status && !known.lease)) && std::ranges::count(older, node) == 0)
+      older.push_back(node);
+  };
+  for (const insync::Member& member : listed.members) check(member.node);
+  for (const NodeId& acceptor : listed.acceptors) check(acceptor);
+  return older;
+}
+
 std::vector<NodeId> ShardRecords::find_dependents() const {
   std::vector<NodeId> dependents;
   if (saved_.shards.empty() || self().is_voter() || leads()) return dependents;
@@ -123,7 +140,8 @@ std::vector<NodeId> ShardRecords::find_dependents() const {
 
 std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
   if (!is_in_use()) return {};
-  insync::Message message{{incarnation_, settings_.sync_replication, uses_.mf_state.is_handing_over()}};
+  const bool leaves = uses_.mf_state.is_handing_over() || !uses_.mf_state.successor().is_none();
+  insync::Message message{{incarnation_, settings_.sync_replication, leaves}};
   if (own_ != nullptr) message.status.own = own_->record.id;
   message.lease.emplace();
   if (to.is_none()) return encode(message);

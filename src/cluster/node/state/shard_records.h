@@ -106,6 +106,10 @@ class ShardRecords final : public Part {
   // Returns the reachable members of the shards that still list this former primary as an acceptor, and that
   // can be expected to replace it. Such a shard could lose its quorum if this node stopped.
   [[nodiscard]] std::vector<NodeId> find_dependents() const;
+  // Returns whether the member hands over, or has handed over, in order to shut down.
+  [[nodiscard]] bool is_leaving(const insync::Member& member) const;
+  // Returns the members and acceptors that run a release without read leases and seals.
+  [[nodiscard]] std::vector<NodeId> find_older_nodes(const insync::Record& listed) const;
   // Returns whether the node is marked FAIL, refuses connections or is unknown.
   [[nodiscard]] bool is_down(const NodeId& node) const;
   // Like is_down(), but PFAIL counts too.

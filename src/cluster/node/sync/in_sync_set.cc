@@ -64,6 +64,7 @@ InSyncSet::Problem InSyncSet::problem_of(const insync::Member& member) const {
   if (index.is_none()) return Problem::kForgotten;
   if (uses_.records.has_restarted(member)) return Problem::kRestarted;
   const bool has_link = tracker_.is_connected(member.incarnation);
+  if (!has_link && uses_.records.leads() && uses_.records.is_leaving(member)) return Problem::kDown;
   if (has_link ? topology_.node(index).has_failed() : uses_.records.is_unreachable(member.node))
     return Problem::kDown;
   if (!is_serving() || !tracker_.is_overdue(member.incarnation, lag_limit())) return Problem::kNone;
@@ -158,7 +159,7 @@ void InSyncSet::follow_record(MonoTime now) {
   tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);
   joining_.clear();
   penalties_.clear();
-  has_admitted_writes_ = false;
+  has_admitted_writes_ = has_commands_ = false;
   uses_.records.set_loaded_position(std::nullopt);
 }
 
@@ -212,6 +213,14 @@ bool InSyncSet::keeps_members_at_shutdown() const {
          (!uses_.mf_state.is_yielding() || count_replicas_in_sync() == 0);
 }
 
+// If the primaries are stopped first instead, they hand over. The successor removes its predecessor only when
+// a client needs a commit, or when it has not been stopped itself within the lag limit.
+bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
+  if (!uses_.records.is_leaving(member) || count_replicas_in_sync() > 0) return false;
+  return !is_serving() ||
+         (!has_commands_ && (data_.is_stopping || shared_.last_tick - shared_.promoted < lag_limit()));
+}
+
 insync::Record InSyncSet::choose_next_record() const {
   insync::Record next = *uses_.records.record();
   // Even if sync-replication was turned off, keep it on until this node owns the slots and has committed the
@@ -234,7 +243,8 @@ insync::Record InSyncSet::choose_next_record() const {
   for (std::size_t i = next.members.size() - 1; i > 0; --i) {
     const Problem problem = problem_of(next.members[i]);
     if (problem == Problem::kForgotten ||
-        (problem != Problem::kNone && next.members.size() - 1 > minimum && !keeps_members_at_shutdown()))
+        (problem != Problem::kNone && next.members.size() - 1 > minimum && !keeps_members_at_shutdown() &&
+         !keeps_predecessor(next.members[i])))
       next.members.erase(next.members.begin() + static_cast<std::ptrdiff_t>(i));
   }
   if (next.members.size() == 1) {
@@ -320,7 +330,8 @@ void InSyncSet::track_proposed(const insync::Record& next) {
 // needs a majority of the primaries.
 bool InSyncSet::may_catch_up(const insync::Member& member) const {
   const NodeIndex index = topology_.find(member.node);
-  return !index.is_none() && !topology_.node(index).has_failed() && !uses_.records.has_restarted(member);
+  return !index.is_none() && !topology_.node(index).has_failed() && !uses_.records.has_restarted(member) &&
+         !uses_.records.is_leaving(member);
 }
 
 }  // namespace skein::member

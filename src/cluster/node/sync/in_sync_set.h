@@ -2,6 +2,8 @@
 // replicas that every write waits for), and gives the server its commit offset.
 #pragma once
 
+#include <utility>
+
 #include <skein/base/backoff.h>
 #include <skein/cluster/node/sync/commit_tracker.h>
 
@@ -28,6 +30,8 @@ class InSyncSet final : public Part {
 
   // Proposes any change that the in-sync set needs. Called after each input to the cluster state machine.
   void update(Now now);
+  // Reports a client's command. Returns true if it is the first in this term and needs an update() to commit.
+  bool on_command() { return !std::exchange(has_commands_, true) && is_serving() && !tracker_.committed(); }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
                                    MonoTime now);
 
@@ -86,6 +90,7 @@ class InSyncSet final : public Part {
   void find_joiners(MonoTime now);
   void delay_rejoin(const insync::Member& member, MonoTime now);
   [[nodiscard]] bool keeps_members_at_shutdown() const;
+  [[nodiscard]] bool keeps_predecessor(const insync::Member& member) const;
   [[nodiscard]] insync::Record choose_next_record() const;
   void probe_acceptors(Now now);
   void propose_changes(Now now);
@@ -114,6 +119,7 @@ class InSyncSet final : public Part {
   std::optional<std::vector<NodeId>> acceptors_;
   std::uint64_t acceptors_stamp_ = 0;
   MonoTime served_at_{};
+  bool has_commands_ = false;
   bool has_admitted_writes_ = false;  // Whether this primary has allowed writes during `tracked_term_`.
 };
 

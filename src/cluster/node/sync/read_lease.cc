@@ -43,13 +43,7 @@ void ReadLease::on_heartbeat(const Arrival& arrival) {
 
 // An older release does not answer requests, so waiting for a lease would stop the shard during an upgrade.
 bool ReadLease::has_older_peer() const {
-  const ShardRecords& records = uses_.records;
-  const auto is_older = [&](const NodeId& node) {
-    const ShardRecords::Peer& peer = records.peer(node);
-    return peer.is_unsupported || (peer.status && !peer.lease);
-  };
-  return std::ranges::any_of(records.record()->members, is_older, &insync::Member::node) ||
-         std::ranges::any_of(records.record()->acceptors, is_older);
+  return !uses_.records.find_older_nodes(*uses_.records.record()).empty();
 }
 
 MonoTime ReadLease::granted_until(const insync::Member& member) const {

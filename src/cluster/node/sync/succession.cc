@@ -69,6 +69,8 @@ void Succession::update(Now now) {
   // The seal of an earlier membership may not cover the data with which this node would become a member
   // again.
   if (!records.is_member() && records.seal().may_be_on_disk()) action = Action::kWait;
+  // A node that is about to exit could not serve.
+  if (data_.is_stopping && !self().is_voter()) action = Action::kWait;
   const bool is_forced = is_requested || has_restarted;
   if (action == Action::kWait || is_forced != uses_.proposals.is_forced()) uses_.proposals.withdraw();
   if (action != Action::kWait && uses_.proposals.is_ready(now.mono)) propose_self(action, is_forced, now);
@@ -271,11 +273,16 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
   next.term = records.random_number();
   const bool drops_members = action == Action::kRecover && recovery_ && recovery_->decision().drops_members;
   std::erase_if(next.members, [&](const insync::Member& member) {
-    const auto& status = std::as_const(records).peer(member.node).status;
-    return member.node == self().id || drops_members || !may_be_intact(member, now.mono) ||
-           (status && status->is_leaving);
+    return member.node == self().id || drops_members || !may_be_intact(member, now.mono);
   });
   next.members.insert(next.members.begin(), records.me());
+  // A predecessor that shuts down stays for now if this node would be the only member, because the whole
+  // cluster may be stopping. Its later removal needs acceptors that wait for it, which older releases do not.
+  const bool keeps_predecessor = next.members.size() == 2 && records.find_older_nodes(next).empty() &&
+                                 uses_.proposals.choose_acceptors(2).has_value();
+  std::erase_if(next.members, [&](const insync::Member& member) {
+    return !keeps_predecessor && records.is_leaving(member);
+  });
   next.acceptors = uses_.proposals.choose_acceptors(next.members.size()).value_or(next.acceptors);
   if (!uses_.proposals.undecided_since()) log_proposal(action, now);
   uses_.proposals.propose(std::move(next), is_forced, now);
