@@ -66,6 +66,9 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   failback.restore(saved);
   forming.restore(saved.forming, now);
   rows.resume(now);
+  for (const auto& [id, shard] : saved.peer_shards) {
+    if (const NodeIndex index = topology_.find(id); !index.is_none()) health(index).last_shard = shard;
+  }
 }
 
 void Member::on_settings(NodeSettings settings, Now now) {
@@ -219,8 +222,10 @@ UnsavedState Member::unsaved_state(Now now) const {
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.in_handshake() && !unverified.is_evictable(index))
-      unsaved.lines[index.value] = views.line_facts(index, now);
+    if (node.in_handshake() || unverified.is_evictable(index)) return;
+    unsaved.lines[index.value] = views.line_facts(index, now);
+    if (const NodeId& shard = health_.at(index).last_shard; node.is_primary() && !shard.is_none())
+      unsaved.state.peer_shards.emplace_back(node.id, shard);
   });
   unsaved.state.was_replaced = failback.was_replaced();
   // A node that is not written must not be named as a primary either.

@@ -58,6 +58,9 @@ void Member::register_packet_handlers() {
     // neither.
     if (!arrival.packet.marked || !arrival.packet.shard.is_none()) {
       health(arrival.sender).shard = arrival.packet.shard;
+      if (std::exchange(health(arrival.sender).last_shard, arrival.packet.shard) != arrival.packet.shard &&
+          topology_.node(arrival.sender).is_voter())
+        save_lazily();
       rows.set_identity(arrival.sender, arrival.packet.identity);
     }
     health(arrival.sender).is_valkey = arrival.packet.is_of_valkey;

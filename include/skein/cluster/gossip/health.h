@@ -44,6 +44,7 @@ struct NodeHealth {
   NodeId shard;                   // as well; whoever names one also passes FORGET on
   bool is_valkey = false;         // as well
   bool disk_fails = false;        // as its newest packet says
+  NodeId last_shard;              // Like `shard`, but it comes from nodes.conf until the first heartbeat.
   // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
   std::string zone;
   FailbackMode failback = FailbackMode::kNo;

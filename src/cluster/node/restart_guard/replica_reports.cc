@@ -22,6 +22,18 @@ constexpr int kTrustInSyncedReplica = 3;
 
 }  // namespace
 
+// A different shard ID is not enough, because the ID changes if a Redis node is promoted. Another owner of
+// slots must have the same one.
+bool RestartGuard::is_of_other_shard(NodeIndex index) const {
+  const NodeId& shard = health_.at(index).last_shard;
+  if (shard.is_none() || shard == shared_.own_shard_id()) return false;
+  bool has_owner = false;
+  topology_.for_each_node([&](NodeIndex other, const Node& node) {
+    has_owner = has_owner || (node.is_voter() && health_.at(other).last_shard == shard);
+  });
+  return has_owner;
+}
+
 // Returns whether the node may be the primary that this node replaced just before restarting. That node has
 // all the data, although nodes.conf does not list it as a replica yet. A node with epoch 0 is taken to be new
 // unless it has failed, since one primary of a manually created cluster also has epoch 0. Other primaries
@@ -30,7 +42,7 @@ bool RestartGuard::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
   return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
-         node.config_epoch < self().config_epoch;
+         node.config_epoch < self().config_epoch && !is_of_other_shard(index);
 }
 
 // Returns whether the node is, or may soon become, a replica of this node. That includes sub-replicas, the
@@ -162,16 +174,8 @@ std::vector<ShardCopy> RestartGuard::collect_copies(MonoTime now) {
   std::erase_if(peers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });
   const ShardCopy own = own_copy();
   std::vector<ShardCopy> copies{own};
-  const bool has_synced_replica = std::ranges::any_of(peers_, [](const auto& entry) {
-    return entry.second.held && entry.second.held->is_current;
-  });
   for (auto& [id, peer] : peers_) {
     const NodeIndex index = topology_.find(id);
-    // A failed primary is probably another shard's. An owner with data still waits, because its wait is
-    // short.
-    if (!own.has_data && has_synced_replica && !was_heard(index) && topology_.node(index).is_primary() &&
-        topology_.node(index).has_failed())
-      continue;
     // An answer to a ping without the question must not count as an ignored question.
     if (!links(index).can_send() || !uses_.guard_state.asks(index)) peer.asked_since.reset();
     if (!has_left(index)) copies.push_back(copy_of(index, peer, own, now));

@@ -71,6 +71,7 @@ class RestartGuard final : public Part {
   using Copies = std::span<const ShardCopy>;
 
   // replica_reports.cc
+  [[nodiscard]] bool is_of_other_shard(NodeIndex index) const;
   [[nodiscard]] bool may_be_predecessor(NodeIndex index) const;
   [[nodiscard]] bool may_be_of_shard(NodeIndex index) const;
   [[nodiscard]] bool was_heard(NodeIndex index) const;

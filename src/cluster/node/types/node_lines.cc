@@ -84,6 +84,9 @@ std::string UnsavedState::text() const {
     text += fmt::format(" {} {}", state.was_replaced ? "replacedBy" : "handedOverTo",
                         state.handed_over_to.view());
   if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
+  if (!state.peer_shards.empty()) text += " peerShards ";
+  for (const auto& [node, shard] : state.peer_shards)
+    text += fmt::format("{},{},", node.view(), shard.view());
   if (state.highest_generation != Generation{}) text += " generation " + state.highest_generation.text();
   if (!state.recovery_points.empty()) text += " recoveries " + state.recovery_points.text();
   if (!state.sync.shards.empty()) text += " syncRecords " + encode(state.sync);

@@ -187,6 +187,7 @@ struct Vars {
   NodeId shard_id;
   Generation highest_generation;
   RecoveryPoints recovery_points;
+  std::vector<std::pair<NodeId, NodeId>> peer_shards;
   insync::SavedRecords sync;
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
@@ -194,7 +195,7 @@ struct Vars {
   std::vector<SavedVote> last_votes;
 };
 
-std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) {
+std::optional<std::pair<NodeId, NodeId>> parse_id_pair(std::string_view text) {
   const auto comma = text.find(',');
   if (comma == std::string_view::npos) return std::nullopt;
   const auto primary = NodeId::parse(text.substr(0, comma));
@@ -205,11 +206,21 @@ std::optional<std::pair<NodeId, NodeId>> parse_open_vote(std::string_view text) 
 
 std::optional<SavedVote> parse_last_vote(std::string_view text) {
   const auto comma = text.rfind(',');
-  const auto nodes = parse_open_vote(text.substr(0, comma));
+  const auto nodes = parse_id_pair(text.substr(0, comma));
   if (!nodes) return std::nullopt;
   const auto epoch = parse_epoch(text.substr(comma + 1));
   if (!epoch) return std::nullopt;
   return SavedVote{nodes->first, nodes->second, *epoch};
+}
+
+// Malformed pairs are skipped, because an unknown shard only makes a recovery wait longer.
+std::vector<std::pair<NodeId, NodeId>> parse_peer_shards(std::string_view text) {
+  constexpr std::size_t kPairSize = 2 * NodeId::kSize + 1;
+  std::vector<std::pair<NodeId, NodeId>> shards;
+  for (std::size_t at = 0; at < text.size(); at += kPairSize + 1) {
+    if (const auto pair = parse_id_pair(text.substr(at, kPairSize))) shards.push_back(*pair);
+  }
+  return shards;
 }
 
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
@@ -221,7 +232,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   vars.forming = std::move(*forming);
   for (std::size_t i = 1; i < fields.size(); i += 2) {
     if (fields[i] == "openVote") {
-      const auto vote = parse_open_vote(fields[i + 1]);
+      const auto vote = parse_id_pair(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
       vars.open_votes.push_back(*vote);
       continue;
@@ -253,6 +264,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
     }
     if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
     if (fields[i] == "shardId") vars.shard_id = NodeId::parse(fields[i + 1]).value_or(NodeId{});
+    if (fields[i] == "peerShards") vars.peer_shards = parse_peer_shards(fields[i + 1]);
     if (fields[i] == "recoveries") vars.recovery_points = RecoveryPoints::parse(fields[i + 1]);
     if (fields[i] == "generation") {
       const auto generation = Generation::parse(fields[i + 1]);
@@ -380,6 +392,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
+  state.peer_shards = vars.peer_shards;
   state.recovery_points = vars.recovery_points;
   state.highest_generation = vars.highest_generation;
   state.handed_over_to = vars.handed_over_to;

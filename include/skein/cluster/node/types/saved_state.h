@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <skein/base/data_version.h>
@@ -54,6 +55,7 @@ struct SavedState {
   Generation highest_generation{};
   bool was_replaced = false;  // `handed_over_to` took the role without a handover.
   RecoveryPoints recovery_points{};
+  std::vector<std::pair<NodeId, NodeId>> peer_shards{};  // The other primaries, each with its shard ID.
 };
 
 // What a node's line shows that the topology does not hold.
