@@ -11,7 +11,7 @@
 // $DISK_BOOT is read in place of the id of the machine's start. $DISK_SYNC_MICROS is how much longer each
 // fdatasync takes, $DISK_RENAME_MICROS each rename; with $DISK_WRITES_WAIT what is written during a sync
 // waits for it. While the file $DISK_FAULT is there, sync_file_range meets an error that no fsync tells
-// again, as the kernel does it.
+// again, as the kernel does it. While the file $DISK_HANG exists, each fdatasync of that file hangs.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -233,6 +233,12 @@ int fsync(int descriptor) {
   return sync_file(descriptor, [&] { return next<int (*)(int)>("fsync")(descriptor); });
 }
 int fdatasync(int descriptor) {
+  const char* const hang = std::getenv("DISK_HANG");
+  struct stat named {};
+  struct stat opened {};
+  while (hang != nullptr && ::stat(hang, &named) == 0 && ::fstat(descriptor, &opened) == 0 &&
+         named.st_ino == opened.st_ino)
+    ::usleep(10'000);
   take_time_to_sync();
   return sync_file(descriptor, [&] { return next<int (*)(int)>("fdatasync")(descriptor); });
 }

@@ -109,7 +109,10 @@ class Upgrades(SyncTest):
                 counter.wait_progress()
                 if server is self.voters[1]:  # The primary is upgraded, but its replica is not.
                     wait_info(self.primary, sync_read_lease="unsupported")
+                    self.assertIn(self.replica.address, wait_finding(self.primary, "kSyncLeaseUnsupported")["text"])
+                    wait_log(self.primary, "serves without a read lease")
             wait_info(self.primary, sync_read_lease="held")
+            self.assertNotIn("kSyncLeaseUnsupported", findings(self.primary))
             self.kill_primary()
 
     def test_a_redis_replica_joins_later(self):

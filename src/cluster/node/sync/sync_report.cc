@@ -125,6 +125,7 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   check_read_lease(found);
   check_replicas(found);
   check_activation(found);
+  check_lease_support(found);
   check_seal(found);
   check_dependents(found);
   return found;
@@ -241,6 +242,7 @@ std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
     check_quorum(found, now);
   check_own_primary(found, now);
   check_read_lease(found);
+  if (self().is_voter() && records.seal().is_stalled()) check_seal(found);
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) check_replicas(found);
   if (found.empty()) return std::nullopt;
   return std::move(found.front());
@@ -255,6 +257,18 @@ void SyncReport::check_read_lease(Findings& found) const {
            "Reads and writes {}, because this primary may have been replaced. These nodes have not confirmed its role: {}",
            uses_.read_lease.status().refuses ? "are refused" : "are waiting", names(overdue)),
        "Check these nodes and the cluster bus connections to them. Service resumes when all replicas in sync, or a majority of the primaries, answer"});
+}
+
+void SyncReport::check_lease_support(Findings& found) const {
+  if (!uses_.records.leads()) return;
+  const std::vector<NodeId> older = uses_.records.find_older_nodes(*uses_.records.record());
+  if (older.empty()) return;
+  found.push_back(
+      {"kSyncLeaseUnsupported", Severity::kNotice,
+       fmt::format(
+           "This primary serves without a read lease, so it can answer with stale data just after it has been replaced. No acknowledged write is at risk. These nodes do not support leases: {}",
+           names(older)),
+       "Upgrade these nodes. The lease then starts by itself"});
 }
 
 void SyncReport::check_replicas(Findings& found) const {

@@ -44,6 +44,7 @@ class SyncReport final : public Part {
   void check_other_shards(Findings& found) const;
   void check_quorum(Findings& found, MonoTime now) const;
   void check_read_lease(Findings& found) const;
+  void check_lease_support(Findings& found) const;
   void check_replicas(Findings& found) const;
   void check_activation(Findings& found) const;
   void check_seal(Findings& found) const;
