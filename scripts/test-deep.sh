@@ -230,7 +230,7 @@ run_unskipped() {
   /usr/bin/python3 "tests/integration/$1" "${@:2}" 2>&1 | awk '{ print } /^SKIPPED / { skipped = 1 } END { exit skipped }'
 }
 
-# Rolling upgrades from each release that supports one, and replication to that release.
+# Rolling upgrades from each release that supports one, replication to that release, and restarts in a mixed cluster.
 deep_upgrade() {
   local commit status=0
   build release skein-server
@@ -241,7 +241,7 @@ deep_upgrade() {
     run_unskipped replicas/newer_writes_test.py || status=1
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
-    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on || status=1
+    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
   done
   return $status
 }

@@ -2,6 +2,7 @@
 """The versions in a cluster node's replication IDs and files, and the copy of data that a recovery has missed."""
 
 import os
+import re
 import shutil
 import signal
 import sys
@@ -26,11 +27,16 @@ def generation(server):
     return replid(server)[10:34] if replid(server).startswith(MARKER) else None
 
 
+def idle_offset(server):
+    return int(re.search(r" recoveries \S*\+(\d+),", (server.folder / "nodes.conf").read_text())[1])
+
+
 class DatasetVersions(unittest.TestCase):
     def start_primary(self, **options):
         """The cluster has one shard, so no failover happens by itself."""
         cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, "enable-debug-command": "local", **options})
         self.addCleanup(cluster.stop)
+        self.cluster = cluster
         self.primary, self.replica = cluster.start().servers
         self.primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
         self.primary.ask("CLUSTER", "MEET", self.replica.host, self.replica.port)
@@ -55,6 +61,40 @@ class DatasetVersions(unittest.TestCase):
     def restart_primary(self):
         self.primary.kill()
         self.primary.start()
+
+    def restart_without_newest_replica(self):
+        """Only the frozen self.replica has the last write. Returns a second replica, which syncs after the restart."""
+        self.start_primary(**{"repl-ping-replica-period": 1, "cluster-failback": "no"})
+        self.add_replica()
+        other = self.cluster.launch().wait_ready()
+        self.addCleanup(lambda: [server.kill() for server in self.cluster.servers])
+        for server in (self.primary, self.replica):
+            other.ask("CLUSTER", "MEET", server.host, server.port)
+        self.cluster.wait_agreed()
+        other.ask("CLUSTER", "REPLICATE", own_id(self.primary))
+        wait_link_up(other)
+        self.primary.ask("CONFIG", "SET", "repl-ping-replica-period", 3600)
+        self.primary.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+        self.primary.ask("SET", "expired", 1, "PX", 1)
+        wait_caught_up(self.primary, other)
+        for server in (other, self.primary):
+            server.ask("SAVE")
+        other.kill()
+        self.write("newer")
+        self.wait_synced()
+        self.replica.signal(signal.SIGSTOP)
+        self.restart_primary()
+        other.start()
+        wait_link_up(other)
+        wait_until(lambda: other.ask("DBSIZE") == 1, 20, "the key to expire")
+        return other
+
+    def check_late_replica_wins(self):
+        self.replica.signal(signal.SIGCONT)
+        self.primary, self.replica = self.replica, self.primary
+        self.wait_synced()
+        self.assertEqual("newer", self.primary.ask_text("GET", "key"))
+        self.assertNotIn("kNewerDataDiscarded", findings(self.replica))
 
     def check_kept_copy(self, value):
         self.wait_synced()
@@ -81,6 +121,33 @@ class DatasetVersions(unittest.TestCase):
             self.write("after the restart")
             self.primary.ask("SET", "one more key", 1)
             self.primary.ask("SAVE")
+        self.replica.signal(signal.SIGCONT)
+        self.check_kept_copy("newer")
+
+    @beyond_redis
+    def test_a_sync_and_an_expiry_leave_the_recovery_open(self):
+        self.restart_without_newest_replica()
+        self.assertEqual("open", self.primary.info("everything")["recovery_state"])
+        self.check_late_replica_wins()
+
+    @beyond_redis
+    def test_files_from_an_open_recovery_do_not_outrank_the_late_replica(self):
+        self.restart_without_newest_replica()
+        self.primary.ask("SAVE")
+        offset = self.primary.info("replication")["master_repl_offset"]
+        wait_until(lambda: idle_offset(self.primary) >= int(offset), 20, "nodes.conf to record that no client has written")
+        self.restart_primary()
+        self.check_late_replica_wins()
+
+    @beyond_redis
+    def test_a_primary_that_has_only_resynced_partially_knows_the_recovery(self):
+        other = self.restart_without_newest_replica()
+        self.assertEqual("0", self.primary.info("stats")["sync_full"])
+        self.primary.ask("SET", "one more key", 1)
+        other.ask("CLUSTER", "FAILOVER")
+        wait_until(lambda: self.primary.info("replication")["role"] == "slave", 20, "the failover")
+        self.primary.kill()
+        self.primary = other
         self.replica.signal(signal.SIGCONT)
         self.check_kept_copy("newer")
 

@@ -10,6 +10,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, reference_binary, wait_until  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.replication import follow  # noqa: E402
 
 # A file that would be longer than the limit is an error, and no signal.
@@ -404,6 +405,46 @@ class Unloaded(Kept):
         server.ask("SAVE")
         self.again(server, appendonly="no", dbfilename="other.rdb")
         self.assertNotIn("Starting with an empty dataset", server.log())
+
+
+class ReplacedPrimary(Kept):
+    def restart_replaced(self, **options):
+        """Returns a primary that has restarted after a failover, and its successor, which has more keys."""
+        old, new = self.start(1, **options), self.start()
+        follow(new, old)
+        new.ask("REPLICAOF", "NO", "ONE")
+        self.fill(old, 1, "unreplicated").ask("SAVE")
+        self.assertEqual("1", self.again(old).info()["keeps_copy_if_demoted"])
+        return old, self.fill(new, 10)
+
+    def test_its_writes_since_the_restart_are_kept(self):
+        for options in ({}, {"appendonly": "yes", "repl_diskless_load": "swapdb"}):
+            old, new = self.restart_replaced(**options)
+            follow(self.fill(old, 1, "after the restart"), new)
+            [name] = copies(old)
+            self.assertRegex(old.log(), f"accepted writes as a primary.*{name}")
+            self.assertIn(name, findings(old)["kNewerDataDiscarded"]["text"])
+            self.assertEqual(3, self.keys_in(old.folder, dbfilename=name))
+
+    def test_it_responds_while_it_writes_the_copy(self):
+        old, new = self.restart_replaced(rdb_key_save_delay=600_000_000)
+        self.fill(old, 1, "after the restart").ask("REPLICAOF", new.host, new.port)
+        wait_until(lambda: old.info()["rdb_bgsave_in_progress"] == "1", 30, "the child to start")
+        self.assertEqual(3, old.ask("DBSIZE"))
+        old.ask("CONFIG", "SET", "save", "3600 1")
+        self.assertEqual(3, self.again(old).ask("DBSIZE"), "a shutdown must not complete the sync")
+
+    def test_no_copy_is_kept_without_such_writes(self):
+        old, new = self.restart_replaced()
+        follow(old, new)
+        self.assertEqual([], copies(old))
+
+    def test_a_later_failover_keeps_no_copy(self):
+        old, new = self.restart_replaced()
+        follow(new, old)
+        new.ask("REPLICAOF", "NO", "ONE")
+        follow(self.fill(old, 3), self.fill(new, 10))
+        self.assertEqual([], copies(old))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 Set SKEIN_PREVIOUS to the skein-server of an earlier release to test a rolling upgrade from it.
 """
 
+import itertools
 import os
 import sys
 import unittest
@@ -11,8 +12,9 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import reference_binary, server_binary, wait_until  # noqa: E402
-from testbed.clusters import own_id  # noqa: E402
+from testbed.clusters import own_id, unless_loading  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.shards import healthy_roles  # noqa: E402
 from testbed.slots import slot_of  # noqa: E402
 from testbed.sync import OK, SyncTest, configure, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
@@ -56,6 +58,62 @@ class Switching(SyncTest):
             self.assertEqual(b"+PONG\r\n", blocked.read_reply())
             self.primary.ask("SET", "key", 1, "PX", 1)
             wait_reply(self.primary, "GET key", b"$-1\r\n")
+
+
+class MixedRestarts(SyncTest):
+    """Restarts in a shard that has one node of each release. The roles alternate, so each release recovers in each role."""
+
+    def write(self):
+        self.value += 1
+        wait_reply(self.primary, f"SET key {self.value}", OK)
+        wait_caught_up(self.primary, self.replica)
+
+    def check(self):
+        def roles():
+            return healthy_roles((self.primary, self.replica), self.is_synchronous)
+
+        self.primary, self.replica = wait_until(lambda: unless_loading(roles), 60, "the shard to recover")
+        self.cluster.wait_agreed()
+        self.assertEqual(str(self.value), self.primary.ask_text("GET", "key"))
+
+    def restart(self, is_empty, with_replica):
+        """The primary crashes, and only its replica has the last write."""
+        self.write()
+        self.primary.ask("SAVE")
+        self.write()
+        self.replica.ask("SAVE")
+        crashed = [self.replica, self.primary] if with_replica else [self.primary]
+        for server in crashed:
+            server.ask("CLUSTER", "SAVECONFIG")
+        pause(*crashed)
+        for server in crashed:
+            server.kill()
+        if is_empty:
+            (self.primary.folder / "dump.rdb").unlink()
+        for server in crashed:
+            server.start()
+        self.check()
+
+    def run_restarts(self, is_synchronous):
+        if not os.environ.get("SKEIN_PREVIOUS"):
+            self.skipTest("SKEIN_PREVIOUS is not set")
+        self.value, self.is_synchronous = 0, is_synchronous
+        self.launch([os.environ["SKEIN_PREVIOUS"], None] * 2, sync_replication="yes" if is_synchronous else "no", cluster_node_timeout=5000)
+        self.form()
+        self.write()
+        self.check()
+        for is_empty, with_replica, _ in itertools.product((False, True), repeat=3):
+            self.restart(is_empty, with_replica)
+        # Each release must also read the files of the other.
+        for _ in range(2):
+            self.primary.binary, self.replica.binary = self.replica.binary, self.primary.binary
+            self.restart(is_empty=False, with_replica=True)
+
+    def test_from_the_previous_release(self):
+        self.run_restarts(False)
+
+    def test_from_the_previous_release_with_sync_on(self):
+        self.run_restarts(True)
 
 
 class Upgrades(SyncTest):
