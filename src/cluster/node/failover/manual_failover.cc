@@ -28,6 +28,7 @@ namespace {
 // The longest that MFSTART or a shutdown handover is delayed while newly joined nodes connect. This leaves
 // most of the manual failover timeout for the failover itself.
 constexpr milliseconds kLongestJoinWait{2000};
+constexpr milliseconds kMaxOfferAge{2000};
 
 Error refusal(std::string_view text) { return Error("ERR " + std::string(text)); }
 
@@ -221,6 +222,14 @@ void ManualFailover::send_paused(MonoTime now) {
   uses_.heartbeats.send_gossip(MessageType::kPing, replica, {}, {now, {}});
 }
 
+// A replica that was frozen or partitioned can receive an offer long after the primary has resumed its
+// writes. An offer therefore counts only if the primary repeats it in its answer to a recent ping.
+bool ManualFailover::is_recent_answer(const Arrival& arrival) const {
+  return arrival.packet.type == MessageType::kPong &&
+         (!arrival.link_node.is_none() || arrival.packet.answers_ping) &&
+         arrival.now.mono - lease_.answered(arrival.sender) <= kMaxOfferAge;
+}
+
 void ManualFailover::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
@@ -230,6 +239,11 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
   // flag is an offer to take over.
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
   const bool asked = uses_.mf_state.bid().is_under_way();
+  if (offered && !asked && !is_recent_answer(arrival)) {
+    if (arrival.packet.type == MessageType::kPing && links(arrival.sender).can_send())
+      uses_.heartbeats.send_gossip(MessageType::kPing, arrival.sender, {}, arrival.now);
+    return;
+  }
   const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
   if (!uses_.mf_state.bid().on_paused(goal, offered, arrival.now.mono)) return;
   needs_no_data_ = has_no_data;

@@ -67,6 +67,7 @@ class ManualFailover final : public Part {
   [[nodiscard]] bool finish_joining(Now now);
   void override_record(Now now);
   void send_request(Now now);
+  [[nodiscard]] bool is_recent_answer(const Arrival& arrival) const;
   void elect_if_caught_up(Now now);
   void send_paused(MonoTime now);
 
