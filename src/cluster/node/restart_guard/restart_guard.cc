@@ -121,8 +121,12 @@ void RestartGuard::update(Now now) {
   }
 
   const std::vector<ShardCopy> copies = collect_copies(now.mono);
-  const RecoveryDecision& decision = recovery_->update(
-      {.now = now.mono, .node_timeout = settings_.node_timeout, .has_majority = has_majority()}, copies);
+  const RecoveryDecision& decision =
+      recovery_->update({.now = now.mono,
+                         .node_timeout = settings_.node_timeout,
+                         .has_majority = has_majority(),
+                         .is_owner_loading = data_.is_loading && copies_from_.is_none()},
+                        copies);
   if (!state.is_silent()) ask_replicas(now);
   if (!copies_from_.is_none()) return update_restore(copies, now);
   if (uses_.mf_state.is_yielding()) return;
@@ -156,9 +160,13 @@ void RestartGuard::hold_back(Copies copies, Now now) {
     logged_at_ = now.mono;
     uses_.decisions.decide(
         EventLevel::kWarning, "kHoldBack",
-        fmt::format(
-            "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
-            name(decision.winner)),
+        decision.owner_is_slow
+            ? fmt::format(
+                  "This node is still loading after the node timeout. Asking its replica {}, which has the same data, to take over",
+                  name(decision.winner))
+            : fmt::format(
+                  "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
+                  name(decision.winner)),
         now);
   }
   if (decision.wait == RecoveryWait::kNone) offer_failover(decision.winner, now);

@@ -95,6 +95,18 @@ struct Recovery::Survey {
                 });
   }
 
+  // Lets a synced replica win a tie with the owner. Returns whether there is such a replica.
+  bool prefer_synced_replica(std::span<const ShardCopy> copies) {
+    if (!winner->is_owner || !winner->version) return false;
+    const auto equal = std::ranges::find_if(copies, [&](const ShardCopy& copy) {
+      return copy.is_synced && copy.state == CopyState::kLoaded && copy.can_be_elected &&
+             copy.failed_handovers == 0 && copy.version >= winner->version;
+    });
+    if (equal == copies.end()) return false;
+    winner = &*equal;
+    return true;
+  }
+
   // A synced replica would win an election, which does not wait for loading nodes either.
   [[nodiscard]] bool skips_load(const ShardCopy& copy) const {
     return copy.state == CopyState::kLoading && has_synced_replica && !copy.is_owner;
@@ -135,7 +147,10 @@ void Recovery::exclude_stall(MonoTime now) {
 
 const RecoveryDecision& Recovery::update(const Situation& situation, std::span<const ShardCopy> copies) {
   exclude_stall(situation.now);
-  const Survey survey(situation, copies);
+  Survey survey(situation, copies);
+  // Redis replaces a loading primary after the node timeout. With equal data, that loses nothing.
+  const bool owner_is_slow = situation.is_owner_loading && situation.now - begun_ > situation.node_timeout &&
+                             survey.prefer_synced_replica(copies);
   const bool has_unreported = std::ranges::count(copies, CopyState::kUnreported, &ShardCopy::state) > 0;
   unreported_since_ =
       has_unreported ? std::optional(unreported_since_.value_or(situation.now)) : std::nullopt;
@@ -147,7 +162,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
   if (!situation.is_synchronous && (!situation.has_majority || !survey.winner->is_owner))
     held_at_ = situation.now;
   if (!situation.has_majority || survey.winner->is_owner) outdated_since_ = situation.now;
-  decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof};
+  decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof, .owner_is_slow = owner_is_slow};
   for (const ShardCopy& copy : copies) {
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }

@@ -67,6 +67,7 @@ struct RecoveryDecision {
   NodeId skipped{};                     // A node that may have newer data, but is not waited for any more.
   bool expects_newer = false;           // A PSYNC has shown a higher version than any report.
   bool has_proof = false;               // A seal shows that the winner has every acknowledged write (R6).
+  bool owner_is_slow = false;           // The owner has lost a tie because its load takes too long.
   bool drops_members = false;           // sync-recovery-timeout has ended the wait for a member.
 
   // Returns the value of the INFO field recovery_state.
@@ -95,6 +96,7 @@ class Recovery {
     bool is_synchronous = false;
     bool has_majority = true;        // An asynchronous primary can reach most voters.
     milliseconds member_timeout{0};  // sync-recovery-timeout
+    bool is_owner_loading = false;   // An asynchronous primary is still loading its RDB file.
   };
 
   explicit Recovery(MonoTime now) : begun_(now), held_at_(now), outdated_since_(now), updated_at_(now) {}
