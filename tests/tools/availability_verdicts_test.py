@@ -61,18 +61,20 @@ class Outages(unittest.TestCase):
 
     def test_a_replica_is_outdated_only_if_it_missed_a_write(self):
         partitioned = Downtime(REPLICA, Cause.UNREACHABLE, 90, 95)
-        self.expect(verdicts.OUTDATED_REPLICA, partitioned, absent(PRIMARY), writes=[write(93)])
-        self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(89), write(96)])
+        self.expect(verdicts.OUTDATED_REPLICA, partitioned, absent(PRIMARY), writes=[write(93)], members=[PRIMARY])
+        self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(93)], members=[PRIMARY, REPLICA])
+        self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(89), write(96)], members=[PRIMARY])
         self.expect(FAILS, partitioned, absent(PRIMARY), writes=[write(93)], synchronous=False)
-        self.expect(FAILS, Downtime(PRIMARY, Cause.UNREACHABLE, 90, 95), absent(PRIMARY), writes=[write(93)])
+        self.expect(FAILS, Downtime(PRIMARY, Cause.UNREACHABLE, 90, 95), absent(PRIMARY), writes=[write(93)], members=[PRIMARY])
 
     def test_a_stopped_primary_is_outdated_only_after_a_handover(self):
         faults = restarted(PRIMARY, cause=Cause.SHUTDOWN), absent(REPLICA)
-        self.expect(verdicts.OUTDATED_REPLICA, *faults, owner=REPLICA)
-        self.expect(verdicts.OUTDATED_REPLICA, *faults, record_primary=REPLICA)
+        self.expect(verdicts.OUTDATED_REPLICA, *faults, owner=REPLICA, synchronous=False)
+        self.expect(verdicts.OUTDATED_REPLICA, *faults, members=[REPLICA])
+        self.expect(FAILS, *faults, owner=REPLICA, members=[REPLICA, PRIMARY])
         self.expect(FAILS, *faults)
-        self.expect(FAILS, restarted(PRIMARY), absent(REPLICA), record_primary=REPLICA)
-        self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN), record_primary=REPLICA)
+        self.expect(FAILS, restarted(PRIMARY), absent(REPLICA), members=[REPLICA])
+        self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN), members=[REPLICA])
 
     def test_files_are_unproven_only_if_they_may_lack_writes_of_an_absent_member(self):
         self.expect(verdicts.UNPROVEN_FILES, restarted(PRIMARY, 98), absent(REPLICA))
@@ -91,6 +93,9 @@ class Outages(unittest.TestCase):
     def test_a_running_replica_waits_only_for_the_aof_of_an_asynchronous_primary(self):
         self.expect(verdicts.LOADING, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False)
         self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY])
+        self.expect(FAILS, restarted(PRIMARY, cause=Cause.SHUTDOWN), loading=[PRIMARY], synchronous=False)
+        self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False, writes=[write(103, REPLICA)])
+        self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False, serves=True)
         self.expect(FAILS, restarted(PRIMARY, 90), loading=[PRIMARY], synchronous=False, persistence=Persistence.SNAPSHOTS)
 
     def test_the_wait_of_an_empty_primary_is_limited(self):
@@ -102,10 +107,11 @@ class Outages(unittest.TestCase):
 
     def test_the_last_copy_pauses_writes_only_at_a_shutdown_with_snapshots(self):
         faults = absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN)
-        fields = {"serves": True, "persistence": Persistence.SNAPSHOTS}
+        fields = {"serves": True, "persistence": Persistence.SNAPSHOTS, "writes": [write(105)]}
         self.expect(verdicts.LAST_COPY, *faults, seconds_down=13, **fields)
         self.expect(FAILS, *faults, seconds_down=23, **fields)
-        self.expect(FAILS, *faults, seconds_down=13, serves=True)
+        self.expect(FAILS, *faults, seconds_down=13, **fields | {"persistence": Persistence.EVERYSEC})
+        self.expect(FAILS, *faults, seconds_down=13, **fields | {"writes": []})
         self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, 90, at=110), seconds_down=13, **fields)
 
     def test_the_guide_lists_exactly_these_reasons(self):

@@ -314,7 +314,7 @@ class Trial:
                 absent_primaries=sum(owner in self._absences() for owner in owners.values()))
 
             if self._synchronous and not seen.serves:
-                seen.record_primary = self._find_record_primary(shard)
+                seen.members = self._find_members(shard)
 
             def read_losses() -> bool:
                 seen.lost = probe.find_new_losses()
@@ -345,9 +345,10 @@ class Trial:
         owners = [by_address[row["address"]] for row in sorted(rows, key=lambda row: int(row["epoch"]))]
         return {node % 3: node for node in owners}
 
-    def _find_record_primary(self, shard: int) -> int | None:
-        rows = "".join(server.info("cluster").get("sync_node0", "") for server in self._servers[shard::3] if server.running())
-        return next((node for node in NODES if f"addr={self._servers[node].address}," in rows), None)
+    def _find_members(self, shard: int) -> list[int]:
+        """Returns the shard's nodes, except those that a running node reports as outside the in-sync set."""
+        rows = "".join(str(server.info("cluster")) for server in self._servers[shard::3] if server.running())
+        return [node for node in (shard, partner(shard)) if f"addr={self._servers[node].address},state=out-of-sync" not in rows]
 
     def _is_primary(self, node: int) -> bool:
         return bool(self._servers[node].info("replication")["role"] == "master")

@@ -89,7 +89,7 @@ class Observation:
     # The state at the end of the stage.
     serves: bool = True
     owner: int | None = None
-    record_primary: int | None = None  # A synchronous handover changes the shard record before the owner.
+    members: Sequence[int] = ()  # The in-sync set of a synchronous shard that is down.
     loading: Sequence[int] = ()  # The nodes whose load the run has slowed down, and that are still loading.
     absent_primaries: int = 0  # Of the cluster's three.
     failback_was_due: bool = False
@@ -116,7 +116,8 @@ class Observation:
                                             for each in self.downtimes_of(node))
 
     def shut_down_alone(self, node: int) -> bool:
-        return any(each.cause == Cause.SHUTDOWN and away.start < each.start < away.end
+        """Returns whether the node was shut down after it had served without its partner."""
+        return any(each.cause == Cause.SHUTDOWN and away.start < each.start < away.end and self.wrote_alone(node, before=each.start)
                    for each in self.downtimes_of(node) for away in self.downtimes_of(self.partner(node)))
 
     def wrote_alone(self, node: int, before: float = math.inf) -> bool:
@@ -154,9 +155,10 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
         if seen.is_absent(node):
             continue
         restarted = seen.has_restarted(node)
-        # A replica that kept running has every acknowledged write only with synchronous replication.
-        may_lack_writes = restarted or (node == seen.replica and not seen.synchronous)
-        if may_lack_writes and other in seen.loading and seen.keeps_until(other) > -math.inf:
+        # A replica that kept running has every acknowledged write only with synchronous replication, or once it has taken over.
+        has_taken_over = seen.could_hand_over(other) or seen.wrote_alone(node)
+        may_lack_writes = restarted or (node == seen.replica and not seen.synchronous and not has_taken_over)
+        if not seen.serves and may_lack_writes and other in seen.loading and seen.keeps_until(other) > -math.inf:
             if seen.persistence != Persistence.SNAPSHOTS or seen.keeps_until(other) > seen.keeps_until(node):
                 return LOADING
         if not seen.is_absent(other):
@@ -167,8 +169,8 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
             if seen.persistence == Persistence.SNAPSHOTS and seen.shut_down_alone(node) and excess <= SHUTDOWN_TIMEOUT:
                 return LAST_COPY
             return NO_DATA if seen.keeps_until(node) == -math.inf and excess <= NO_DATA_WAIT else None
-        has_continued = other in (seen.owner, seen.record_primary) and (seen.could_hand_over(node) or seen.wrote_alone(other))
-        if has_continued and (seen.synchronous or restarted):
+        is_left_out = list(seen.members) == [other] if seen.synchronous else restarted and seen.owner == other
+        if is_left_out and (seen.could_hand_over(node) or seen.wrote_alone(other)):
             return OUTDATED_REPLICA
         if seen.synchronous and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
             return UNPROVEN_FILES

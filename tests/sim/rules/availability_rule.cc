@@ -115,11 +115,11 @@ Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
   if (!redis_has_primary(shard)) return exemption::kDownLikeRedis;
   if (cluster_.shape().sync_replication) return explain_by_record(shard);
   if (const Host& primary = owner(shard); is_present(primary) && primary.is_loading()) {
-    const auto has_more = [&](const Host* host) {
+    const auto has_as_much = [&](const Host* host) {
       return is_present(*host) && has_synced_since_start(*host) &&
-             version_held_by(*host) > version_held_by(primary);
+             version_held_by(*host) >= version_held_by(primary);
     };
-    return primary.loads_snapshot() && std::ranges::any_of(nodes(shard), has_more)
+    return primary.loads_snapshot() && std::ranges::any_of(nodes(shard), has_as_much)
                ? Exemption{}
                : exemption::kDownWhileLoading;
   }

@@ -16,8 +16,8 @@ namespace {
 // For how long a primary that lost its data waits for replicas that it does not hear: see
 // rules/recovery.h.
 constexpr seconds kMostCaution{10};
-// A replica pursues an offer for 4 s (rules/takeover.cc), and the last votes may be on their way then.
-constexpr seconds kOfferHolds{5};
+// A replica accepts an offer that is up to 2 s old, and pursues it for 4 s.
+constexpr seconds kOfferHolds{6};
 
 }  // namespace
 
@@ -93,13 +93,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     // A primary that has lost its data offers its place to whoever has any. Where nobody has, an operator may
     // choose.
     const auto offer = offers_.find({former, host.machine()});
-    // A partition can delay an offer, which stays valid while the process that made it still refuses clients.
-    const auto is_valid = [&](WorldTime sent) {
-      const Host& primary = *hosts_.at(former);
-      return queue_.now() - sent < kOfferHolds ||
-             (primary.is_up() && primary.started_at() <= sent && primary.node().is_holding_back());
-    };
-    const bool is_offered = offer != offers_.end() && is_valid(offer->second);
+    const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
     if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place))
       broken(host, "takes a place and has no data for it");
     // SyncRules checks the data of a primary that a shard record has chosen.
@@ -145,8 +139,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
     return journal_.count_exemption(exemption::kEmptiedAfterMove);
   if (overruled_[&source].contains(replica.node().id()))
     return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
-  if (const milliseconds limit = source.settings().sync_recovery_timeout;
-      sync_ && limit > milliseconds{0} && recoveries().longest_silence(source, replica) >= limit * 99 / 100)
+  if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   const auto waited = queue_.now() - source.started_at();
   const bool is_soon = waited < 2 * source.settings().node_timeout + kMostCaution;

@@ -188,6 +188,21 @@ void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
   for (const Host* host : shard) cluster_.recoveries().check_choice(winner, versions_[&winner], *host);
 }
 
+void SyncRules::note_timeouts(const Host& winner, const insync::Record& before) {
+  const milliseconds setting = winner.settings().sync_recovery_timeout;
+  if (setting == milliseconds{0}) return;
+  const milliseconds timeout = std::max<milliseconds>(setting, seconds{2}) * 99 / 100;
+  for (const insync::Member& member : before.members) {
+    const Host& other = *cluster_.hosts().at(member.node);
+    if (&other != &winner && cluster_.recoveries().longest_silence(winner, other) >= timeout)
+      given_up_.emplace(&winner, winner.starts(), member.node);
+  }
+}
+
+bool SyncRules::has_given_up(const Host& winner, const Host& member) const {
+  return given_up_.contains({&winner, winner.starts(), member.node_id()});
+}
+
 // Writes may be given up only if no member of the previous record has kept its data, in memory or on disk.
 void SyncRules::review_recovery(const Shard& shard, const insync::Record& before) {
   journal_.count(EventKind::kRecovery);
@@ -196,6 +211,7 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
   check_winner(*winner, before);
   // Only a recovery with proof keeps other members in the record, and it must lose nothing.
   if (shard.newest.members.size() > 1) return;
+  note_timeouts(*winner, before);
   const auto has_kept_data = [&](const insync::Member& member) {
     const Host& host = *cluster_.hosts().at(member.node);
     return find_running(member) != nullptr ||
@@ -203,16 +219,12 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
   };
   if (std::ranges::none_of(before.members, has_kept_data))
     return exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
-  const milliseconds timeout = winner->settings().sync_recovery_timeout;
-  const auto has_timed_out = [&](const insync::Member& member) {
-    return member.node != winner->node_id() &&
-           cluster_.recoveries().longest_silence(*winner, *cluster_.hosts().at(member.node)) >=
-               timeout * 99 / 100;
-  };
-  if (timeout > milliseconds{0} && !std::ranges::all_of(before.members, has_kept_data) &&
-      std::ranges::all_of(before.members, [&](const auto& member) {
-        return !has_kept_data(member) || has_timed_out(member);
-      }))
+  if (std::ranges::all_of(before.members,
+                          [&](const insync::Member& member) {
+                            return !has_kept_data(member) ||
+                                   has_given_up(*winner, *cluster_.hosts().at(member.node));
+                          }) &&
+      !std::ranges::all_of(before.members, has_kept_data))
     return exempt_missing(*winner, shard.slots, exemption::kSyncRecoveryTimeout);
   exempt_moved_writes(*winner, before);
 }

@@ -10,6 +10,8 @@
 #pragma once
 
 #include <map>
+#include <set>
+#include <tuple>
 #include <vector>
 
 #include <skein/base/data_version.h>
@@ -35,6 +37,8 @@ class SyncRules {
   void on_takeover(const Host& host);
   void after_step(const Host& host);
   void check_lost_writes();
+  // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
+  [[nodiscard]] bool has_given_up(const Host& winner, const Host& member) const;
 
  private:
   struct Outcome {
@@ -59,6 +63,7 @@ class SyncRules {
   void end_protection(const SlotBitmap& slots);
   void on_new_record(const Host& host, const insync::Record& record);
   void check_winner(const Host& winner, const insync::Record& before);
+  void note_timeouts(const Host& winner, const insync::Record& before);
   void review_recovery(const Shard& shard, const insync::Record& before);
   void exempt_moved_writes(const Host& winner, const insync::Record& before);
   [[nodiscard]] bool is_contested(const Host& host, Slot slot);
@@ -73,6 +78,8 @@ class SyncRules {
   std::map<insync::ShardId, Shard> shards_;
   std::map<const Host*, insync::RecordId> seen_;
   std::map<const Host*, std::optional<DataVersion>> versions_;  // Each host's version in its last recovery.
+  // The winner of a recovery, its start count, and a member for which its wait has timed out.
+  std::set<std::tuple<const Host*, std::uint64_t, NodeId>> given_up_;
   SlotBitmap contested_;  // Slots that may have two primaries after a TAKEOVER.
 };
 

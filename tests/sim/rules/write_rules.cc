@@ -45,6 +45,15 @@ bool has_unrelated_file(const Host& replica, const Host& primary) {
   return has_only_its_file(replica) && !loaded.includes(replica.data().data().history(), loaded.offset());
 }
 
+// A primary without slots needs a recovery only for keys that it has imported. Any others belong to other
+// shards.
+bool needs_recovery(const Host& primary, const Host& replica) {
+  const Topology& topology = primary.node().topology();
+  return topology.self().slot_count > 0 ||
+         std::ranges::any_of(topology.importing(),
+                             [&](const OpenSlot& open) { return replica.data().keys_in(open.slot) > 0; });
+}
+
 // A host that is down claims the slots in its nodes.conf.
 bool claims_slot(const Host& host, Slot slot) {
   if (host.is_up()) return host.node().topology().owner(slot) == kSelf;
@@ -151,8 +160,11 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
 void WriteRules::override_promotion(Promotion& promotion, const Host& confirmed) {
   promotion.overridden_by = &confirmed;
   conflicts_.push_back({&confirmed, promotion.slots, exemption::kTwoPrimaries});
+  const WriteLedger::Set held = ledger_.held_in(confirmed.data().data());
   for (KeyValue value = ledger_.last(); value > 0 && ledger_.at(value).at >= promotion.at; --value) {
-    if (ledger_.at(value).host == promotion.winner) ledger_.exempt(value, exemption::kTwoPrimaries);
+    const WriteLedger::Write& write = ledger_.at(value);
+    if (write.host == promotion.winner && promotion.slots.has(write.slot) && !held[value])
+      ledger_.exempt(value, exemption::kTwoPrimaries);
   }
 }
 
@@ -296,10 +308,9 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                               !has_unversioned_keys(other->data().data());
     const bool is_passed_over = (has_synced_replica && restart.were_loading.contains(id)) ||
                                 (!has_versions && has_synced_successor && has_only_its_file(*other));
-    // Only the owner of slots runs a recovery. The keys of a drained shard belong to other shards.
-    const bool has_slots = successor.node().topology().self().slot_count > 0;
-    if (has_slots && answers && has_versions && !is_passed_over && other != &successor && restarted.is_up() &&
-        restarted.node().shard_record() == nullptr && !other->data().is_in_sync()) {
+    if (needs_recovery(successor, *other) && answers && has_versions && !is_passed_over &&
+        other != &successor && restarted.is_up() && restarted.node().shard_record() == nullptr &&
+        !other->data().is_in_sync()) {
       cluster_.recoveries().check_choice(restarted,
                                          &successor == &restarted ? restart.version
                                                                   : version_of(successor.data().data()),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -52,6 +53,7 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
   // A shard's time starts again when its reason ends, for example with a load.
   std::vector<nanoseconds> required_since(cluster.shape().primaries, began);
   std::vector<std::optional<insync::RecordId>> vacant(required_since.size());
+  std::set<std::uint32_t> has_waited_twice;
   nanoseconds limit{0};
   while (!sim.violation()) {
     limit = std::max(limit, rule.longest_wait());
@@ -59,7 +61,8 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
     std::vector<Exemption> reasons;
     for (const Shard shard : down) {
       const auto record = rule.vacant_record(shard);
-      if (const auto before = std::exchange(vacant[shard.value], record); before && record > before) {
+      if (const auto before = std::exchange(vacant[shard.value], record);
+          before && record > before && has_waited_twice.insert(shard.value).second) {
         sim.journal().count_exemption(exemption::kDownForLateRecord);
         required_since[shard.value] = sim.elapsed();
       }
