@@ -71,7 +71,7 @@ std::optional<FailoverChecker::Vote> FailoverChecker::vote_for(std::size_t leade
 }
 
 // Two majorities share a voter. Every shared voter must have restarted or waited between its two votes.
-std::optional<std::string_view> FailoverChecker::explain_two_leaders(std::size_t first, std::size_t second) {
+std::optional<Exemption> FailoverChecker::explain_two_leaders(std::size_t first, std::size_t second) {
   bool has_restarted = false;
   std::optional<std::size_t> slow_leader;
   for (std::size_t voter = world_.servers(); voter < world_.machines(); ++voter) {
@@ -92,7 +92,7 @@ std::optional<std::string_view> FailoverChecker::explain_two_leaders(std::size_t
 }
 
 // Returns why `leader` has not finished its promotion although it received a vote at least kVoteHold ago.
-std::optional<std::string_view> FailoverChecker::explain_slow_leader(std::size_t leader) {
+std::optional<Exemption> FailoverChecker::explain_slow_leader(std::size_t leader) {
   const Timeline& timeline = timelines_[leader];
   const sentinel::Shard& shard = world_.shard(leader);
   if (world_.now() - timeline.elected < kPromotionTime) return sentinel_exception::kSlowElection;
@@ -123,7 +123,7 @@ void FailoverChecker::on_empty_promotion(std::size_t leader, std::size_t server)
     ++exceptions_[sentinel_exception::kEmptySync];
     return;
   }
-  std::set<std::string_view> causes;
+  std::set<Exemption> causes;
   for (std::size_t other = 0; other < world_.servers(); ++other) {
     if (world_.server(other).data().is_empty()) continue;
     if (world_.now() - world_.reachable_since(leader, other) < kRediscoveryTime) {
@@ -141,7 +141,7 @@ void FailoverChecker::on_empty_promotion(std::size_t leader, std::size_t server)
   if (!causes.empty() && !has_waited && !shard.is_forced)
     return world_.fail(fmt::format("no wait for the data: {} promotes the empty {} before failover-timeout",
                                    world_.ip(leader), world_.ip(server)));
-  for (const std::string_view cause : causes) ++exceptions_[cause];
+  for (const Exemption& cause : causes) ++exceptions_[cause];
 }
 
 bool FailoverChecker::knows(std::size_t leader, std::size_t server) const {

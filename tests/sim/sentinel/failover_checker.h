@@ -6,32 +6,32 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include <skein/sentinel/effects.h>
 
 #include "machines/event_queue.h"
+#include "rules/exemptions.h"
 
 namespace skein::sim {
 
 class SentinelWorld;
 
-// The names of the documented exceptions.
+// The documented exceptions, with their limits in the random tests (rules/exemption_limits.h).
 namespace sentinel_exception {
-inline constexpr std::string_view kVoterRestarted = "voter restarted";
-inline constexpr std::string_view kLeaderStalled = "leader stalled";
-inline constexpr std::string_view kReplicaUnreachable = "replica unreachable";
-inline constexpr std::string_view kSlowElection = "slow election";
-inline constexpr std::string_view kDataUnreachable = "data unreachable";
-inline constexpr std::string_view kReplicaUndiscovered = "replica undiscovered";
-inline constexpr std::string_view kEmptySync = "empty sync";
-inline constexpr std::string_view kUnrecognizedRestart = "unrecognized restart";
-inline constexpr std::string_view kUnannouncedFailover = "unannounced failover";
-inline constexpr std::string_view kSplitVote = "split vote";
+inline constexpr Exemption kVoterRestarted{"voter restarted", {.seeds = 1}};
+inline constexpr Exemption kLeaderStalled{"leader stalled", {.seeds = 1}};
+inline constexpr Exemption kReplicaUnreachable{"replica unreachable", {.seeds = 1}};
+inline constexpr Exemption kSlowElection{"slow election", {.seeds = 1}};
+inline constexpr Exemption kDataUnreachable{"data unreachable", {.seeds = 1}};
+inline constexpr Exemption kReplicaUndiscovered{"replica undiscovered", {.seeds = 1}};
+inline constexpr Exemption kEmptySync{"empty sync", {.seeds = 1}};
+inline constexpr Exemption kUnrecognizedRestart{"unrecognized restart", {.seeds = 1}};
+inline constexpr Exemption kUnannouncedFailover{"unannounced failover", {.seeds = 1}};
+inline constexpr Exemption kSplitVote{"split vote", {.seeds = 1}};
 }  // namespace sentinel_exception
 
 // How often each exception applied.
-using ExceptionCounts = std::map<std::string_view, std::uint64_t>;
+using ExceptionCounts = std::map<Exemption, std::uint64_t>;
 
 // Sentinels and servers are identified by machine number. Violations go to SentinelWorld::fail().
 class FailoverChecker {
@@ -65,8 +65,8 @@ class FailoverChecker {
   void on_elected(std::size_t leader);
   void on_empty_promotion(std::size_t leader, std::size_t server);
   [[nodiscard]] std::optional<Vote> vote_for(std::size_t leader, std::size_t voter);
-  [[nodiscard]] std::optional<std::string_view> explain_two_leaders(std::size_t first, std::size_t second);
-  [[nodiscard]] std::optional<std::string_view> explain_slow_leader(std::size_t leader);
+  [[nodiscard]] std::optional<Exemption> explain_two_leaders(std::size_t first, std::size_t second);
+  [[nodiscard]] std::optional<Exemption> explain_slow_leader(std::size_t leader);
   [[nodiscard]] bool is_unrecognized(std::size_t machine, std::size_t server) const;
   [[nodiscard]] bool knows(std::size_t leader, std::size_t server) const;
 

@@ -9,6 +9,7 @@
 
 #include "by_hand_run.h"
 #include "failover_scenarios.h"
+#include "rules/exemption_limits.h"
 #include "seed_run.h"
 #include "world.h"
 
@@ -35,17 +36,18 @@ struct RunTotals {
     EXPECT_FALSE(run.broken) << "seed " << seed << ": " << *run.broken << "\n" << run.last_lines;
     ++seeds;
     failovers += run.failovers;
-    for (const auto& [name, count] : run.exceptions) exceptions[name] += count;
+    rates.add_seed({.exemptions = run.exceptions});
   }
-  void print() const {
-    fmt::print("{} failovers in {} seeds; exceptions applied:{}\n", failovers, seeds,
-               exceptions.empty() ? " none" : "");
-    for (const auto& [name, count] : exceptions) fmt::print("  exempted {:>7} x {}\n", count, name);
+  void print() const { fmt::print("{} failovers in {} seeds\n{}", failovers, seeds, rates.report()); }
+  // The limits apply to random faults. A scenario may provoke one exception in every seed.
+  void check_limits() const {
+    print();
+    EXPECT_EQ(rates.exceeded(), "") << "Exceptions applied more often than their limits allow";
   }
 
   std::uint64_t seeds = 0;
   std::uint64_t failovers = 0;
-  ExceptionCounts exceptions;
+  ExemptionRates rates;
 };
 
 void expect_scenario_passes(SentinelRun (*scenario)(std::uint64_t), std::uint64_t seeds = 10) {
@@ -377,7 +379,7 @@ TEST(Sentinels, ComeToOneViewAfterFaults) {
   for (std::uint64_t seed = first;
        count == 0 ? totals.failovers < kFailovers && !HasFailure() : totals.seeds < count; ++seed)
     totals.add(seed, run_sentinels(seed));
-  totals.print();
+  totals.check_limits();
 }
 
 TEST(Sentinels, LeaveBothAsTheyAreWhereWritersCannotBePaused) {
@@ -415,7 +417,7 @@ TEST(Sentinels, KeepWhatWasWrittenAfterAPromotionByHand) {
   std::printf("%llu promotions by hand: %llu kept by Sentinels, %llu decided by a person\n",
               static_cast<unsigned long long>(promoted), static_cast<unsigned long long>(kept),
               static_cast<unsigned long long>(undecided));
-  totals.print();
+  totals.check_limits();
   if (count < 100) return;
   EXPECT_GT(kept, count / 20);
   EXPECT_GT(undecided, count / 20);
