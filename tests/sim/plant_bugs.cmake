@@ -29,6 +29,10 @@ plant(cluster/node/state/versions.cc
   [[if (sim::planted.generation_at_start) progress = RecoveryProgress::kFinished;
   const bool is_new_shard =]])
 plant(cluster/node/state/versions.cc
+  [[if (!chosen_ || highest]]
+  [[if (sim::planted.keep_loaded_generation && !chosen_ && own() && own()->generation > Generation{}) return grant_generation(own()->generation);
+  if (!chosen_ || highest]])
+plant(cluster/node/state/versions.cc
   [[if (heard &&]]
   [[if (!sim::planted.ignore_rival_generation && heard &&]])
 
@@ -187,6 +191,12 @@ plant(cluster/node/packet_handlers.cc
   [[if (!sim::planted.pong_before_update) claims.update_replaced_primary(]])
 
 # The rules of synchronous replication.
+plant(cluster/node/sync/succession.cc
+  [[records.seal().may_be_on_disk()]]
+  [[records.seal().may_be_on_disk() && !sim::planted.recover_before_erasure]])
+plant(cluster/node/node.cc
+  [[if (!version || !member_->records.is_member())]]
+  [[if (!version || !member_->records.is_member() || sim::planted.no_seal_at_clean_stop)]])
 plant(cluster/node/sync/commit_tracker.cc
   [=[common = std::min(common, std::optional(sealed));]=]
   [=[if (!sim::planted.commit_before_seal) common = std::min(common, std::optional(sealed));]=])
@@ -365,8 +375,52 @@ plant(cluster/node/rules/recovery.cc
 plant(cluster/node/sync/succession.cc
   [[copy.ignores_versions = !report]]
   [[copy.ignores_versions = !report || sim::planted.rank_like_older_release || sim::planted.compare_any_file]])
+plant(cluster/node/failover/manual_failover.cc
+  [[!is_recent_answer(arrival)]]
+  [[!is_recent_answer(arrival) && !sim::planted.accept_late_offer]])
+plant(cluster/node/restart_guard/replica_reports.cc
+  [[if (own.version) own.last_write]]
+  [[if (own.version && sim::planted.version_from_nodes_conf) own.version->generation = shared_.highest_generation;
+  if (own.version) own.last_write]])
+plant(cluster/node/rules/recovery.cc
+  [[if (stall <=]]
+  [[if (sim::planted.count_stall_as_silence || stall <=]])
+plant(cluster/node/rules/recovery.cc
+  [[if (copy.state == CopyState::kUnreported)]]
+  [[if (copy.state == CopyState::kUnreported && !sim::planted.skip_unreported_nodes)]])
+plant(cluster/node/rules/recovery.cc
+  [[if (may_be_starting &&]]
+  [[if (!sim::planted.hand_over_to_first_file && may_be_starting &&]])
+plant(cluster/node/rules/recovery.cc
+  [[const ShardCopy& winner = *survey.winner;]]
+  [[const ShardCopy& winner = *survey.winner;
+  if (sim::planted.skip_wait_without_data && !holds_data(winner)) return false;]])
+plant(cluster/node/rules/recovery.cc
+  [[if (survey.skips_load(copy))]]
+  [[if (survey.skips_load(copy) && !sim::planted.await_load_despite_replica)]])
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[if (!awaits_header_ ||]]
+  [[if (sim::planted.ignore_own_header || !awaits_header_ ||]])
+plant(cluster/node/failover/manual_failover.cc
+  [[uses_.guard.stop_waiting(now)]]
+  [[!sim::planted.takeover_keeps_waiting && uses_.guard.stop_waiting(now)]])
+plant(cluster/node/rules/recovery.cc
+  [[situation.is_owner_loading]]
+  [[situation.is_owner_loading && !sim::planted.await_equal_file]])
 
 # The read lease.
+plant(cluster/node/sync/in_sync_set.cc
+  [[!uses_.grants.awaits_predecessor()]]
+  [[(!uses_.grants.awaits_predecessor() || sim::planted.add_member_during_promise)]])
+plant(cluster/node/migration/handover.cc
+  [[uses_.in_sync.has_committed(*marks_offset_)]]
+  [[(uses_.in_sync.has_committed(*marks_offset_) || sim::planted.migrate_during_promise)]])
+plant(cluster/node/sync/lease_grants.cc
+  [[if (has_recovered)]]
+  [[if (has_recovered && !sim::planted.no_promise_after_recovery)]])
+plant(cluster/node/state/shard_records.cc
+  [[&& !state->vote.value;]]
+  [[&& (!state->vote.value || sim::planted.confirm_despite_successor);]])
 plant(cluster/node/sync/lease_grants.cc
   [[if (!request.gives_up) promised_until_ = now + kLeasePromiseTime;]]
   [[if (!request.gives_up && !sim::planted.grant_without_promise)

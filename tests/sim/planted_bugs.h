@@ -63,6 +63,15 @@ struct PlantedBugs {
   bool close_recovery_at_once = false;
   bool ignore_version_in_psync = false;
   bool accept_earlier_offer = false;
+  bool accept_late_offer = false;
+  bool count_stall_as_silence = false;
+  bool skip_unreported_nodes = false;
+  bool hand_over_to_first_file = false;
+  bool skip_wait_without_data = false;
+  bool await_load_despite_replica = false;
+  bool await_equal_file = false;
+  bool ignore_own_header = false;
+  bool takeover_keeps_waiting = false;
   bool rank_by_offset = false;
   bool owner_loses_ties = false;
   bool skip_loading_nodes = false;
@@ -95,23 +104,29 @@ struct PlantedBugs {
 
   // Each of these leaves out a part of one rule of docs/internals/dataset-versions.md.
   bool ignore_shard_hash = false;           // R1
+  bool version_from_nodes_conf = false;     // R1
   bool generation_without_epoch = false;    // R2
   bool forget_generation = false;           // R2
   bool use_unsaved_generation = false;      // R2
   bool series_ignores_generations = false;  // R2
   bool generation_ignores_term = false;     // R2
   bool generation_at_start = false;         // R3
+  bool keep_loaded_generation = false;      // R3
   bool ignore_rival_generation = false;     // R4
 
   // Each of these breaks one rule of docs/internals/read-lease.md.
-  bool grant_without_promise = false;   // L1: grants a lease without a promise
-  bool promise_without_margin = false;  // L1: assumes that all clocks have the same rate
-  bool lease_from_any_member = false;   // L2: needs the grant of only one member
-  bool lease_from_answer = false;       // L2: counts the lease from the arrival of the grant
-  bool ignore_predecessor = false;      // L3: serves as soon as it is promoted
-  bool keep_given_up_lease = false;     // L3: uses a lease that it has given up
-  bool reuse_clock_reading = false;     // L4: checks a command against the time of the previous one
-  bool confirm_without_quorum = false;  // L5: needs the confirmation of only one acceptor
+  bool grant_without_promise = false;      // L1: grants a lease without a promise
+  bool promise_without_margin = false;     // L1: assumes that all clocks have the same rate
+  bool lease_from_any_member = false;      // L2: needs the grant of only one member
+  bool lease_from_answer = false;          // L2: counts the lease from the arrival of the grant
+  bool ignore_predecessor = false;         // L3: serves as soon as it is promoted
+  bool add_member_during_promise = false;  // L3: adds a member before its promise is over
+  bool migrate_during_promise = false;     // L3: hands over a slot before its promise is over
+  bool no_promise_after_recovery = false;  // L3: does not wait after a recovery
+  bool keep_given_up_lease = false;        // L3: uses a lease that it has given up
+  bool reuse_clock_reading = false;        // L4: checks a command against the time of the previous one
+  bool confirm_despite_successor = false;  // L5: confirms a record whose successor it has accepted
+  bool confirm_without_quorum = false;     // L5: needs the confirmation of only one acceptor
 
   // These bugs are in the code that holds replies until their commit.
   bool assign_previous_offset = false;    // gives a changed key the offset from before its change
@@ -128,6 +143,8 @@ struct PlantedBugs {
   bool seal_covers_any_generation = false;
   bool trust_failed_erasure = false;
   bool seal_as_non_member = false;
+  bool recover_before_erasure = false;
+  bool no_seal_at_clean_stop = false;
   bool remove_members_at_shutdown = false;
   bool exit_while_acceptor = false;
 

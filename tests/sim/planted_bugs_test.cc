@@ -86,8 +86,6 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"claim_before_saving", &PlantedBugs::claim_before_saving},
                     Planted{"stand_without_data", &PlantedBugs::stand_without_data},
                     Planted{"empty_primary_serves", &PlantedBugs::empty_primary_serves},
-                    Planted{"skip_catch_up", &PlantedBugs::skip_catch_up, Trouble::Mixture::kHeirs,
-                            "lost without a documented cause"},
                     Planted{"skip_data_comparison", &PlantedBugs::skip_data_comparison,
                             Trouble::Mixture::kStorm, "lost without a documented cause"},
                     Planted{"drop_keys_on_promotion", &PlantedBugs::drop_keys_on_promotion,
@@ -119,6 +117,19 @@ constexpr Regression kRegressions[] = {
     {"recovery_waits_for_a_load", &PlantedBugs::skip_loading_nodes, "A stops serving"},
     {"recovery_skips_an_older_file", &PlantedBugs::await_older_files, "A serves"},
     {"recovery_winner_restarts", &PlantedBugs::accept_earlier_offer, "A owns shard 0"},
+    {"manual_failover_to_lagging_replica", &PlantedBugs::skip_catch_up, "lost without a documented cause"},
+    {"late_offer_after_recovery", &PlantedBugs::accept_late_offer, "A owns shard 0"},
+    {"late_offer_after_shutdown", &PlantedBugs::accept_late_offer, "A owns shard 0"},
+    {"recovery_keeps_a_takeover", &PlantedBugs::rank_by_offset, "B owns shard 0"},
+    {"recovery_ranks_only_the_file", &PlantedBugs::version_from_nodes_conf, "line"},
+    {"started_empty_and_frozen", &PlantedBugs::count_stall_as_silence, "line"},
+    {"stale_restart_replica_dies_while_asked", &PlantedBugs::skip_unreported_nodes, "A stops serving"},
+    {"stale_restart_missing_replica", &PlantedBugs::hand_over_to_first_file, "A is a replica of C"},
+    {"empty_primary_waits_for_replica", &PlantedBugs::skip_wait_without_data, "A stops serving"},
+    {"recovery_prefers_a_running_replica", &PlantedBugs::await_load_despite_replica, "belongs to B"},
+    {"recovery_during_a_load", &PlantedBugs::ignore_own_header, "belongs to B"},
+    {"recovery_during_a_load_of_equal_data", &PlantedBugs::await_equal_file, "belongs to B"},
+    {"takeover_ends_a_recovery", &PlantedBugs::takeover_keeps_waiting, "it is refused"},
     {"recovery_keeps_roles", &PlantedBugs::owner_loses_ties, "A owns shard 0"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},
@@ -297,6 +308,8 @@ TEST(PlantedSealBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::seal_covers_any_generation, "failover_changes_the_generation"},
       {&PlantedBugs::trust_failed_erasure, "seal_cannot_be_erased"},
       {&PlantedBugs::seal_as_non_member, "restarts_again_during_recovery"},
+      {&PlantedBugs::recover_before_erasure, "former_member_cannot_erase_its_seal"},
+      {&PlantedBugs::no_seal_at_clean_stop, "stopped_replica_returns_alone"},
       {&PlantedBugs::remove_members_at_shutdown, "stopped_replica_returns_alone"},
       {&PlantedBugs::exit_while_acceptor, "handovers_outrun_an_acceptor"}};
   for (const auto& [bug, name] : omissions) {
@@ -305,7 +318,9 @@ TEST(PlantedSealBug, EachOmittedRuleIsCaught) {
     const Planting mistake(bug);
     std::optional<std::string> violation;
     for (std::uint64_t seed = 1; seed <= 4 && !violation; ++seed) violation = scenario->run(seed);
-    EXPECT_THAT(violation.value_or(""), testing::ContainsRegex("seal that lacks|does not serve")) << name;
+    EXPECT_THAT(violation.value_or(""),
+                testing::ContainsRegex("seal that lacks|lacks protected|does not serve"))
+        << name;
   }
 }
 
@@ -317,6 +332,8 @@ TEST(PlantedLeaseBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::lease_from_any_member, "one_member_keeps_granting"},
       {&PlantedBugs::lease_from_answer, "paused_primary_is_replaced"},
       {&PlantedBugs::ignore_predecessor, "leaseholder_is_replaced"},
+      {&PlantedBugs::add_member_during_promise, "successor_is_replaced_at_once"},
+      {&PlantedBugs::migrate_during_promise, "successor_migrates_at_once"},
       {&PlantedBugs::keep_given_up_lease, "handover_outcome_is_lost"},
       {&PlantedBugs::reuse_clock_reading, "paused_primary_is_replaced"},
       {&PlantedBugs::confirm_without_quorum, "leaseholder_is_replaced"}};
@@ -330,6 +347,17 @@ TEST(PlantedLeaseBug, EachOmittedRuleIsCaught) {
     fmt::print("{}, seed {}: {}\n", omission.second, seed, violation.value_or("not caught"));
     EXPECT_THAT(violation.value_or(""), testing::HasSubstr("stale read")) << "bug " << &omission - omissions;
   }
+}
+
+// With a normal node timeout, a recovery's waits and the election hide these bugs from clients. The scenarios
+// therefore check the rules themselves.
+TEST(PlantedLeaseBug, RulesThatClientsRarelyDependOnAreChecked) {
+  EXPECT_THAT(run_with_bug(&PlantedBugs::no_promise_after_recovery, lease_scenarios(),
+                           "whole_shard_restarts"),
+              testing::HasSubstr("did not wait"));
+  EXPECT_THAT(run_with_bug(&PlantedBugs::confirm_despite_successor, lease_scenarios(),
+                           "successor_is_accepted_slowly"),
+              testing::HasSubstr("still confirm"));
 }
 
 // A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.

@@ -47,7 +47,7 @@ void SealStore::update() {
       update();
     });
   }
-  if (!next) return;
+  if (!next || fault_ == Fault::kHangsUntilRestart) return;
   // A write that fails may still have reached the disk.
   const bool fails = next->seal ? fault_ != Fault::kNone : fault_ == Fault::kErasuresFailToo;
   if (!fails || host_.random_.one_in(2)) write(next->seal);

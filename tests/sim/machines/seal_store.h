@@ -15,7 +15,7 @@ class Host;
 
 class SealStore {
  public:
-  enum class Fault : std::uint8_t { kNone, kWritesFail, kErasuresFailToo };
+  enum class Fault : std::uint8_t { kNone, kWritesFail, kErasuresFailToo, kHangsUntilRestart };
 
   explicit SealStore(Host& host) : host_(host) {}
 

@@ -8,4 +8,7 @@ namespace skein::sim {
 
 [[nodiscard]] std::span<const SyncScenario> lease_scenarios();
 
+// By default, one packet in a thousand takes up to 200 ms. This makes the network ten times as fast.
+void use_fast_network(SyncStage& stage);
+
 }  // namespace skein::sim

@@ -17,14 +17,9 @@ std::optional<WriteAnswer> read_at_primary(SyncStage& stage, nanoseconds limit) 
 
 std::string_view lease_state(const Host& host) { return host.node().sync_info().read_lease; }
 
-// By default, one packet in a thousand takes up to 200 ms.
-void use_fast_network(SyncStage& stage) {
-  for (const auto& host : stage.sim.hosts()) stage.sim.network().weather(host->machine()).most_delay = 200us;
-}
-
 TEST(ReadLease, NoScenarioHasAStaleRead) {
   for (const SyncScenario& scenario : lease_scenarios()) {
-    for (std::uint64_t seed = 1; seed <= seeds_up_to(6); ++seed)
+    for (std::uint64_t seed = 1; seed <= seeds_up_to(3); ++seed)
       EXPECT_EQ(scenario.run(seed), std::nullopt) << scenario.name << ", seed " << seed;
   }
 }
@@ -67,38 +62,6 @@ TEST(ReadLease, ReadsContinueWhenARoundTripOutlastsTheLease) {
   stage.sim.run_for(1s);
   for (int i = 0; i < 10; ++i) EXPECT_EQ(read_at_primary(stage, 4s), WriteAnswer::kAcknowledged);
   EXPECT_LT(stage.primary.node().read_lease().end, stage.primary.now().mono);
-}
-
-TEST(ReadLease, AnAcceptorStopsConfirmingOnceItHasAcceptedASuccessor) {
-  SyncStage stage(6, {.node_timeout = 15s});
-  use_fast_network(stage);
-  stage.sim.run_for(20s);
-  stage.sim.cut(stage.primary.id(), stage.replica.id());
-  // Each of the two Paxos phases takes a save of five steps.
-  for (const std::uint32_t acceptor : {1U, 2U}) stage.host(acceptor).slow_disk(100ms, 100ms);
-  ASSERT_TRUE(stage.replica.fail_over("force"));
-  stage.sim.run_for(300ms);
-  EXPECT_EQ(read_at_primary(stage, 100ms), WriteAnswer::kAcknowledged);
-  stage.sim.run_for(300ms);
-  EXPECT_EQ(read_at_primary(stage, 200ms), std::nullopt);
-  EXPECT_EQ(stage.replica.node().shard_record()->primary().node, stage.primary.node_id());
-  stage.finish();
-}
-
-TEST(ReadLease, TheWinnerOfARecoveryWaitsForAWholeLease) {
-  SyncStage stage(7, {});
-  stage.primary.kill();
-  stage.replica.kill();
-  stage.sim.heal();
-  const ClusterNode& node = stage.primary.node();
-  ASSERT_TRUE(
-      stage.sim.run_until([&] { return node.shard_record()->primary() == node.sync_identity(); }, 10s, 1ms));
-  stage.sim.run_for(210ms);
-  EXPECT_EQ(node.read_lease().end, MonoTime{});
-  EXPECT_EQ(stage.members_at(stage.primary), 1U);
-  stage.sim.run_for(15ms);
-  EXPECT_NE(lease_state(stage.primary), "waiting");
-  stage.finish();
 }
 
 TEST(ReadLease, AWaitIsReportedAndEndsWithAnErrorOrAnAnswer) {

@@ -128,6 +128,29 @@ void seal_write_hangs(SyncStage& stage) {
   if (!stage.await_write(stage.replica, 3s)) stage.sim.journal().violation("the manual failover has failed");
 }
 
+// The replica is removed because its seal hangs, but has the newest data in memory. If it won the recovery,
+// the record would list it again, and its outdated seal would pass an old file as complete.
+void former_member_cannot_erase_its_seal(SyncStage& stage) {
+  seal_each_write(stage);
+  const Dataset old_file = stage.primary.data().data().to_file();
+  const auto restart_from_old_file = [&](Host& host) {
+    host.kill();
+    host.restore_backup(old_file);
+    host.seal().set_fault(SealStore::Fault::kNone);
+    host.start();
+  };
+  stage.replica.seal().set_fault(SealStore::Fault::kHangsUntilRestart);
+  expect_service(stage, stage.primary);
+  stage.sim.run_for(200ms);
+  stage.host(6).pause();
+  restart_from_old_file(stage.primary);
+  stage.sim.run_until(
+      [&] { return stage.primary.node().shard_record()->primary().node == stage.replica.node_id(); }, 5s,
+      200us);
+  restart_from_old_file(stage.replica);
+  stage.sim.run_for(5s);
+}
+
 // A simulated primary hands over only to a replica whose heartbeats have reported data.
 void prepare_handovers(SyncStage& stage) {
   Clients clients(stage.sim, 1, busy_slots(stage.cluster));
@@ -202,6 +225,7 @@ std::span<const SyncScenario> seal_scenarios() {
       {"seal_cannot_be_written", {}, seal_cannot_be_written},
       {"seal_cannot_be_erased", {}, seal_cannot_be_erased},
       {"seal_write_hangs", {}, seal_write_hangs},
+      {"former_member_cannot_erase_its_seal", {.replicas_each = 2}, former_member_cannot_erase_its_seal},
       {"stopped_replica_returns_alone", {}, stopped_replica_returns_alone},
       {"restarts_again_during_recovery", {}, restarts_again_during_recovery},
       {"downgraded_and_upgraded_again", {}, downgraded_and_upgraded_again},

@@ -114,6 +114,12 @@ void recovery_is_interrupted(VersionStage& stage) {
   stage.expect(stage.primary.data().data().is_at_position_of(file), "the stale primary ranks higher");
 }
 
+// R3. Each recovery takes a generation.
+void primary_recovers_twice(VersionStage& stage) {
+  stage.restart_and_write(stage.primary);
+  stage.restart_and_write(stage.primary);
+}
+
 // R4. A replica takes over in a partition, and then loses the slots to a higher epoch.
 void rival_becomes_replica(VersionStage& stage) {
   stage.sim.cut_off(stage.replica.id());
@@ -163,6 +169,7 @@ std::span<const VersionScenario> version_scenarios() {
       {"new_series", generations_rise_across_modes, &PlantedBugs::series_ignores_generations, "its data's"},
       {"new_term", generations_rise_across_modes, &PlantedBugs::generation_ignores_term, "its data's"},
       {"interrupted_recovery", recovery_is_interrupted, &PlantedBugs::generation_at_start, "ranks higher"},
+      {"finished_recovery", primary_recovers_twice, &PlantedBugs::keep_loaded_generation, "its data's"},
       {"rival", rival_becomes_replica, &PlantedBugs::ignore_rival_generation, "higher generation"}};
   return kVersionScenarios;
 }
