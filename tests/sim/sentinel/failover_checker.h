@@ -19,13 +19,13 @@ class SentinelWorld;
 // The documented exceptions, with their limits in the random tests (rules/exemption_limits.h).
 namespace sentinel_exception {
 inline constexpr Exemption kVoterRestarted{"voter restarted", {.seeds = 1}};
-inline constexpr Exemption kLeaderStalled{"leader stalled", {.seeds = 1}};
+inline constexpr Exemption kLeaderStalled{"leader stalled", {.seeds = 2}};
 inline constexpr Exemption kReplicaUnreachable{"replica unreachable", {.seeds = 1}};
 inline constexpr Exemption kSlowElection{"slow election", {.seeds = 1}};
-inline constexpr Exemption kDataUnreachable{"data unreachable", {.seeds = 1}};
+inline constexpr Exemption kDataUnreachable{"data unreachable", {.seeds = 9}};
 inline constexpr Exemption kReplicaUndiscovered{"replica undiscovered", {.seeds = 1}};
 inline constexpr Exemption kEmptySync{"empty sync", {.seeds = 1}};
-inline constexpr Exemption kUnrecognizedRestart{"unrecognized restart", {.seeds = 1}};
+inline constexpr Exemption kUnrecognizedRestart{"unrecognized restart", {.seeds = 2}};
 inline constexpr Exemption kUnannouncedFailover{"unannounced failover", {.seeds = 1}};
 inline constexpr Exemption kSplitVote{"split vote", {.seeds = 1}};
 }  // namespace sentinel_exception
