@@ -322,6 +322,22 @@ plant(cluster/node/members/forming.cc
   [[return sim::planted.ignore_slow_replica ? kNoNode : awaited;]])
 
 # Restart recovery.
+plant(cluster/node/restart_guard/restart_guard.cc
+  [[data_.has_client_writes]]
+  [[(data_.has_client_writes || sim::planted.close_recovery_at_sync)]])
+plant(cluster/node/rules/recovery_points.cc
+  [[idle ? std::optional]]
+  [[idle && !sim::planted.rank_idle_generations ? std::optional]])
+plant(cluster/node/state/recovery_log.cc
+  [[if (self().is_voter() &&]]
+  [[if (self().is_voter() && !sim::planted.ignore_finished_recovery &&]])
+plant(cluster/node/restart_guard/replica_reports.cc
+  [[return has_owner;]]
+  [[return has_owner && !sim::planted.ignore_peer_shards;]])
+plant(cluster/node/restart_guard/replica_reports.cc
+  [[    if (!has_left(index))]]
+  [[    if (sim::planted.skip_failed_predecessor && !was_heard(index) && topology_.node(index).has_failed()) continue;
+    if (!has_left(index))]])
 plant(cluster/node/state/guard_state.cc
   [[!arrival.packet.paused]]
   [[(!arrival.packet.paused || sim::planted.accept_earlier_offer)]])

@@ -61,6 +61,11 @@ struct PlantedBugs {
 
   // Restart recovery.
   bool close_recovery_at_once = false;
+  bool close_recovery_at_sync = false;
+  bool rank_idle_generations = false;
+  bool ignore_finished_recovery = false;
+  bool ignore_peer_shards = false;
+  bool skip_failed_predecessor = false;
   bool ignore_version_in_psync = false;
   bool accept_earlier_offer = false;
   bool accept_late_offer = false;

@@ -53,6 +53,7 @@ class Dataset {
   }
   // The replication IDs, which the product's IdKeeper changes.
   [[nodiscard]] History& ids() { return history_; }
+  [[nodiscard]] const History& ids() const { return history_; }
   // Whether this dataset has passed through that replication ID and offset.
   [[nodiscard]] bool includes(const ReplicationId& history, ReplOffset offset) const;
   // What who holds this much is missing; nothing when it must copy all.

@@ -197,20 +197,7 @@ bool AvailabilityRule::had_time_to_join(const Host& replica, const insync::Recor
 // applies if the restarted primary may have seen that its data is outdated.
 bool AvailabilityRule::may_wait_for_absent_node(Shard shard) const {
   const Host& primary = owner(shard);
-  // nodes.conf does not tell an asynchronous primary to which shard a replaced primary belonged.
-  const auto may_be_of_shard = [&](const Host& host) {
-    if (std::ranges::count(nodes(shard), &host) > 0) return true;
-    if (cluster_.shape().sync_replication || !primary.is_up()) return false;
-    const Topology& known = primary.node().topology();
-    const NodeIndex index = known.find(host.node_id());
-    if (index.is_none()) return false;
-    const NodeIndex above = known.node(index).primary;
-    return !known.node(above.is_none() ? index : above).is_voter();
-  };
-  const auto is_awaited = [&](const auto& entry) {
-    return !is_present(*entry.second) && may_be_of_shard(*entry.second);
-  };
-  if (std::ranges::none_of(sim_.data().hosts(), is_awaited)) return false;
+  if (std::ranges::all_of(nodes(shard), [&](const Host* host) { return is_present(*host); })) return false;
   const auto has_data = [&](const Host* host) { return is_present(*host) && host->data().total_keys() > 0; };
   const auto has_shown_more = [&](const Host* host) {
     const auto seen = last_present_.find(host);

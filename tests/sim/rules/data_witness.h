@@ -120,13 +120,13 @@ class DataWitness {
   Journal& journal_;
   std::unique_ptr<WriteRules> writes_;
   std::unique_ptr<SyncRules> sync_;
-  RecoveryRules recoveries_{queue_, journal_};
+  VersionRules versions_{journal_};
+  RecoveryRules recoveries_{queue_, journal_, versions_};
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds
   std::set<Slot> operated_;
   MigrationRules migrations_;
-  VersionRules versions_{journal_};
   std::map<SlotKey, KeyValue> resting_;
   bool allows_key_loss_ = false;
   std::map<const Host*, WorldTime> last_acknowledgement_;

@@ -35,7 +35,7 @@ void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVe
   const Dataset& data = other.data().data();
   const auto id = VersionedId::decode(data.history());
   if (!id || id->shard_hash != hash_shard_id(chooser.node().shard_id()) || data.total_keys() == 0) return;
-  if (version_of(data) > chosen)
+  if ((chooser.node().shard_record() != nullptr ? version_of(data) : versions_.ranked_version(data)) > chosen)
     journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
 }
 

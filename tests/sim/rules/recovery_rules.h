@@ -10,6 +10,7 @@
 
 #include "machines/event_queue.h"
 #include "machines/journal.h"
+#include "rules/version_rules.h"
 
 namespace skein::sim {
 
@@ -17,7 +18,8 @@ class Host;
 
 class RecoveryRules {
  public:
-  RecoveryRules(const EventQueue& queue, Journal& journal) : queue_(queue), journal_(journal) {}
+  RecoveryRules(const EventQueue& queue, Journal& journal, const VersionRules& versions)
+      : queue_(queue), journal_(journal), versions_(versions) {}
 
   void on_pong(const Host& host, const NodeId& sender);
   // `chooser` has let the shard continue from `chosen`, although `other` belongs to the shard too.
@@ -35,6 +37,7 @@ class RecoveryRules {
 
   const EventQueue& queue_;
   Journal& journal_;
+  const VersionRules& versions_;
   std::map<std::pair<const Host*, NodeId>, Contact> contacts_;
 };
 

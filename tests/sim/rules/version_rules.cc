@@ -1,5 +1,7 @@
 #include "version_rules.h"
 
+#include <algorithm>
+
 #include "machines/host.h"
 
 namespace skein::sim {
@@ -10,6 +12,12 @@ void VersionRules::on_id_used(const Host& primary) {
   const auto [writer, is_new] = writers_.try_emplace(data.history(), process);
   if (writer->second != process)
     journal_.violation(primary.name() + " extends the replication ID of another process");
+  if (const auto& grant = primary.node().id_grant();
+      grant && grant->is_deferred && grant->id == data.history()) {
+    if (const auto& loaded = data.ids().former; is_new && loaded)
+      open_recoveries_[grant->id] = {loaded->id, loaded->until, loaded->until};
+    if (!primary.data().facts().has_client_writes) open_recoveries_[grant->id].idle_until = data.offset();
+  }
   const auto own = is_new ? VersionedId::decode(data.history()) : std::nullopt;
   if (!own || own->generation == Generation{}) return;
   const auto former = VersionedId::decode(data.former_history());
@@ -20,6 +28,17 @@ void VersionRules::on_id_used(const Host& primary) {
   if (last.shard_hash == own->shard_hash && std::pair(last.generation.epoch, last.generation.series) >=
                                                 std::pair(own->generation.epoch, own->generation.series))
     journal_.violation(primary.name() + " takes a generation that does not exceed its previous one");
+}
+
+std::optional<DataVersion> VersionRules::ranked_version(const Dataset& data) const {
+  ReplicationId id = data.history();
+  ReplOffset offset = data.offset();
+  while (open_recoveries_.contains(id) && offset <= open_recoveries_.at(id).idle_until) {
+    offset = std::min(offset, open_recoveries_.at(id).loaded_offset);
+    id = open_recoveries_.at(id).loaded_id;
+  }
+  const auto decoded = VersionedId::decode(id);
+  return decoded ? std::optional(DataVersion{decoded->generation, offset}) : std::nullopt;
 }
 
 void VersionRules::on_sync_served(const Host& primary, const ReplicationId& replica_id) {

@@ -13,7 +13,7 @@ void leave_newest_file_on_non_member(SyncStage& stage) {
   stage.write(stage.primary);
   stage.primary.shut_down();
   stage.sim.run_until([&] { return !stage.primary.is_up(); }, 11s);
-  stage.sim.run_for(300ms);
+  stage.sim.run_for(2500ms);
   stage.replica.kill();
   stage.replica.revert_to_snapshot();
 }
