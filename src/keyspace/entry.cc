@@ -18,10 +18,12 @@ void put(char* to, std::string_view bytes) {
     std::memcpy(to, bytes.data(), bytes.size());
 }
 
-// What is written piece by piece grows ahead of need, as much again up to 1 MiB.
+// Returns the capacity for a string that grows. A large one gets as much again, up to 1 MiB, because its
+// spare pages need not be resident. For a small one, the geometric size classes make growth cheap enough.
 std::size_t room_for(std::size_t size) {
+  constexpr std::size_t kLargeString = 16 * 1024;
   constexpr std::size_t kMaxSpare = 1024 * 1024;
-  return allocation_size(size + std::min(size, kMaxSpare));
+  return allocation_size(size <= kLargeString ? size : size + std::min(size, kMaxSpare));
 }
 
 // Returns whether `size` bytes fit into an allocation and waste no more of it than rounding up to a size

@@ -84,13 +84,7 @@ TrackedKeys::OwnedRecord TrackedKeys::take(const KeyRef& key) {
 }
 
 TrackedKeys::OwnedRecord TrackedKeys::take_random(Random& random) {
-  Record* chosen = nullptr;
-  std::uint64_t seen = 0;
-  while (chosen == nullptr) {
-    table_.scan_step(random.next(), [&](Record& record) {
-      if (random.one_in(++seen)) chosen = &record;
-    });
-  }
+  Record* const chosen = table_.pick([&random] { return random.next(); });
   return take(hash_key(chosen->key(), seed_), chosen);
 }
 

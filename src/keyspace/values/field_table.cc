@@ -7,70 +7,86 @@
 
 namespace skein {
 
-// The first byte holds two flags: whether the two lengths that follow take 8 bytes each instead of 1, and
-// whether the field has a TTL.
+// The first byte holds a TTL flag and a code. The code is either the length of a short name, and then one
+// byte with the value's length follows, or it says that both lengths follow in two or in eight bytes each.
 class FieldTable::Record {
  public:
   static Record* create(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
-    const bool wide = name.size() > 0xff || value.size() > 0xff;
-    auto* record =
-        static_cast<Record*>(allocate(size_for(wide, expiry.has_value(), name.size(), value.size())));
-    char* at = record->body();
-    record->wide_ = wide ? 1 : 0;
+    const Sizes sizes = Sizes::of(name.size(), value.size());
+    auto* record = static_cast<Record*>(allocate(sizes.total(expiry.has_value())));
     record->expires_ = expiry ? 1 : 0;
-    if (wide) {
-      const std::uint64_t sizes[2] = {name.size(), value.size()};
-      std::memcpy(at, sizes, sizeof sizes);
-      at += sizeof sizes;
-    } else {
-      *at++ = static_cast<char>(name.size());
-      *at++ = static_cast<char>(value.size());
-    }
+    record->write_sizes(sizes);
+    char* at = record->body() + sizes.lengths;
     if (!name.empty()) std::memcpy(at, name.data(), name.size());
     if (!value.empty()) std::memcpy(at + name.size(), value.data(), value.size());
     if (expiry) std::memcpy(at + name.size() + value.size(), &expiry->value, sizeof expiry->value);
     return record;
   }
-  static void destroy(Record* record) { release(record, record->allocated()); }
+  static void destroy(Record* record) { release(record, record->read_sizes().total(record->expires_ != 0)); }
 
   [[nodiscard]] Field field() const {
     const Sizes sizes = read_sizes();
-    const char* at = body() + (wide_ != 0 ? 16 : 2);
+    const char* at = body() + sizes.lengths;
     return {{at, sizes.name}, {at + sizes.name, sizes.value}, expires_ != 0};
   }
-  [[nodiscard]] std::size_t allocated() const {
-    const Sizes sizes = read_sizes();
-    return allocation_size(size_for(wide_ != 0, expires_ != 0, sizes.name, sizes.value));
-  }
-  // Overwrites the value in place. Returns false if the record has a TTL, needs 8-byte lengths, or would
-  // change its allocator size class.
+  [[nodiscard]] std::size_t allocated() const { return allocation_size(read_sizes().total(expires_ != 0)); }
+  // Overwrites the value in place. Returns false if the record has a TTL, or if the width of its lengths or
+  // its allocator size class would change.
   bool set_value(std::string_view value) {
-    const Field old = field();
-    if (wide_ != 0 || expires_ != 0 || value.size() > 0xff) return false;
-    if (allocation_size(size_for(false, false, old.name.size(), value.size())) != allocated()) return false;
-    if (!value.empty()) std::memmove(const_cast<char*>(old.value.data()), value.data(), value.size());
-    body()[1] = static_cast<char>(value.size());
+    const Sizes old = read_sizes();
+    const Sizes sizes = Sizes::of(old.name, value.size());
+    if (expires_ != 0 || sizes.lengths != old.lengths) return false;
+    if (sizes.value != old.value && allocation_size(sizes.total(false)) != allocated()) return false;
+    if (!value.empty()) std::memmove(body() + old.lengths + old.name, value.data(), value.size());
+    write_sizes(sizes);
     return true;
   }
 
  private:
+  static constexpr std::uint8_t kTwoBytes = 126;
+  static constexpr std::uint8_t kEightBytes = 127;
   struct Sizes {
     std::size_t name;
     std::size_t value;
+    std::size_t lengths;  // The number of bytes between the first byte and the name.
+
+    static Sizes of(std::size_t name, std::size_t value) {
+      return {name, value,
+              name < kTwoBytes && value <= UINT8_MAX ? 1U
+              : (name | value) <= UINT16_MAX         ? 4U
+                                                     : 16U};
+    }
+    [[nodiscard]] std::size_t total(bool expires) const {
+      return 1 + lengths + name + value + (expires ? sizeof(UnixMillis) : 0);
+    }
   };
-  static std::size_t size_for(bool wide, bool expires, std::size_t name, std::size_t value) {
-    return 1U + (wide ? 16 : 2) + name + value + (expires ? sizeof(UnixMillis) : 0);
+  template <typename Length>
+  [[nodiscard]] Sizes read_lengths() const {
+    Length lengths[2];
+    std::memcpy(lengths, body(), sizeof lengths);
+    return {lengths[0], lengths[1], sizeof lengths};
+  }
+  template <typename Length>
+  void write_lengths(std::uint8_t code, const Sizes& sizes) {
+    const Length lengths[] = {static_cast<Length>(sizes.name), static_cast<Length>(sizes.value)};
+    code_ = code;
+    std::memcpy(body(), lengths, sizeof lengths);
   }
   [[nodiscard]] Sizes read_sizes() const {
-    if (wide_ == 0) return {static_cast<std::uint8_t>(body()[0]), static_cast<std::uint8_t>(body()[1])};
-    std::uint64_t sizes[2];
-    std::memcpy(sizes, body(), sizeof sizes);
-    return {sizes[0], sizes[1]};
+    if (code_ < kTwoBytes) [[likely]]
+      return {code_, static_cast<std::uint8_t>(*body()), 1};
+    return code_ == kTwoBytes ? read_lengths<std::uint16_t>() : read_lengths<std::uint64_t>();
+  }
+  void write_sizes(const Sizes& sizes) {
+    if (sizes.lengths == 4) return write_lengths<std::uint16_t>(kTwoBytes, sizes);
+    if (sizes.lengths == 16) return write_lengths<std::uint64_t>(kEightBytes, sizes);
+    code_ = static_cast<std::uint8_t>(sizes.name);
+    *body() = static_cast<char>(sizes.value);
   }
   [[nodiscard]] char* body() { return reinterpret_cast<char*>(this) + 1; }
   [[nodiscard]] const char* body() const { return reinterpret_cast<const char*>(this) + 1; }
 
-  std::uint8_t wide_ : 1;
+  std::uint8_t code_ : 7;
   std::uint8_t expires_ : 1;
 };
 

@@ -32,6 +32,17 @@ void replace_number(std::string& bytes, std::size_t offset, std::int64_t number)
                  {.at = offset, .removed = packed::size_at(bytes.data() + offset), .inserted = element});
 }
 
+// Grows the node by half if `size` more bytes do not fit, but not beyond the size at which it is full. The
+// string itself would double, and so take up to twice the node size limit.
+void reserve_in_node(std::string& bytes, std::size_t size, std::size_t limit) {
+  // The string has a terminator, and the count of entries may need another byte.
+  const std::size_t needed = bytes.size() + size + 2;
+  if (needed - 1 <= bytes.capacity()) return;
+  std::string larger;
+  larger.reserve(allocation_size(std::max(needed, std::min(needed + bytes.size() / 2, limit))) - 1);
+  larger.append(bytes).swap(bytes);
+}
+
 void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
   const Listpack list(bytes);
   const std::int64_t now_live = list.at(list.begin()).number + live;
@@ -222,7 +233,8 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   added.reserve(size + 10 * (pairs.size() + 5));  // An element has at most ten bytes of overhead.
   if (nodes_.empty() || is_full(nodes_.back())) {
     if (!nodes_.empty() && !nodes_.back().is_in_shared_block()) {
-      nodes_.back().edit().shrink_to_fit();
+      std::string& full = nodes_.back().edit();
+      if (fits_smaller_allocation(full.size() + 1, full.capacity() + 1)) full.shrink_to_fit();
       Node::pack_last_nodes(nodes_);
     }
     packed::append_element(added, std::int64_t{0});
@@ -254,6 +266,7 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
     packed::append_element(added, pairs[i]);
   const std::int64_t elements = 3 + fields + (same ? 0 : 1 + fields);
   packed::append_element(added, elements);
+  reserve_in_node(bytes, added.size(), limits.bytes);
   packed::splice(bytes,
                  {.at = bytes.size() - 1, .inserted = added, .elements = static_cast<int>(elements) + 1});
   count(bytes, 1, 0);

@@ -46,6 +46,20 @@ class ValueMemory(unittest.TestCase):
             self.assertEqual(elements[:length], self.client.ask("LRANGE", "old", 0, -1))
         self.assertEqual(9000000000, self.client.ask("EXPIRETIME", "old"))
 
+    def test_growing_values_have_little_spare_capacity(self):
+        for _ in range(60):
+            self.client.ask("APPEND", "string", "x" * 17)
+            self.client.ask("XADD", "stream", "*", "field", "x" * 50)
+        self.assertLess(self.usage("string"), 1200)
+        self.assertLess(self.usage("stream"), 5000)
+
+    def test_fields_survive_each_change_in_the_width_of_their_lengths(self):
+        lengths = (65536, 65535, 257, 256, 255, 254, 127, 126, 125, 0)
+        for length in lengths + lengths[::-1]:
+            fields = {b"n" * name: os.urandom(length) for name in lengths}
+            self.client.ask("HSET", "hash", *(part for pair in fields.items() for part in pair))
+            self.assertEqual(list(fields.values()), self.client.ask("HMGET", "hash", *fields))
+
     def test_a_tracked_key_is_small(self):
         self.client.ask("CLIENT", "TRACKING", "ON")
         before = self.used_memory()
