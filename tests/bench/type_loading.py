@@ -16,7 +16,7 @@ from type_memory import Shape, fill, scaled
 SHAPES = {
     "strings": Shape("string", 1_000_000, 1, 16),
     "small hashes": Shape("record", 1_000_000, 10, 8),
-    "large hashes": Shape("hash", 10, 100_000, 16),
+    "large hashes": Shape("index", 10, 100_000, 16),
     "sets": Shape("set", 10, 100_000, 16),
     "integer sets": Shape("intset", 100_000, 20, 8),
     "sorted sets": Shape("zset", 10, 100_000, 16),

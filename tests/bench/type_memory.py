@@ -48,8 +48,8 @@ ADD = {
     "appended": ("APPEND", lambda number, size: (text(number, size),)),
     "hyperloglog": ("PFADD", lambda number, size: (number,)),
     "record": ("HSET", lambda number, size: (b"f%d" % (number % 10), text(number, size))),
-    "hash": ("HSET", lambda number, size: (text(number, size), text(~number, size))),
-    "object": ("HSET", lambda number, size: (b"f%d" % (number % 10000), text(number, size))),
+    "index": ("HSET", lambda number, size: (text(number, size), text(~number, size))),
+    "hash": ("HSET", lambda number, size: (b"f%d" % (number % 10000), text(number, size))),
     "set": ("SADD", lambda number, size: (text(number, size),)),
     "intset": ("SADD", lambda number, size: (number,)),
     "zset": ("ZADD", lambda number, size: (score(), text(number, size))),
@@ -59,14 +59,25 @@ ADD = {
 }
 
 
+def numbers_of(shape):
+    """All collections have the same elements, because building the requests would otherwise take most of the time."""
+    return range(100_000, 100_000 + shape.elements)
+
+
+def for_all_keys(shape, commands, prefix=b"key"):
+    """Returns requests that run the commands on every key. The key is inserted after each command's name."""
+    first = b"%s:%012d" % (prefix, 0)
+    parts = b"".join(request_bytes(name, first, *rest) for name, *rest in commands).split(first)
+    return [(b"%s:%012d" % (prefix, key)).join(parts) for key in range(shape.collections)]
+
+
 def requests(shape, batch, prefix):
     command, words_of = ADD[shape.kind]
     if shape.kind == "stream":
         batch = 1
     for first in range(0, shape.elements, batch):
-        for key in range(shape.collections):
-            numbers = range(key * shape.elements + first, key * shape.elements + min(first + batch, shape.elements))
-            yield request_bytes(command, b"%s:%012d" % (prefix, key), *(word for number in numbers for word in words_of(number, shape.size)))
+        words = (word for number in numbers_of(shape)[first:first + batch] for word in words_of(number, shape.size))
+        yield from for_all_keys(shape, [[command, *words]], prefix)
 
 
 def send(server, data):
@@ -86,8 +97,7 @@ def scaled(shape, scale):
 
 
 def each_key(*commands, rounds=1):
-    """Returns a step that runs the commands on every key. The key is inserted after each command's name."""
-    return lambda shape: [request_bytes(name, b"key:%012d" % key, *rest) for key in range(shape.collections) for name, *rest in commands] * rounds
+    return lambda shape: for_all_keys(shape, commands) * rounds
 
 
 def overwrite_randomly(shape):
@@ -97,10 +107,8 @@ def overwrite_randomly(shape):
 
 def remove_half(command):
     def step(shape):
-        for key in range(shape.collections):
-            numbers = random.sample(range(key * shape.elements, (key + 1) * shape.elements), shape.elements // 2)
-            for first in range(0, len(numbers), 100):
-                yield request_bytes(command, b"key:%012d" % key, *(text(number, shape.size) for number in numbers[first:first + 100]))
+        members = [text(number, shape.size) for number in random.sample(numbers_of(shape), shape.elements // 2)]
+        return for_all_keys(shape, [[command, *members[first:first + 100]] for first in range(0, len(members), 100)])
     return step
 
 
@@ -119,7 +127,7 @@ class Row(NamedTuple):
 
 def sized(kind, elements, size, **options):
     """Returns a row with enough keys for a steady figure, but few enough to load in about a second."""
-    total = min(150_000, (60_000_000 if size > 10_000 else 20_000_000) // size)
+    total = min(600_000 if kind == "list" and elements >= 100 else 150_000, (40_000_000 if size > 10_000 else 20_000_000) // size)
     return Row(f"{kind}, {elements:,} x {size:,} B", Shape(kind, max(1, total // elements), elements, size), **options)
 
 
@@ -133,21 +141,21 @@ ROWS = [
     Row("string, 15 to 64 kB after churn", Shape("string", 1500, 1, 20_000), overwrite_randomly, goal=1.03),
     Row("string, 4,000 B then 2,100 B", Shape("string", 10_000, 1, 4000), each_key(["SET", b"x" * 2100]), goal=1.25),
     Row("string, 200 B then 110 B", Shape("string", 100_000, 1, 200), each_key(["SET", b"x" * 110]), goal=1.25),
-    *(sized(kind, elements, size) for kind in ("list", "object", "set", "zset")
+    *(sized(kind, elements, size) for kind in ("list", "hash", "set", "zset")
       for elements, size in ((3, 16), (100, 40), (3, 100), (1000, 10), (1000, 20), (1000, 36), (1000, 300))),
-    *(sized(kind, 10, 20_000, goal=1.03) for kind in ("list", "object", "set", "zset")),
-    *(sized(kind, 150_000, 16) for kind in ("list", "hash", "set", "zset")),
+    *(sized(kind, 10, 20_000, goal=1.03) for kind in ("list", "hash", "set", "zset")),
+    *(sized(kind, 150_000, 16) for kind in ("list", "index", "set", "zset")),
     sized("list", 20, 50, batch=1),
     Row("list, capped at 100 x 100 B", Shape("list", 1500, 100, 100), each_key(["LPUSH", b"x" * 100], ["LTRIM", 0, 99], rounds=130)),
     Row("list, trimmed from 100 to 10 x 50 B", Shape("list", 5000, 100, 50), each_key(["LTRIM", 0, 9])),
-    Row("object, 10 x 16 B with a field TTL", Shape("record", 20_000, 10, 16), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
-    Row("object, 10 x 100 B with a field TTL", Shape("record", 10_000, 10, 100), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
+    Row("hash, 10 x 16 B with a field TTL", Shape("record", 20_000, 10, 16), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
+    Row("hash, 10 x 100 B with a field TTL", Shape("record", 10_000, 10, 100), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
     Row("set, half of 100 x 40 B removed", Shape("set", 2000, 100, 40), remove_half("SREM")),
     Row("zset, half of 150,000 x 16 B removed", Shape("zset", 1, 150_000, 16), remove_half("ZREM")),
     sized("intset", 10, 8),
     sized("intset", 1000, 8),
     *(Row(f"stream, {entries:,} x 3 x {size:,} B", Shape("stream", keys, entries, size))
-      for keys, entries, size in ((10_000, 3, 16), (1000, 60, 16), (1, 100_000, 16), (1, 3000, 6000))),
+      for keys, entries, size in ((10_000, 3, 16), (1000, 60, 16), (10, 10_000, 16), (1, 2000, 6000))),
     Row("stream, 100 pending entries", Shape("stream", 500, 100, 16),
         lambda shape: (request_bytes("XGROUP", "CREATE", key, "g", 0) + request_bytes("XREADGROUP", "GROUP", "g", "c", "STREAMS", key, ">")
                        for key in (b"key:%012d" % number for number in range(shape.collections)))),

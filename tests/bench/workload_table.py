@@ -208,6 +208,8 @@ LISTS = [
         medium("RPUSH of 1,000 to a new key, DEL", f"RPUSH new {each('e#', 1000)}; DEL new"),
         fast("LPUSH and LTRIM to 100", "LPUSH capped:<1000> <100B>; LTRIM capped:<=> 0 99"),
         fast("LMOVE", "LMOVE queue queue RIGHT LEFT"),
+        fast("LMOVE of 4 kB and back", "LMOVE jobs active LEFT RIGHT; LMOVE active jobs LEFT RIGHT", clients=4),
+        medium("RPUSH and LPOP of 100 integers", f"RPUSH ids {each('<1000000>', 100)}; LPOP ids 100"),
         fast("LRANGE of 10", "LRANGE capped:<1000> 0 9"),
         medium("LRANGE of 1,000", "LRANGE list 4000 4999"),
         medium("LRANGE of 1,000 integers", "LRANGE numbers 0 999"),
