@@ -68,6 +68,14 @@ STRINGS = [
         slow("APPEND of 100 B up to 100 kB", "APPEND log <100B>", pipeline=1000, reset="DEL log"),
         slow("LCS of two 500 B strings", "LCS a b"),
     ]),
+    Suite("strings", [(8, "SET 4m:<n> <4000000B>"), (20, "SET 200k:<n> <200000B>")], [
+        slow("GET of 4 MB", "GET 4m:<8>"),
+        slow("SET of 4 MB", "SET 4m:<8> <4000000B>"),
+        slow("GETEX of 200 kB", "GETEX 200k:<20> EX 3600"),
+        slow("MSET of 4 x 200 kB", "MSET " + each("200k:# <200000B>", 4)),
+        slow("APPEND of 50 kB up to 5 MB", "APPEND log <50000B>", pipeline=100, reset="DEL log"),
+        slow("SETRANGE at 1 MB of a new key, DEL", "SETRANGE new 1000000 x; DEL new"),
+    ]),
     Suite("bitmaps", ["MSET a <1000000B> b <999999B>x c <999998B>xx bits <125000B>; SETBIT last 7999999 1", strings(100, 1000)], [
         fast("SETBIT and GETBIT", "SETBIT flags <8000000> 1; GETBIT a <7000000>"),
         fast("BITFIELD with three operations", "BITFIELD fields GET u8 <100000> OVERFLOW SAT INCRBY i16 <100000> 3 SET u32 <100000> 7"),
@@ -363,6 +371,13 @@ SCRIPTS = [
                "table.sort(t) return table.concat(t, ',')", kind=medium),
         script("arithmetic loop", "local x = 0 for i = 1, 20000 do x = x + i % 7 end return x", kind=slow),
         script("a caught error", "return (pcall(cjson.decode, 'text'))"),
+        script("100 caught errors", "for i = 1, 50 do pcall(error, 'x') pcall(function() return i.x end) end", kind=medium),
+        script("100 failing commands", "for i = 1, 50 do redis.pcall('LLEN', KEYS[1]) pcall(redis.call, 'LLEN', KEYS[1]) end", "1 key:<10>", medium),
+        script("1,000 number conversions", "for i = 1, 500 do local x = tonumber('1' .. i) end", kind=slow),
+        script("1,000 calls of global functions", "for i = 1, 250 do for k in pairs(KEYS) do end type(next(KEYS) or math.abs(i)) end", kind=slow),
+        script("100 nested arrays, returned", "local t = {} for i = 1, 100 do t[i] = {i, 'a'} end return t", kind=medium),
+        script("SET and GET of 100 kB", "redis.call('SET', KEYS[1], ARGV[1]) return redis.call('GET', KEYS[1])", "1 page <n><100000B>", slow),
+        script("pattern searches in 5 kB", "return ARGV[1]:find('id=%d+') or #ARGV[1]:match('^[^,]*')", "0 <5000B>", medium),
         medium("EVAL of a new script", f"EVAL `local id = <n> {LIMITER}` 1 c value"),
     ]),
 ]
