@@ -9,7 +9,7 @@ Modes are pairs of servers:
   password  the same with requirepass, most clients not let in
   cluster   one node that owns all slots
   slots     one node whose slots come and go, CLUSTER alone
-  large     sets and sorted sets with hundreds of members, under the default encoding limits
+  large     hashes, sets and sorted sets with hundreds of members, under the default encoding limits
 
   differential.py --count 20000 --seed 7
   differential.py --compat 7.4 --count 200000    (needs scripts/get-families.sh)
@@ -26,6 +26,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from diffing.commands import FOREIGN, GROUPS, OTHER_TYPES, known_words, make_other_types_busy  # noqa: E402
 from diffing.driver import Driver, Mismatch, shown  # noqa: E402
+from diffing.large_hashes import LARGE_HASHES  # noqa: E402
 from diffing.large_sets import LARGE_SETS  # noqa: E402
 from diffing.versions import ROWS_OF_7_4  # noqa: E402
 from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
@@ -39,7 +40,7 @@ MODES = {
     "password": ["strings", "transactions", "connection", "server"],
     "cluster": COMMON,
     "slots": ["cluster", "cluster-changes"],
-    "large": ["sets", "zsets", "sort"],
+    "large": ["hashes", "sets", "zsets", "sort"],
 }
 # How much of the count each mode gets.
 SHARES = {"plain": 0.55, "password": 0.1, "cluster": 0.25, "slots": 0.1, "large": 0.1}
@@ -51,7 +52,7 @@ def start_pair(mode, compat):
                "hash-max-listpack-entries": 8, "hash-max-listpack-value": 40, "set-max-intset-entries": 8,
                "zset-max-listpack-entries": 8, "zset-max-listpack-value": 40}
     if mode == "large":
-        options.update({"set-max-intset-entries": 512, "zset-max-listpack-entries": 128})
+        options.update({"hash-max-listpack-entries": 512, "set-max-intset-entries": 512, "zset-max-listpack-entries": 128})
     if mode in ("cluster", "slots"):
         options["cluster-enabled"] = "yes"
     if mode == "password":
@@ -132,7 +133,7 @@ def run_mode(mode, count, args):
     if args.compat == "7.4":
         rows += [row for group in groups for row in ROWS_OF_7_4.get(group, [])]
     if mode == "large" and groups:
-        rows = LARGE_SETS
+        rows = LARGE_HASHES + LARGE_SETS
     servers = start_pair(mode, args.compat)
     mismatches = 0
     try:
