@@ -27,7 +27,9 @@ class DistinctMembers {
     return member_in(slot_for(member, hash_key(member, seed_)));
   }
   // Returns false if the member already exists.
-  bool add(std::string_view member) { return insert({0, member}, hash_key(member, seed_)) == nullptr; }
+  bool add(std::string_view member, double score = 0) {
+    return insert({score, member}, hash_key(member, seed_)) == nullptr;
+  }
   // Adds the new members, and calls `on_repeat(existing, repeated)` for the others.
   template <typename OnRepeat>
   void add_all(std::span<const ScoredMember> members, OnRepeat&& on_repeat) {

@@ -17,9 +17,11 @@ void MemberLookup::expect(std::size_t lookups) {
     index_.emplace(packed::Listpack(bytes_), encoding_ == Encoding::kPackedSet ? 1 : 2);
 }
 
-std::optional<double> MemberLookup::find(std::string_view member) const {
-  const auto one_if = [](bool exists) { return exists ? std::optional(1.0) : std::nullopt; };
-  if (encoding_ == Encoding::kZsetTree) return static_cast<const SortedSet*>(object_)->score(member);
+double MemberLookup::find(std::string_view member) const {
+  constexpr double kMissingMember = NAN;
+  const auto one_if = [](bool exists) { return exists ? 1 : kMissingMember; };
+  if (encoding_ == Encoding::kZsetTree)
+    return static_cast<const SortedSet*>(object_)->score(member).value_or(kMissingMember);
   if (encoding_ == Encoding::kSetTable) return one_if(static_cast<const FieldTable*>(object_)->has(member));
   if (encoding_ == Encoding::kIntset) {
     const auto number = as_integer(member);
@@ -29,7 +31,7 @@ std::optional<double> MemberLookup::find(std::string_view member) const {
   const packed::Listpack list(bytes_);
   const std::size_t at =
       index_ ? index_->find(member) : list.find(list.begin(), packed::SearchValue(member), is_set ? 1 : 2);
-  if (at == list.end()) return std::nullopt;
+  if (at == list.end()) return kMissingMember;
   return is_set ? 1 : read_score(list.at(list.next(at)));
 }
 

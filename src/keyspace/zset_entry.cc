@@ -6,6 +6,8 @@
 #include <cmath>
 #include <memory>
 
+#include <skein/base/string_arena.h>
+
 #include "distinct_members.h"
 
 namespace skein {
@@ -65,6 +67,12 @@ PackedRank find_partition(const Listpack& list, IsBefore&& is_before) {
 
 double score_after(const Listpack& list, std::size_t member) {
   return read_score(list.at(list.next(member)));
+}
+
+std::unique_ptr<SortedSet> build_score_tree(std::span<const ScoredMember> sorted, const ValueRules& rules) {
+  auto tree = std::make_unique<SortedSet>(rules.hash_seed, sorted.size());
+  tree->add_new(sorted);
+  return tree;
 }
 
 // Builds a listpack from members added in sorted order. fits() becomes false once a listpack limit is
@@ -183,18 +191,40 @@ SortedSet::Put ZsetEditor::put(std::string_view member, double score) {
   return SortedSet::Put::kChanged;
 }
 
-void ZsetEditor::create_from(std::vector<ScoredMember>& members) {
+std::size_t ZsetEditor::add_in_bulk(std::vector<ScoredMember>& members) {
+  if (members.size() < 2) return 0;
+  // An existing set is rebuilt only if that is cheaper, and if the result must be a tree.
+  const std::size_t before = size();
+  const auto can_build = [&](std::size_t total) {
+    return entry_ == nullptr || total > std::max(2 * before, rules_.zset_entries);
+  };
   // Whether -0 keeps its sign depends on the encoding at the time of its insertion.
   const auto is_minus_zero = [](const ScoredMember& one) {
     return one.score == 0 && std::signbit(one.score);
   };
-  if (entry_ != nullptr || members.size() < 2 || std::any_of(members.begin(), members.end(), is_minus_zero))
-    return;
-  DistinctMembers distinct(rules_.hash_seed, members.size());
+  if (!can_build(before + members.size()) || std::any_of(members.begin(), members.end(), is_minus_zero))
+    return 0;
+
+  DistinctMembers distinct(rules_.hash_seed, before + members.size());
+  StringArena arena;
+  if (entry_ != nullptr) {
+    const ZsetView set(*entry_);
+    set.each([&](std::string_view member, double score) {
+      distinct.add(set.is_packed() ? arena.add(member) : member, score);
+    });
+  }
   std::vector<ScoredMember> repeats;
   distinct.add_all(members, [&](const ScoredMember&, const ScoredMember& one) { repeats.push_back(one); });
+  if (!can_build(distinct.size())) return 0;
   members = std::move(repeats);
-  entry_ = create_zset(key_, std::move(distinct).take(), rules_);
+  std::vector<ScoredMember> all = std::move(distinct).take();
+  if (entry_ == nullptr) {
+    entry_ = create_zset(key_, std::move(all), rules_);
+  } else {
+    sort_members(all);
+    entry_ = Entry::assign_object(entry_, Encoding::kZsetTree, build_score_tree(all, rules_), true);
+  }
+  return size() - before;
 }
 
 bool ZsetEditor::erase(std::string_view member) {
@@ -225,9 +255,7 @@ Entry* create_zset(std::string_view key, std::vector<ScoredMember> members, cons
     for (const ScoredMember& one : members) packing.add(one.member, one.score);
     if (packing.fits()) return Entry::create(key, Encoding::kPackedZset, packing.listpack(), std::nullopt);
   }
-  auto tree = std::make_unique<SortedSet>(rules.hash_seed, members.size());
-  tree->add_new(members);
-  return Entry::create_object(key, Encoding::kZsetTree, std::move(tree), std::nullopt);
+  return Entry::create_object(key, Encoding::kZsetTree, build_score_tree(members, rules), std::nullopt);
 }
 
 Entry* create_zset(std::string_view key, std::string_view listpack, std::optional<UnixMillis> expiry,

@@ -2,6 +2,7 @@
 // index for a listpack.
 #pragma once
 
+#include <cmath>
 #include <cstddef>
 #include <optional>
 #include <string_view>
@@ -22,12 +23,16 @@ class MemberLookup {
   template <typename NameAt, typename Visit>
   void find_each(std::size_t count, NameAt&& name_at, Visit&& visit) {
     expect(count);
-    each_prefetched(object_, count, name_at, [&](std::size_t i) { visit(i, find(name_at(i))); });
+    each_prefetched(object_, count, name_at, [&](std::size_t i) {
+      const double score = find(name_at(i));
+      visit(i, std::isnan(score) ? std::nullopt : std::optional(score));
+    });
   }
 
  private:
   void expect(std::size_t lookups);
-  [[nodiscard]] std::optional<double> find(std::string_view member) const;
+  // Returns NaN for a missing member, because gcc builds a returned optional in memory, which stalls the CPU.
+  [[nodiscard]] double find(std::string_view member) const;
 
   const ValueObject* object_;
   std::string_view bytes_;

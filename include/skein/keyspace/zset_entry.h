@@ -117,9 +117,10 @@ class ZsetEditor {
 
   // Adds a member or updates its score. `score` must not be NaN, and `member` must not point into the set.
   SortedSet::Put put(std::string_view member, double score);
-  // Creates the set in one step, if it does not exist yet. Leaves in `members` those that the caller must
-  // still put(), such as repeats. The result is the same as if it had put() them all.
-  void create_from(std::vector<ScoredMember>& members);
+  // If `members` are many compared with the set, adds the new ones in one step and returns their number.
+  // Leaves in `members` those that the caller must still put(), such as repeats. The result is the same as if
+  // it had put() them all.
+  std::size_t add_in_bulk(std::vector<ScoredMember>& members);
   // Returns the value for each_prefetched(), or null if there is no tree.
   [[nodiscard]] const ValueObject* object() const { return entry_ != nullptr ? tree() : nullptr; }
   // Returns false if the member did not exist.

@@ -272,7 +272,11 @@ template <typename Item, typename IsBefore>
 void keep_first(std::vector<Item>& items, std::size_t needed, IsBefore&& is_before) {
   if (needed >= items.size() / 4) return;
   const auto end = items.begin() + static_cast<std::ptrdiff_t>(needed);
-  std::nth_element(items.begin(), end, items.end(), is_before);
+  if (needed < items.size() / 64) {
+    std::partial_sort(items.begin(), end, items.end(), is_before);
+  } else {
+    std::nth_element(items.begin(), end, items.end(), is_before);
+  }
   items.resize(needed);
 }
 

@@ -104,10 +104,7 @@ void zadd_members(Call& call, bool incr) {
   ZaddResult done;
   const bool is_zset =
       edit_zset(call, call.key(1), options->incr ? KeyEvent::kZincr : KeyEvent::kZadd, [&](ZsetEditor& set) {
-        if (set.entry() == nullptr && !options->xx && !options->incr) {
-          set.create_from(members);
-          done.added = set.size();
-        }
+        if (!options->xx) done.added = set.add_in_bulk(members);
         each_prefetched(
             set.object(), members.size(), [&](std::size_t i) { return members[i].member; },
             [&](std::size_t i) {

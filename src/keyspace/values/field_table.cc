@@ -141,7 +141,7 @@ bool FieldTable::put(std::string_view name, std::string_view value, std::optiona
   const auto slot = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
   if (slot && !expiry && slot.get()->set_value(value)) return false;
   Record* record = Record::create(name, value, expiry);
-  track_expiry(*record);
+  if (expiry) track_expiry(*record);
   bytes_ += record->allocated();
   if (slot) {
     Record* old = slot.get();

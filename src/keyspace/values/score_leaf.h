@@ -148,6 +148,8 @@ struct ScoreLeaf {
   // Returns the bytes used by the members' records, scores, offsets and tags.
   [[nodiscard]] std::size_t used() const { return capacity_ - std::size_t{records_} + count * kArrays; }
   static constexpr std::size_t kArrays = sizeof(double) + sizeof(std::uint16_t) + 1;
+  // An upper bound for `count`. Evening out the bytes of two leaves can take one of them beyond kMaxCount.
+  static constexpr std::size_t kCountBound = kBytes / (kArrays + 1);
   [[nodiscard]] bool fits(std::size_t record) const {
     return count < kMaxCount && array_end(slots_for(count + 1U)) + record <= records_;
   }
@@ -169,9 +171,29 @@ struct ScoreLeaf {
     ++count;
     return bytes() + records_;
   }
-  void append(const ScoreLeaf& from, unsigned i) {
-    const std::string_view bytes = from.record(i);
-    std::memcpy(insert(count, from.score(i), from.tag(i), bytes.size()), bytes.data(), bytes.size());
+  // Appends the members of another leaf from index `first` up to `end`. They must fit.
+  void append(const ScoreLeaf& from, unsigned first, unsigned end) {
+    if (first == end) return;
+    resize_arrays(slots_for(count + end - first));
+    std::memcpy(scores() + count, from.scores() + first, (end - first) * sizeof(double));
+    std::memcpy(tags() + count, from.tags() + first, end - first);
+    // A copy of constant size is faster. The excess before the record lands in the free space.
+    constexpr std::size_t kBlock = 32;
+    const std::size_t lowest_block_end = array_end(slots_) + kBlock;
+    std::uint16_t* offset = offsets() + count;
+    std::size_t at = records_;
+    for (unsigned i = first; i < end; ++i) {
+      const std::string_view one = from.record(i);
+      if (one.size() <= kBlock && at >= lowest_block_end) {
+        std::memcpy(bytes() + at - kBlock, one.data() + one.size() - kBlock, kBlock);
+      } else {
+        std::memmove(bytes() + at - one.size(), one.data(), one.size());
+      }
+      at -= one.size();
+      *offset++ = static_cast<std::uint16_t>(at);
+    }
+    records_ = static_cast<std::uint16_t>(at);
+    count = static_cast<std::uint16_t>(count + end - first);
   }
   // Removes the member at index `at`. If the member has a separate allocation, this does not free it.
   void erase(unsigned at) {

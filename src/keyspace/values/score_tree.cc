@@ -153,7 +153,7 @@ ScoreTree::Position ScoreTree::insert(double score, std::uint8_t tag, std::strin
 ScoreLeaf* ScoreTree::enlarge_only_leaf() {
   ScoreLeaf* old = first_;
   ScoreLeaf* fresh = ScoreLeaf::create(old->id, 2 * old->capacity());
-  for (unsigned i = 0; i < old->count; ++i) fresh->append(*old, i);
+  fresh->append(*old, 0, old->count);
   ScoreLeaf::destroy(old);
   root_ = first_ = leaves_[fresh->id] = fresh;
   return fresh;
@@ -189,14 +189,16 @@ void ScoreTree::redistribute(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
   std::memcpy(copies[1], &right, ScoreLeaf::kBytes);
   left.clear();
   right.clear();
-  unsigned i = 0;
+  const auto take = [&](ScoreLeaf& to, const ScoreLeaf& from, unsigned first, unsigned end) {
+    to.append(from, first, end);
+    for (unsigned i = first; to.id != from.id && i < end; ++i)
+      observer_->on_moved(from.member(i), from.id, to.id);
+  };
   for (const auto& copy : copies) {
     const auto& from = *reinterpret_cast<const ScoreLeaf*>(copy);
-    for (unsigned j = 0; j < from.count; ++j, ++i) {
-      ScoreLeaf& to = i < keep ? left : right;
-      to.append(from, j);
-      if (to.id != from.id) observer_->on_moved(from.member(j), from.id, to.id);
-    }
+    const unsigned to_left = std::min<unsigned>(keep - left.count, from.count);
+    take(left, from, 0, to_left);
+    take(right, from, to_left, from.count);
   }
   ScoreNode& node = *left.parent;
   const unsigned at = child_index(node, &left);

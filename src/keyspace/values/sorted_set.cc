@@ -193,7 +193,7 @@ void SortedSet::erase_ranks(std::size_t first, std::size_t count) {
     state_ = std::make_unique<State>(state_->seed);
     return;
   }
-  std::array<std::uint64_t, ScoreLeaf::kMaxCount> hashes;
+  std::array<std::uint64_t, ScoreLeaf::kCountBound> hashes;
   while (count > 0 && first < size()) {
     const auto at = state_->tree.at_rank(first);
     const std::size_t in_leaf = std::min<std::size_t>(count, at.leaf->count - at.at);
@@ -223,7 +223,7 @@ std::uint64_t SortedSet::scan(std::uint64_t cursor,
 
 std::unique_ptr<ValueObject> SortedSet::copy() const {
   auto other = std::make_unique<SortedSet>(state_->seed, size());
-  std::array<ScoredMember, ScoreLeaf::kMaxCount> members{};
+  std::array<ScoredMember, ScoreLeaf::kCountBound> members{};
   for (const ScoreLeaf* leaf = at_rank(0).leaf; leaf != nullptr; leaf = leaf->next) {
     for (unsigned i = 0; i < leaf->count; ++i) members[i] = {leaf->score(i), leaf->member(i)};
     other->add_new({members.data(), leaf->count});

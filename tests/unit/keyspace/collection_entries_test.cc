@@ -155,6 +155,11 @@ TEST(CollectionEntries, BulkInsertionBuildsTheSameSortedSetAsSingleInsertions) {
     const ValueRules rules{.zset_entries = random.below(40)};
     ZsetEditor single("key", nullptr, rules);
     ZsetEditor bulk("key", nullptr, rules);
+    for (int i = 0; i < round % 4 * 3; ++i) {
+      const std::string name = some_text(random, 40);
+      single.put(name, i);
+      bulk.put(name, i);
+    }
     std::vector<std::string> names(1 + random.below(50));
     std::vector<ScoredMember> members;
     for (std::string& name : names) {
@@ -162,7 +167,7 @@ TEST(CollectionEntries, BulkInsertionBuildsTheSameSortedSetAsSingleInsertions) {
       members.push_back({random.one_in(80) ? -0.0 : static_cast<double>(random.below(20)) / 4, name});
       single.put(name, members.back().score);
     }
-    bulk.create_from(members);
+    bulk.add_in_bulk(members);
     for (const ScoredMember& one : members) bulk.put(one.member, one.score);
     ASSERT_EQ(text_of(*OwnedEntry(bulk.entry())), text_of(*OwnedEntry(single.entry())));
   }

@@ -182,6 +182,18 @@ TEST(SortedSet, ErasesRangesAcrossLeaves) {
   }
 }
 
+TEST(SortedSet, CopiesAndErasesALeafOfManyTinyMembers) {
+  SortedSet set(1);
+  for (int i = 0; i < 170; ++i) set.put(std::string(1, static_cast<char>(i)), i);
+  set.erase_ranks(0, 13);
+  // These overflow the second leaf, whose tiny members then take the first leaf beyond 128.
+  for (int i = 0; i < 30; ++i) set.put(fmt::format("{:040}", i), 168.5);
+  const Pairs all = content_of(set, 0, set.size());
+  EXPECT_EQ(content_of(static_cast<SortedSet&>(*set.copy()), 0, set.size()), all);
+  set.erase_ranks(0, set.size() - 1);
+  EXPECT_EQ(content_of(set, 0, 2), Pairs{all.back()});
+}
+
 TEST(SortedSet, RadixSortAgreesWithComparisonSort) {
   constexpr double kOddScores[] = {0.0, -0.0, HUGE_VAL, -HUGE_VAL, 5e-324, -5e-324, 1e300, -1};
   Random random(1);
