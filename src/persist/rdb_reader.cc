@@ -3,8 +3,7 @@
 #include <bit>
 
 #include <skein/base/text.h>
-
-#include <liblzf/lzf.h>
+#include <skein/persist/lzf_decoder.h>
 
 #include "rdb_format.h"
 
@@ -137,9 +136,7 @@ std::optional<Reader::String> Reader::any_string() {
     case StringHead::Coding::kCompressed: break;
   }
   char* out = scratch_.room(head.plain);
-  const auto unpacked =
-      lzf_decompress(body, static_cast<unsigned>(head.size), out, static_cast<unsigned>(head.plain));
-  if (unpacked == 0 || unpacked != head.plain)
+  if (head.plain == 0 || !decode_lzf({body, head.size}, {out, head.plain}))
     return refuse("a string does not decompress to its declared length");
   return String{{out, head.plain}, std::nullopt};
 }

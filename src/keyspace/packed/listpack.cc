@@ -345,6 +345,10 @@ std::string make_listpack(std::string_view elements, std::size_t count) {
     const std::size_t left = end - at;
     const auto first = static_cast<std::uint8_t>(bytes[at]);
     // Most elements are small integers or short strings, with a one-byte backlen. Accept valid ones early.
+    if (first < 0x80 && bytes[at + 1] == 1) {
+      at += 2;
+      continue;
+    }
     if (first < 0xe0) {
       const std::size_t whole = size_at(bytes.data() + at);
       if (whole <= left && static_cast<std::uint8_t>(bytes[at + whole - 1]) == whole - 1 &&

@@ -1,6 +1,7 @@
 #include <skein/keyspace/values/stream.h>
 
 #include <algorithm>
+#include <utility>
 
 #include <skein/base/memory.h>
 
@@ -17,6 +18,16 @@ constexpr std::int64_t kSameFields = 2;
 std::size_t live_of(const Listpack& list) { return static_cast<std::size_t>(list.at(list.begin()).number); }
 std::size_t deleted_of(const Listpack& list) {
   return static_cast<std::size_t>(list.at(list.next(list.begin())).number);
+}
+
+// Decodes the element at `at`, and advances past it. Most flags, deltas and counts take two bytes. A branch
+// with that constant size lets the CPU read ahead, instead of waiting for each element's size.
+[[gnu::always_inline]] inline packed::Element take_stream_element(const Listpack& list, std::size_t& at) {
+  if (const auto first = static_cast<std::uint8_t>(list.bytes()[at]); first < 0x80) [[likely]] {
+    at += 2;
+    return {.number = first, .is_number = true};
+  }
+  return list.at(std::exchange(at, list.next(at)));
 }
 
 void replace_number(std::string& bytes, std::size_t offset, std::int64_t number) {
@@ -92,13 +103,10 @@ Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.firs
 
 void Stream::Cursor::read(std::size_t at) {
   at_ = at;
-  const std::int64_t flags = list_.at(at).number;
-  at = list_.next(at);
+  const std::int64_t flags = take_stream_element(list_, at).number;
   entry_.list_ = list_;
-  entry_.id_.ms = first_.ms + static_cast<std::uint64_t>(list_.at(at).number);
-  at = list_.next(at);
-  entry_.id_.seq = first_.seq + static_cast<std::uint64_t>(list_.at(at).number);
-  at = list_.next(at);
+  entry_.id_.ms = first_.ms + static_cast<std::uint64_t>(take_stream_element(list_, at).number);
+  entry_.id_.seq = first_.seq + static_cast<std::uint64_t>(take_stream_element(list_, at).number);
   if ((flags & kSameFields) != 0) {
     entry_.pairs_ = master_pairs_;
     entry_.field_ = master_fields_;
@@ -355,8 +363,7 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   std::size_t at = list.begin();
   const auto number = [&]() __attribute__((always_inline))->std::optional<std::int64_t> {
     if (at == list.end()) return std::nullopt;
-    const packed::Element element = list.at(at);
-    at = list.next(at);
+    const packed::Element element = take_stream_element(list, at);
     if (!element.is_number) return std::nullopt;
     return element.number;
   };

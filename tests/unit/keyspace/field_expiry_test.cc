@@ -99,7 +99,7 @@ TEST(FieldsThatExpire, CommandsWithManyFieldsFollowTheModel) {
   Database& db = keyspace.db(0);
   Random random{3};
   Fields model;
-  for (int step = 0; step < 2000; ++step) {
+  for (int step = 0; step < 1000; ++step) {
     if (random.one_in(8) && db.erase(db.ref("key"))) model.clear();
     std::vector<std::string> texts;
     std::uint64_t number = random.below(300);

@@ -1,0 +1,62 @@
+#include <skein/persist/lzf_decoder.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+
+namespace skein::rdb {
+
+namespace {
+
+constexpr std::size_t kLzfBlock = 16;
+
+// Copies `size` bytes in ascending order, so that an overlapping source repeats. `slack` bytes after both
+// ranges may be accessed too. `distance` is how far `to` is after `from`, or at least kLzfBlock if they
+// cannot overlap.
+[[gnu::always_inline]] inline void copy_lzf_run(char* to, const char* from, std::size_t size,
+                                                std::size_t distance, std::size_t slack) {
+  if (slack >= kLzfBlock && distance >= std::min(size, kLzfBlock)) [[likely]] {
+    for (std::size_t i = 0; i < size; i += kLzfBlock) std::memmove(to + i, from + i, kLzfBlock);
+  } else if (distance == 1) {
+    std::memset(to, *from, size);
+  } else {
+    for (std::size_t i = 0; i < size; ++i) to[i] = from[i];
+  }
+}
+
+}  // namespace
+
+// Each run starts with a control byte. If its top three bits are 0, the others give the length of the literal
+// that follows. Otherwise they give the length of a back reference, where 7 means that the next byte is
+// added. The low five bits and one more byte then give the distance.
+bool decode_lzf(std::string_view input, std::span<char> output) {
+  std::size_t written = 0;
+  const auto take = [&]() -> std::size_t {
+    const auto byte = static_cast<std::uint8_t>(input.front());
+    input.remove_prefix(1);
+    return byte;
+  };
+  while (input.size() >= 2) {
+    const std::size_t control = take();
+    const std::size_t space = output.size() - written;
+    char* const to = output.data() + written;
+    std::size_t size = control >> 5;
+    if (size == 0) {
+      size = control + 1;
+      const std::size_t limit = std::min(space, input.size());
+      if (size > limit) return false;
+      copy_lzf_run(to, input.data(), size, kLzfBlock, limit - size);
+      input.remove_prefix(size);
+    } else {
+      size += 2 + (size == 7 ? take() : 0);
+      if (input.empty()) return false;
+      const std::size_t distance = ((control & 0x1f) << 8) + take() + 1;
+      if (size > space || distance > written) return false;
+      copy_lzf_run(to, to - distance, size, distance, space - size);
+    }
+    written += size;
+  }
+  return input.empty() && written == output.size();
+}
+
+}  // namespace skein::rdb
