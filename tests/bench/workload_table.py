@@ -201,6 +201,9 @@ HASHES = [
         fast("HEXPIRE in 50k fields", "HEXPIRE large <1000000> FIELDS 1 f<50000>"),
         fast("HGETDEL and HSETEX in 50k fields", "HGETDEL large FIELDS 1 f<50000>; HSETEX large EX 3600 FIELDS 1 f<=> <16B>"),
     ]),
+    Suite("field TTLs", [(20, "HSETEX hash:<n> EX 3600 FIELDS 500 " + each("f# <16B>", 500))], [
+        fast("HGET and HSETEX in 500 fields", "HGET hash:<20> f<500>; HSETEX hash:<20> EX 3600 FIELDS 1 f<500> <16B>"),
+    ]),
     Suite("field TTLs", [], [
         slow("HSETEX of 5 and active expiry", "HSETEX key:<n> PX 10 FIELDS 5 " + each("f# <16B>", 5), pipeline=1000, mode=Mode.EXPIRE),
     ], {"hz": "100"}),
@@ -353,6 +356,11 @@ STREAMS = [
         medium("XAUTOCLAIM of 100", "XAUTOCLAIM log pending c<100> 0 <9000> COUNT 100"),
         slow("XDEL of 500 in 2,000", "XDEL out " + each("#-0", 500, step=4), reset="COPY short out REPLACE"),
         slow("XTRIM MINID of half of 50k", "XTRIM out MINID 1025050", reset="COPY log out REPLACE"),
+    ]),
+    Suite("streams", [(200_000, "XADD log <n>-0 job <100B>"), "XGROUP CREATE log g 1100000 ENTRIESREAD 100001"], [
+        fast("XINFO GROUPS with a lag of 100k", "XINFO GROUPS log"),
+        fast("MEMORY USAGE of 200k entries", "MEMORY USAGE log", same=COUNT),
+        medium("XADD and XREVRANGE of 20 kB", "XADD large MAXLEN 100 * body <20000B>; XREVRANGE large + - COUNT 1", same=COUNT),
     ]),
     Suite("streams", ["XGROUP CREATE queue g $ MKSTREAM"], [
         fast("XADD, XREADGROUP CLAIM and XACKDEL", "XADD queue <n>-0 job <100B>; XREADGROUP GROUP g c COUNT 1 CLAIM 60000 STREAMS queue >;"

@@ -216,6 +216,10 @@ std::size_t Stream::lag_of(const StreamGroup& group) const {
     for (std::size_t i = from; i < until; ++i) live += live_of(Listpack(nodes_[i].bytes()));
     return live;
   };
+  if (const std::size_t last = nodes_.size() - 1; node < last && erased_rank_ <= nodes_[node].rank) {
+    const std::size_t between = nodes_[last].rank - nodes_[node + 1].rank;
+    return live_in(node, node + 1) - read_here + between + live_in(last, last + 1);
+  }
   const bool is_near_front = node < nodes_.size() / 2;
   return (is_near_front ? size_ - live_in(0, node) : live_in(node, nodes_.size())) - read_here;
 }
@@ -241,22 +245,20 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   added.reserve(size + 10 * (pairs.size() + 5));  // An element has at most ten bytes of overhead.
   if (nodes_.empty() || is_full(nodes_.back())) {
     if (!nodes_.empty() && !nodes_.back().is_in_shared_block()) {
+      const NodeEdit edit(*this, nodes_.back());
       std::string& full = nodes_.back().edit();
       if (fits_smaller_allocation(full.size() + 1, full.capacity() + 1)) full.shrink_to_fit();
-      Node::pack_last_nodes(nodes_);
     }
     packed::append_element(added, std::int64_t{0});
     packed::append_element(added, std::int64_t{0});
     packed::append_element(added, fields);
     for (std::size_t i = 0; i < pairs.size(); i += 2) packed::append_element(added, pairs[i]);
     packed::append_element(added, std::int64_t{0});
-    nodes_.emplace_back(id, std::string(packed::empty_listpack()));
-    packed::splice(nodes_.back().edit(), {.at = packed::kListpackHeader,
-                                          .inserted = added,
-                                          .elements = static_cast<int>(fields) + 4});
+    push_node(id, packed::make_listpack(added, pairs.size() / 2 + 4));
     added.clear();
   }
   Node& node = nodes_.back();
+  const NodeEdit edit(*this, node);
   std::string& bytes = node.edit();
   const Listpack list(bytes);
   const std::size_t master = list.next(list.next(list.begin()));
@@ -283,16 +285,28 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   last_id_ = id;
 }
 
+void Stream::push_node(StreamId first, std::string bytes) {
+  Node::pack_last_nodes(nodes_, node_memory_);
+  Node node(first, std::move(bytes));
+  if (!nodes_.empty()) node.rank = nodes_.back().rank + live_of(Listpack(nodes_.back().bytes()));
+  node_memory_ += node.memory();
+  nodes_.push_back(std::move(node));
+}
+
 void Stream::drop(std::size_t node) {
+  node_memory_ -= nodes_[node].memory();
   size_ -= live_of(Listpack(nodes_[node].bytes()));
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
   if (node != 0) return;
+  if (nodes_.empty()) erased_rank_ = 0;
   first_position_ = 0;
   update_first_id();
 }
 
 void Stream::mark_deleted(std::size_t node, std::size_t offset) {
+  if (node != 0) erased_rank_ = std::max(erased_rank_, nodes_[node].rank);
   if (live_of(Listpack(nodes_[node].bytes())) == 1) return drop(node);
+  const NodeEdit edit(*this, nodes_[node]);
   std::string& bytes = nodes_[node].edit();
   replace_number(bytes, offset, Listpack(bytes).at(offset).number | kDeleted);
   count(bytes, -1, 1);
@@ -329,12 +343,15 @@ std::size_t Stream::trim(const Trim& trim) {
       continue;
     }
     if (trim.whole_nodes) break;
-    return removed + trim_first_node(trim, live);
+    const std::size_t trimmed = trim_first_node(trim);
+    if (trimmed == live) drop(0);
+    return removed + trimmed;
   }
   return removed;
 }
 
-std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
+std::size_t Stream::trim_first_node(const Trim& trim) {
+  const NodeEdit edit(*this, nodes_.front());
   std::string& bytes = nodes_.front().edit();
   std::size_t removed = 0;
   for (Cursor cursor = seek(0, {}); cursor.next(); first_position_ = cursor.position()) {
@@ -345,12 +362,8 @@ std::size_t Stream::trim_first_node(const Trim& trim, std::size_t live) {
     bytes[cursor.offset()] = static_cast<char>(bytes[cursor.offset()] | kDeleted);
     ++removed;
   }
-  if (removed == live) {
-    drop(0);  // drop() subtracts the node's live count, which has not been updated yet.
-  } else if (removed > 0) {
-    count(bytes, -static_cast<std::int64_t>(removed), static_cast<std::int64_t>(removed));
-    size_ -= removed;
-  }
+  count(bytes, -static_cast<std::int64_t>(removed), static_cast<std::int64_t>(removed));
+  size_ -= removed;
   return removed;
 }
 
@@ -399,8 +412,7 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
     ((*flags & kDeleted) != 0 ? marked : alive) += 1;
   }
   if (alive != *live || marked != *deleted) return kMalformed;
-  Node::pack_last_nodes(nodes_);
-  nodes_.emplace_back(first, std::string(bytes));
+  push_node(first, std::string(bytes));
   size_ += static_cast<std::size_t>(alive);
   if (nodes_.size() == 1) update_first_id();
   return nullptr;
@@ -409,6 +421,8 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
 std::unique_ptr<ValueObject> Stream::copy() const {
   auto other = std::make_unique<Stream>();
   other->nodes_ = nodes_;
+  for (const Node& node : other->nodes_) other->node_memory_ += node.memory();
+  other->erased_rank_ = erased_rank_;
   other->size_ = size_;
   other->last_id_ = last_id_;
   other->max_deleted_id_ = max_deleted_id_;
@@ -420,8 +434,7 @@ std::unique_ptr<ValueObject> Stream::copy() const {
 }
 
 std::size_t Stream::memory() const {
-  std::size_t bytes = allocation_size(sizeof(Stream)) + nodes_.size() * sizeof(Node);
-  for (const Node& node : nodes_) bytes += node.memory();
+  std::size_t bytes = allocation_size(sizeof(Stream)) + nodes_.size() * sizeof(Node) + node_memory_;
   for (const auto& [name, group] : groups_) bytes += allocation_size(sizeof(group)) + group.memory();
   return bytes;
 }

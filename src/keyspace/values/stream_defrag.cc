@@ -35,6 +35,7 @@ bool Stream::defragment_step(DefragCursor& cursor, Relocator& relocator) {
           .swap(nodes_);
     }
     if (cursor.position < nodes_.size()) {
+      const NodeEdit edit(*this, nodes_[cursor.position]);
       nodes_[cursor.position++].defragment(relocator);
       return true;
     }

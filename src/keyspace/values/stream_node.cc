@@ -25,7 +25,7 @@ std::size_t StreamNode::memory() const {
   return own != nullptr ? allocation_size(own->capacity() + 1) : std::get<SharedRange>(bytes_).size;
 }
 
-void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes) {
+void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes, std::size_t& memory) {
   if (nodes.size() < kLongStream) return;
   std::size_t size = 0;
   std::size_t count = 0;
@@ -45,6 +45,7 @@ void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes) {
   for (auto node = nodes.end() - static_cast<std::ptrdiff_t>(count); node != nodes.end(); ++node) {
     const std::string_view bytes = node->bytes();
     bytes.copy(block.get() + at, bytes.size());
+    memory -= node->memory() - bytes.size();
     node->bytes_ = SharedRange{block, at, static_cast<std::uint32_t>(bytes.size())};
     at += std::get<SharedRange>(node->bytes_).size;
   }

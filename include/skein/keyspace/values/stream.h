@@ -100,8 +100,8 @@ class Stream final : public ValueObject {
   // Updates the group's last ID and `entries_read` after the new entry `id` was delivered to it. With
   // `recounts`, `entries_read` is recomputed if entries since the group's last ID have been removed.
   void advance(StreamGroup& group, StreamId id, bool recounts = false) const;
-  // Returns the number of entries not yet delivered to the group. The cost is linear in the number of nodes
-  // between the group's last ID and the nearer end of the stream.
+  // Returns the number of entries not yet delivered to the group. If such entries were erased, the cost is
+  // linear in the number of nodes between the group's last ID and the nearer end of the stream.
   [[nodiscard]] std::size_t lag_of(const StreamGroup& group) const;
 
   // Requires id > last_id(). `pairs` holds alternating fields and values.
@@ -167,6 +167,20 @@ class Stream final : public ValueObject {
 
  private:
   using Node = StreamNode;
+  // Keeps `node_memory_` up to date while a node is modified.
+  class NodeEdit {
+   public:
+    NodeEdit(Stream& stream, const Node& node) : total_(stream.node_memory_), node_(node) {
+      total_ -= node_.memory();
+    }
+    NodeEdit(const NodeEdit&) = delete;
+    NodeEdit& operator=(const NodeEdit&) = delete;
+    ~NodeEdit() { total_ += node_.memory(); }
+
+   private:
+    std::size_t& total_;
+    const Node& node_;
+  };
   // Iterates over the entries of a node, including those marked as deleted.
   class Cursor {
    public:
@@ -202,12 +216,17 @@ class Stream final : public ValueObject {
   [[nodiscard]] Cursor seek(std::size_t node, StreamId id, Hint* hint = nullptr) const;
   // Marks the entry at `offset` as deleted. If it was the node's last live entry, removes the node.
   void mark_deleted(std::size_t node, std::size_t offset);
+  void push_node(StreamId first, std::string bytes);
   void drop(std::size_t node);
   void update_first_id();
-  // Trims within the first node, which has `live` undeleted entries. Returns the number of entries removed.
-  std::size_t trim_first_node(const Trim& trim, std::size_t live);
+  // Trims within the first node, and may leave it without live entries. Returns the number of entries
+  // removed.
+  std::size_t trim_first_node(const Trim& trim);
 
   std::deque<Node> nodes_;  // Every node has at least one entry that is not deleted.
+  std::size_t node_memory_ = 0;
+  std::uint64_t erased_rank_ =
+      0;  // The highest rank of a later node than the first that erase() has changed.
   std::size_t size_ = 0;
   StreamId first_id_;
   std::size_t first_position_ = 0;  // The Cursor position of that entry, after any deleted ones.

@@ -25,6 +25,8 @@ class StreamNode {
 
   // The ID of the node's first entry, even if that entry was deleted. Entry IDs are stored as deltas from it.
   StreamId first;
+  // The previous node's rank plus its live entries, at the time when this node was added.
+  std::uint64_t rank = 1;
 
   [[nodiscard]] std::string_view bytes() const {
     if (const auto* own = std::get_if<std::string>(&bytes_)) return *own;
@@ -42,8 +44,9 @@ class StreamNode {
   void defragment(Relocator& relocator);
 
   // Packs the last nodes of a long stream into one shared block, if they closely fill an allocator size
-  // class. The nodes should be full, so that they are unlikely to change.
-  static void pack_last_nodes(std::deque<StreamNode>& nodes);
+  // class. The nodes should be full, so that they are unlikely to change. Updates `memory`, the sum of all
+  // nodes' memory().
+  static void pack_last_nodes(std::deque<StreamNode>& nodes, std::size_t& memory);
 
  private:
   struct SharedRange {

@@ -171,6 +171,34 @@ TEST(Stream, FindsErasesAndReloadsAmongDeletedEntries) {
   }
 }
 
+TEST(Stream, KeepsItsLagAndMemoryUpToDate) {
+  Stream stream;
+  std::vector<StreamId> ids;
+  Random random(5);
+  for (int round = 0; round < 300; ++round) {
+    for (int i = 0; i < 20; ++i) {
+      ids.push_back({stream.last_id().ms + 1, 0});
+      append(stream, ids.back(), {"f", std::string(random.below(50), 'v')}, {.entries = 3});
+    }
+    const std::size_t erased = random.one_in(10) ? ids.size() - 6 : random.below(ids.size() / 2);
+    for (std::uint64_t left = random.below(7); left > 0; --left) {
+      ASSERT_TRUE(stream.erase(ids[erased]));
+      ids.erase(ids.begin() + static_cast<std::ptrdiff_t>(erased));
+    }
+    ids.erase(ids.begin());
+    stream.trim({.length = ids.size()});
+    for (int i = 0; i < 10; ++i) {
+      const std::size_t unread = random.below(std::min<std::size_t>(ids.size(), 400));
+      StreamGroup group;
+      group.last_id = ids[ids.size() - 1 - unread];
+      ASSERT_EQ(stream.lag_of(group), unread);
+    }
+  }
+  EXPECT_GT(stream.memory(), ids.size() * 50);
+  stream.trim({.length = 0});
+  EXPECT_EQ(stream.memory(), Stream().memory());
+}
+
 TEST(Stream, RejectsFlagsThatTakeSeveralBytes) {
   Stream whole;
   append(whole, {1, 1}, {"a", "b"});
