@@ -174,7 +174,7 @@ void Member::update_sync_replication(Now now) {
 void Member::follow_shard_id() {
   if (!self().is_replica() || self().primary.is_none()) return;
   const NodeId& primary = topology_.node(self().primary).id;
-  const NodeId& announced = health(self().primary).shard;
+  const NodeId& announced = health(self().primary).last_shard;
   const bool is_new_primary = std::exchange(shared_.shard_id_source, primary) != primary;
   const NodeId& wanted = !announced.is_none() ? announced : is_new_primary ? primary : shared_.shard_id;
   if (wanted == shared_.shard_id) return;
@@ -224,7 +224,8 @@ UnsavedState Member::unsaved_state(Now now) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake() || unverified.is_evictable(index)) return;
     unsaved.lines[index.value] = views.line_facts(index, now);
-    if (const NodeId& shard = health_.at(index).last_shard; node.is_primary() && !shard.is_none())
+    if (const NodeId& shard = health_.at(index).last_shard;
+        !shard.is_none() && (node.is_primary() || shard == shared_.own_shard_id()))
       unsaved.state.peer_shards.emplace_back(node.id, shard);
   });
   unsaved.state.was_replaced = failback.was_replaced();

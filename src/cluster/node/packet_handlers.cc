@@ -59,7 +59,7 @@ void Member::register_packet_handlers() {
     if (!arrival.packet.marked || !arrival.packet.shard.is_none()) {
       health(arrival.sender).shard = arrival.packet.shard;
       if (std::exchange(health(arrival.sender).last_shard, arrival.packet.shard) != arrival.packet.shard &&
-          topology_.node(arrival.sender).is_voter())
+          (topology_.node(arrival.sender).is_voter() || arrival.packet.shard == shared_.own_shard_id()))
         save_lazily();
       rows.set_identity(arrival.sender, arrival.packet.identity);
     }

@@ -427,7 +427,8 @@ class ReplacedPrimary(Kept):
             self.assertEqual(3, self.keys_in(old.folder, dbfilename=name))
 
     def test_it_responds_while_it_writes_the_copy(self):
-        old, new = self.restart_replaced(rdb_key_save_delay=600_000_000)
+        old, new = self.restart_replaced()
+        old.ask("CONFIG", "SET", "rdb-key-save-delay", 600_000_000)
         self.fill(old, 1, "after the restart").ask("REPLICAOF", new.host, new.port)
         wait_until(lambda: old.info()["rdb_bgsave_in_progress"] == "1", 30, "the child to start")
         self.assertEqual(3, old.ask("DBSIZE"))

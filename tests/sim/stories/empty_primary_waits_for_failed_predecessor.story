@@ -1,15 +1,12 @@
 A primary that restarts without data waits for its failed predecessor
 =====================================================================
 
-B replaces A and restarts. C has kept running and answers first, but only A has the keys in slot 8.
+B replaces A and restarts. C has kept running and answers first, but only A has any keys.
 
     a cluster of 3 primaries with 2 replicas each, node timeout 5s
     A is the primary of shard 0
     B is replica 1 of shard 0
     C is replica 2 of shard 0
-    20 keys are at rest in slot 7
-    B saves a snapshot
-    20 keys are at rest in slot 9
     replication between A and C is cut
     replication between B and C is cut
     20 keys are at rest in slot 8
@@ -19,7 +16,8 @@ B replaces A and restarts. C has kept running and answers first, but only A has 
     500ms pass
     kill B
     start B without its data
-    3200ms pass
+    5s pass
+    within 1s B stops serving
     start A
     within 10s B is a replica of A
     mend all cuts

@@ -209,7 +209,9 @@ void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
 // not restart without it. A stopping primary therefore removes a member only to commit a write or to hand
 // over.
 bool InSyncSet::keeps_members_at_shutdown() const {
-  return data_.is_stopping && has_committed(data_.last_write.value_or(data_.offset)) &&
+  const bool needs_commit =
+      tracker_.committed() ? !has_committed(data_.last_write.value_or(data_.offset)) : has_commands_;
+  return data_.is_stopping && !needs_commit &&
          (!uses_.mf_state.is_yielding() || count_replicas_in_sync() == 0);
 }
 
@@ -217,8 +219,7 @@ bool InSyncSet::keeps_members_at_shutdown() const {
 // a client needs a commit, or when it has not been stopped itself within the lag limit.
 bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
   if (!uses_.records.is_leaving(member) || count_replicas_in_sync() > 0) return false;
-  return !is_serving() ||
-         (!has_commands_ && (data_.is_stopping || shared_.last_tick - shared_.promoted < lag_limit()));
+  return !is_serving() || (!has_commands_ && shared_.last_tick - shared_.promoted < lag_limit());
 }
 
 insync::Record InSyncSet::choose_next_record() const {
