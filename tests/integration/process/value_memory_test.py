@@ -7,7 +7,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server  # noqa: E402
+from testbed import Server, request_bytes  # noqa: E402
 
 
 class ValueMemory(unittest.TestCase):
@@ -43,7 +43,7 @@ class ValueMemory(unittest.TestCase):
             self.client.ask("LTRIM", "old", 0, length - 1)
             self.client.ask("RESTORE", "new", 99000, self.client.ask("DUMP", "old"), "REPLACE")
             self.assertEqual(self.usage("new"), self.usage("old"))
-            self.assertEqual(elements[:length], self.client.ask("LRANGE", "old", 0, -1))
+            self.assertEqual(request_bytes(*elements[:length]), self.client.request("LRANGE", "old", 0, -1))
         self.assertEqual(9000000000, self.client.ask("EXPIRETIME", "old"))
 
     def test_growing_values_have_little_spare_capacity(self):
@@ -58,7 +58,7 @@ class ValueMemory(unittest.TestCase):
         for length in lengths + lengths[::-1]:
             fields = {b"n" * name: os.urandom(length) for name in lengths}
             self.client.ask("HSET", "hash", *(part for pair in fields.items() for part in pair))
-            self.assertEqual(list(fields.values()), self.client.ask("HMGET", "hash", *fields))
+            self.assertEqual(request_bytes(*fields.values()), self.client.request("HMGET", "hash", *fields))
 
     def test_a_tracked_key_is_small(self):
         self.client.ask("CLIENT", "TRACKING", "ON")
