@@ -41,6 +41,7 @@ void Users::put(User user) {
   std::shared_ptr<User>& stored = by_name_[user.name];
   if (stored == nullptr) stored = std::make_shared<User>();
   *stored = std::move(user);
+  ++revision_;
 }
 
 bool Users::remove(std::string_view name) {
@@ -55,6 +56,7 @@ bool Users::remove(std::string_view name) {
     changed_.erase(found->first);
   }
   by_name_.erase(found);
+  ++revision_;
   return true;
 }
 

@@ -481,6 +481,7 @@ SERVER = [
     ], shards=1),
     Suite("cluster", [], [
         *(poll(f"CLUSTER {name}, three shards", f"CLUSTER {name}") for name in ("SLOTS", "SHARDS", "NODES", "INFO")),
+        poll("INFO, three shards", "INFO"),
         fast("PUBLISH to two other nodes", "PUBLISH news <100B>"),
         fast("MOVED redirection", "GET {user1}:<1000>", same=COUNT, counter="total_error_replies"),
     ], shards=3),

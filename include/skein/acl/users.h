@@ -2,6 +2,7 @@
 // clients authenticated as that user.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
@@ -24,6 +25,8 @@ class Users {
   [[nodiscard]] std::shared_ptr<const User> find(std::string_view name) const;
   [[nodiscard]] const std::shared_ptr<const User>& default_user() const { return default_; }
   [[nodiscard]] const ByName& all() const { return by_name_; }
+  // Increases whenever a user is added, changed or deleted.
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
   // Returns false if `user` has been deleted, even if a new user now has the same name.
   [[nodiscard]] bool has(const User& user) const;
   [[nodiscard]] bool has_sessions(std::string_view name) const;
@@ -55,6 +58,7 @@ class Users {
 
  private:
   ByName by_name_;
+  std::uint64_t revision_ = 0;
   std::shared_ptr<const User> default_;
   // Maps each user name to the user's rules as of the last read or write of the ACL or configuration file.
   std::map<std::string, std::string> in_files_;

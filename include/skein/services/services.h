@@ -77,6 +77,9 @@ class Services final : public NodeView, public ServiceParts {
   // they show.
   std::vector<CachedReply> slots_replies;
   std::string slots_version;
+  // The reply to ACL LIST, and the Users::revision that it shows.
+  CachedReply acl_list;
+  std::uint64_t acl_list_revision = 0;
 };
 
 // Of the node that runs the call: whoever has these families in its table gives its dispatcher a Services.

@@ -82,6 +82,14 @@ std::vector<NodeIndex> Topology::replicas_of(NodeIndex primary) const {
   return replicas;
 }
 
+std::vector<std::vector<NodeIndex>> Topology::replicas_of_each() const {
+  std::vector<std::vector<NodeIndex>> replicas(index_limit());
+  for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.is_replica() && !node.primary.is_none()) replicas[node.primary.value].push_back(index);
+  });
+  return replicas;
+}
+
 SlotBitmap Topology::slots_of(NodeIndex index) const {
   std::array<char, SlotBitmap::kBytes> bytes{};
   std::size_t left = node(index).slot_count;

@@ -84,9 +84,13 @@ User as_shown(const Call& call, User user) {
 }
 
 void acl_list(Call& call) {
-  const Users::ByName& users = call.node.access.users().all();
-  call.reply.array(users.size());
-  for (const auto& [name, user] : users) call.reply.bulk(describe_user(as_shown(call, *user)));
+  Services& services = services_of(call);
+  const Users& users = services.access.users();
+  if (std::exchange(services.acl_list_revision, users.revision()) != users.revision()) services.acl_list = {};
+  services.acl_list.write(call.reply, [&](ReplyWriter& to) {
+    to.array(users.all().size());
+    for (const auto& [name, user] : users.all()) to.bulk(describe_user(as_shown(call, *user)));
+  });
 }
 
 constexpr CommandSpec kAclList{

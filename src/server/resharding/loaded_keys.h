@@ -60,7 +60,7 @@ class LoadedKeys {
   // If a backup copy could not be written and is still needed, returns the write error. Otherwise returns an
   // empty string.
   [[nodiscard]] std::string error() const {
-    return buffered_.empty() && (failed_ & unkept_).empty() ? "" : error_;
+    return error_.empty() || (buffered_.empty() && (failed_ & unkept_).empty()) ? "" : error_;
   }
 
  private:

@@ -9,6 +9,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, request_bytes, wait_until  # noqa: E402
+from testbed.resp import texts  # noqa: E402
 
 
 class PolledReplies(unittest.TestCase):
@@ -16,13 +17,13 @@ class PolledReplies(unittest.TestCase):
         with Server(cluster_enabled="yes", cluster_announce_ip="127.0.0.1") as server, server.connect() as client:
             def slots_after(*command):
                 self.assertEqual(b"OK", client.ask(*command))
-                return client.ask("CLUSTER", "SLOTS")
+                return texts(client.ask("CLUSTER", "SLOTS"))
 
             self.assertEqual([], client.ask("CLUSTER", "SLOTS"))
             self.assertEqual([0, 16383], slots_after("CLUSTER", "ADDSLOTSRANGE", 0, 16383)[0][:2])
             self.assertEqual([[0, 255], [257, 16383]], [entry[:2] for entry in slots_after("CLUSTER", "DELSLOTS", 256)])
-            for name, value, shown in (("cluster-announce-hostname", "one", "b'one'"), ("availability-zone", "east", "b'east'"),
-                                       ("availability-zone", "west", "b'west'"), ("cluster-announce-client-port", 77, " 77,"),
+            for name, value, shown in (("cluster-announce-hostname", "one", "'one'"), ("availability-zone", "east", "'east'"),
+                                       ("availability-zone", "west", "'west'"), ("cluster-announce-client-port", 77, " 77,"),
                                        ("cluster-preferred-endpoint-type", "unknown-endpoint", "None")):
                 self.assertIn(shown, repr(slots_after("CONFIG", "SET", name, value)))
             for protocol in (2, 3, 2):
@@ -30,6 +31,13 @@ class PolledReplies(unittest.TestCase):
                 self.assertEqual(protocol == 3, b"\n%" in client.request("CLUSTER", "SLOTS"))
                 self.assertEqual(protocol == 3, b"\n~" in client.request("COMMAND", "INFO", "get"))
             self.assertEqual([], slots_after("CLUSTER", "RESET", "HARD"))
+
+    def test_acl_list_follows_every_change(self):
+        with Server() as server, server.connect() as client:
+            for command, text, is_shown in (("ACL SETUSER app", b"user app", True), ("ACL SETUSER app ~a", b"~a", True),
+                                            ("ACL DELUSER app", b"user app", False), ("CONFIG SET requirepass x", b"nopass", False)):
+                client.ask(*command.split())
+                self.assertEqual(is_shown, text in client.request("ACL", "LIST"), command)
 
     def test_info_agrees_with_client_list(self):
         server = self.enterContext(Server())

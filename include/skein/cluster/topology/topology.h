@@ -155,6 +155,8 @@ class Topology {
     }
   }
   [[nodiscard]] std::vector<NodeIndex> replicas_of(NodeIndex primary) const;
+  // Returns `replicas_of` for every node, by index, in one pass.
+  [[nodiscard]] std::vector<std::vector<NodeIndex>> replicas_of_each() const;
   [[nodiscard]] const Census& census() const { return census_; }
   [[nodiscard]] std::size_t voter_count() const { return census_.voters; }
 

@@ -129,9 +129,10 @@ Findings missing_links(const Patient& p) {
 Findings no_replica(const Patient& p) {
   Nodes alone;
   Nodes without_use;
+  const auto replicas_of = p.topology.replicas_of_each();
   for (const NodeIndex index :
        nodes_that(p, [](NodeIndex, const Node& n) { return n.is_voter() && !n.has_failed(); })) {
-    const Nodes replicas = p.topology.replicas_of(index);
+    const Nodes& replicas = replicas_of[index.value];
     const bool any = std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
       const Node& node = p.topology.node(replica);
       return !is_unreachable(node) && !node.flags.has(NodeFlag::kNoFailover);

@@ -240,10 +240,11 @@ Findings shared_hosts(const Patient& p) {
   std::map<std::string_view, Nodes> primaries;
   const Nodes voters =
       nodes_that(p, [](NodeIndex, const Node& n) { return n.is_voter() && !n.has_failed(); });
+  const auto replicas_of = p.topology.replicas_of_each();
   for (const NodeIndex index : voters) {
     const std::string_view host = names.of(index);
     primaries[host].push_back(index);
-    const Nodes replicas = p.topology.replicas_of(index);
+    const Nodes& replicas = replicas_of[index.value];
     if (!replicas.empty() && std::all_of(replicas.begin(), replicas.end(),
                                          [&](NodeIndex replica) { return names.of(replica) == host; })) {
       together.push_back(index);

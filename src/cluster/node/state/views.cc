@@ -67,8 +67,7 @@ std::vector<SlotsEntry> Views::slots_view(ClientLink client) const {
 std::string Views::slots_view_version() const {
   std::string version = concat({topology_.revision(), " ", static_cast<int>(settings_.endpoint_type)});
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.is_replica() && shown_offset(index) <= DataStatus::kUnknownOffset)
-      append_all(version, {"-", index.value});
+    if (node.is_replica()) version += shown_offset(index) > DataStatus::kUnknownOffset ? 'y' : 'n';
     if (const std::string& zone = health_.at(index).zone; !zone.empty())
       append_all(version, {"+", index.value, ":", zone.size(), ":", zone});
   });
