@@ -11,6 +11,7 @@
 
 #include "sandbox.h"
 #include "stack.h"
+#include "string_interning.h"
 
 namespace skein::lua {
 
@@ -82,15 +83,35 @@ class ReplyPusher {
     const std::int64_t size = number();
     size < 0 ? lua_pushboolean(state_, 0) : push(state_, bytes(size));
   }
+  // Reads the next elements if all are strings that are long enough to gain from set_strings().
+  bool read_group(StringGroup& group) {
+    constexpr std::int64_t kShortest = 32;
+    const char* const start = at_;
+    for (std::string_view& text : group) {
+      const std::int64_t size = *at_++ == '$' ? number() : 0;
+      if (size < kShortest) {
+        at_ = start;
+        return false;
+      }
+      text = bytes(size);
+    }
+    return true;
+  }
   void push_array() {
     const auto count = static_cast<int>(std::min<std::int64_t>(number(), INT32_MAX - 1));
     if (count < 0) return lua_pushboolean(state_, 0);
     reserve_stack();
     Sandbox& box = Sandbox::of(state_);
     lua_createtable(state_, count, 0);
-    for (int i = 1; i <= count; ++i) {
-      push_value();
-      lua_rawseti(state_, -2, i);
+    StringGroup group;
+    for (int i = 1; i <= count;) {
+      if (count - i + 1 >= std::ssize(group) && read_group(group)) {
+        set_strings(state_, i, group);
+        i += static_cast<int>(group.size());
+      } else {
+        push_value();
+        lua_rawseti(state_, -2, i++);
+      }
       box.spend(state_, Sandbox::kStepsOfString);
     }
   }

@@ -1,4 +1,4 @@
-// Lua does not install its internal headers, so this file describes the fields of lua_State that we need.
+// Lua does not install its internal headers, so this file describes the fields that we need.
 // has_expected_layout() checks them at run time.
 #pragma once
 
@@ -20,13 +20,26 @@ struct Protection {
   volatile int status;
 };
 
+// Lua's TValue, when it holds a string or another collectable object.
+struct StackSlot {
+  void* object;
+  int type;
+};
+
+// The first fields of Lua's Table.
+struct TableHeader {
+  void* next;
+  std::uint8_t type_and_flags[4];
+  TableHeader* metatable;
+};
+
 struct ThreadState {
   void* next;
   std::uint8_t type;
   std::uint8_t gc_marks;
   std::uint8_t status;
-  void* top;
-  void* base;
+  StackSlot* top;
+  StackSlot* base;
   SharedState* shared;
   void* stack_pointers[6];
   int stack_sizes[2];
@@ -36,13 +49,20 @@ struct ThreadState {
   std::uint8_t is_outside_hook;
   int hook_counts[2];
   lua_Hook hook;
-  std::uint64_t environments[4];
+  StackSlot environments[2];
   void* gc_lists[2];
   Protection* protection;
 };
 
 [[nodiscard]] inline const ThreadState& layout_of(lua_State* state) {
   return *reinterpret_cast<const ThreadState*>(state);
+}
+
+// Returns whether the argument at the positive `index` is a table without a metatable.
+[[nodiscard]] inline bool is_plain_table(lua_State* state, int index) {
+  const StackSlot* const slot = layout_of(state).base + index - 1;
+  return slot < layout_of(state).top && slot->type == LUA_TTABLE &&
+         static_cast<const TableHeader*>(slot->object)->metatable == nullptr;
 }
 
 }  // namespace skein::lua

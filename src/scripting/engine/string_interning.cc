@@ -1,5 +1,6 @@
 #include "string_interning.h"
 
+#include <algorithm>
 #include <climits>
 #include <cstddef>
 #include <cstdint>
@@ -52,17 +53,37 @@ constexpr std::uint8_t kWhiteMarks = 0b11;
 // `pairs` and cjson visit table keys. Longer strings are rarely keys, and use a faster hash.
 constexpr std::size_t kLongestWithRedisHash = 256;
 
-std::uint32_t hash_all_bytes(std::string_view text) {
-  if (text.size() > kLongestWithRedisHash) return static_cast<std::uint32_t>(digest_of_bytes(text));
-  auto hash = static_cast<std::uint32_t>(text.size());
-  for (const char* at = text.data() + text.size(); at != text.data();)
-    hash ^= hash * 32 + hash / 4 + static_cast<std::uint8_t>(*--at);
+// Adds the bytes to Redis's hash, from the last to the first.
+inline std::uint32_t extend_hash(std::uint32_t hash, std::string_view text) {
+  for (std::size_t i = text.size(); i > 0; --i)
+    hash ^= hash * 32 + hash / 4 + static_cast<std::uint8_t>(text[i - 1]);
   return hash;
+}
+
+inline std::uint32_t hash_all_bytes(std::string_view text) {
+  if (text.size() > kLongestWithRedisHash) return static_cast<std::uint32_t>(digest_of_bytes(text));
+  return extend_hash(static_cast<std::uint32_t>(text.size()), text);
+}
+
+std::array<std::uint32_t, 4> hash_together(const StringGroup& texts) {
+  const auto& [a, b, c, d] = texts;
+  const auto sizes = std::minmax({a.size(), b.size(), c.size(), d.size()});
+  if (sizes.second > kLongestWithRedisHash)
+    return {hash_all_bytes(a), hash_all_bytes(b), hash_all_bytes(c), hash_all_bytes(d)};
+  const auto hash_excess = [&](std::string_view text) {
+    return extend_hash(static_cast<std::uint32_t>(text.size()), text.substr(sizes.first));
+  };
+  std::array hashes{hash_excess(a), hash_excess(b), hash_excess(c), hash_excess(d)};
+  for (std::size_t at = sizes.first; at-- > 0;) {
+#pragma GCC unroll 4
+    for (std::size_t i = 0; i < 4; ++i) hashes[i] = extend_hash(hashes[i], {&texts[i][at], 1});
+  }
+  return hashes;
 }
 
 SharedState& shared_state(lua_State* state) { return *layout_of(state).shared; }
 
-InternedString* find_interned(const SharedState& shared, std::string_view text, std::uint32_t hash) {
+inline InternedString* find_interned(const SharedState& shared, std::string_view text, std::uint32_t hash) {
   InternedString* string = shared.bucket(hash);
   while (string != nullptr &&
          (string->hash != hash || std::string_view(string->bytes(), string->size) != text))
@@ -70,15 +91,8 @@ InternedString* find_interned(const SharedState& shared, std::string_view text, 
   return string;
 }
 
-}  // namespace
-
-// Returns the interned Lua string with these bytes, creating it if necessary. Replaces Lua's luaS_newlstr.
-void* intern_string(lua_State* state, const char* bytes,
-                    std::size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
-
-void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
-  const std::string_view text(bytes, size);
-  const std::uint32_t hash = hash_all_bytes(text);
+InternedString* intern_hashed(lua_State* state, std::string_view text, std::uint32_t hash) {
+  const std::size_t size = text.size();
   SharedState& shared = shared_state(state);
   const auto white = static_cast<std::uint8_t>(shared.current_white & kWhiteMarks);
   if (InternedString* found = find_interned(shared, text, hash)) {
@@ -99,6 +113,29 @@ void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
       shared.bucket_count < INT_MAX / 2)
     luaS_resize(state, 2 * shared.bucket_count);
   return added;
+}
+
+}  // namespace
+
+// Returns the interned Lua string with these bytes, creating it if necessary. Replaces Lua's luaS_newlstr.
+void* intern_string(lua_State* state, const char* bytes,
+                    std::size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
+
+void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
+  const std::string_view text(bytes, size);
+  return intern_hashed(state, text, hash_all_bytes(text));
+}
+
+void set_strings(lua_State* state, int first, const StringGroup& texts) {
+  const auto hashes = hash_together(texts);
+  for (const std::uint32_t hash : hashes) __builtin_prefetch(shared_state(state).bucket(hash));
+  for (int i = 0; i < std::ssize(texts); ++i) {
+    // Pushing a placeholder lets the garbage collector take its step for this string.
+    lua_pushliteral(state, "");
+    InternedString* const string = intern_hashed(state, texts[i], hashes[i]);
+    layout_of(state).top[-1].object = string;
+    lua_rawseti(state, -2, first + i);
+  }
 }
 
 bool has_expected_layout(lua_State* state) {

@@ -40,6 +40,29 @@ TEST_F(ScriptCommands, TellOfAnExpiredKeyWhoeverTheirEffectsAreFor) {
   EXPECT_THAT(take_effects(), ElementsAre("MULTI", "0 DEL brief", "EXEC"));
 }
 
+// Lua compares strings by address, so an element that got a wrong hash would differ from the same text read
+// alone.
+TEST_F(ScriptCommands, InternArrayElementsOfEveryLength) {
+  EXPECT_EQ(run("EVAL", R"(
+    local keys = {}
+    for i = 1, 602 do
+      keys[i] = i
+      if i % 23 ~= 0 then redis.call('SET', i, (i .. '\200'):rep(200):sub(1, i % 280 + i * i % 11)) end
+    end
+    local values = redis.call('MGET', unpack(keys))
+    for i, value in ipairs(values) do if value ~= redis.call('GET', i) then return -i end end
+    return #values)",
+                "0"),
+            integer(602));
+}
+
+TEST_F(ScriptCommands, TellApartMoreBodiesThanAreRemembered) {
+  for (int i = 0; i < 900; ++i) {
+    if (i == 600) run("SCRIPT", "FLUSH");
+    ASSERT_EQ(run("EVAL", fmt::format("return {}", i % 300), "0"), integer(i % 300));
+  }
+}
+
 TEST_F(ScriptCommands, PassTheGatesThatTheirFlagsSay) {
   facts.gates |= gate::kReadOnly;
   EXPECT_EQ(run("EVAL", "#!lua\nreturn 1", "0"), error(errors::kReadOnlyReplica));

@@ -7,6 +7,7 @@
 #include "locked_tables.h"
 #include "sandbox.h"
 #include "stack.h"
+#include "state_layout.h"
 
 namespace skein::lua {
 
@@ -22,16 +23,33 @@ int write_unless_locked(lua_State* state) {
   return call_stock(state);
 }
 
-// Implements pairs(). Ordinary tables use Lua's faster `next` (upvalue 1), and read-only tables use our
-// wrapper for it (upvalue 2).
+// Implements next(). A read-only table is an empty proxy, so it is replaced with its contents.
+int next_pair(lua_State* state) {
+  if (!is_plain_table(state, 1)) {
+    luaL_checktype(state, 1, LUA_TTABLE);
+    unwrap_proxy(state, 1);
+  }
+  lua_settop(state, 2);
+  if (lua_next(state, 1) != 0) return 2;
+  lua_pushnil(state);
+  return 1;
+}
+
+// Implements pairs(). Its upvalue is next_pair().
 int pairs(lua_State* state) {
-  luaL_checktype(state, 1, LUA_TTABLE);
-  lua_settop(state, 1);
+  if (!is_plain_table(state, 1)) luaL_checktype(state, 1, LUA_TTABLE);
+  lua_pushvalue(state, lua_upvalueindex(1));
   lua_pushvalue(state, 1);
-  lua_pushvalue(state, lua_upvalueindex(unwrap_proxy(state, 1) ? 2 : 1));
-  lua_insert(state, -2);
   lua_pushnil(state);
   return 3;
+}
+
+// Implements type(). Its upvalues are the names of the types, so that it need not intern a string.
+int type_name(lua_State* state) {
+  const int type = lua_type(state, 1);
+  luaL_argcheck(state, type != LUA_TNONE, 1, "value expected");
+  lua_pushvalue(state, lua_upvalueindex(type + 1));
+  return 1;
 }
 
 int get_metatable(lua_State* state) {
@@ -163,8 +181,13 @@ int new_proxy(lua_State* state) {
 }
 
 constexpr luaL_Reg kBasics[] = {
-    {"getmetatable", get_metatable}, {"unpack", unpack},    {"pcall", protected_call},
-    {"loadstring", load_string},     {"load", load_pieces}, {"newproxy", new_proxy},
+    {"getmetatable", get_metatable},
+    {"unpack", unpack},
+    {"pcall", protected_call},
+    {"loadstring", load_string},
+    {"load", load_pieces},
+    {"newproxy", new_proxy},
+    {"next", next_pair},
 };
 
 void remove_globals(lua_State* state, std::initializer_list<const char*> names) {
@@ -179,12 +202,11 @@ void remove_globals(lua_State* state, std::initializer_list<const char*> names) 
 void open_basics(lua_State* state) {
   open_stock(state, luaopen_base);
   lua_pop(state, 1);
-  lua_getfield(state, -1, "next");
-  lua_insert(state, -2);
-  wrap_stock(state, "next", read_through);
-  lua_insert(state, -2);
-  lua_getfield(state, -2, "next");
-  lua_pushcclosure(state, pairs, 2);
+  for (int type = LUA_TNIL; type <= LUA_TTHREAD; ++type) lua_pushstring(state, lua_typename(state, type));
+  lua_pushcclosure(state, type_name, LUA_TTHREAD + 1);
+  lua_setfield(state, -2, "type");
+  lua_pushcfunction(state, next_pair);
+  lua_pushcclosure(state, pairs, 1);
   lua_setfield(state, -2, "pairs");
   wrap_stock(state, "rawget", read_through);
   wrap_stock(state, "rawset", write_unless_locked);

@@ -66,6 +66,12 @@ bool Pattern::matches_at(std::size_t position) {
   return match_end_ != nullptr;
 }
 
+char Pattern::first_literal() const {
+  const char first = pattern_[0];
+  if (first == '\0' || std::string_view("()%.[$").find(first) != std::string_view::npos) return '\0';
+  return pattern_[1] == '*' || pattern_[1] == '?' || pattern_[1] == '-' ? '\0' : first;
+}
+
 const char* Pattern::end_of_class(const char* item) const {
   if (*item == '%') {
     if (item[1] == '\0') raise(state_, "malformed pattern (ends with '%%')");
@@ -81,7 +87,8 @@ const char* Pattern::end_of_class(const char* item) const {
   return at + 1;
 }
 
-bool Pattern::takes(const char* at, const char* item, const char* item_end) const {
+[[gnu::always_inline]] inline bool Pattern::takes(const char* at, const char* item,
+                                                  const char* item_end) const {
   box_.spend(state_, static_cast<std::size_t>(item_end - item));
   if (at == subject_end()) return false;
   switch (*item) {

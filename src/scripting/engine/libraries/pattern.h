@@ -21,6 +21,8 @@ class Pattern {
   // Returns whether the pattern matches starting at `position` in the subject. Raises a Lua error if matching
   // reaches a malformed part of the pattern.
   [[nodiscard]] bool matches_at(std::size_t position);
+  // Returns the byte with which every match starts, or NUL if that is not obvious.
+  [[nodiscard]] char first_literal() const;
 
   // These accessors describe the most recent match.
   [[nodiscard]] std::size_t end() const { return static_cast<std::size_t>(match_end_ - subject_.data()); }

@@ -21,8 +21,11 @@ std::size_t start_in(lua_State* state, std::string_view subject) {
 }
 
 // Returns the first position in [start, last] at which the pattern matches.
-std::optional<std::size_t> search(Pattern& pattern, std::size_t start, std::size_t last) {
+std::optional<std::size_t> search(Pattern& pattern, std::string_view subject, std::size_t start,
+                                  std::size_t last) {
+  const char literal = start < last ? pattern.first_literal() : '\0';
   for (std::size_t at = start; at <= last; ++at) {
+    if (literal != '\0') at = std::min(subject.find(literal, at), last);
     if (pattern.matches_at(at)) return at;
   }
   return std::nullopt;
@@ -51,7 +54,7 @@ int find(lua_State* state) {
     return push_span(state, begin, begin + wanted.size());
   }
   Pattern pattern(state, subject, wanted);
-  const auto begin = search(pattern, start, pattern.take_anchor() ? start : subject.size());
+  const auto begin = search(pattern, subject, start, pattern.take_anchor() ? start : subject.size());
   if (!begin) return push_nil(state);
   const int count = push_span(state, *begin, pattern.end());
   return count + (pattern.captures() > 0 ? pattern.push_captures() : 0);
@@ -61,7 +64,8 @@ int match(lua_State* state) {
   const std::string_view subject = check_text(state, 1);
   Pattern pattern(state, subject, check_text(state, 2));
   const std::size_t start = start_in(state, subject);
-  const bool is_found = search(pattern, start, pattern.take_anchor() ? start : subject.size()).has_value();
+  const bool is_found =
+      search(pattern, subject, start, pattern.take_anchor() ? start : subject.size()).has_value();
   return is_found ? pattern.push_captures() : push_nil(state);
 }
 
@@ -69,7 +73,8 @@ int match(lua_State* state) {
 int next_match(lua_State* state) {
   const std::string_view subject = to_text(state, lua_upvalueindex(1));
   Pattern pattern(state, subject, to_text(state, lua_upvalueindex(2)));
-  if (!search(pattern, static_cast<std::size_t>(lua_tointeger(state, lua_upvalueindex(3))), subject.size()))
+  if (!search(pattern, subject, static_cast<std::size_t>(lua_tointeger(state, lua_upvalueindex(3))),
+              subject.size()))
     return 0;
   lua_pushinteger(state, static_cast<lua_Integer>(pattern.end() + (pattern.whole().empty() ? 1 : 0)));
   lua_replace(state, lua_upvalueindex(3));
@@ -131,7 +136,7 @@ int substitute(lua_State* state) {
   std::int64_t count = 0;
   std::size_t copied = 0;
   for (std::size_t start = 0; count < most; ++count) {
-    const auto begin = search(pattern, start, last_start);
+    const auto begin = search(pattern, subject, start, last_start);
     if (!begin) break;
     text.add(subject.substr(copied, *begin - copied));
     add_replacement(state, pattern, text);
