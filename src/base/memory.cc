@@ -76,6 +76,7 @@ std::size_t allocation_size(std::size_t size) { return (size + 15) & ~std::size_
 void* allocate(std::size_t size) {
   return or_end(size, [size] { return std::malloc(allocation_size(size)); });
 }
+bool grow_in_place(void*, std::size_t, std::size_t) { return false; }
 bool can_allocate(std::size_t) { return true; }
 void release(void* memory, std::size_t) { std::free(memory); }
 void* allocate_lines(std::size_t size) {
@@ -185,6 +186,10 @@ void* allocate(std::size_t size) {
 void release(void* memory, std::size_t size) { sdallocx(memory, size == 0 ? 1 : size, 0); }
 void* allocate_lines(std::size_t size) {
   return or_end(size, [size] { return mallocx(size, MALLOCX_ALIGN(kCacheLine)); });
+}
+bool grow_in_place(void* memory, std::size_t old_size, std::size_t size) {
+  constexpr std::size_t kCheapToCopy = 32UL * 1024;
+  return old_size > kCheapToCopy && size > old_size && xallocx(memory, size, 0, 0) == size;
 }
 bool can_allocate(std::size_t size) {
   if (size < kTakenForGranted) return true;

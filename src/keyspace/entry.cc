@@ -290,6 +290,7 @@ Entry* Entry::set_expiry(Entry* entry, std::optional<UnixMillis> expiry) {
 }
 
 Entry::External Entry::resized(const External& external, std::size_t size, std::size_t room) {
+  if (grow_in_place(external.data, external.capacity, room)) return {external.data, size, room};
   const External fresh{static_cast<char*>(allocate(room)), size, room};
   std::memcpy(fresh.data, external.data, std::min(external.size, size));
   release(external.data, external.capacity);

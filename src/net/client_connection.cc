@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstring>
 #include <utility>
 
@@ -35,6 +36,8 @@ constexpr std::size_t kMostAhead = std::size_t{2} << 30;
 // Memory for an argument of which so much has come: all of it where that is not much more than what came, or
 // may be had, so that nothing is moved. Moving bytes keeps all clients waiting.
 std::size_t ClientConnection::room_for(std::size_t received, std::size_t size) const {
+  // A client that has sent a whole argument of about this size is likely to complete this one too.
+  if (size <= kBelieved && size >> last_large_bits_ == 0) return size;
   if (received >= kBelieved && net_->input_memory() + size <= kMostAhead && can_allocate(size)) return size;
   return std::min(size, received * (received < 128 * 1024 ? 16 : 2));
 }
@@ -306,6 +309,7 @@ ClientConnection::ReadResult ClientConnection::read_aside() {
   const std::size_t came = std::min(count, room);
   aside.received += came;
   asides_->received += came;
+  if (aside.complete()) last_large_bits_ = static_cast<std::uint8_t>(std::bit_width(aside.size));
   return result;
 }
 

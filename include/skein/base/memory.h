@@ -35,6 +35,9 @@ void use_arena(unsigned arena);
 // malloc and sized free. `size` must be what was asked for, or allocation_size of it.
 [[nodiscard]] void* allocate(std::size_t size);
 void release(void* memory, std::size_t size);
+// Tries to extend an allocation into the free pages after it, and returns whether it now has `size` bytes.
+// `size` must be a result of allocation_size.
+[[nodiscard]] bool grow_in_place(void* memory, std::size_t old_size, std::size_t size);
 
 // The same for what must begin at a cache line; `size` is a multiple of one.
 inline constexpr std::size_t kCacheLine = 64;

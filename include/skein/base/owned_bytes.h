@@ -32,6 +32,10 @@ class OwnedBytes {
   void reallocate(std::size_t size, std::size_t keep) {
     OwnedBytes fresh;
     fresh.capacity_ = allocation_size(size);
+    if (grow_in_place(data_, capacity_, fresh.capacity_)) {
+      capacity_ = fresh.capacity_;
+      return;
+    }
     fresh.data_ = static_cast<char*>(allocate(fresh.capacity_));
     if (keep != 0) std::memcpy(fresh.data_, data_, std::min(keep, capacity_));
     swap(fresh);

@@ -176,6 +176,8 @@ class ClientConnection {
   bool is_remote_ : 1 = false;
   bool stays_local_ : 1 = false;
   Watched watched_ = Watched::kNothing;
+  // The bit width of the size of the last large argument that arrived completely.
+  std::uint8_t last_large_bits_ = 0;
   std::uint32_t coding_memory_ = 0;  // as it was last counted
   char* data_ = nullptr;             // in a shared block, or of its own
   std::size_t begin_ = 0;

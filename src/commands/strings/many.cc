@@ -49,10 +49,23 @@ bool has_a_value_for_each_key(Call& call) {
   return false;
 }
 
+// Takes the memory of a large value instead of copying it, unless a later pair has the same key. That pair
+// would free the memory before the command is propagated.
+OwnedBytes take_final_value(const Call& call, std::size_t key) {
+  constexpr std::size_t kMaxCompared = 256;
+  if (call.arg(key + 1).size() < Call::kLargeArgument || call.size() - key > kMaxCompared) return {};
+  for (std::size_t later = key + 2; later < call.size(); later += 2) {
+    if (call.arg(later) == call.arg(key)) return {};
+  }
+  return call.take(key + 1);
+}
+
 void set_all(Call& call) {
   Database& db = call.db();
-  for_each_key(call, 1, 2,
-               [&](const KeyRef& key, std::size_t position) { set_string(db, key, call.arg(position + 1)); });
+  for_each_key(call, 1, 2, [&](const KeyRef& key, std::size_t position) {
+    set_string(db, key, call.arg(position + 1), OldExpiry::kDrop, KeyEvent::kSet,
+               take_final_value(call, position));
+  });
 }
 
 void mset(Call& call) {

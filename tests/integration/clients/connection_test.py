@@ -185,6 +185,13 @@ class Pipelines(unittest.TestCase):
                          request_bytes("STRLEN", f"size:{number}"), request_bytes("GETRANGE", f"size:{number}", -5, -1)]
         self.same(self.servers, requests)
 
+    def test_large_values_that_grow_or_share_a_key_in_mset(self):
+        values = [bytes([letter]) * 300_000 for letter in b"abc"]
+        requests = [request_bytes("MSET", "twice", values[0], "once", values[1], "twice", values[2])]
+        requests += [request_bytes("APPEND", "once", value) for value in values * 3]
+        requests += [request_bytes("SETRANGE", "twice", 2 * MEBIBYTE, "x"), request_bytes("MGET", "once", "twice")]
+        self.same(self.servers, requests)
+
     def test_values_that_are_sent_from_where_they_lie_and_then_changed(self):
         """Far more than a socket takes: what is not sent yet has to be copied before the value changes."""
         source = random.Random(5)

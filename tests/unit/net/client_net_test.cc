@@ -277,6 +277,15 @@ TEST(ClientNet, AnAnnouncedArgumentTakesMemoryAsItComes) {
   EXPECT_TRUE(bed.requests.empty());
 }
 
+TEST(ClientNet, OnlyAnArgumentLikeThePreviousOneIsAllocatedAtOnce) {
+  for (const std::size_t size : {1'000'000, 2'000'000}) {
+    ClientBed bed;
+    bed.stream("*2\r\n$3\r\nGET\r\n$1000000\r\n" + std::string(1'000'000, 'x') + "\r\n");
+    bed.stream("*2\r\n$3\r\nGET\r\n$" + std::to_string(size) + "\r\n" + std::string(3000, 'x'));
+    EXPECT_EQ(bed.net.input_memory() > 100'000, size == 1'000'000);
+  }
+}
+
 TEST(ClientNet, ALargeArgumentIsReceivedWhereItStays) {
   ClientBed bed;
   std::vector<OwnedBytes> taken;
