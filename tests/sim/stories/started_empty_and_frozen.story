@@ -19,3 +19,17 @@ not count as time in which B did not answer.
     within 20s A is a replica of B
     within 30s all agree
     within 10s all data is where it belongs
+
+The same holds if the replica starts only after the freeze.
+
+    kill A
+    kill B
+    start B without its data
+    4s pass
+    pause B
+    12s pass
+    resume B
+    4s pass
+    within 1ms B stops serving
+    start A
+    within 20s B is a replica of A

@@ -366,8 +366,11 @@ TEST_F(UnheardWinner, IsNotForgottenByASecondRestart) {
 }
 
 TEST_F(UnheardWinner, NeedNotHaveBeenHeardAskingForVotes) {
-  net_.host(3).mute_to = 0;
+  set_behind(net_, 3, 10);
   net_.node(0).begin_handover(net_.now());
+  ASSERT_TRUE(net_.run_finely(1s, [&] { return net_.logged(3, "kOffered"); }));
+  net_.host(3).mute_to = 0;
+  net_.host(3).data->offset = {1000};
   wins();
   ASSERT_TRUE(net_.run_finely(6s, [&] { return !net_.seen<ResumeWriters>(0).empty(); }));
   expect_writes_only_in_a_later_epoch();
