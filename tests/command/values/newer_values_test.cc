@@ -55,7 +55,7 @@ TEST_F(NewerValueCommands, AggregateCountIsReplicatedAsItsResult) {
   )");
   take_effects();
   play("ZUNIONSTORE d 2 y z AGGREGATE COUNT -> 2");
-  EXPECT_THAT(take_effects(), testing::IsSupersetOf({"0 DEL d", "0 ZADD d 1 b 2 a"}));
+  EXPECT_THAT(take_effects(), testing::IsSupersetOf({"0 DEL d", "0 ZADD d 2 a 1 b"}));
 }
 
 }  // namespace
