@@ -158,17 +158,18 @@ constexpr CommandSpec kZlexcount = kZcount.variant({
 });
 
 void zscan(Call& call) {
-  scan_collection<ZsetView>(call, ValueType::kZset,
-                            [&call](ReplyWriter& reply, const ZsetView& set, double score) {
-                              // Redis returns scores as its listpack stores them, so whole numbers up to 2^62
-                              // are formatted as integers.
-                              constexpr double kMaxInteger = 4611686018427387904.0;
-                              if (set.is_packed() && std::abs(score) <= kMaxInteger &&
-                                  score == std::trunc(score))
-                                return reply.bulk_integer(static_cast<std::int64_t>(score));
-                              std::array<char, kMaxDoubleText> text;
-                              reply.bulk(format_double(text, score, call.compat().doubles));
-                            });
+  scan_collection<ZsetView>(
+      call, ValueType::kZset, [&call](ReplyWriter& reply, const ZsetView& set, double score) {
+        // Redis returns scores as its listpack stores them, so whole numbers up to 2^62
+        // are formatted as integers.
+        constexpr double kMaxInteger = 4611686018427387904.0;
+        if (set.is_packed() && std::abs(score) <= kMaxInteger && score == std::trunc(score))
+          return reply.bulk_integer(static_cast<std::int64_t>(score));
+        std::array<char, kMaxDoubleText> text;
+        // Redis 7.4 still uses 17 digits here for a skiplist.
+        reply.bulk(format_double(text, score,
+                                 set.is_packed() ? call.compat().doubles : DoubleFormat::kSeventeenDigits));
+      });
 }
 
 constexpr ArgSpec kZscanArgs[] = {key_arg(), int_arg("cursor"), optional(pattern_arg("pattern", "MATCH")),
