@@ -271,10 +271,11 @@ class Security(SyncTest):
         client = self.send()
         client.ask("SET", "key", 0)  # This also reads the TLS session tickets, which would look like a reply.
         self.wait_in_sync()
-        pause(*self.voters, self.replica)
+        pause(*self.voters)
+        self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")  # The replica still grants the read lease.
         client.send(b"SET key 1\r\n")
         self.assert_held(client)
-        resume(self.replica)
+        self.replica.ask("CLIENT", "UNPAUSE")
         self.assertEqual(OK, client.read_reply())
         resume(*self.voters)
         self.assertEqual([], self.primary.ask("ACL", "LOG"))
