@@ -124,22 +124,23 @@ bool glob_match(std::string_view pattern, std::string_view text, bool ignore_cas
   return p == pattern.size();
 }
 
-std::optional<std::int64_t> parse_int64(std::string_view text) {
-  if (text.empty()) return std::nullopt;
+bool parse_int64_into(std::string_view text, std::int64_t& number) {
+  if (text.empty()) return false;
   const bool negative = text[0] == '-';
   const std::string_view digits = text.substr(negative ? 1 : 0);
   // Nineteen digits cannot overflow `value`.
-  if (digits.empty() || digits.size() > 19) return std::nullopt;
-  if (digits[0] == '0' && (digits.size() > 1 || negative)) return std::nullopt;
+  if (digits.empty() || digits.size() > 19) return false;
+  if (digits[0] == '0' && (digits.size() > 1 || negative)) return false;
   std::uint64_t value = 0;
   for (const char c : digits) {
     const auto d = static_cast<unsigned>(c - '0');
-    if (d > 9) return std::nullopt;
+    if (d > 9) return false;
     value = value * 10 + d;
   }
   const std::uint64_t limit = static_cast<std::uint64_t>(INT64_MAX) + (negative ? 1 : 0);
-  if (value > limit) return std::nullopt;
-  return negative ? static_cast<std::int64_t>(~value + 1) : static_cast<std::int64_t>(value);
+  if (value > limit) return false;
+  number = negative ? static_cast<std::int64_t>(~value + 1) : static_cast<std::int64_t>(value);
+  return true;
 }
 
 std::optional<std::uint64_t> parse_uint64(std::string_view text) {

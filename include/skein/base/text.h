@@ -17,7 +17,13 @@ namespace skein {
 [[nodiscard]] bool glob_match(std::string_view pattern, std::string_view text, bool ignore_case = false);
 
 // A whole signed 64-bit decimal: no blanks, no leading zeros or plus, nothing after it.
-[[nodiscard]] std::optional<std::int64_t> parse_int64(std::string_view text);
+[[nodiscard]] bool parse_int64_into(std::string_view text, std::int64_t& number);
+// This is inline because GCC returns an optional with a byte store and a wider load, which stalls the CPU.
+[[nodiscard]] inline std::optional<std::int64_t> parse_int64(std::string_view text) {
+  std::int64_t number = 0;
+  if (!parse_int64_into(text, number)) return std::nullopt;
+  return number;
+}
 [[nodiscard]] std::optional<std::uint64_t> parse_uint64(std::string_view text);
 
 // Writes `value` in decimal and returns its length, at most 20. May overwrite the first 9 bytes of `out` even

@@ -84,13 +84,13 @@ std::optional<GeoaddOptions> read_geoadd_options(Call& call) {
 void geoadd(Call& call) {
   const auto options = read_geoadd_options(call);
   if (!options) return;
-  std::vector<double> scores;
-  scores.reserve(call.size() / 3);
+  std::vector<ScoredMember> members;
+  members.reserve(call.size() / 3);
   NonstandardFloats odd;
   for (std::size_t i = options->first; i < call.size(); i += 3) {
     const auto point = read_point(call, i);
     if (!point) return;
-    scores.push_back(static_cast<double>(geo::encode(*point)));
+    members.push_back({static_cast<double>(geo::encode(*point)), call.arg(i + 2)});
     odd.note(call, i);
     odd.note(call, i + 1);
   }
@@ -98,10 +98,10 @@ void geoadd(Call& call) {
   std::size_t changed = 0;
   const bool done =
       edit_typed<ZsetEditor>(call, call.key(1), ValueType::kZset, KeyEvent::kZadd, [&](ZsetEditor& set) {
-        for (std::size_t i = 0; i < scores.size(); ++i) {
-          const std::string_view member = call.arg(options->first + 3 * i + 2);
+        if (!options->xx) added = set.add_in_bulk(members);
+        for (const auto& [score, member] : members) {
           if ((options->nx || options->xx) && set.score(member).has_value() != options->xx) continue;
-          const auto put = set.put(member, scores[i]);
+          const auto put = set.put(member, score);
           added += put == SortedSet::Put::kAdded ? 1 : 0;
           changed += put == SortedSet::Put::kChanged ? 1 : 0;
         }

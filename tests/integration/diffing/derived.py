@@ -96,6 +96,7 @@ WITH = some("WITHDIST", "WITHCOORD", "WITHHASH")
 
 PLACES = [
     (8, "GEOADD", GEO_KEY, maybe(0.3, one("NX", "XX", "CH")), many(1, 3, place, TOWN)),
+    (1, "GEOADD", GEO_KEY, maybe(0.5, one("NX", "XX", "CH")), many(4, 20, place, TOWN)),
     (2, one("GEOPOS", "GEOHASH"), GEO_KEY, many(1, 3, TOWN)),
     (2, "GEODIST", GEO_KEY, TOWN, TOWN, maybe(0.6, MEASURE)),
     (8, "GEOSEARCH", GEO_KEY, CENTRE, SHAPE, WITH, maybe(0.4, ORDER), maybe(0.3, GEO_COUNT)),
