@@ -13,18 +13,26 @@ namespace skein {
 
 namespace {
 
+// Returns the cache for a command's row, or with null for the whole reply, which follows the rows.
+CachedReply& cached_rows(Services& services, const Command* command) {
+  if (services.command_rows.empty()) services.command_rows.resize(services.commands.all().size() + 1);
+  return command != nullptr ? services.command_rows[command->index] : services.command_rows.back();
+}
+
 void write_cached_row(Call& call, const Command& command) {
   Services& services = services_of(call);
-  if (services.command_rows.empty()) services.command_rows.resize(services.commands.all().size());
-  services.command_rows[command.index].write(call.reply, [&](ReplyWriter& to) {
+  cached_rows(services, &command).write(call.reply, [&](ReplyWriter& to) {
     write_command_row(to, command, services.settings.compat());
   });
 }
 
 void write_all_rows(Call& call) {
-  const auto& commands = services_of(call).commands.listed();
-  call.reply.array(commands.size());
-  for (const Command* command : commands) write_cached_row(call, *command);
+  Services& services = services_of(call);
+  cached_rows(services, nullptr).write(call.reply, [&](ReplyWriter& to) {
+    to.array(services.commands.listed().size());
+    for (const Command* command : services.commands.listed())
+      write_command_row(to, *command, services.settings.compat());
+  });
 }
 
 // By the name given, "config|get" included; null when there is none.
