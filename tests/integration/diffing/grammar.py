@@ -76,7 +76,7 @@ def value(random):
 
 def pattern(random):
     return [random.choice([b"*", b"?", b"a", b"[ab]", b"[^a]", b"{t}*", b"*1", b"key:?", b"\\*star*", b"[a-c]", b"[",
-                           b"nosuch*", b"", b"**?*", b"[b-a]", b"x*x"])]
+                           b"nosuch*", b"", b"**?*", b"[b-a]", b"x*x", b"{t}[12]", b"{[tu]}1", b"*{u}?", b"{t*", b"*e*r"])]
 
 
 def one(*parts):
