@@ -141,7 +141,8 @@ ROWS = [
     Row("string, 15 to 64 kB after churn", Shape("string", 1500, 1, 20_000), overwrite_randomly, goal=1.03),
     Row("string, 4,000 B then 2,100 B", Shape("string", 10_000, 1, 4000), each_key(["SET", b"x" * 2100]), goal=1.25),
     Row("string, 200 B then 110 B", Shape("string", 100_000, 1, 200), each_key(["SET", b"x" * 110]), goal=1.25),
-    *(sized(kind, elements, size) for kind in ("list", "hash", "set", "zset")
+    # Members of large sets pay for the allocator's 16-byte steps, and short streams for their deque.
+    *(sized(kind, elements, size, goal=1.25 if kind == "set" else 1.15) for kind in ("list", "hash", "set", "zset")
       for elements, size in ((3, 16), (100, 40), (3, 100), (1000, 10), (1000, 20), (1000, 36), (1000, 300))),
     *(sized(kind, 10, 20_000, goal=1.03) for kind in ("list", "hash", "set", "zset")),
     *(sized(kind, 150_000, 16) for kind in ("list", "index", "set", "zset")),
@@ -154,7 +155,7 @@ ROWS = [
     Row("zset, half of 150,000 x 16 B removed", Shape("zset", 1, 150_000, 16), remove_half("ZREM")),
     sized("intset", 10, 8),
     sized("intset", 1000, 8),
-    *(Row(f"stream, {entries:,} x 3 x {size:,} B", Shape("stream", keys, entries, size))
+    *(Row(f"stream, {entries:,} x 3 x {size:,} B", Shape("stream", keys, entries, size), goal=1.25)
       for keys, entries, size in ((10_000, 3, 16), (1000, 60, 16), (10, 10_000, 16), (1, 2000, 6000))),
     Row("stream, 100 pending entries", Shape("stream", 500, 100, 16),
         lambda shape: (request_bytes("XGROUP", "CREATE", key, "g", 0) + request_bytes("XREADGROUP", "GROUP", "g", "c", "STREAMS", key, ">")
