@@ -230,6 +230,17 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).start();
          return std::nullopt;
        }},
+      {R"(an operator backs up ([A-Z]))",
+       [](Story& story, Words words) -> Outcome {
+         story.backups_[words[1]] = story.named(words[1]).data().data().to_file();
+         return std::nullopt;
+       }},
+      {R"(start ([A-Z]) from its backup)",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).restore_backup(story.backups_.at(words[1]));
+         story.named(words[1]).start();
+         return std::nullopt;
+       }},
       {R"(the disk of ([A-Z]) (is full|has space again))",
        [](Story& story, Words words) -> Outcome {
          story.named(words[1]).fill_disk(words[2] == "is full");

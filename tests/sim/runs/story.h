@@ -44,6 +44,7 @@ class Story {
   std::optional<Cluster> cluster_;
   std::optional<Clients> clients_;
   std::map<std::string, HostId> names_;
+  std::map<std::string, Dataset> backups_;
 };
 
 }  // namespace skein::sim

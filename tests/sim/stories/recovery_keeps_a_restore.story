@@ -11,7 +11,7 @@ A is restored from a snapshot. Its recovery is open while C syncs, and finishes 
     A saves a snapshot
     kill C
     20 keys are at rest in slot 8
-    B saves a snapshot
+    an operator backs up B
     kill A
     kill B
     start C
@@ -24,7 +24,7 @@ A is restored from a snapshot. Its recovery is open while C syncs, and finishes 
     kill A
     kill B
     mend all cuts
-    start B from its last snapshot
+    start B from its backup
     start A
     5s pass
     then A owns shard 0
