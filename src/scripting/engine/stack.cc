@@ -1,8 +1,6 @@
 #include "stack.h"
 
 #include <algorithm>
-#include <cstdarg>
-#include <cstdio>
 #include <cstring>
 
 #include <skein/base/text.h>
@@ -39,12 +37,9 @@ std::string_view write_number(char* buffer, double number, int precision) {
   return format_significant(std::span<char, kMaxDoubleText>(buffer, kMaxDoubleText), number, precision);
 }
 
-// Lua converts between numbers and strings with strtod and sprintf, which are slow. The linker redirects
-// those calls here (see cmake/SkeinLibraries.cmake). A Lua without _FORTIFY_SOURCE keeps calling sprintf.
+// Lua parses numbers with strtod, which is slow. The linker redirects luaO_str2d here.
 int stock_parse_number(const char* text, double* number) asm("__real__Z10luaO_str2dPKcPd");
 int parse_lua_number(const char* text, double* number) asm("__wrap__Z10luaO_str2dPKcPd");
-[[gnu::format(printf, 4, 5)]] int print_for_lua(char* buffer, int, std::size_t capacity, const char* format,
-                                                ...) asm("__wrap___sprintf_chk");
 
 int parse_lua_number(const char* text, double* number) {
   const std::string_view start(text, strnlen(text, kNumberBufferSize));
@@ -53,20 +48,6 @@ int parse_lua_number(const char* text, double* number) {
   if (!parsed) return stock_parse_number(text, number);
   *number = *parsed;
   return 1;
-}
-
-int print_for_lua(char* buffer, int, std::size_t capacity, const char* format, ...) {
-  std::va_list arguments;
-  va_start(arguments, format);
-  int size = 0;
-  if (capacity == kNumberBufferSize && std::strcmp(format, LUA_NUMBER_FMT) == 0) {
-    size = static_cast<int>(write_number(buffer, va_arg(arguments, double), kLuasDigits).size());
-    buffer[size] = '\0';
-  } else {
-    size = std::vsnprintf(buffer, capacity, format, arguments);
-  }
-  va_end(arguments);
-  return size;
 }
 
 void push_error_table(lua_State* state, std::string_view text) {
