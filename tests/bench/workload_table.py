@@ -389,6 +389,8 @@ SCRIPTS = [
         script("arithmetic loop", "local x = 0 for i = 1, 20000 do x = x + i % 7 end return x", kind=slow),
         script("a caught error", "return (pcall(cjson.decode, 'text'))"),
         script("100 caught errors", "for i = 1, 50 do pcall(error, 'x') pcall(function() return i.x end) end", kind=medium),
+        script("100 failing commands", "for i = 1, 50 do redis.pcall('LLEN', KEYS[1]) pcall(redis.call, 'LLEN', KEYS[1]) end", "1 key:<10>",
+               partial(medium, counter="total_error_replies")),
         script("a failing command, caught", "pcall(redis.call, 'LLEN', KEYS[1])", "1 key:<10>", partial(fast, counter="total_error_replies")),
         script("1,000 number conversions", "for i = 1, 500 do local x = tonumber('1' .. i) end", kind=slow),
         script("1,000 calls of global functions", "for i = 1, 250 do for k in pairs(KEYS) do end type(next(KEYS) or math.abs(i)) end", kind=slow),
