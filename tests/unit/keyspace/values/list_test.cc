@@ -198,6 +198,8 @@ TEST(List, AQueueStaysAsSmallAsWhatIsInIt) {
 }
 
 TEST(List, ACappedListHasLittleSpareCapacity) {
+  // A buffer shrinks only by an eighth or more, which is many size classes in a sanitizer build.
+  const std::size_t percent = allocator_name() == "libc" ? 120 : 110;
   for (const std::size_t cap : {20, 100}) {
     List list({});
     for (int i = 0; i < 500; ++i) {
@@ -205,7 +207,7 @@ TEST(List, ACappedListHasLittleSpareCapacity) {
       if (list.size() > cap) list.erase(cap, 1);
       std::size_t needed = 0;
       list.each_piece([&](const List::Piece& piece) { needed += allocation_size(piece.elements.size()); });
-      ASSERT_LE(list.memory(), needed * 11 / 10 + 200);
+      ASSERT_LE(list.memory(), needed * percent / 100 + 200);
     }
   }
 }
