@@ -297,7 +297,7 @@ Entry::External Entry::resized(const External& external, std::size_t size, std::
   return fresh;
 }
 
-Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room room) {
+Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room room, std::size_t written_from) {
   SKEIN_ASSERT(entry->object() == nullptr);
   Scratch scratch;
   const std::string_view before = entry->bytes(scratch);
@@ -327,7 +327,8 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
     put(fresh->mutable_bytes(), before.substr(0, kept));
     destroy(std::exchange(entry, fresh));
   }
-  if (size > kept) std::memset(entry->mutable_bytes() + kept, 0, size - kept);
+  if (const std::size_t end = std::min(size, written_from); end > kept)
+    std::memset(entry->mutable_bytes() + kept, 0, end - kept);
   entry->set_kind(encoding);
   return entry;
 }

@@ -38,10 +38,11 @@ void set_text(Database& db, const KeyRef& key, std::string_view text, KeyEvent e
   });
 }
 
-char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event) {
+char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event,
+                    std::size_t written_from) {
   Entry* entry = db.edit(key, event, [&](Entry* before) {
     if (before == nullptr) before = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
-    return Entry::resize(before, Encoding::kRaw, size);
+    return Entry::resize(before, Encoding::kRaw, size, Entry::Room::kAhead, written_from);
   });
   return entry->mutable_bytes();
 }

@@ -68,7 +68,9 @@ class Entry {
     kAhead,  // as much again is allocated where more is likely to follow: there was something already
     kTight,  // no more than the size needs, and what it no longer needs is given back
   };
-  static Entry* resize(Entry* entry, Encoding encoding, std::size_t size, Room room = Room::kAhead);
+  // New bytes from offset `written_from` on are not zeroed, because the caller writes them.
+  static Entry* resize(Entry* entry, Encoding encoding, std::size_t size, Room room = Room::kAhead,
+                       std::size_t written_from = SIZE_MAX);
   // Defragments the entry and the allocation that it points to, but not the parts of an object.
   static Entry* defragment(Entry* entry, Relocator& relocator);
 

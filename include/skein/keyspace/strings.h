@@ -32,7 +32,8 @@ inline void set_integer(Database& db, const KeyRef& key, Entry& entry, std::int6
 // number; the expiry stays.
 void set_text(Database& db, const KeyRef& key, std::string_view text, KeyEvent event);
 // Makes the value `size` raw bytes (old ones kept, new ones zero) and
-// returns them for writing; the expiry stays.
-char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event);
+// returns them for writing; the expiry stays. See Entry::resize for `written_from`.
+char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event,
+                    std::size_t written_from = SIZE_MAX);
 
 }  // namespace skein

@@ -4,6 +4,7 @@
 #include <climits>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <new>
 #include <string_view>
 
@@ -53,10 +54,15 @@ constexpr std::uint8_t kWhiteMarks = 0b11;
 // `pairs` and cjson visit table keys. Longer strings are rarely keys, and use a faster hash.
 constexpr std::size_t kLongestWithRedisHash = 256;
 
+template <typename Hash>
+Hash mix_byte(Hash hash, Hash byte) {
+  return hash ^ (hash * 32 + hash / 4 + byte);
+}
+
 // Adds the bytes to Redis's hash, from the last to the first.
 inline std::uint32_t extend_hash(std::uint32_t hash, std::string_view text) {
   for (std::size_t i = text.size(); i > 0; --i)
-    hash ^= hash * 32 + hash / 4 + static_cast<std::uint8_t>(text[i - 1]);
+    hash = mix_byte<std::uint32_t>(hash, static_cast<std::uint8_t>(text[i - 1]));
   return hash;
 }
 
@@ -70,15 +76,23 @@ std::array<std::uint32_t, 4> hash_together(const StringGroup& texts) {
   const auto sizes = std::minmax({a.size(), b.size(), c.size(), d.size()});
   if (sizes.second > kLongestWithRedisHash)
     return {hash_all_bytes(a), hash_all_bytes(b), hash_all_bytes(c), hash_all_bytes(d)};
+  const std::size_t common = sizes.first / 4 * 4;
   const auto hash_excess = [&](std::string_view text) {
-    return extend_hash(static_cast<std::uint32_t>(text.size()), text.substr(sizes.first));
+    return extend_hash(static_cast<std::uint32_t>(text.size()), text.substr(common));
   };
-  std::array hashes{hash_excess(a), hash_excess(b), hash_excess(c), hash_excess(d)};
-  for (std::size_t at = sizes.first; at-- > 0;) {
+  using Lanes = std::uint32_t __attribute__((vector_size(16)));
+  Lanes hashes{hash_excess(a), hash_excess(b), hash_excess(c), hash_excess(d)};
+  for (std::size_t end = common; end > 0; end -= 4) {
+    const auto last_four = [end](std::string_view text) {
+      std::uint32_t word = 0;
+      std::memcpy(&word, &text[end - 4], sizeof word);
+      return word;
+    };
+    const Lanes words{last_four(a), last_four(b), last_four(c), last_four(d)};
 #pragma GCC unroll 4
-    for (std::size_t i = 0; i < 4; ++i) hashes[i] = extend_hash(hashes[i], {&texts[i][at], 1});
+    for (int shift = 24; shift >= 0; shift -= 8) hashes = mix_byte<Lanes>(hashes, words >> shift & 0xFF);
   }
-  return hashes;
+  return {hashes[0], hashes[1], hashes[2], hashes[3]};
 }
 
 SharedState& shared_state(lua_State* state) { return *layout_of(state).shared; }
