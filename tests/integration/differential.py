@@ -27,7 +27,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from diffing.commands import FOREIGN, GROUPS, OTHER_TYPES, known_words, make_other_types_busy  # noqa: E402
 from diffing.driver import Driver, Mismatch, shown  # noqa: E402
 from diffing.large_hashes import LARGE_HASHES  # noqa: E402
-from diffing.large_sets import LARGE_SETS  # noqa: E402
+from diffing.large_sets import ENCODING_DEPENDENT, LARGE_SETS  # noqa: E402
 from diffing.versions import ROWS_OF_7_4  # noqa: E402
 from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.families import release  # noqa: E402

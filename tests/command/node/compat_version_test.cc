@@ -32,6 +32,14 @@ TEST_F(CompatVersions, ScoresAreShortOnlyUnder74) {
   EXPECT_NE(line("DEBUG DIGEST"), digest);
 }
 
+TEST_F(CompatVersions, ZscanShortensOnlyTheScoresOfAListpack) {
+  select_7_4();
+  play("ZADD z 0.1 a");
+  play("ZSCAN z 0 -> ['0', ['a', '0.1']]");
+  line("ZADD z 1 " + std::string(100, 'x'));
+  play("ZSCAN z 0 MATCH a -> ['0', ['a', '0.10000000000000001']]");
+}
+
 TEST_F(CompatVersions, ALuaNumberIsReplicatedAsItWasStored) {
   select_7_4();
   run("EVAL", "redis.call('set', 'k', 0.1)", "0");

@@ -50,7 +50,6 @@ WEIGHTED = words(one(*[inputs(n, maybe(0.5, "WEIGHTS", many(n, n, one(b"2", b"0.
 
 LARGE_SETS = [
     (8, "DEL", one(ANY_SET, ZSET), TINY),
-    (6, "OBJECT", "ENCODING", one(ANY_SET, ZSET)),
     (1, "COPY", one(words(SET, SET), words(ZSET, ZSET)), "REPLACE"),
     (8, "SADD", one(words(SET, members), words(NUMBERS, integers))),
     (8, "SADD", TINY, many(1, 3, number(0, 40))),
@@ -59,7 +58,6 @@ LARGE_SETS = [
     (4, one("SINTERSTORE", "SUNIONSTORE", "SDIFFSTORE"), SET, SET_INPUTS),
     (2, one("SINTERCARD", "ZINTERCARD"), b"2", ANY_SET, ANY_SET, maybe(0.6, "LIMIT", number(0, 40))),
     (1, one("SPOP", "SRANDMEMBER"), ANY_SET, b"100000"),
-    (1, one(words("SSCAN", ANY_SET), words("ZSCAN", ZSET)), b"0", "COUNT", b"100000", maybe(0.5, "MATCH", b"*1")),
     (8, "ZADD", ZSET, maybe(0.4, one("NX", "XX", "GT", "LT")), maybe(0.5, "CH"), scored),
     (3, "ZINCRBY", ZSET, number(-30, 30), MEMBER),
     (3, one("ZREM", "ZMSCORE"), ZSET, members),
@@ -73,4 +71,10 @@ LARGE_SETS = [
     (1, "MSET", many(30, 30, number(0, 100), one(number(-9, 9), b"0.25"))),
     (4, "SORT", one(NUMBERS, words(ANY_SET, one("ALPHA", words("BY", b"*")))), maybe(0.5, "DESC"), LIMIT,
      many(0, 2, "GET", one(b"#", b"*", b"1*"))),
+]
+
+# These replies depend on the encoding, which Redis 7.4 chooses by the size of the input (docs/reference/redis-versions.md).
+ENCODING_DEPENDENT = [
+    (6, "OBJECT", "ENCODING", one(ANY_SET, ZSET)),
+    (1, one(words("SSCAN", ANY_SET), words("ZSCAN", ZSET)), b"0", "COUNT", b"100000", maybe(0.5, "MATCH", b"*1")),
 ]
