@@ -133,7 +133,7 @@ def run_mode(mode, count, args):
     if args.compat == "7.4":
         rows += [row for group in groups for row in ROWS_OF_7_4.get(group, [])]
     if mode == "large" and groups:
-        rows = LARGE_HASHES + LARGE_SETS
+        rows = LARGE_HASHES + LARGE_SETS + (ENCODING_DEPENDENT if args.compat == "7.0" else [])
     servers = start_pair(mode, args.compat)
     mismatches = 0
     try:
