@@ -159,7 +159,13 @@ std::vector<ScoredMember> SetAlgebra::unite() {
     });
     return true;
   };
-  for (const SetOperand& operand : operands_) read(operand, SIZE_MAX, add);
+  for (const SetOperand& operand : operands_) {
+    const std::size_t before = distinct.size();
+    const auto start = arena_.position();
+    read(operand, SIZE_MAX, add);
+    // A command can name one key many times, so the copies of its members must not accumulate.
+    if (distinct.size() == before) arena_.rewind(start);
+  }
   return std::move(distinct).take();
 }
 
@@ -186,7 +192,11 @@ void SetAlgebra::subtract(std::span<const SetOperand> others, std::vector<Scored
     }
     return left > 0;
   };
-  for (std::size_t i = 0; i < others.size() && left > 0; ++i) read(others[i], SIZE_MAX, mark);
+  const auto start = arena_.position();
+  for (std::size_t i = 0; i < others.size() && left > 0; ++i) {
+    read(others[i], SIZE_MAX, mark);
+    arena_.rewind(start);
+  }
   from = std::move(distinct).take();
   std::erase_if(from, [](const ScoredMember& one) { return std::isnan(one.score); });
 }

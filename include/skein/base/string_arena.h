@@ -26,6 +26,19 @@ class StringArena {
     return {begin, text.size()};
   }
 
+  struct Position {
+    std::size_t chunks;
+    char* at;
+    std::size_t left;
+  };
+  [[nodiscard]] Position position() const { return {chunks_.size(), at_, left_}; }
+  // Frees the strings that were added after position() returned `to`.
+  void rewind(const Position& to) {
+    chunks_.resize(to.chunks);
+    at_ = to.at;
+    left_ = to.left;
+  }
+
  private:
   [[gnu::noinline]] void add_chunk(std::size_t needed) {
     // The first chunks are small enough for the allocator's thread cache.
