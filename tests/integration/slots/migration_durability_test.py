@@ -156,7 +156,7 @@ class Durability(MigrationTest):
 
     def test_a_node_without_persistence_exits_although_its_copy_is_unwritten(self):
         self.lose_keys_without_a_copy()
-        self.source.ask("SAVE")
+        wait_reply(self.source, "SAVE", b"+OK")  # A child process may be retrying the copy.
         self.source.ask("CONFIG", "SET", "save", "")
         self.assertEqual(0, self.source.terminate())
 
