@@ -96,19 +96,25 @@ void WriteLease::update_lease(Now now) {
   announce_awaited_epoch(now);
 }
 
-// One ping is enough, because the lease's own pings carry the epoch too if this one is lost.
+// A node that has answered without the epoch is pinged again at the next tick, because a ping to a replica
+// can carry the last saved epoch instead.
 void WriteLease::announce_awaited_epoch(Now now) {
   const Epoch epoch = uses_.epochs.awaited_epoch();
-  if (std::exchange(announced_epoch_, epoch) == epoch) return;
-  uses_.decisions.decide(
-      EventLevel::kNotice, "kAwaitEpoch",
-      fmt::format(
-          "Waiting for this node's replicas or the other primaries to acknowledge epoch {} before taking a new config epoch. If this takes over a second, check those nodes and the network",
-          epoch.value),
-      now);
+  const bool is_new = std::exchange(announced_epoch_, epoch) != epoch;
+  const bool is_next_tick = std::exchange(announced_tick_, shared_.ticks) != shared_.ticks;
+  if (!is_new && !(is_next_tick && uses_.epochs.awaits_epoch())) return;
+  if (is_new) {
+    uses_.decisions.decide(
+        EventLevel::kNotice, "kAwaitEpoch",
+        fmt::format(
+            "Waiting for this node's replicas or the other primaries to acknowledge epoch {} before taking a new config epoch. If this takes over a second, check those nodes and the network",
+            epoch.value),
+        now);
+  }
   each_other([&](NodeIndex index) {
     const bool counts = topology_.node(index).is_voter() || topology_.node(index).primary == kSelf;
-    if (counts && links(index).can_send() && health(index).current_epoch < epoch)
+    if (counts && links(index).can_send() && health(index).current_epoch < epoch &&
+        (is_new || !health(index).ping_pending()))
       ping_without_gossip(index, now);
   });
 }

@@ -59,6 +59,7 @@ class WriteLease final : public Part {
   // When the lease would have expired, if it was given up early after a manual failover.
   std::optional<MonoTime> given_up_end_;
   Epoch announced_epoch_;
+  std::uint64_t announced_tick_ = 0;
   bool had_sure_epoch_ = false;
   bool logged_block_ = false;  // The log has reported that writes are blocked.
 };
