@@ -165,9 +165,11 @@ void ManualFailover::update(Now now) {
   }
   send_request(now);
   elect_if_caught_up(now);
+  yields_slots_ = uses_.mf_state.yield().is_under_way() && (yields_slots_ || self().is_voter());
   if (!uses_.mf_state.yield().is_under_way()) return;
   const bool was_handover = uses_.mf_state.yield().is_handover();
-  if (!self().is_voter()) {
+  // A primary that began without slots stays paused, because its replica can be elected once it imports any.
+  if (!self().is_voter() && (yields_slots_ || was_handover)) {
     uses_.mf_state.end_failover();
   } else if (uses_.mf_state.yield().expire(now.mono)) {
     uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);

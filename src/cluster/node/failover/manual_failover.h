@@ -77,6 +77,7 @@ class ManualFailover final : public Part {
   std::optional<MonoTime> unsent_since_;
   std::vector<NodeId> introduced_to_;  // The nodes that were sent MEET to prepare for this failover.
   bool needs_no_data_ = false;         // The primary has lost its data, so this replica need not catch up.
+  bool yields_slots_ = false;          // This primary has owned slots during the current manual failover.
   bool is_leaving_ = false;  // This node is shutting down, so it treats MFSTART as the start of its handover.
 };
 

@@ -87,6 +87,17 @@ TEST(Takeover, GivesUpAfterFiveSeconds) {
   EXPECT_EQ(net.owner_of(0), 3u) << "and asked once more";
 }
 
+TEST(Takeover, APrimaryWithoutSlotsStaysPausedWhileItsReplicaMayBeElected) {
+  Shards net(3, 1);
+  ASSERT_TRUE(net.node(0).flush_slots(net.now()));
+  set_behind(net, 3, 10);
+  ASSERT_TRUE(ask(net, 3));
+  net.run_finely(4900ms);
+  EXPECT_TRUE(net.seen<ResumeWriters>(0).empty());
+  net.run_finely(300ms);
+  EXPECT_EQ(net.seen<ResumeWriters>(0).size(), 1u);
+}
+
 TEST(Takeover, APauseIsShownToWhomItIsMeantForOnly) {
   Shards net(3, 2);
   set_behind(net, 3, 10);
