@@ -116,7 +116,7 @@ class OutOfMemory(unittest.TestCase):
         self.addCleanup(server.stop)
         server.start()
         # It can be received, and not be copied twice.
-        limit = virtual_size(server) + 400 * MIB
+        limit = virtual_size(server) + 290 * MIB
         resource.prlimit(server.pid, resource.RLIMIT_AS, (limit, limit))
         large = "x" * (100 * MIB)
         with server.connect() as client:
