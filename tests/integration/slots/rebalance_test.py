@@ -89,8 +89,9 @@ class Rebalancing(MigrationTest):
 
     def assert_wait_is_shown(self, server, cause):
         wait_until(lambda: f"is waiting, because {cause}" in server.log(), 30, f"the log to say that {cause}")
-        self.assertIn(cause, findings(server)["kMigrationWaiting"]["text"])
-        self.assertIn(cause, server.info()["cluster_slot_migration_wait"])
+        # Each change of the job's state hides the finding for three seconds.
+        wait_until(lambda: cause in findings(server).get("kMigrationWaiting", {}).get("text", ""), 30, "DOCTOR to show the wait")
+        wait_until(lambda: cause in server.info().get("cluster_slot_migration_wait", ""), 30, "INFO to show the wait")
         self.assertIn(cause, jobs(server)[0]["message"])
 
     def current_primaries(self):
