@@ -24,7 +24,7 @@ class Kernels : public testing::TestWithParam<const VectorKernels*> {
   }
 
   const VectorKernels& version_ = *GetParam();
-  std::mt19937 random_{1};
+  std::mt19937 random_{1};  // NOLINT(bugprone-random-generator-seed): failures must be repeatable.
 };
 
 TEST(KernelChoice, IsTheFastestThatTheCpuSupports) {
