@@ -1,5 +1,5 @@
-// Finds directives by name or pattern. Monitors poll CONFIG GET, so this file is optimized more than the rest
-// of the layer.
+// Finds directives by name or pattern. Monitoring tools poll CONFIG GET, so cmake/units.cmake compiles this
+// file at a higher optimization level than the other configuration code.
 #include <unordered_map>
 #include <unordered_set>
 

@@ -85,7 +85,10 @@ def wait_idle(server: Any) -> None:
             return b") R " in stat.read(64)
         return False
 
+    deadline = time.monotonic() + 60
     while any(map(is_runnable, os.listdir(f"/proc/{server.pid}/task"))):
+        if time.monotonic() > deadline:
+            raise WorkloadError("the server is still busy after 60 seconds without requests")
         time.sleep(0.0005)
 
 
