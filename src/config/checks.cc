@@ -87,6 +87,16 @@ Result<void> check_hostname(std::string_view text) {
   return {};
 }
 
+// The name appears in INFO and in Sentinel's events, whose fields are separated by commas and spaces.
+Result<void> check_group_name(std::string_view text) {
+  const auto is_allowed = [](char c) {
+    return c > ' ' && c <= '~' && std::string_view(",\"'\\").find(c) == std::string_view::npos;
+  };
+  if (text.size() <= 128 && std::ranges::all_of(text, is_allowed)) return {};
+  return Error(
+      "a group name has at most 128 ASCII characters, without spaces, commas, quotes or backslashes");
+}
+
 Result<void> check_host(std::string_view text) {
   if (text.empty() || is_host_text(text)) return {};
   return Error("argument must be an address or a host name");
@@ -96,7 +106,7 @@ bool has_unauthenticated_bus(const Settings& settings) {
   const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
   const bool requires_secret = has_secret && settings.cluster_secret_mode == ClusterSecretMode::kRequire;
   const bool requires_tls = settings.tls_cluster && !settings.tls_cluster_accept_plain;
-  return settings.cluster_enabled && !requires_secret && !requires_tls;
+  return settings.is_on_bus() && !requires_secret && !requires_tls;
 }
 
 Result<void> check_bus_protection(const Settings& settings) {

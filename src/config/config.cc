@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "group_rules.h"
 #include "values.h"
 
 namespace skein {
@@ -168,7 +169,10 @@ std::optional<std::string> Config::text(std::string_view name) const {
   return text(*row);
 }
 
-bool Config::is_default(const Directive& row) const { return text(row) == row.default_text; }
+bool Config::is_default(const Directive& row) const {
+  const auto implied = settings_.has_group_name() ? value_implied_by_group(row) : std::nullopt;
+  return text(row) == implied.value_or(row.default_text);
+}
 
 Result<void> Config::set(const Directive& row, std::span<const std::string> words, bool adding) {
   SKEIN_ASSERT(row.has_value());

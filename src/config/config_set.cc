@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "checks.h"
+#include "group_rules.h"
 
 namespace skein {
 
@@ -81,6 +82,10 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
     if (item.row->is(kNamesFile) || config.text(*item.row) != before) change.add(item.row);
+  }
+  if (auto contradiction = find_group_contradiction(config)) {
+    undo(config, change);
+    return invalid(contradiction->directive, std::move(contradiction->reason));
   }
   if (auto result = check_bus_protection(config.settings()); !result) {
     undo(config, change);

@@ -10,6 +10,7 @@
 #include <unordered_map>
 
 #include "checks.h"
+#include "group_rules.h"
 #include "lines.h"
 #include "overrides.h"
 #include "values.h"
@@ -73,16 +74,17 @@ class Loader {
     loaded_.user_lines = std::move(counting.lines);
     loaded_.warnings.insert(loaded_.warnings.end(), counting.warnings.begin(), counting.warnings.end());
     if (auto result = read_user_file(); !result) return result.error();
+    if (auto result = read_group(); !result) return result.error();
     if (loaded_.config->cluster_enabled && !loaded_.config->replicaof.host.empty()) {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
     }
-    if (!loaded_.config->cluster_enabled && loaded_.config->sync_replication)
+    if (!loaded_.config->is_on_bus() && loaded_.config->sync_replication)
       return config_error(set_at_[&directive("sync-replication")], "sync-replication", kSyncNeedsCluster);
     if (auto result = read_bus_protection(); !result) return result.error();
-    if (!loaded_.config->cluster_enabled && !loaded_.config->cluster_seeds.empty())
-      loaded_.warnings.push_back(
-          {set_at_[&directive("cluster-seeds")], "cluster-seeds has no effect without cluster-enabled yes"});
+    if (!loaded_.config->is_on_bus() && !loaded_.config->cluster_seeds.empty())
+      loaded_.warnings.push_back({set_at_[&directive("cluster-seeds")],
+                                  "cluster-seeds has no effect without cluster-enabled yes or group-name"});
     for (const auto& row : all_directives()) {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;
@@ -184,6 +186,22 @@ class Loader {
       loaded_.user_lines.push_back({{values.begin(), values.end()}, origin, depth_ > 0 || reads_options_});
     set_at_[&row] = origin;
     return {};
+  }
+
+  Result<void> read_group() {
+    Config& config = loaded_.config;
+    for (const Directive& row : all_directives()) {
+      const auto implied = config->has_group_name() ? value_implied_by_group(row) : std::nullopt;
+      if (implied && !set_at_.contains(&row)) (void)config.set(row, *implied);
+    }
+    if (sentinel_ && config->has_group_name()) {
+      return config_error(set_at_[&directive("group-name")], "group-name",
+                          "a Sentinel cannot be part of a replica group. For a node that only votes, use "
+                          "cluster-witness yes instead of --sentinel");
+    }
+    const auto found = find_group_contradiction(config);
+    if (!found) return {};
+    return config_error(set_at_[&directive(found->directive)], found->directive, found->reason);
   }
 
   Result<void> read_bus_protection() {

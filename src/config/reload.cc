@@ -7,6 +7,8 @@
 
 #include <skein/base/text.h>
 
+#include "group_rules.h"
+
 namespace skein {
 
 namespace {
@@ -34,7 +36,7 @@ std::string merge_output_limits(const std::string& before, const std::string& wa
 // lowered for an old replica, and `replicaof` in cluster mode, where nodes.conf records the primary.
 Config configured_values(Config config) {
   config.found_oldest_peer(PeerAge::kCurrent);
-  if (config->cluster_enabled) config.found_primary({});
+  if (config->bus_decides_role()) config.found_primary({});
   return config;
 }
 
@@ -74,7 +76,10 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     const std::string wanted = now.config.text(row);
     return wanted != given.text(row) && wanted != last.config.text(row);
   };
+  // Adding or removing `group-name` needs a restart, and so do the settings that depend on it.
+  const bool changes_mode = now.config->has_group_name() != running->has_group_name();
   const auto is_settable = [&](const Directive& row) {
+    if (changes_mode && (value_implied_by_group(row) || row.name.starts_with("group-"))) return false;
     return row.change == Change::kWhileRunning && (may_set_protected || !row.is(kProtected));
   };
   // If the edits enable the AOF and also change its path at the next restart, enable the AOF only at that
@@ -151,7 +156,7 @@ std::string moved_data_warning(const std::vector<PendingEdit>& pending, const Co
   for (const PendingEdit& edit : pending) {
     const std::string_view name = edit.row->name;
     if (name == "dir" || name == "dbfilename" || (running->appendonly && is_part_of_aof_path(*edit.row)) ||
-        (running->cluster_enabled && name == "cluster-config-file"))
+        (running->is_on_bus() && name == "cluster-config-file"))
       names.push_back(name);
   }
   if (names.empty()) return {};

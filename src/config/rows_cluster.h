@@ -200,6 +200,18 @@ inline constexpr std::array kClusterRows{
     /// on
     /// the cluster bus. From Redis 8.
     boolean<&S::cluster_bus_port_protected_mode>("cluster-bus-port-protected-mode", "no"),
+    /// Makes this node a witness, which votes in its cluster or replica group but never holds data. Skein
+    /// only.
+    boolean<&S::cluster_witness>("cluster-witness", "no").at_start().trait(kAcceptsCurrentValue),
+    /// Runs the server as a node of the replica group with this name, which Sentinel clients use as the
+    /// master name. Skein only.
+    text<&S::group_name>("group-name", "").checked(check_group_name).at_start().trait(kAcceptsCurrentValue),
+    /// The port on which a node of a replica group answers Sentinel clients; 0 disables it. Skein only.
+    integer<&S::group_discovery_port>("group-discovery-port", "0", 0, kPortMax),
+    /// The discovery port that this node advertises; 0 means the port that it listens on. Skein only.
+    integer<&S::group_announce_discovery_port>("group-announce-discovery-port", "0", 0, kPortMax),
+    /// The password for the discovery port, which is open to all clients without one. Skein only.
+    text<&S::group_discovery_pass>("group-discovery-pass", "").trait(kSensitive),
 };
 
 // The words after "sentinel" are counted from the second part of the name on.

@@ -277,7 +277,7 @@ Result<void> read_replicaof(Settings& settings, std::span<const std::string> wor
 
 // In a cluster the role is in nodes.conf, and the directive may not be in the file.
 std::vector<FileLine> replicaof_lines(const Settings& settings) {
-  if (settings.cluster_enabled || settings.replicaof.host.empty()) return {};
+  if (settings.bus_decides_role() || settings.replicaof.host.empty()) return {};
   return {{file_word(settings.replicaof.host) + " " + std::to_string(settings.replicaof.port)}};
 }
 

@@ -73,7 +73,7 @@ Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_li
     if (auto certificates = read_certificates(settings); !certificates) return certificates.error();
   }
   auto checked = check_client_listeners(settings);
-  if (checked && settings.cluster_enabled) checked = check_cluster_start(settings);
+  if (checked && settings.is_on_bus()) checked = check_cluster_start(settings);
   if (checked && command_line.sentinel) {
     if (command_line.config_file.empty()) return Error("Sentinel needs config file on disk to save state");
     checked = check_sentinel_start(loaded, std::filesystem::path(start_directory) / command_line.config_file);

@@ -92,7 +92,7 @@ Result<void> make_room_for_clients(Config& config, const IoThreadPlan& threads, 
   const std::uint32_t wanted = config->maxclients;
   // Where there are enough, links of the cluster bus take none of theirs.
   constexpr std::uint32_t kForLinks = 256;
-  const bool more = config->cluster_enabled && wanted < UINT32_MAX - kForLinks;
+  const bool more = config->is_on_bus() && wanted < UINT32_MAX - kForLinks;
   const DescriptorRoom room = raise_descriptor_limit(wanted + (more ? kForLinks : 0), threads.descriptors());
   if (room.clients >= wanted) return {};
   if (room.clients == 0) {

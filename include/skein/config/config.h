@@ -42,6 +42,8 @@ class Config {
   void found_directory(std::string path) { settings_.dir = std::move(path); }
   // REPLICAOF and FAILOVER: whom this node follows now, for CONFIG GET and REWRITE.
   void found_primary(PrimaryAddress primary) { settings_.replicaof = std::move(primary); }
+  // Records that the node has entered or left a replica group. See Settings::follows_group.
+  void found_group(bool follows) { settings_.follows_group = follows; }
   // A replica has lowered oldest-peer.
   void found_oldest_peer(PeerAge age) { settings_.oldest_peer_found = age; }
 

@@ -364,6 +364,20 @@ struct ClusterSettings {
   std::string cluster_secret_file;
   ClusterSecretMode cluster_secret_mode{};
   bool cluster_bus_port_protected_mode{};
+  bool cluster_witness{};
+  std::string group_name;
+  std::uint16_t group_discovery_port{};
+  std::uint16_t group_announce_discovery_port{};
+  std::string group_discovery_pass;
+  // This is not a directive. It is true while the node is in a replica group or waits for one, and false
+  // while a node with `group-name` is a plain server.
+  bool follows_group{};
+
+  [[nodiscard]] bool has_group_name() const { return !group_name.empty(); }
+  // Returns whether the node has a bus port and a nodes.conf. Only `cluster_enabled` gives it slots.
+  [[nodiscard]] bool is_on_bus() const { return cluster_enabled || has_group_name(); }
+  // Returns whether the cluster protocol chooses the node's role, instead of `replicaof`.
+  [[nodiscard]] bool bus_decides_role() const { return cluster_enabled || follows_group; }
 };
 
 struct TlsSettings {

@@ -49,7 +49,7 @@ void AofWriter::begin(Source from, std::unique_ptr<IncrFile> file, bool waits_fo
 void AofWriter::use_file(std::unique_ptr<IncrFile> file) {
   file_ = std::move(file);
   size_ = file_->size();
-  if (parts_.settings.cluster_enabled) file_->keep_offset_exact();
+  if (parts_.settings.is_on_bus()) file_->keep_offset_exact();
 }
 
 // In cluster mode, writes the current offset to the AOF if a replica has started replicating beyond the AOF's
@@ -57,8 +57,7 @@ void AofWriter::use_file(std::unique_ptr<IncrFile> file) {
 // restarted primary would wrongly conclude that the replica has writes that the AOF lacks.
 void AofWriter::record_replica_start() {
   const auto recorded = file_->end_offset();
-  if (!parts_.settings.cluster_enabled || !recorded ||
-      *recorded >= std::min(stream_->latest_start(), written_))
+  if (!parts_.settings.is_on_bus() || !recorded || *recorded >= std::min(stream_->latest_start(), written_))
     return;
   if (auto written = file_->record_position(position_at(written_)); !written) return fail(written.error());
   size_ = file_->size();
@@ -67,7 +66,7 @@ void AofWriter::record_replica_start() {
 // In cluster mode, a new replication ID changes the data's version, so it is recorded like a write.
 void AofWriter::record_new_id(bool syncs) {
   const IncrFile::Position position = position_at(written_);
-  if (!parts_.settings.cluster_enabled || !file_->end_offset() || file_->end_id() == position.id) return;
+  if (!parts_.settings.is_on_bus() || !file_->end_offset() || file_->end_id() == position.id) return;
   if (auto written = file_->record_position(position); !written) return fail(written.error());
   size_ = file_->size();
   checkpoint(syncs);

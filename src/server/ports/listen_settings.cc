@@ -17,7 +17,7 @@ Result<void> check_listen_settings(const Settings& settings) {
   const bool listens = settings.main_port() != 0 && !settings.bind.empty();
   if (!listens && settings.unixsocket.empty()) return Error("Configured to not listen anywhere, exiting.");
   const int bus_port = settings.cluster_port != 0 ? settings.cluster_port : settings.main_port() + 10000;
-  if (settings.cluster_enabled && settings.metrics_port == bus_port)
+  if (settings.is_on_bus() && settings.metrics_port == bus_port)
     return Error(fmt::format("metrics-port {} is also the cluster bus port. Choose another one", bus_port));
   if (settings.metrics_port != 0 &&
       (settings.metrics_port == settings.port || settings.metrics_port == settings.tls_port))
