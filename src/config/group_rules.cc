@@ -17,6 +17,7 @@ constexpr GroupRule kGroupRules[] = {
     {"sync-replication", "yes", "a replica group always replicates synchronously"},
     {"cluster-quorum", "nodes",
      "a replica group has one primary, so it can fail over only if all nodes vote"},
+    {"cluster-allow-reads-when-down", "no", "clients must leave a primary that is cut off"},
     {"replica-read-only", "yes", "a replica would acknowledge writes that the group does not have"},
 };
 

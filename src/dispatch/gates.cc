@@ -50,6 +50,16 @@ void Dispatcher::redirect(Session& session, const Command& command, std::string_
   parts_.stats.count_error(session.writer().last_error_code());
 }
 
+// A fenced primary also closes the connection, because several clients look for another primary only then.
+Dispatcher::Passed Dispatcher::refuse_in_group(Session& session, const Command& command, ServingRole role) {
+  redirect(session, command,
+           role == ServingRole::kWitness   ? errors::kGroupWitness
+           : role == ServingRole::kWaiting ? errors::kGroupWaiting
+                                           : errors::kGroupFenced);
+  if (role == ServingRole::kFenced && session.peer() != nullptr) session.peer()->close(true);
+  return Passed::kAnswered;
+}
+
 Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& request, std::uint32_t shut) {
   const Command& command = *request.command;
   shut = judged_by_calls(session, command, shut);
@@ -80,6 +90,8 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     node_->waiting.admit(session, SuspendReason::kBusy, command, request.arguments);
     return Passed::kSuspended;
   }
+  if ((shut & (gate::kGroup | gate::kLoading)) == gate::kGroup)
+    return refuse_in_group(session, command, parts_.facts.group_role);
   if ((shut & gate::kCluster) != 0) {
     if (const auto error = route_call(*parts_.facts.router, session, command, request.arguments)) {
       if (*error == errors::kSlotHandover) {
@@ -139,7 +151,10 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
   if ((shut & gate::kReadLease) != 0 && !resumes_key_wait_) {
     switch (parts_.facts.admit_command(session)) {
       case ReadVerdict::kRun: break;
-      case ReadVerdict::kRefuse: redirect(session, command, errors::kNoReadLease); return Passed::kAnswered;
+      case ReadVerdict::kRefuse:
+        if (node_->settings.has_group_name()) return refuse_in_group(session, command, ServingRole::kFenced);
+        redirect(session, command, errors::kNoReadLease);
+        return Passed::kAnswered;
       case ReadVerdict::kWait:
         node_->waiting.admit(session, SuspendReason::kReadLease, command, request.arguments);
         return Passed::kSuspended;

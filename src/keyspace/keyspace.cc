@@ -42,6 +42,7 @@ void Keyspace::swap(int a, int b) {
   if (a == b) return;
   context_.flying.before_flush(a);
   context_.flying.before_flush(b);
+  context_.events.tell_swapped();
   db(a).swap_content(db(b));
 }
 

@@ -47,6 +47,7 @@
 #include "keyspace/memory_limit.h"
 #include "life/discarded_data.h"
 #include "life/final_save.h"
+#include "life/group_gate.h"
 #include "life/role.h"
 #include "life/role_changes.h"
 #include "life/seal_keeper.h"
@@ -149,6 +150,7 @@ struct Components final : private ClosingListener {
   SentinelHandover sentinels{loop, config.settings(), log};
   Role role{replication, process.command_line.sentinel};
   ShutdownState stopping;
+  GroupGate group_gate{{config.settings(), log, role, facts, gates, turns}};
   LeaseWatch lease{{gates, turns, waiting}};
   SyncCommit sync_commit;
   SealKeeper seal{{loop, config.settings(), log, role, turn, loading, replication, append_only}};
@@ -217,7 +219,7 @@ struct Components final : private ClosingListener {
       {config, role, facts, loading, snapshots, replication, append_only, sync_commit, read_lease}};
   NodeHistory history{stats};
   Dashboard dashboard{{loop, services, keyspace, history, status}};
-  HttpEndpoints endpoints{{services, keyspace, access, status, dashboard}};
+  HttpEndpoints endpoints{{services, keyspace, access, status, group_gate, dashboard}};
 
  private:
   void add_periodic_tasks();

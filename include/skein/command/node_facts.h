@@ -11,6 +11,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/read_verdict.h>
 #include <skein/base/redis_version.h>
+#include <skein/base/serving_role.h>
 #include <skein/base/time.h>
 
 namespace skein {
@@ -76,6 +77,8 @@ struct NodeFacts {
   // The "host:port" of a standalone replica's primary, for clients that accept redirects. Otherwise empty.
   std::string primary_address;
   double ticks_per_micro = 1000;
+  // It changes only on a node with `group-name`.
+  ServingRole group_role = ServingRole::kPrimary;
 };
 
 }  // namespace skein

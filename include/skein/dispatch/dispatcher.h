@@ -138,6 +138,7 @@ class Dispatcher {
     }
   }
 
+  Passed refuse_in_group(Session& session, const Command& command, ServingRole role);
   Passed pass_gates(Session& session, const Prepared& request, std::uint32_t shut);
   // The bytes that the keyspace may grow by, as far as arguments tell.
   [[nodiscard]] static std::size_t bytes_to_take(const Session& session, const Prepared& request) {

@@ -96,6 +96,8 @@ class KeyListener {
   virtual void on_changed(const KeyChange& change) = 0;
   // Every key of `db` is about to vanish (or of all databases, db < 0).
   virtual void on_flushed(int db) = 0;
+  // SWAPDB is about to exchange the keys of two databases.
+  virtual void on_databases_swapped() {}
 };
 
 class KeyEvents {
@@ -114,6 +116,9 @@ class KeyEvents {
   void tell(const KeyChange& change) const {
     if (wanted_ != 0 && (wanted_ & only(change.event)) != 0) [[unlikely]]
       tell_listeners(change);
+  }
+  void tell_swapped() const {
+    for (const auto& [listener, events] : listeners_) listener->on_databases_swapped();
   }
   void tell_flushed(int db) const {
     for (const auto& [listener, events] : listeners_) listener->on_flushed(db);

@@ -102,6 +102,14 @@ inline constexpr std::string_view kNoReadLease =
     "CLUSTERDOWN This node cannot confirm that it is the primary. See CLUSTER DOCTOR on this node";
 inline constexpr std::string_view kEpochNotRaised =
     "CLUSTERDOWN The command was not executed, because this node lost its write lease and may have been replaced. See CLUSTER DOCTOR on this node";
+inline constexpr std::string_view kGroupFenced =
+    "READONLY This node cannot confirm that it is the primary of its group. See CLUSTER DOCTOR on this node";
+inline constexpr std::string_view kGroupWaiting =
+    "READONLY This node is waiting to join its group and serves no data yet. See CLUSTER DOCTOR on this node";
+inline constexpr std::string_view kGroupWitness =
+    "READONLY This node is a witness and has no data. Connect to the primary of its group";
+inline constexpr std::string_view kRoleSetByGroup =
+    "ERR The replica group chooses this node's role. To change the primary, send CLUSTER FAILOVER to a replica";
 inline constexpr std::string_view kClusterDown = "CLUSTERDOWN The cluster is down";
 inline constexpr std::string_view kClusterDownReadOnly =
     "CLUSTERDOWN The cluster is down and only accepts read commands";

@@ -85,6 +85,18 @@ class Services final : public NodeView, public ServiceParts {
 // Of the node that runs the call: whoever has these families in its table gives its dispatcher a Services.
 [[nodiscard]] inline Services& services_of(const Call& call) { return static_cast<Services&>(call.node); }
 
+// A witness of a replica group reports this role. Clients and load balancers would write to a "master", and
+// read from a "slave".
+inline constexpr std::string_view kWitnessRole = "witness";
+[[nodiscard]] inline bool is_group_witness(const Services& services) {
+  return services.settings.cluster_witness && services.settings.has_group_name();
+}
+
+// Returns whether clients see a cluster. A replica group also runs a ClusterNode, but looks standalone.
+[[nodiscard]] inline bool shows_cluster(const Services& services) {
+  return services.cluster != nullptr && !services.settings.has_group_name();
+}
+
 // The kind of process that answers, as clients are told.
 [[nodiscard]] inline std::string_view mode_of(const Services& services, const Keyspace& keyspace) {
   if (services.sentinel != nullptr) return "sentinel";

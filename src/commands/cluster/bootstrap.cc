@@ -80,7 +80,7 @@ constexpr CommandSpec kClusterBootstrap{
     .flags = kEditFlags | flag::kNoScript,
     .args = kBootstrapArgs,
     .tips = {"nondeterministic_output"},
-    .handler = on_member<bootstrap>,
+    .handler = on_bus<bootstrap>,
 };
 
 }  // namespace skein

@@ -83,7 +83,7 @@ constexpr CommandSpec kCluster{
 };
 
 void set_readonly(Call& call, bool on) {
-  if (services_of(call).cluster == nullptr && !call.session.shuts(gate::kRedirect)) {
+  if (!shows_cluster(services_of(call)) && !call.session.shuts(gate::kRedirect)) {
     call.reply.error(errors::kClusterDisabled);
     return;
   }
@@ -111,7 +111,7 @@ constexpr CommandSpec kReadwrite = kReadonly.variant({
 });
 
 void asking(Call& call) {
-  if (services_of(call).cluster == nullptr) {
+  if (!shows_cluster(services_of(call))) {
     call.reply.error(errors::kClusterDisabled);
     return;
   }

@@ -10,10 +10,10 @@
 
 namespace skein {
 
-// `on_member` hands the command to the member, and refuses it outside cluster mode.
+// `on_bus` hands the command to the node of a cluster or a replica group, and refuses it on other servers.
 using ClusterBody = void (*)(Call&, ClusterNode&);
 template <ClusterBody kBody>
-void on_member(Call& call) {
+void on_bus(Call& call) {
   if (ClusterNode* member = services_of(call).cluster; member != nullptr) {
     kBody(call, *member);
   } else {
@@ -21,10 +21,19 @@ void on_member(Call& call) {
   }
 }
 
+// `on_member` also refuses the command in a replica group. Some clients take any other answer for a cluster.
+template <ClusterBody kBody>
+void on_member(Call& call) {
+  if (!shows_cluster(services_of(call))) return call.reply.error(errors::kClusterDisabled);
+  kBody(call, *services_of(call).cluster);
+}
+
 // The member that is to note a word of the primary's. Null for one in an append-only file, which is stale
 // news.
 [[nodiscard]] inline ClusterNode* following_member(Call& call) {
-  return (call.node.facts.gates & gate::kLoading) != 0 ? nullptr : services_of(call).cluster;
+  return (call.node.facts.gates & gate::kLoading) != 0 || !shows_cluster(services_of(call))
+             ? nullptr
+             : services_of(call).cluster;
 }
 
 // The arguments behind the subcommand's name.

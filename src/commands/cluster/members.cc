@@ -123,7 +123,7 @@ constexpr CommandSpec kClusterFailover{
     .arity = at_least(2),
     .flags = kEditFlags,
     .args = kClusterFailoverArgs,
-    .handler = on_member<failover>,
+    .handler = on_bus<failover>,
 };
 
 constexpr CommandSpec kClusterForget{
@@ -135,7 +135,7 @@ constexpr CommandSpec kClusterForget{
     .arity = exactly(3),
     .flags = kEditFlags,
     .args = kNodeIdArg,
-    .handler = on_member<forget>,
+    .handler = on_bus<forget>,
 };
 
 constexpr CommandSpec kClusterMeet{
@@ -173,7 +173,7 @@ constexpr CommandSpec kClusterReset{
     .arity = at_least(2),
     .flags = flag::kAdmin | flag::kStale | flag::kNoScript,
     .args = kResetArgs,
-    .handler = on_member<reset>,
+    .handler = on_bus<reset>,
 };
 
 constexpr CommandSpec kClusterSaveconfig{

@@ -188,7 +188,7 @@ constexpr CommandSpec kClusterMyid{
     .group = Group::kCluster,
     .arity = exactly(2),
     .flags = flag::kStale,
-    .handler = on_member<myid>,
+    .handler = on_bus<myid>,
 };
 
 constexpr CommandSpec kClusterMyshardid = kClusterInfo.variant({

@@ -133,8 +133,9 @@ void describe_server(Call& call) {
   reply.bulk(mode);
   if (has_role) {
     reply.bulk("role");
-    reply.bulk(services_of(call).replication.follows_primary() ? wire_words::kNewReplica
-                                                               : wire_words::kPrimary);
+    reply.bulk(is_group_witness(services_of(call))               ? kWitnessRole
+               : services_of(call).replication.follows_primary() ? wire_words::kNewReplica
+                                                                 : wire_words::kPrimary);
   }
   reply.bulk("modules");
   reply.array(0);

@@ -81,11 +81,14 @@ void ssubscribe(Call& call) {
 // Forwards a published message over the cluster bus in cluster mode, and over the replication stream
 // otherwise.
 void forward_message(Call& call, bool to_shard) {
-  if (ClusterActions* const cluster = services_of(call).cluster_actions) {
+  ClusterActions* const cluster = services_of(call).cluster_actions;
+  if (cluster != nullptr && !call.node.settings.has_group_name()) {
     cluster->publish(call.arg(1), call.arg(2), to_shard);
     call.propagate_nothing();
   } else {
     call.tell_replicas();
+    // In a group, a message does not count as the client's write, so its reply waits for no commit.
+    if (call.node.settings.follows_group) call.propagated = false;
   }
 }
 

@@ -37,6 +37,7 @@ void replicaof(Call& call) {
     call.reply.error("ERR REPLICAOF not allowed in cluster mode.");
     return;
   }
+  if (call.node.settings.follows_group) return call.reply.error(errors::kRoleSetByGroup);
   if (replication.is_failing_over()) {
     call.reply.error("ERR REPLICAOF not allowed while failing over.");
     return;

@@ -35,6 +35,10 @@ void role_of_replica(ReplyWriter& reply, const Primary& primary) {
 }
 
 void role(Call& call) {
+  if (is_group_witness(services_of(call))) {
+    call.reply.array(1);
+    return call.reply.bulk(kWitnessRole);
+  }
   const ReplicationFacts facts = services_of(call).replication.replication_facts();
   if (const auto primary = followed_primary(facts, services_of(call))) {
     role_of_replica(call.reply, *primary);
@@ -94,6 +98,7 @@ void failover(Call& call) {
     call.reply.error("ERR FAILOVER not allowed in cluster mode.");
     return;
   }
+  if (call.node.settings.follows_group) return call.reply.error(errors::kRoleSetByGroup);
   Result<void> done;
   if (call.size() == 2 && call.is_word(1, "abort")) {
     done = services_of(call).replication.abort_failover();

@@ -74,8 +74,31 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
   to.field("sync_read_lease_waits", commit->lease_waits, counter("skein_sync_read_lease_waits_total"));
 }
 
+// A group has no CLUSTER NODES, so operators and the backup tool find its nodes here.
+void write_group(const InfoSource& from, InfoText& to) {
+  to.state("group_name", from.services.settings.group_name, gauge("skein_group_name"));
+  to.state("group_role", serving_role_name(from.services.facts.group_role), gauge("skein_group_role"));
+  if (from.services.cluster == nullptr || !from.services.settings.follows_group) return;
+  std::size_t count = 0;
+  from.services.cluster->topology().for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.in_handshake()) return;
+    const ServingRole role = node.is_replica()     ? ServingRole::kReplica
+                             : node.slot_count > 0 ? ServingRole::kPrimary
+                                                   : ServingRole::kWaiting;
+    const std::string_view health = index == kSelf        ? "myself"
+                                    : node.has_failed()   ? "down"
+                                    : node.is_suspected() ? "suspected"
+                                                          : "up";
+    to.field(fmt::format("group_node{}", count++),
+             fmt::format("id={},ip={},port={},tls_port={},role={},health={}", node.id.view(), node.address.ip,
+                         node.address.port_of(PortKind::kPlain), node.address.port_of(PortKind::kTls),
+                         serving_role_name(role), health));
+  });
+}
+
 void write_cluster_section(const InfoSource& from, InfoText& to) {
   to.field("cluster_enabled", from.keyspace.context().rules.cluster_mode, gauge("redis_cluster_enabled"));
+  if (from.services.settings.has_group_name()) write_group(from, to);
   FindingCounts findings = count_findings(examine(from.services.process.condition()));
   if (from.services.cluster != nullptr) {
     write_lease(from, to);

@@ -71,7 +71,9 @@ void export_identity(const InfoSource& from, MetricsText& to) {
                         {"redis_build_id", facts.build_id},
                         {"redis_mode", mode_of(from.services, from.keyspace)},
                         {"redis_version", from.services.settings.compat().version},
-                        {"role", is_replica ? wire_words::kReplica : wire_words::kPrimary},
+                        {"role", is_group_witness(from.services) ? kWitnessRole
+                                 : is_replica                    ? wire_words::kReplica
+                                                                 : wire_words::kPrimary},
                         {"run_id", facts.run_id},
                         {"tcp_port", std::to_string(config->main_port())}}));
   to.add(gauge("skein_build_info"), "Skein's version and commit", 1,

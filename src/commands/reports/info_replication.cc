@@ -108,7 +108,7 @@ void write_replication_section(const InfoSource& from, InfoText& to) {
   if (const auto primary = followed_primary(facts, from.services)) {
     write_primary(from, *primary, to);
   } else {
-    to.field("role", wire_words::kPrimary);
+    to.field("role", is_group_witness(from.services) ? kWitnessRole : wire_words::kPrimary);
     if (from.facts.resigned_seconds > 0)
       to.field("master_resigned_seconds_left", from.facts.resigned_seconds);
   }

@@ -57,7 +57,7 @@ void shutdown(Call& call) {
     }
     return;
   }
-  if (wish->request.failover && !call.node.settings.cluster_enabled)
+  if (wish->request.failover && !call.node.settings.bus_decides_role())
     return call.reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
   // A call that runs long has changed the data halfway.
   if ((call.node.facts.gates & gate::kBusy) != 0 && !wish->request.nosave) return call.yield_to_long_call();

@@ -44,7 +44,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   void on_cluster_changed() override {
     node_->cluster_handover.on_cluster_changed();
     node_->refresh_gates();
-    if (node_->role.is_in_cluster()) {
+    if (node_->role.is_in_cluster() && node_->config->cluster_enabled) {
       const auto left = node_->role.cluster().router().take_left_slots();
       if (!left.empty()) node_->watch.on_slots_left(left);
       const auto moved = node_->role.cluster().router().take_moved_slots();
@@ -65,6 +65,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   void on_sync_input() override {
     node_->seal.update();
     node_->sync_commit.on_cluster_input();
+    node_->group_gate.update();
     node_->read_lease.on_cluster_input();
   }
 

@@ -12,6 +12,7 @@ void Components::refresh_gates() {
   gates.set(GateCause::kFileFails, !facts.file_trouble.empty());
   gates.set(GateCause::kFileLacksChanges, append_only.refuses_dirty_reads());
   seal.on_data_changed();
+  group_gate.update();
   update_role_causes();
   if (role.is_replica()) migrations.end_all();
   // Keys must not expire while writes are paused. They must not expire during loading either, because the

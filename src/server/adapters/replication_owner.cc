@@ -75,6 +75,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   }
 
   [[nodiscard]] bool refuses_replicas() const override {
+    const ServingRole role = node_->facts.group_role;
+    if (role == ServingRole::kWitness || role == ServingRole::kWaiting) return true;
     return node_->role.is_in_cluster() && node_->role.cluster().node().refuses_replicas();
   }
 

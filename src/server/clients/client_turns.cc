@@ -250,6 +250,16 @@ void ClientTurns::drop_uncommitted(MonoTime since) {
                          expired.size()));
 }
 
+std::size_t ClientTurns::close_clients(bool (*is_selected)(const Session&)) {
+  std::size_t closed = 0;
+  clients_.each([&](Client& client) {
+    if (client.session.closing || !is_selected(client.session)) return;
+    client.holds.is_blocked() ? gate_.drop(client) : clients_.close(client, true);
+    ++closed;
+  });
+  return closed;
+}
+
 void ClientTurns::close_all() {
   if (io_threads_ != nullptr) io_threads_->begin_shutdown();
   clients_.each([this](Client& client) {

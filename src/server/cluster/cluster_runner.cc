@@ -261,7 +261,7 @@ void ClusterRunner::publish_changes() {
   published_revision_ = revision;
   published_renewals_ = renewals;
   changed_ = false;
-  router_.update(node_->topology(), node_->state() == ClusterState::kOk);
+  if (config_->cluster_enabled) router_.update(node_->topology(), node_->state() == ClusterState::kOk);
   owner_.on_cluster_changed();
 }
 
@@ -344,6 +344,7 @@ void ClusterRunner::carry_out(const SendPacket& effect) {
 }
 
 void ClusterRunner::carry_out(const SlotsLost& effect) {
+  if (!config_->cluster_enabled) return;  // The keys of a replica group are in no slot.
   // The load may bring more keys of these slots. When it ends, the slots are marked as importing.
   if (owner_.data_facts().is_loading) return;
   std::size_t keys = 0;

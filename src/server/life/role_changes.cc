@@ -77,7 +77,8 @@ void RoleChanges::on_loading_changed() {
 }
 
 void RoleChanges::route_key_notices() {
-  const bool is_shared = parts_.config->notify_cluster_wide && parts_.role.is_in_cluster();
+  const bool is_shared =
+      parts_.config->notify_cluster_wide && parts_.config->cluster_enabled && parts_.role.is_in_cluster();
   parts_.key_notices.set_forwarder(is_shared && !parts_.role.is_replica() ? &parts_.role.cluster() : nullptr);
   parts_.key_notices.set_silent(is_shared && parts_.role.cluster().is_told_by_primary());
 }

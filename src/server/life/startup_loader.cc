@@ -128,10 +128,13 @@ bool StartupLoader::keeps_expired_keys() const {
 // Returns whether this primary has dropped all keys of the file as expired, or is going to.
 bool StartupLoader::has_only_expired_keys(const Loading::Loaded& loaded) const {
   if (loaded.keys == 0) return loaded.expired > 0;
-  const Database& db = parts_.keyspace.db(0);
-  if (starts_as_replica() || !keeps_expired_keys() || db.expiring() < loaded.keys) return false;
+  if (starts_as_replica() || !keeps_expired_keys()) return false;
   std::uint64_t expired = 0;
-  db.for_each([&](const Entry& entry) { expired += entry.expired_at(parts_.facts.now.wall) ? 1 : 0; });
+  for (int i = 0; i < parts_.keyspace.count(); ++i) {
+    const Database& db = parts_.keyspace.db(i);
+    if (db.expiring() < db.size()) return false;
+    db.for_each([&](const Entry& entry) { expired += entry.expired_at(parts_.facts.now.wall) ? 1 : 0; });
+  }
   return expired == loaded.keys;
 }
 

@@ -373,7 +373,7 @@ void Migrations::on_timer() {
 // cluster wait for this node.
 Migrated Migrations::bring_over(const Migration& migration) {
   const Settings& settings = parts_.config.settings();
-  const milliseconds limit = settings.cluster_enabled
+  const milliseconds limit = settings.bus_decides_role()
                                  ? std::min(migration.timeout, settings.cluster_node_timeout / 2)
                                  : migration.timeout;
   const MonoTime deadline = read_boot_clock() + limit;

@@ -21,6 +21,7 @@
 #include <skein/stats/info_text.h>
 
 #include "dashboard.h"
+#include "life/group_gate.h"
 #include "life/service_status.h"
 
 namespace skein {
@@ -39,7 +40,7 @@ HttpResponse find_dashboard_file(std::string_view path) {
   const std::string_view name = path == "/" ? "index.html" : path.substr(path.starts_with('/') ? 1 : 0);
   const auto* const file = std::ranges::find(kDashboardFiles, name, &EmbeddedFile::name);
   if (file == std::end(kDashboardFiles))
-    return {"404 Not Found", "The paths are /, /metrics, /healthz and /readyz\n"};
+    return {"404 Not Found", "The paths are /, /metrics, /healthz, /readyz and /primary\n"};
   const std::string_view type = name.ends_with(".html")  ? "text/html; charset=utf-8"
                                 : name.ends_with(".css") ? "text/css; charset=utf-8"
                                 : name.ends_with(".js")  ? "text/javascript; charset=utf-8"
@@ -102,10 +103,14 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
 }
 
 HttpResponse HttpEndpoints::answer(const HttpRequest& request, const HttpPeer& peer) {
-  if (request.path == "/healthz" || request.path == "/readyz") {
+  if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/primary") {
     if (!is_own_host(request.host) && (!request.credentials || authorize(request, peer, {})))
       return refuse_host();
     if (request.path == "/healthz") return {.body = "ok\n"};
+    if (request.path == "/primary") {
+      if (parts_.group_gate.is_serving_primary()) return {.body = "primary\n"};
+      return {"503 Service Unavailable", "not a serving primary\n"};
+    }
     const Readiness readiness = parts_.status.readiness();
     return {readiness == Readiness::kReady ? "200 OK" : "503 Service Unavailable",
             fmt::format("{}\n", readiness_name(readiness))};
@@ -127,7 +132,7 @@ std::string HttpEndpoints::metrics() const {
   const Now now = read_clocks();
   MetricsText metrics;
   write_info_metrics(parts_.services, parts_.keyspace, now, metrics);
-  if (parts_.services.cluster != nullptr) {
+  if (shows_cluster(parts_.services)) {
     InfoText fields(metrics);
     write_cluster_info(parts_.services, parts_.keyspace, fields);
   }

@@ -10,6 +10,7 @@ namespace skein {
 
 class Access;
 class Dashboard;
+class GroupGate;
 class Keyspace;
 class Services;
 class ServiceStatus;
@@ -21,6 +22,7 @@ class HttpEndpoints {
     const Keyspace& keyspace;
     Access& access;
     const ServiceStatus& status;
+    const GroupGate& group_gate;
     Dashboard& dashboard;
   };
   explicit HttpEndpoints(Parts parts) : parts_(parts) {}

@@ -87,10 +87,13 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
   const auto& stood = *facts.replication;
   log_.restart(stood.offset);
   log_.open();
-  if (as_replica) {
-    history_ = {.id = stood.id, .former = std::nullopt};
+  // A recovery can demote a group's primary, which then continues the stream without a SELECT.
+  if (as_replica || parts_.config->has_group_name()) {
     link_->select_db(stood.selected_db);
     resumed_db_ = stood.selected_db;
+  }
+  if (as_replica) {
+    history_ = {.id = stood.id, .former = std::nullopt};
   } else if (!is_in_cluster()) {
     // This node's writes from here on are a history of their own: others may have seen more of the old one
     // than was saved. A replica that saw no more may go on.
@@ -211,6 +214,8 @@ void Replication::stop_following() {
   // A replica that follows from now on may have written the stream so far itself, and have selected no
   // database as its reader.
   feed_.forget_database();
+  // Until this node writes, it can still lose the role to a member that has more of the same stream.
+  if (parts_.config->has_group_name()) resumed_db_ = link_->selected_db();
   // The replicas come back and are told the new history's id.
   replicas_.disconnect_all("this node is a primary now");
   refresh_feed();
@@ -375,8 +380,7 @@ DataStamp Replication::stamp() {
 }
 
 void Replication::describe_snapshot(RdbFacts& facts) {
-  RdbFacts::Replication position{file_id(log_.end()), log_.end(),
-                                 std::max(follows_primary() ? link_->selected_db() : feed_.database(), 0)};
+  RdbFacts::Replication position{file_id(log_.end()), log_.end(), std::max(selected_db(), 0)};
   if (!follows_primary() && history_.former) {
     position.former_id = history_.former->id;
     position.former_until = history_.former->until;

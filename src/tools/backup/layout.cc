@@ -54,6 +54,38 @@ bool has_running_migration(BlockingClient& client) {
          });
 }
 
+// Returns the value of `name` in a list such as "a=1,b=2".
+std::string_view find_property(std::string_view list, std::string_view name) {
+  while (!list.empty()) {
+    std::string_view pair = take_until(',', list);
+    if (take_until('=', pair) == name) return pair;
+  }
+  return {};
+}
+
+// Describes the replica group in an INFO reply as a cluster with one shard. The result is empty for a server
+// that is in no group.
+Result<std::vector<NodesLine>> parse_group_nodes(std::string_view info, bool uses_tls) {
+  std::vector<NodesLine> lines;
+  bool has_primary = false;
+  while (!info.empty()) {
+    std::string_view line = take_until('\n', info);
+    if (!take_until(':', line).starts_with("group_node")) continue;
+    line = take_until('\r', line);
+    const auto port = parse_uint64(find_property(line, uses_tls ? "tls_port" : "port"));
+    if (!port || *port > UINT16_MAX) return Error("the reply to INFO is invalid");
+    NodesLine& node = lines.emplace_back();
+    node.shard.node_id = find_property(line, "id");
+    node.shard.address = {std::string(find_property(line, "ip")), static_cast<std::uint16_t>(*port)};
+    node.flags = find_property(line, "health");
+    if (find_property(line, "role") != "primary") continue;
+    node.shard.slots = backup::every_slot();
+    has_primary = true;
+  }
+  if (!lines.empty() && !has_primary) return Error("it has not joined its group yet. See CLUSTER DOCTOR");
+  return lines;
+}
+
 // Connects to `address` and returns its parsed CLUSTER NODES reply. A standalone server is described as one
 // node that has all slots and no ID.
 Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
@@ -62,6 +94,11 @@ Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, co
   const auto reply = client.call({"CLUSTER", "NODES"});
   if (reply) return parse_cluster_nodes(reply->text);
   if (reply.error().message().find("cluster support disabled") == std::string::npos) return reply.error();
+  // A user without the permission for INFO can still back up the server that the command line names.
+  if (const auto info = client.call({"INFO", "cluster"})) {
+    if (auto group = parse_group_nodes(info->text, login.tls != nullptr); !group || !group->empty())
+      return group;
+  }
   return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};
 }
 

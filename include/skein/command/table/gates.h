@@ -36,6 +36,7 @@ enum : std::uint32_t {
       1U << 20,      // the append-only file lacks changes that nobody may be shown: reads of them are refused
   kBusy = 1U << 21,  // another call runs long: calls wait, and later are refused
   kReadLease = 1U << 22,  // Commands that use the data must check the read lease (sync-replication).
+  kGroup = 1U << 23,      // This node of a replica group is neither its serving primary nor a replica.
   // EXEC has to pass these when one of the calls it would run has to.
   kJudgedByCalls = kPauseWrite | kMemory | kDisk | kFewReplicas | kReadOnly | kStale | kLoading | kLease |
                    kUnwritten | kRedirect | kReadLease,

@@ -65,6 +65,9 @@ class ClientTurns final : public ClientHandler {
   void drop_uncommitted(MonoTime since);
   // Disconnects clients with unacknowledged writes, because the node has lost its slots or the majority.
   void drop_unacknowledged() { gate_.on_slots_lost(in_turn_); }
+  // Disconnects the selected clients, and returns their number. Replies that wait for a commit are discarded,
+  // and all others are sent first.
+  std::size_t close_clients(bool (*is_selected)(const Session&));
   void close_all();
   // A client that was closed while its call ran long goes now.
   void let_go_closed() { clients_.let_go_closed(); }

@@ -26,7 +26,8 @@ std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
 // Counts only keys in the primary's slots, because a replica that changed shards may still hold other keys.
 HeldData GuardState::own_held_data() const {
   std::uint64_t keys = 0;
-  if (const NodeIndex primary = self().primary; topology_.node(primary).slot_count == 0) {
+  if (const NodeIndex primary = self().primary;
+      topology_.node(primary).slot_count == 0 || topology_.node(primary).slot_count == kSlotCount) {
     keys = keys_.total_keys();
   } else {
     topology_.slots_of(primary).for_each([&](Slot slot) { keys += keys_.keys_in(slot); });

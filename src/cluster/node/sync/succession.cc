@@ -120,7 +120,9 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
   if (const std::pair stamp(topology_.revision(), keys_.total_keys());
       std::exchange(keys_stamp_, stamp) != stamp) {
     const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
-    has_shard_keys_ = !topology_.node(owner).is_voter() && keys_.total_keys() > 0;
+    // A replica group owns all slots, and does not count its keys by slot.
+    const std::size_t slots = topology_.node(owner).slot_count;
+    has_shard_keys_ = (!topology_.node(owner).is_voter() || slots == kSlotCount) && keys_.total_keys() > 0;
     topology_.slots_of(owner).for_each(
         [&](Slot slot) { has_shard_keys_ = has_shard_keys_ || keys_.keys_in(slot) > 0; });
   }

@@ -8,6 +8,7 @@ std::uint32_t gate_of(GateCause cause) {
   switch (cause) {
     case GateCause::kDebugGuarded: return gate::kDebug;
     case GateCause::kInCluster: return gate::kCluster;
+    case GateCause::kNotServingGroup: return gate::kGroup;
     case GateCause::kAllPaused: return gate::kPauseAll;
     case GateCause::kWritesPaused:
     case GateCause::kFailover:

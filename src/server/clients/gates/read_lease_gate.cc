@@ -89,7 +89,8 @@ void ReadLeaseGate::end_delayed_timeouts() {
     if (wait.until < seen_.end) {
       WaitingRoom::give_up(wait);
     } else if (seen_.refuses) {
-      WaitingRoom::answer(wait, [](ReplyWriter& reply) { reply.error(errors::kNoReadLease); });
+      const auto error = parts_.config->has_group_name() ? errors::kGroupFenced : errors::kNoReadLease;
+      WaitingRoom::answer(wait, [error](ReplyWriter& reply) { reply.error(error); });
     }
   });
 }

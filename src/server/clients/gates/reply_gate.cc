@@ -44,7 +44,8 @@ void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
     if (track.source == nullptr || (client.turn.shows_uncommitted & track.bit) != 0) continue;
     const CommitProgress progress = track.source->progress();
     const auto shows = [&] {
-      return request != nullptr && shows_change(track.keys, progress, client.session, *request);
+      return request != nullptr && shows_change(track.keys, progress, client.session, *request) &&
+             (facts_.gates & request->command->gates & gate::kGroup) == 0;
     };
     if (progress.must_hold(client.session.written, shows)) client.turn.shows_uncommitted |= track.bit;
   }

@@ -130,7 +130,7 @@ bool Replicas::may_go_on(Follower& follower) {
 
 bool Replicas::take_over(Session& session, const SyncRequest& request) {
   // There the member says whose replica this node is; whoever may speak to the port must not undo it.
-  if (parts_.config->cluster_enabled) {
+  if (parts_.config->bus_decides_role()) {
     session.writer().error("ERR PSYNC FAILOVER not allowed in cluster mode.");
     return false;
   }

@@ -56,7 +56,7 @@ void PrimaryLink::apply_settings() {
   was_writable_ = was_writable_ || (!host_.empty() && may_diverge(parts_.config.settings()));
   link_.set(settings_of_link());
   const Settings& settings = parts_.config.settings();
-  if (!settings.cluster_enabled || socket_ == nullptr) return;
+  if (!settings.bus_decides_role() || socket_ == nullptr) return;
   if (!socket_->stream().is_open() || socket_->stream().is_plain() != settings.tls_replication) return;
   asio::post(parts_.loop, [weak = weak_from_this(), socket = socket_] {
     const auto self = weak.lock();

@@ -15,6 +15,7 @@ namespace skein {
 enum class GateCause : std::uint8_t {
   kDebugGuarded,
   kInCluster,
+  kNotServingGroup,
   kAllPaused,       // CLIENT PAUSE ALL is in effect.
   kWritesPaused,    // CLIENT PAUSE WRITE is in effect.
   kFailover,        // The FAILOVER command has paused writes.
