@@ -7,8 +7,14 @@ skein_layer(keyspace/packed SEES base)
 skein_layer(keyspace/table SEES base)
 skein_layer(keyspace/values SEES base keyspace/packed keyspace/table LIBS lzf)
 skein_layer(keyspace SEES base keyspace/packed keyspace/table keyspace/values)
-skein_layer(persist SEES base keyspace keyspace/packed LIBS lzf FOLDERS values records)
-skein_layer(append_only SEES base resp keyspace persist)
+
+# The value types of the built-in modules. Their registry, base/builtin_modules.h, forward-declares ModuleType and CommandSpec.
+skein_layer(modules/json SEES base keyspace keyspace/values keyspace/packed)
+skein_layer(modules/bloom SEES base keyspace keyspace/values)
+skein_layer(modules SEES base keyspace modules/json modules/bloom)
+
+skein_layer(persist SEES base keyspace keyspace/packed modules LIBS lzf FOLDERS values records)
+skein_layer(append_only SEES base resp keyspace modules persist)
 skein_layer(replication SEES base resp)
 skein_layer(sentinel SEES base resp FOLDERS parts)
 skein_layer(doctor SEES base)
@@ -23,7 +29,8 @@ skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 
 # Commands and their callers. A spec stores pointers to its handler functions, so command/table/flags.h forward-declares their
-# parameter types, Call and NodeView. This is the only place where a layer may name a type of a higher layer.
+# parameter types, Call and NodeView. Apart from the registry of modules, this is the only place where
+# a layer may name a type of a higher layer.
 skein_layer(command/table SEES base)
 skein_layer(acl SEES base config command/table)
 skein_layer(session SEES base resp config keyspace command/table acl)
@@ -55,13 +62,15 @@ skein_layer(commands/replication SEES base resp command/table session command se
 skein_layer(commands/cluster SEES base doctor resp stats keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
 skein_layer(commands/server SEES base resp config stats keyspace command/table acl session command pubsub scripting services)
-skein_layer(commands/debug SEES base resp config keyspace persist command/table command scripting services LIBS crypto)
+skein_layer(commands/debug SEES base resp config keyspace modules persist command/table command scripting services LIBS crypto)
 skein_layer(commands/reports SEES base doctor resp config stats keyspace command/table session command pubsub scripting services sentinel cluster/node)
 skein_layer(commands/sentinel SEES base resp command/table command services sentinel)
+skein_layer(modules/json/commands SEES base resp keyspace command/table command modules/json)
+skein_layer(modules/bloom/commands SEES base resp config keyspace command/table command modules/bloom)
 skein_layer(commands SEES base config command/table command commands/strings commands/hashes commands/sets commands/lists commands/zsets
                           commands/streams commands/bitmaps commands/hyperloglogs commands/geo commands/keys commands/transfer commands/transactions
                           commands/scripting commands/pubsub commands/connection commands/introspection commands/replication commands/cluster
-                          commands/server commands/debug commands/reports commands/sentinel)
+                          commands/server commands/debug commands/reports commands/sentinel modules/json/commands modules/bloom/commands)
 
 skein_layer(tls SEES base LIBS ssl crypto)
 skein_layer(net SEES base resp tls cluster/bus LIBS uring)

@@ -12,6 +12,7 @@ skein_unit(commands SOURCES commands/ command/ acl/ session/ dispatch/ pubsub/ s
 skein_unit(tools LEVEL -Og SOURCES tools/ config/ commands/cluster/doctor_json server/monitoring/dashboard
                                    server/monitoring/peer_summaries server/monitoring/http_request)
 skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replication/)
+skein_unit(modules SOURCES modules/)
 skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
                                    commands/sentinel/ commands/server/ config/lookup doctor/ sentinel/listing)
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)

@@ -10,6 +10,7 @@
 #include <skein/keyspace/list_entry.h>
 #include <skein/keyspace/set_entry.h>
 #include <skein/keyspace/zset_entry.h>
+#include <skein/modules/module_types.h>
 
 #include "stream_commands.h"
 
@@ -110,6 +111,8 @@ void write_value(CommandSink& out, const Entry& entry, const KeyCommandOptions& 
     case ValueType::kHash: return write_hash(out, entry);
     case ValueType::kStream: return write_stream_commands(entry, options, out);
   }
+  module_type(module_of(entry.type()))
+      .write_commands(entry, [&](std::initializer_list<std::string_view> arguments) { out.add(arguments); });
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/bitmaps/specs.h>
 #include <skein/commands/cluster/specs.h>
@@ -30,6 +31,14 @@
 namespace skein {
 
 std::span<const CommandSpec* const> all_command_specs() {
+  static const auto of_modules = [] {
+    std::vector<const CommandSpec*> specs;
+    for (const auto commands : registered(&ModuleRegistration::commands)) {
+      if (commands == nullptr) continue;
+      std::ranges::copy(commands(), std::back_inserter(specs));
+    }
+    return specs;
+  }();
   static const auto all = joined({string_commands(),        hash_commands(),
                                   set_commands(),           list_commands(),
                                   zset_commands(),          stream_commands(),
@@ -42,7 +51,7 @@ std::span<const CommandSpec* const> all_command_specs() {
                                   introspection_commands(), cluster_commands(),
                                   replicaof_commands(),     replication_stream_commands(),
                                   role_commands(),          persistence_commands(),
-                                  scripting_commands()});
+                                  scripting_commands(),     of_modules});
   return all;
 }
 

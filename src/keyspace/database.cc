@@ -87,6 +87,22 @@ void Database::insert(const KeyRef& key, Entry* entry) {
   enlist(*entry);
 }
 
+void Database::track(const Entry& entry) {
+  if (entry.has_expiring_fields()) {
+    due_hashes_.insert(due_item(entry));
+  } else {
+    ++module_keys_[module_of(entry.type())];
+  }
+}
+
+void Database::untrack(const Entry& entry) {
+  if (entry.has_expiring_fields()) {
+    due_hashes_.erase(due_item(entry));
+  } else {
+    --module_keys_[module_of(entry.type())];
+  }
+}
+
 Database::Altered Database::find_to_alter(const KeyRef& key) {
   Altered altered;
   altered.before = live(key, altered.at);
@@ -410,6 +426,7 @@ DetachedTables Database::detach_all() {
   fresh.swap(tables_);
   counts_ = SlotCounts(context_.rules.cluster_mode);
   sweep_ = {};
+  module_keys_ = {};
   return DetachedTables{std::move(fresh), std::exchange(due_hashes_, {})};
 }
 
@@ -417,6 +434,7 @@ void Database::swap_content(Database& other) {
   tables_.swap(other.tables_);
   std::swap(counts_, other.counts_);
   std::swap(sweep_, other.sweep_);
+  std::swap(module_keys_, other.module_keys_);
   std::swap(due_hashes_, other.due_hashes_);
 }
 

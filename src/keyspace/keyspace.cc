@@ -25,6 +25,15 @@ std::size_t Keyspace::expiring_hashes() const {
   return sum;
 }
 
+ModuleCounts Keyspace::module_keys() const {
+  ModuleCounts sums{};
+  for (const auto& database : databases_) {
+    for (ModuleIndex module = 0; module < sums.size(); ++module)
+      sums[module] += database->module_keys()[module];
+  }
+  return sums;
+}
+
 std::vector<DetachedTables> Keyspace::flush(int db) {
   context_.flying.before_flush(db);
   context_.events.tell_flushed(db);

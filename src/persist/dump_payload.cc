@@ -141,6 +141,8 @@ bool is_unsummed_payload(std::string_view payload) {
 std::size_t unpacked_size(std::string_view payload) {
   const auto value = find_value(payload);
   if (!value) return payload.size();
+  if (value->type->type == rdb::kModuleValueByte)
+    return payload.size() + rdb::measure_module_value(value->bytes);
   if (value->type->make_builder != nullptr) {
     rdb::Scratch scratch;
     rdb::ValueReader reader(scratch);
@@ -175,6 +177,8 @@ Result<OwnedEntry> restore_value(std::string_view payload, std::string_view key,
     return Error(rdb::refuse_value(type, key, reader.problem()));
   if (reader.taken() < value->bytes.size())
     return Error(rdb::refuse_value(type, key, "extra bytes follow the value"));
+  if (!reader.is_held())
+    return Error(fmt::format("a value {} is not supported", rdb::show_type(type, reader.module())));
   if (reader.is_empty()) return Error(rdb::refuse_value(type, key, "the value is empty"));
   value->losses.add(reader.losses());
   if (remark && value->losses.any()) {

@@ -443,10 +443,12 @@ class RdbLoader::State {
   // This key's place is behind the keys that wait for their values.
   void on_value() {
     rdb::KeyRecord record = record_of(value_.target(), {});
+    const bool is_held = type_->is_held && value_.is_held();
+    is_unsupported_ = is_unsupported_ || !is_held;
     if (is_unsupported_ && !is_gone_) {
       unsupported_.add_key(record_at_, record.target.key,
-                           type_->is_held ? "in a slot that is being imported"
-                                          : rdb::show_type(*type_, value_.module()));
+                           is_held ? "in a slot that is being imported"
+                                   : rdb::show_type(*type_, value_.module()));
       return;
     }
     record.is_decoded = true;

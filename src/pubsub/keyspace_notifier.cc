@@ -12,13 +12,12 @@ namespace skein {
 namespace {
 
 struct Notification {
-  KeyEvent event;
-  std::uint32_t notify_class;
-  std::string_view name;
+  KeyEvent event{};
+  std::uint32_t notify_class = 0;
+  std::string_view name{};
 };
 
-// This table is indexed by KeyEvent, so its rows must follow the order of that enum.
-constexpr Notification kNotifications[] = {
+constexpr Notification kCoreNotifications[] = {
     {KeyEvent::kSet, kNotifyString, "set"},
     {KeyEvent::kIncrby, kNotifyString, "incrby"},
     {KeyEvent::kIncrbyfloat, kNotifyString, "incrbyfloat"},
@@ -88,13 +87,17 @@ constexpr Notification kNotifications[] = {
     {KeyEvent::kKeymiss, kNotifyKeyMiss, "keymiss"},
 };
 
-constexpr bool is_in_order() {
-  for (std::size_t i = 0; i < std::size(kNotifications); ++i) {
-    if (static_cast<std::size_t>(kNotifications[i].event) != i) return false;
-  }
-  return true;
-}
-static_assert(is_in_order());
+static_assert(std::size(kCoreNotifications) == static_cast<std::size_t>(KeyEvent::kFirstOfModules));
+
+// Indexed by KeyEvent.
+constexpr auto kNotifications = [] {
+  std::array<Notification, 8 * sizeof(KeyEvents::Mask)> rows{};
+  for (const Notification& row : kCoreNotifications) rows.at(static_cast<std::size_t>(row.event)) = row;
+  for_each_module_event([&](KeyEvent event, std::string_view name) {
+    rows.at(static_cast<std::size_t>(event)) = {event, kNotifyModule, name};
+  });
+  return rows;
+}();
 
 }  // namespace
 

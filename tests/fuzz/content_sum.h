@@ -8,6 +8,7 @@
 #include <skein/base/checksums.h>
 #include <skein/keyspace/encoding.h>
 #include <skein/keyspace/entry.h>
+#include <skein/modules/module_types.h>
 
 namespace skein::fuzz {
 
@@ -28,7 +29,7 @@ class ContentSum final : public ValueDigest {
 
 inline std::uint64_t content_of(const Entry& entry) {
   ContentSum sum;
-  row_of(entry.encoding()).digest(entry, sum);
+  digest_value(entry, sum);
   return sum.sum();
 }
 

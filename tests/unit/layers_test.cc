@@ -196,9 +196,12 @@ TEST_F(LayersTest, OrderedFoldersIncludeOnlyEarlierOnes) {
 TEST_F(LayersTest, NoDeclarationInAdvancePointsTheWrongWay) {
   ASSERT_FALSE(found_.in_advance.empty());
   for (const Declaration& named : found_.in_advance) {
-    // The parameter types of handlers are the one exception, which cmake/layers.cmake documents.
+    // The parameter types of handlers and the two types of a module's registration are the exceptions, which
+    // cmake/layers.cmake documents.
     const bool is_handler_parameter = named.name == "Call" || named.name == "NodeView";
     if (is_handler_parameter && named.layer == "command/table" && named.file.stem() == "flags") continue;
+    const bool is_registered = named.name == "ModuleType" || named.name == "CommandSpec";
+    if (is_registered && named.layer == "base" && named.file.stem() == "builtin_modules") continue;
     bool ours = false;  // the system's have no layer
     bool seen = false;
     for (const Declaration& stands : found_.classes) {

@@ -81,6 +81,7 @@ class Database {
   [[nodiscard]] Counts count_visible() const;
   // Hashes of which a field has an expiry.
   [[nodiscard]] std::size_t expiring_hashes() const { return due_hashes_.size(); }
+  [[nodiscard]] const ModuleCounts& module_keys() const { return module_keys_; }
   [[nodiscard]] UnixMillis now() const { return context_.now; }
   // Fields whose expiry lies before this are not there for the call under way.
   [[nodiscard]] UnixMillis expired_before() const {
@@ -160,7 +161,7 @@ class Database {
     return change_at(key, at, before, event, change);
   }
   // As `edit`, where it shows only during the change whether anything changes, and how much, or whether
-  // something is left. `change` returns an Alteration.
+  // something is left. `change` returns an Alteration, and must not change the type.
   template <typename Change>
   void alter(const KeyRef& key, KeyEvent event, Change&& change) {
     const Altered altered = find_to_alter(key);
@@ -285,16 +286,19 @@ class Database {
   // The rest of `live` for a hash whose fields expire; one of which all have expired is like an expired key.
   [[nodiscard]] Entry* live_hash(const KeyRef& key, Table::Place& at);
   Entry* remove_fields(const KeyRef& given, const Table::Place& at, std::vector<std::string> fields);
-  // An entry leaves `due_hashes_` before it changes, moves or goes, and comes back afterwards.
+  // An entry leaves `due_hashes_` and `module_keys_` before it changes, moves or goes, and comes back
+  // afterwards.
   [[nodiscard]] static ExpiryQueue::Item due_item(const Entry& hash);
   void enlist(const Entry& entry) {
-    if (entry.has_expiring_fields()) [[unlikely]]
-      due_hashes_.insert(due_item(entry));
+    if (entry.is_tracked()) [[unlikely]]
+      track(entry);
   }
   void unlist(const Entry& entry) {
-    if (entry.has_expiring_fields()) [[unlikely]]
-      due_hashes_.erase(due_item(entry));
+    if (entry.is_tracked()) [[unlikely]]
+      untrack(entry);
   }
+  [[gnu::noinline]] void track(const Entry& entry);
+  [[gnu::noinline]] void untrack(const Entry& entry);
   // The two halves of `alter`: in one piece they would be compiled into each of its many callers.
   struct Altered {
     Entry* before = nullptr;
@@ -369,6 +373,7 @@ class Database {
   SlotCounts counts_;
   ExpirySweep sweep_;
   ExpiryQueue due_hashes_;  // entries whose fields expire, by the earliest
+  ModuleCounts module_keys_{};
   // The slot that entries_in_slot() listed last, and the cursor at which it found the first entry.
   mutable Slot listed_slot_{};
   mutable std::uint64_t listed_from_ = 0;

@@ -4,18 +4,35 @@
 // or an object of their own, and everybody else asks the rows: nothing switches on a type.
 #pragma once
 
-#include <skein/base/double_text.h>
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string_view>
+
+#include <skein/base/builtin_modules.h>
+#include <skein/base/double_text.h>
 
 namespace skein {
 
 class Entry;
 
-// With redis's numbers, which DEBUG DIGEST mixes in.
+// The core types have Redis's numbers, which DEBUG DIGEST mixes in. The type of a built-in module is
+// kModuleTypeBit plus the module's index.
 enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream = 6 };
+inline constexpr unsigned kModuleTypeBit = 8;
+static_assert(kBuiltinModules.size() <= kModuleTypeBit);
+
+[[nodiscard]] constexpr bool is_module_type(ValueType type) {
+  return (static_cast<unsigned>(type) & kModuleTypeBit) != 0;
+}
+// Requires is_module_type(type).
+[[nodiscard]] constexpr ModuleIndex module_of(ValueType type) {
+  return static_cast<unsigned>(type) % kModuleTypeBit;
+}
+[[nodiscard]] consteval ValueType module_value_type(std::string_view module) {
+  return static_cast<ValueType>(kModuleTypeBit + find_module(&BuiltinModule::name, module).value());
+}
 
 // As TYPE answers.
 [[nodiscard]] constexpr std::string_view name_of(ValueType type) {
@@ -27,29 +44,43 @@ enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStrea
     case ValueType::kHash: return "hash";
     case ValueType::kStream: return "stream";
   }
-  return {};
+  return kBuiltinModules[module_of(type)].type_name;
+}
+// The inverse of name_of(), which ignores case.
+[[nodiscard]] std::optional<ValueType> parse_type_name(std::string_view name);
+
+// An encoding is the first byte of an entry: the type in bits 0 to 3, a number within that type in bits 4 to
+// 6, and a flag for a value whose fields expire.
+inline constexpr unsigned kExpiringFieldsBit = 0x80;
+[[nodiscard]] constexpr std::uint8_t encoding_byte(ValueType type, unsigned number) {
+  return static_cast<std::uint8_t>(static_cast<unsigned>(type) | number << 4);
 }
 
-// An entry has four bits for it.
 enum class Encoding : std::uint8_t {
-  kInt,
-  kEmbstr,
-  kRaw,
-  kPackedHash,
-  kHashTable,
-  kIntset,
-  kPackedSet,
-  kSetTable,
-  kPackedZset,
-  kZsetTree,
-  kPackedList,
-  kListBuffers,
-  kStream,
-  // A hash while a field of it has an expiry. These come last: Entry tells them by one comparison.
-  kExpiringPackedHash,
-  kExpiringHashTable,
-  kCount  // no encoding
+  kInt = encoding_byte(ValueType::kString, 0),
+  kEmbstr = encoding_byte(ValueType::kString, 1),
+  kRaw = encoding_byte(ValueType::kString, 2),
+  kPackedHash = encoding_byte(ValueType::kHash, 0),
+  kHashTable = encoding_byte(ValueType::kHash, 1),
+  kIntset = encoding_byte(ValueType::kSet, 0),
+  kPackedSet = encoding_byte(ValueType::kSet, 1),
+  kSetTable = encoding_byte(ValueType::kSet, 2),
+  kPackedZset = encoding_byte(ValueType::kZset, 0),
+  kZsetTree = encoding_byte(ValueType::kZset, 1),
+  kPackedList = encoding_byte(ValueType::kList, 0),
+  kListBuffers = encoding_byte(ValueType::kList, 1),
+  kStream = encoding_byte(ValueType::kStream, 0),
+  kExpiringPackedHash = kPackedHash | kExpiringFieldsBit,
+  kExpiringHashTable = kHashTable | kExpiringFieldsBit,
 };
+
+// A built-in module declares its encodings in its own folder with this function. `number` is below 8.
+[[nodiscard]] constexpr Encoding encoding_in(ValueType type, unsigned number) {
+  return static_cast<Encoding>(encoding_byte(type, number));
+}
+[[nodiscard]] constexpr ValueType type_of_encoding(Encoding encoding) {
+  return static_cast<ValueType>(static_cast<unsigned>(encoding) & 15);
+}
 
 // Takes what a value consists of, for DEBUG DIGEST.
 class ValueDigest {
@@ -68,7 +99,6 @@ class ValueDigest {
 
 struct EncodingRow {
   Encoding encoding;
-  ValueType type;
   std::string_view word;  // as OBJECT ENCODING answers
   void (*digest)(const Entry& entry, ValueDigest& digest);
 };
@@ -80,33 +110,40 @@ void digest_zset(const Entry& entry, ValueDigest& digest);    // zset_entry.cc
 void digest_list(const Entry& entry, ValueDigest& digest);    // list_entry.cc
 void digest_stream(const Entry& entry, ValueDigest& digest);  // stream_entry.cc
 
+// The encodings of the core types.
 inline constexpr std::array kEncodings{
-    EncodingRow{Encoding::kInt, ValueType::kString, "int", digest_string},
-    EncodingRow{Encoding::kEmbstr, ValueType::kString, "embstr", digest_string},
-    EncodingRow{Encoding::kRaw, ValueType::kString, "raw", digest_string},
-    EncodingRow{Encoding::kPackedHash, ValueType::kHash, "listpack", digest_hash},
-    EncodingRow{Encoding::kHashTable, ValueType::kHash, "hashtable", digest_hash},
-    EncodingRow{Encoding::kIntset, ValueType::kSet, "intset", digest_set},
-    EncodingRow{Encoding::kPackedSet, ValueType::kSet, "hashtable", digest_set},
-    EncodingRow{Encoding::kSetTable, ValueType::kSet, "hashtable", digest_set},
-    EncodingRow{Encoding::kPackedZset, ValueType::kZset, "listpack", digest_zset},
-    EncodingRow{Encoding::kZsetTree, ValueType::kZset, "skiplist", digest_zset},
-    EncodingRow{Encoding::kPackedList, ValueType::kList, "quicklist", digest_list},
-    EncodingRow{Encoding::kListBuffers, ValueType::kList, "quicklist", digest_list},
-    EncodingRow{Encoding::kStream, ValueType::kStream, "stream", digest_stream},
-    EncodingRow{Encoding::kExpiringPackedHash, ValueType::kHash, "listpackex", digest_hash},
-    EncodingRow{Encoding::kExpiringHashTable, ValueType::kHash, "hashtable", digest_hash},
+    EncodingRow{Encoding::kInt, "int", digest_string},
+    EncodingRow{Encoding::kEmbstr, "embstr", digest_string},
+    EncodingRow{Encoding::kRaw, "raw", digest_string},
+    EncodingRow{Encoding::kPackedHash, "listpack", digest_hash},
+    EncodingRow{Encoding::kHashTable, "hashtable", digest_hash},
+    EncodingRow{Encoding::kIntset, "intset", digest_set},
+    EncodingRow{Encoding::kPackedSet, "hashtable", digest_set},
+    EncodingRow{Encoding::kSetTable, "hashtable", digest_set},
+    EncodingRow{Encoding::kPackedZset, "listpack", digest_zset},
+    EncodingRow{Encoding::kZsetTree, "skiplist", digest_zset},
+    EncodingRow{Encoding::kPackedList, "quicklist", digest_list},
+    EncodingRow{Encoding::kListBuffers, "quicklist", digest_list},
+    EncodingRow{Encoding::kStream, "stream", digest_stream},
+    EncodingRow{Encoding::kExpiringPackedHash, "listpackex", digest_hash},
+    EncodingRow{Encoding::kExpiringHashTable, "hashtable", digest_hash},
 };
 
+inline constexpr auto kEncodingIndexes = [] {
+  std::array<std::uint8_t, 256> indexes{};
+  for (std::size_t i = 0; i < kEncodings.size(); ++i)
+    indexes[static_cast<std::size_t>(kEncodings[i].encoding)] = static_cast<std::uint8_t>(i);
+  return indexes;
+}();
+
+// Requires an encoding of a core type.
 [[nodiscard]] constexpr const EncodingRow& row_of(Encoding encoding) {
-  return kEncodings[static_cast<std::size_t>(encoding)];
+  return kEncodings[kEncodingIndexes[static_cast<std::size_t>(encoding)]];
 }
 
-static_assert([] {
-  for (std::size_t i = 0; i < kEncodings.size(); ++i) {
-    if (static_cast<std::size_t>(kEncodings[i].encoding) != i) return false;
-  }
-  return kEncodings.size() == static_cast<std::size_t>(Encoding::kCount) && kEncodings.size() <= 16;
-}());
+// As OBJECT ENCODING answers.
+[[nodiscard]] constexpr std::string_view name_of(Encoding encoding) {
+  return is_module_type(type_of_encoding(encoding)) ? "raw" : row_of(encoding).word;
+}
 
 }  // namespace skein

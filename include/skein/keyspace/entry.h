@@ -4,7 +4,7 @@
 // Owns its memory layout and nothing else: who may change an entry, and what must be told
 // when it does, is database.h's business.
 //
-//   offset 0  u8  type (low 4 bits), encoding (high 4 bits)
+//   offset 0  u8  encoding, which includes the type
 //          1  u8  flags: expiry present, long key, where the value is, how the clock counts, copied number
 //          2  u8  allocation size in units of 16 bytes; 0 with a long key (then computed)
 //          3  u8  key size; 0 with a long key
@@ -74,9 +74,11 @@ class Entry {
   // Defragments the entry and the allocation that it points to, but not the parts of an object.
   static Entry* defragment(Entry* entry, Relocator& relocator);
 
-  [[nodiscard]] ValueType type() const { return static_cast<ValueType>(kind_ & 15); }
-  [[nodiscard]] Encoding encoding() const { return static_cast<Encoding>(kind_ >> 4); }
-  [[nodiscard]] bool has_expiring_fields() const { return encoding() >= Encoding::kExpiringPackedHash; }
+  [[nodiscard]] ValueType type() const { return type_of_encoding(encoding()); }
+  [[nodiscard]] Encoding encoding() const { return static_cast<Encoding>(kind_); }
+  [[nodiscard]] bool has_expiring_fields() const { return (kind_ & kExpiringFieldsBit) != 0; }
+  // Returns whether Database tracks this entry outside its table. It is one test, because SET runs it.
+  [[nodiscard]] bool is_tracked() const { return (kind_ & (kExpiringFieldsBit | kModuleTypeBit)) != 0; }
   // The same bytes or object go by another encoding of their type.
   void relabel(Encoding encoding) { set_kind(encoding); }
   [[nodiscard]] bool has_expiry() const { return (flags_ & kExpiryFlag) != 0; }
@@ -214,8 +216,7 @@ class Entry {
     return const_cast<char*>(static_cast<const Entry*>(this)->value_area());
   }
   void set_kind(Encoding encoding) {
-    kind_ = static_cast<std::uint8_t>(static_cast<unsigned>(row_of(encoding).type) |
-                                      (static_cast<unsigned>(encoding) << 4));
+    kind_ = static_cast<std::uint8_t>(encoding);
     flags_ = static_cast<std::uint8_t>(flags_ & ~kCopiedFlag);
   }
   // What does not depend on the shape: kind and clock.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/keyspace/key_ref.h>
 
 namespace skein {
@@ -80,9 +81,29 @@ enum class KeyEvent : std::uint8_t {
   kRecounted,  // a change without a name: bytes that nobody could read (PFCOUNT), a stream that a group has
                // made
   // Nothing that becomes of a value; told to those alone who ask for them by name.
-  kNew,      // a key is there that was not; what it holds is told next
-  kKeymiss,  // somebody has asked for a key that is not there
+  kNew,             // a key is there that was not; what it holds is told next
+  kKeymiss,         // somebody has asked for a key that is not there
+  kFirstOfModules,  // The events of the built-in modules follow, in the order of their registrations.
 };
+
+// Calls `visit(event, name)` for each event of the built-in modules.
+template <typename Visit>
+constexpr void for_each_module_event(Visit&& visit) {
+  auto number = static_cast<unsigned>(KeyEvent::kFirstOfModules);
+  for (const BuiltinModule& module : kBuiltinModules)
+    for_each_listed(module.events, ' ',
+                    [&](std::string_view name) { visit(static_cast<KeyEvent>(number++), name); });
+}
+
+// Does not compile for a name that no module has registered.
+[[nodiscard]] consteval KeyEvent module_event(std::string_view wanted) {
+  KeyEvent found = KeyEvent::kNew;
+  for_each_module_event([&](KeyEvent event, std::string_view name) {
+    if (name == wanted) found = event;
+  });
+  if (found == KeyEvent::kNew) throw "no such event";
+  return found;
+}
 
 struct KeyChange {
   int db;
@@ -106,7 +127,8 @@ class KeyEvents {
   using Mask = __uint128_t;
   static constexpr Mask only(KeyEvent event) { return Mask{1} << static_cast<unsigned>(event); }
   // All changes.
-  static constexpr Mask kAll = (Mask{1} << static_cast<unsigned>(KeyEvent::kNew)) - 1;
+  static constexpr Mask kAll = ~(Mask{1} << static_cast<unsigned>(KeyEvent::kNew) |
+                                 Mask{1} << static_cast<unsigned>(KeyEvent::kKeymiss));
 
   // From now on; whoever listens already hears of these instead. `listener` must outlive the events, or stop.
   void listen(KeyListener& listener, Mask events = kAll);

@@ -22,6 +22,7 @@ class Keyspace {
   [[nodiscard]] std::size_t total_keys() const;
   // Hashes of which a field has an expiry.
   [[nodiscard]] std::size_t expiring_hashes() const;
+  [[nodiscard]] ModuleCounts module_keys() const;
   [[nodiscard]] LibraryCodes& libraries() { return libraries_; }
   [[nodiscard]] const LibraryCodes& libraries() const { return libraries_; }
   // A command has changed the libraries: that is to be saved.

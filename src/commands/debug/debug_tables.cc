@@ -22,7 +22,7 @@ std::string table_lines(std::size_t capacity, std::size_t elements) {
 
 constexpr std::size_t kBucketCapacity = Bucket::kSlots;
 
-bool is_in_table(const Entry& entry) { return row_of(entry.encoding()).word == "hashtable"; }
+bool is_in_table(const Entry& entry) { return name_of(entry.encoding()) == "hashtable"; }
 
 bool is_listpack(const Entry& entry) {
   const Encoding encoding = entry.encoding();

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <openssl/sha.h>
 
+#include <skein/modules/module_types.h>
+
 namespace skein {
 
 namespace {
@@ -56,7 +58,7 @@ std::string Digest::hex() const { return fmt::format("{:02x}", fmt::join(bytes_,
 
 void mix_value(Digest& digest, const Entry& entry) {
   mix_number(digest, static_cast<std::uint32_t>(entry.type()));
-  row_of(entry.encoding()).digest(entry, digest);
+  digest_value(entry, digest);
   if (entry.has_expiry()) digest.add("!!expire!!");
 }
 

@@ -63,14 +63,6 @@ constexpr CommandSpec kKeys{
     .handler = keys,
 };
 
-// Returns nullopt for an unknown name, which SCAN accepts and no key matches.
-std::optional<ValueType> parse_type_name(std::string_view name) {
-  for (const EncodingRow& row : kEncodings) {
-    if (equals_ignore_case(name, name_of(row.type))) return row.type;
-  }
-  return std::nullopt;
-}
-
 struct ScanStep {
   std::uint64_t next = 0;
   std::vector<const Entry*> entries;

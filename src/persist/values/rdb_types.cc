@@ -54,7 +54,7 @@ constexpr std::array kSharedRows{
     TypeRow{kHashByte, "hash", nullptr, kPairs, make_hash_builder},
     TypeRow{kZsetByte, "sorted set", nullptr, kBinaryScores, make_zset_builder},
     not_held(6, "module value, before Redis 4.0"),
-    not_held(7, "module value", kModuleData, make_module_skipper),
+    TypeRow{kModuleValueByte, "module value", nullptr, kModuleData, make_module_builder},
     TypeRow{9, "hash as a zipmap", make_hash_of_zipmap},
     TypeRow{10, "list as a ziplist", make_list_of_ziplist},
     TypeRow{kIntsetByte, "set as an intset", make_set},
@@ -133,7 +133,7 @@ constexpr std::array kWritten{
 };
 static_assert([] {
   for (std::size_t i = 0; i < kWritten.size(); ++i) {
-    if (static_cast<std::size_t>(kWritten[i].encoding) != i) return false;
+    if (kWritten[i].encoding != kEncodings[i].encoding) return false;
     // A type that is written can be read.
     const auto is_it = [&](const TypeRow& row) { return row.type == kWritten[i].type; };
     if (std::ranges::none_of(kSharedRows, is_it) && std::ranges::none_of(kRedisRows, is_it)) return false;
@@ -141,7 +141,12 @@ static_assert([] {
   return kWritten.size() == kEncodings.size();
 }());
 
-const WrittenRow& written(const Entry& entry) { return kWritten[static_cast<std::size_t>(entry.encoding())]; }
+const WrittenRow& written(const Entry& entry) {
+  static constexpr WrittenRow kModuleValue{{}, kModuleValueByte, write_module_value};
+  return is_module_type(entry.type())
+             ? kModuleValue
+             : kWritten[kEncodingIndexes[static_cast<std::size_t>(entry.encoding())]];
+}
 
 }  // namespace
 

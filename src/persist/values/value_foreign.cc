@@ -42,7 +42,7 @@ class ArraySkipper final : public PassingBuilder {
 }  // namespace
 
 void ModuleSkipper::begin() {
-  awaited_ = 0;
+  awaited_ = unpacked_bytes_ = 0;
   has_ended_ = has_strings_ = false;
 }
 
@@ -56,6 +56,7 @@ const char* ModuleSkipper::take(const ValueTarget&, std::size_t index, const Par
     has_ended_ = part.number == 0;
     has_strings_ = has_strings_ || awaited_ == kOperandOfKind.back();
   } else {
+    if (awaited_ == kOperandOfKind.back()) unpacked_bytes_ += part.number;
     awaited_ = 0;
   }
   return nullptr;
@@ -66,14 +67,12 @@ bool ModuleSkipper::goes_on(std::size_t index) {
 }
 
 std::string ModuleSkipper::module() const {
-  // A module ID holds a name of nine 6-bit characters, followed by a 10-bit version.
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name.push_back(kAlphabet[(id_ >> shift) & 63]);
+  for (int shift = 58; shift >= kModuleVersionBits; shift -= 6)
+    name.push_back(kModuleIdAlphabet[(id_ >> shift) & 63]);
   return name;
 }
 
-std::unique_ptr<ValueBuilder> make_module_skipper() { return std::make_unique<ModuleSkipper>(kModuleData); }
 std::unique_ptr<ValueBuilder> make_array_skipper() { return std::make_unique<ArraySkipper>(); }
 std::unique_ptr<ValueBuilder> make_plain_skipper() { return std::make_unique<PassingBuilder>(); }
 

@@ -9,6 +9,11 @@
 
 namespace skein::rdb {
 
+// A module ID holds a name of nine 6-bit characters, followed by a version.
+inline constexpr std::string_view kModuleIdAlphabet =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+inline constexpr int kModuleVersionBits = 10;
+
 // Serialized module data is a sequence of items that each start with an opcode. Opcode 0 ends it.
 inline constexpr std::array kModuleItems{
     Part{Part::Kind::kWhile, 9}, Part{Part::Kind::kLength},    // The item's opcode.
@@ -38,15 +43,17 @@ class ModuleSkipper final : public PassingBuilder {
   // Returns whether the data contained a string. A module without real data writes only numbers, such as a
   // version or a zero count.
   [[nodiscard]] bool has_strings() const { return has_strings_; }
+  // Returns the total size that the compressed strings have once they are unpacked.
+  [[nodiscard]] std::size_t unpacked_bytes() const { return unpacked_bytes_; }
 
  private:
   std::size_t items_at_;  // The index at which kModuleItems starts in the layout.
   std::uint64_t id_ = 0;
   std::size_t awaited_ = 0;  // The index in kModuleItems of the expected operand, or 0 if none is expected.
+  std::size_t unpacked_bytes_ = 0;
   bool has_ended_ = false;
   bool has_strings_ = false;
 };
-[[nodiscard]] std::unique_ptr<ValueBuilder> make_module_skipper();
 
 // The layout of a Redis 8.8 array: the element count, an optional insert position, and then each element's
 // index, type tag, and number or string.

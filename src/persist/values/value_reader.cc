@@ -61,7 +61,9 @@ bool read(Reader& reader, const Part& part, PartValue& into) {
 }
 
 // The same for the string at the front of `bytes`, which is not unpacked.
-bool pass_string(Reader& reader, std::string_view bytes) {
+bool pass_string(Reader& reader, std::string_view bytes, PartValue& into) {
+  const StringHead head = read_string_head(bytes, 0);
+  if (head.found == Found::kWhole && head.coding == StringHead::Coding::kCompressed) into.number = head.plain;
   Extent extent;
   // One that is not whole is refused before anything is unpacked.
   return extent.pass_string(bytes) == Found::kWhole ? reader.bytes(extent.at).has_value()
@@ -176,6 +178,7 @@ ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
   const Part& part = shape_[next_];
   if (part.kind == Part::Kind::kWhile) [[unlikely]] {
     pass(part, builder_->goes_on(next_) ? 1 : 0);
+    reads_strings_ = builder_->reads_strings();
     return Look::kWhole;
   }
   if (!is_all) {
@@ -188,7 +191,7 @@ ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
   Reader reader(bytes, scratch_);
   PartValue value;
   if (!(reads_strings_ || part.kind != Part::Kind::kString ? read(reader, part, value)
-                                                           : pass_string(reader, bytes))) {
+                                                           : pass_string(reader, bytes, value))) {
     problem_ = reader.problem();
     return Look::kDamaged;
   }

@@ -120,12 +120,15 @@ class ValueBuilder {
   // with it.
   [[nodiscard]] virtual const char* take(const ValueTarget& target, std::size_t index,
                                          const PartValue& part) = 0;
-  // False: strings are not unpacked for it, and come without bytes.
+  // False: strings are not unpacked for it, and come without bytes; a compressed one has its unpacked size in
+  // `number`. It is asked again at each kWhile part.
   [[nodiscard]] virtual bool reads_strings() const { return true; }
   // Asked at a kWhile part, before each round. A round takes a byte at least.
   [[nodiscard]] virtual bool goes_on(std::size_t /*index*/) { return false; }
   // All parts have come. Null, or what is wrong with them together.
   [[nodiscard]] virtual const char* end() { return nullptr; }
+  // Returns false if the parts have shown that the value is not supported, although its type byte is.
+  [[nodiscard]] virtual bool is_held() const { return true; }
   // Whether the value under way has no elements, as far as it has come.
   [[nodiscard]] virtual bool is_empty() const = 0;
   // All parts have come, and are to be kept; it is not empty.
@@ -190,6 +193,7 @@ class ValueReader {
   [[nodiscard]] bool is_empty() const {
     return from_string_ != nullptr ? made_.is_empty : builder_->is_empty();
   }
+  [[nodiscard]] bool is_held() const { return from_string_ != nullptr || builder_->is_held(); }
   [[nodiscard]] Losses losses() const { return from_string_ != nullptr ? Losses{} : builder_->losses(); }
   [[nodiscard]] std::string module() const { return from_string_ != nullptr ? "" : builder_->module(); }
   // Once it is whole, of a value to keep that is not empty.

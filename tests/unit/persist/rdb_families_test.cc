@@ -27,7 +27,7 @@ std::string module_id(std::string_view name) {
 // One item of each kind, and the end.
 const std::string kEveryItem = "\1\5\2\x40\x80\3four\4eight...\5"s + plain("text") + '\0';
 
-std::string module_key(std::string_view key, std::string_view module = "ReJSON-RL") {
+std::string module_key(std::string_view key, std::string_view module = "TSDB-TYPE") {
   return "\7" + plain(key) + module_id(module) + kEveryItem;
 }
 
@@ -112,12 +112,12 @@ TEST(RdbUnsupported, TheFirstIsNamedAndAllAreCounted) {
   const std::string records = key_record("a", "x") + module_key("j1") + key_record("b", "x") + array +
                               module_key("v", "vectorset") + module_key("j2");
   const std::string all =
-      "2 keys (the first is \"j1\") of type 7 (module value \"ReJSON-RL\"); 1 key (\"arr\") of type 28 (array); "
+      "2 keys (the first is \"j1\") of type 7 (module value \"TSDB-TYPE\"); 1 key (\"arr\") of type 28 (array); "
       "1 key (\"v\") of type 7 (module value \"vectorset\")";
   const Outcome refused = read_records("REDIS0014", records);
   EXPECT_EQ(
       refused.error,
-      "RDB file, at offset 14: key \"j1\" is of type 7 (module value \"ReJSON-RL\"), which is not supported. "
+      "RDB file, at offset 14: key \"j1\" is of type 7 (module value \"TSDB-TYPE\"), which is not supported. "
       "All unsupported data: " +
           all);
   EXPECT_TRUE(refused.cannot_hold && refused.could_skip);
@@ -156,7 +156,7 @@ TEST(RdbUnsupported, OneThatHasExpiredIsNoObstacle) {
 }
 
 TEST(RdbUnsupported, DamageInOrBehindOneIsDamage) {
-  for (const std::string& records : {"\7\1j" + module_id("ReJSON-RL") + "\6", module_key("j") + "\x64"}) {
+  for (const std::string& records : {"\7\1j" + module_id("TSDB-TYPE") + "\6", module_key("j") + "\x64"}) {
     for (const bool skips : {false, true}) {
       const Outcome outcome = read_records("REDIS0014", records, skips);
       EXPECT_NE(outcome.error, "");

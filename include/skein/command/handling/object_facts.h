@@ -27,7 +27,7 @@ namespace skein {
   const bool is_listpack = compat.shows_listpack_lists_and_sets &&
                            (entry.encoding() == Encoding::kPackedSet ||
                             (entry.type() == ValueType::kList && fits_one_listpack(entry, rules)));
-  return row_of(is_listpack ? Encoding::kPackedHash : entry.encoding()).word;
+  return name_of(is_listpack ? Encoding::kPackedHash : entry.encoding());
 }
 
 // Redis keeps one object for each of the first numbers and says so by an endless count. It

@@ -72,10 +72,7 @@ inline std::optional<ScanOptions> parse_scan_options(Call& call, std::size_t fir
       options.pattern = call.arg(i + 1) == "*" ? std::nullopt : std::optional(call.arg(i + 1));
     } else if (has_value && with_type && call.is_word(i, "type")) {
       options.type = call.arg(i + 1);
-      const auto is_named = [&](const EncodingRow& row) {
-        return equals_ignore_case(*options.type, name_of(row.type));
-      };
-      if (kind == ScanKind::kClusterKeys && std::ranges::none_of(kEncodings, is_named))
+      if (kind == ScanKind::kClusterKeys && !parse_type_name(*options.type))
         return refuse(fmt::format("ERR unknown type name '{}'", errors::shown(*options.type, 128)));
     } else if (has_value && kind == ScanKind::kClusterKeys && call.is_word(i, "slot")) {
       if (options.slot) return refuse("ERR SLOT option can only be specified once");

@@ -1,0 +1,18 @@
+#include <skein/modules/module_types.h>
+
+namespace skein {
+
+const ModuleType& module_type(ModuleIndex module) {
+  static constexpr auto kTypes = registered(&ModuleRegistration::type);
+  static constexpr ModuleType kNone{0, nullptr, [](unsigned) { return std::unique_ptr<ModuleLoader>(); },
+                                    nullptr, nullptr};
+  if (kTypes[module] == nullptr) return kNone;
+  return kTypes[module]();
+}
+
+void digest_value(const Entry& entry, ValueDigest& digest) {
+  if (is_module_type(entry.type())) return module_type(module_of(entry.type())).digest(entry, digest);
+  row_of(entry.encoding()).digest(entry, digest);
+}
+
+}  // namespace skein
