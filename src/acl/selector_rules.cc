@@ -138,7 +138,8 @@ RuleError set_commands(Selector& selector, std::string_view name, bool allowed, 
   if (name.starts_with('@')) return set_category(selector, name.substr(1), allowed, commands);
   if (const Command* command = find_by_original_name(commands, name)) {
     if (set_command(selector, *command, allowed) || context.keeps_redundant_rules ||
-        is_overlapping_command(command->name) || has_rule_for_later_subcommand(selector, *command))
+        is_overlapping_command(command->name) || command->module ||
+        has_rule_for_later_subcommand(selector, *command))
       note_rule(selector, allowed, command->name);
     return RuleError::kNone;
   }

@@ -39,6 +39,11 @@ std::optional<ModuleIndex> module_of_library(std::string_view path) {
   return found;
 }
 
+std::string disabled_module_hint(ModuleIndex module) {
+  return "(to enable this command, add " + std::string(kBuiltinModules[module].name) +
+         " to the builtin-modules setting)";
+}
+
 ModuleSet ModuleSet::with_keys(const ModuleCounts& counts) {
   ModuleSet modules;
   for (ModuleIndex module = 0; module < counts.size(); ++module) {
@@ -60,5 +65,10 @@ std::string ModuleSet::names(std::string_view separator) const {
 }
 
 std::string ModuleSet::values() const { return join_modules(*this, &BuiltinModule::values, " and "); }
+
+std::string describe_module_refusal(ModuleSet modules, std::string_view replica) {
+  return modules.values() + " cannot be created, because " + std::string(replica) +
+         " could not replicate them. Upgrade that server, or remove it and run CONFIG SET oldest-peer none on this one";
+}
 
 }  // namespace skein

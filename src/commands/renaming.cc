@@ -57,7 +57,7 @@ Result<void> Renaming::rename(std::string_view from, std::string_view to) {
   if (absent == without_command_.end() && commands_.find(from) == nullptr) {
     return Error(fmt::format("No such command in rename-command: '{}'", from));
   }
-  if (is_overlapping_command(to_lower(to))) {
+  if (is_overlapping_command(to_lower(to)) || module_of_command(to)) {
     if (equals_ignore_case(from, to)) return {};
     // The name was free in earlier releases, so a configuration may have given it to another command.
     if (has_original_name(commands_, to)) (void)commands_.rename(to, "");

@@ -36,7 +36,8 @@ constexpr std::pair<std::string_view, const std::array<Row, Size>&> group(std::s
 constexpr auto kDirectives =
     table(group("Network and clients", kNetworkRows), group("Process", kProcessRows),
           group("Access control", kAccessRows), group("Keyspace and periodic tasks", kKeyspaceRows),
-          group("Memory", kMemoryRows), group("Encodings", kEncodingRows), group("Scripts", kScriptRows),
+          group("Memory", kMemoryRows), group("Encodings", kEncodingRows),
+          group("JSON and Bloom filters", kModuleRows), group("Scripts", kScriptRows),
           group("Statistics", kStatisticsRows), group("RDB snapshots and AOF", kPersistenceRows),
           group("Replication", kReplicationRows), group("Cluster", kClusterRows),
           group("Sentinel", kSentinelRows), group("TLS", kTlsRows),

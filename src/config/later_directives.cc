@@ -24,6 +24,7 @@ constexpr LaterDirective feature(std::string_view name, std::string_view seen_in
 
 constexpr std::string_view kAlwaysForks =
     "Skein forks for every background save, so leave memory for copy-on-write";
+constexpr std::string_view kNoCuckoo = "Skein has no cuckoo filters";
 constexpr std::string_view kNoTemplates = "Skein stores the field names in each hash";
 constexpr std::string_view kOwnBackups = "Skein makes backups with skein-server --backup";
 constexpr std::string_view kPlainReplication = "Skein does not compress the replication stream";
@@ -36,6 +37,11 @@ constexpr LaterDirective kLater[] = {
     tuning("cluster-compatibility-sample-ratio", "Redis 8.0", "0"),
     tuning("replica-full-sync-buffer-limit", "Redis 8.0", "0"),
     tuning("repl-rdb-channel", "Redis 8.0", "yes"),
+    tuning("cf-bucket-size", "Redis 8.0", "2", kNoCuckoo),
+    tuning("cf-expansion-factor", "Redis 8.0", "1", kNoCuckoo),
+    tuning("cf-initial-size", "Redis 8.0", "1024", kNoCuckoo),
+    tuning("cf-max-expansions", "Redis 8.0", "32", kNoCuckoo),
+    tuning("cf-max-iterations", "Redis 8.0", "20", kNoCuckoo),
     tuning("aof-load-corrupt-tail-max-size", "Redis 8.6", "0"),
     tuning("cluster-slot-migration-handoff-max-lag-bytes", "Redis 8.6", "1048576"),
     tuning("cluster-slot-migration-write-pause-timeout", "Redis 8.6", "10000"),

@@ -12,6 +12,7 @@
 #include "checks.h"
 #include "group_rules.h"
 #include "lines.h"
+#include "module_directives.h"
 #include "overrides.h"
 #include "values.h"
 
@@ -89,7 +90,6 @@ class Loader {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;
       if (row.has_value() && loaded_.config.is_default(row)) continue;
-      if (row.standing == Standing::kRefused) return config_error(origin->second, row.name, row.note);
       if (auto idle = idle_notice(loaded_.config, row); !idle.empty()) {
         loaded_.warnings.push_back({origin->second, std::move(idle)});
       }
@@ -177,6 +177,7 @@ class Loader {
       return row.name == "include" ? include(values[0]) : Result<void>();
     }
     if (values.size() < static_cast<std::size_t>(row.needed_words)) return wrong_number;
+    if (row.name == "loadmodule") return read_loadmodule(values, origin);
     if (row.name == "rename-command") {
       if (values.size() != 2) return wrong_number;
       loaded_.renamed_commands.push_back({values[0], values[1], origin});
@@ -186,6 +187,28 @@ class Loader {
       loaded_.user_lines.push_back({{values.begin(), values.end()}, origin, depth_ > 0 || reads_options_});
     set_at_[&row] = origin;
     return {};
+  }
+
+  Result<void> read_loadmodule(std::span<const std::string> values, const Origin& origin) {
+    const auto index = module_of_library(values[0]);
+    if (!index) {
+      return Error("modules cannot be loaded, and only " + ModuleSet::all().names(" and ") +
+                   " are built in; remove this line if no client or data file needs the module");
+    }
+    const BuiltinModule& module = kBuiltinModules[*index];
+    loaded_.notices.push_back({origin, "loadmodule: using the built-in " + std::string(module.name) +
+                                           " module, which has only the " + to_upper(module.command_prefix) +
+                                           "* commands"});
+    for (std::size_t i = 1; i < values.size(); i += 2) {
+      const Directive* const row = directive_of_module_argument(values[i]);
+      if (row == nullptr || i + 1 == values.size()) {
+        loaded_.warnings.push_back(
+            {origin, "loadmodule: ignoring the argument " + printable_name(values[i])});
+      } else if (auto result = set_value(*row, values.subspan(i + 1, 1), origin); !result) {
+        return result;
+      }
+    }
+    return set_value(directive("builtin-modules"), std::array{std::string(module.name)}, origin);
   }
 
   Result<void> read_group() {
@@ -236,8 +259,11 @@ class Loader {
 
   // A file may be shared with servers.
   void leave_out_data() {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kNone{
-        {{"appendonly", "no"}, {"cluster-enabled", "no"}, {"save", ""}, {"replicaof", "no one"}}};
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kNone{{{"appendonly", "no"},
+                                                                                  {"cluster-enabled", "no"},
+                                                                                  {"save", ""},
+                                                                                  {"replicaof", "no one"},
+                                                                                  {"builtin-modules", ""}}};
     for (const auto& [name, none] : kNone) {
       const Directive& row = directive(name);
       const auto line = set_at_.find(&row);

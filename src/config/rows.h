@@ -75,11 +75,6 @@ struct Row : Directive {
     check = how;
     return *this;
   }
-  constexpr Row refused(std::string_view why) {
-    standing = Standing::kRefused;
-    note = why;
-    return *this;
-  }
 };
 
 template <auto Member>

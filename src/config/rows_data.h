@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "module_directives.h"
 #include "rows_server.h"
 
 namespace skein {
@@ -116,6 +117,22 @@ inline constexpr std::array kEncodingRows{
     memory<&S::stream_node_max_bytes>("stream-node-max-bytes", "4096", 0, kLongMax),
     /// The number of entries at which a stream starts a new node; 0 disables this limit.
     integer<&S::stream_node_max_entries>("stream-node-max-entries", "100", 0, kLongMax),
+};
+
+inline constexpr std::array kModuleRows{
+    /// Enables the commands of `json`, `bloom` or both. Several lines add up, and `""` disables all. Stored
+    /// values load and replicate regardless. Skein only.
+    special("builtin-modules", "", kBuiltinModulesField).trait(kManyWords | kRepeats),
+    /// Adds `json` or `bloom` to `builtin-modules` if the file is named like that module's library, such as
+    /// `rejson.so` or `redisbloom.so`. The file is not read. Any other module prevents startup.
+    file_only("loadmodule", 1).trait(kRepeats),
+    /// The false positive rate of a Bloom filter that is created without one.
+    special("bf-error-rate", kDefaultBloomErrorRate, kBloomErrorRateField),
+    /// The capacity of a Bloom filter that is created without one.
+    integer<&S::bf_initial_size>("bf-initial-size", "100", 1, S::kMaxBloomCapacity),
+    /// The default ratio between the capacities of a Bloom filter's new layer and its previous one; with 0,
+    /// filters do not grow.
+    integer<&S::bf_expansion_factor>("bf-expansion-factor", "2", 0, S::kMaxBloomExpansion),
 };
 
 inline constexpr std::array kScriptRows{

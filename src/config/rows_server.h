@@ -236,10 +236,6 @@ inline constexpr std::array kAccessRows{
     /// Allows all clients, or only local ones, to call `MODULE LOAD` and its related subcommands, although
     /// Skein cannot load modules.
     choice<&S::enable_module_command>("enable-module-command", "no", kPermitWords).at_start(),
-    /// In Redis, loads a module at startup.
-    file_only("loadmodule", 1)
-        .trait(kRepeats)
-        .refused("modules cannot be loaded; remove this line if no client or data file needs the module"),
     /// In Redis, enables full validation of RDB files and `RESTORE` payloads.
     choice<&S::sanitize_dump_payload>("sanitize-dump-payload", "no", kSanitizeWords)
         .holds("yes")

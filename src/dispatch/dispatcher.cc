@@ -33,8 +33,11 @@ std::string unknown_command(const CommandTable& commands, std::span<const std::s
   for (std::size_t i = 1; i < arguments.size() && rest.size() < kShown; ++i) {
     rest += concat({"'", errors::shown(arguments[i], kShown - rest.size()), "' "});
   }
-  return concat({"ERR unknown command '", errors::shown(arguments[0], kShown),
-                 "', with args beginning with: ", rest, whose(arguments[0].substr(0, kShown), "")});
+  const Command* const disabled = commands.find_disabled(arguments[0]);
+  rest += disabled != nullptr ? disabled_module_hint(*disabled->module)
+                              : whose(arguments[0].substr(0, kShown), "");
+  return concat(
+      {"ERR unknown command '", errors::shown(arguments[0], kShown), "', with args beginning with: ", rest});
 }
 
 // EXECABORT quotes this error without its code, and others with it.

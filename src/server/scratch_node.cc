@@ -41,6 +41,7 @@ Result<std::shared_ptr<ScratchNode>> make_scratch_node(const LoadedConfig& confi
   if (set) set = own.config.set("cluster-enabled", cluster_mode ? "yes" : "no");
   if (!set) return set.error();
   auto node = std::make_shared<ScratchNode>(std::move(own));
+  node->components.commands.enable_modules(ModuleSet::all());
   if (auto renamed = rename_commands(node->components.commands, config.renamed_commands); !renamed)
     return renamed.error();
   return node;

@@ -95,6 +95,9 @@ using ModuleCounts = std::array<std::uint64_t, kBuiltinModules.size()>;
 // Returns the module that replaces the library at `path`.
 [[nodiscard]] std::optional<ModuleIndex> module_of_library(std::string_view path);
 
+// Returns the text that follows the "unknown command" error for a command of a disabled module.
+[[nodiscard]] std::string disabled_module_hint(ModuleIndex module);
+
 struct ModuleSet {
   std::uint32_t bits = 0;
 
@@ -116,6 +119,9 @@ struct ModuleSet {
   friend constexpr ModuleSet operator-(ModuleSet a, ModuleSet b) { return {a.bits & ~b.bits}; }
   friend bool operator==(ModuleSet, ModuleSet) = default;
 };
+
+// Says that no values of `modules` can be created because of `replica`, and how to fix that.
+[[nodiscard]] std::string describe_module_refusal(ModuleSet modules, std::string_view replica);
 
 // Calls `visit` with each item of a list.
 template <typename Visit>

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/ids.h>
 #include <skein/base/read_verdict.h>
 #include <skein/base/redis_version.h>
@@ -70,6 +71,11 @@ struct NodeFacts {
   std::function<bool(Session& session, std::span<const std::string_view> arguments)> run_import;
   // Of the replicas that are connected, and of theirs.
   PeerAge oldest_replica = PeerAge::kCurrent;
+  // For each built-in module, the name of a replica that could not load its values. Empty if there is none.
+  std::array<std::string, kBuiltinModules.size()> replica_without_module;
+  // Called when a JSON.DEL from the primary has emptied a document. Returns whether the primary keeps the
+  // key.
+  std::function<bool()> primary_keeps_emptied_root;
   // The error for calls that meet kBusy; empty: they wait.
   std::string busy_refusal;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble

@@ -36,7 +36,6 @@ enum class Change { kWhileRunning, kAtStartOnly };
 enum class Standing {
   kActs,
   kAccepted,  // stored, shown and rewritten; named in a warning at start
-  kRefused,   // prevents startup
   kIgnored,   // an old name that has no meaning any more; accepted in files, otherwise unknown
 };
 
@@ -120,7 +119,7 @@ struct Directive {
   SettingAction action = SettingAction::kNone;
   // While it does not act: the value by which the server behaves, besides the default no warning for it.
   std::optional<std::string_view> holds_anyway = {};
-  std::string_view note = {};  // Why the directive is refused or has no effect; shown in docs and messages.
+  std::string_view note = {};  // Why the directive has no effect; shown in docs and messages.
   // The words a line needs at least after the name; an unquoted #word behind them is a comment.
   int needed_words = 1;
   // A check that a text must pass beyond that of its type; the error is the reason to refuse it.

@@ -5,6 +5,7 @@
 // `Settings{}` is all zeros; the defaults are in the rows and arrive with a Config.
 #pragma once
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/compat.h>
 #include <skein/base/endpoint_type.h>
 #include <skein/base/failback_mode.h>
@@ -322,6 +323,16 @@ struct ReplicationSettings {
   [[nodiscard]] PeerAge oldest_peer() const { return std::max(oldest_peer_given, oldest_peer_found); }
 };
 
+struct ModuleSettings {
+  static constexpr std::int64_t kMaxBloomCapacity = 1 << 30;
+  static constexpr std::int64_t kMaxBloomExpansion = 32768;
+
+  ModuleSet builtin_modules{};
+  double bf_error_rate{};
+  std::uint64_t bf_initial_size{};
+  std::uint32_t bf_expansion_factor{};
+};
+
 struct ClusterSettings {
   bool cluster_enabled{};
   std::string cluster_config_file;
@@ -426,6 +437,7 @@ struct Settings : NetworkSettings,
                   PersistenceSettings,
                   ReplicationSettings,
                   ClusterSettings,
+                  ModuleSettings,
                   TlsSettings {
   [[nodiscard]] const Compat& compat() const { return compat_of(redis_compat_version); }
   // Of the files and payloads that are for nobody in particular.

@@ -8,6 +8,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/command/table/gates.h>
+#include <skein/command/table/spec_words.h>
 
 namespace skein {
 
@@ -91,6 +92,8 @@ std::uint32_t acl_categories(const CommandSpec& spec) {
   if (has(flag::kReadOnly) && (c & category::kScripting) == 0) c |= category::kRead;
   if (has(flag::kAdmin)) c |= category::kAdmin | category::kDangerous;
   if (has(flag::kPubsub)) c |= category::kPubsub;
+  // As in Redis, a module command is @fast only if it says so, and is never @slow.
+  if (spec.group == Group::kModule) return c;
   if (has(flag::kFast)) c |= category::kFast;
   if (has(flag::kBlocking)) c |= category::kBlocking;
   if ((c & category::kFast) == 0) c |= category::kSlow;
@@ -153,6 +156,12 @@ Command* CommandTable::add(const CommandSpec& spec, Command* container) {
   command->container = container;
   command->name = (container != nullptr ? container->name + "|" : "") + to_lower(spec.name);
   command->called = to_lower(spec.name);
+  if (spec.group == Group::kModule) {
+    command->module = module_of_command(command->name);
+    SKEIN_ASSERT(command->module.has_value());
+    command->flags |= flag::kModule;
+    command->categories |= categories_of(ModuleSet::only(*command->module));
+  }
   if (!spec.keys.empty() && !spec.movable_keys) {
     const KeySpec& first = *spec.keys.begin();
     if (first.search == KeySpec::Search::kIndex && first.find == KeySpec::Find::kRange) {
@@ -178,8 +187,13 @@ void CommandTable::rebuild_index() {
   cells_.assign(size, {});
   cell_mask_ = size - 1;
   listed_.clear();
+  disabled_.clear();
   for (const Command* command : top_level_) {
     if (command->called.empty()) continue;
+    if (!is_enabled(*command)) {
+      disabled_.push_back(command);
+      continue;
+    }
     if (command->is_listed()) listed_.push_back(command);
     const Folded f = fold(command->called);
     std::uint64_t at = mix(f, command->called.size()) & cell_mask_;
@@ -201,6 +215,19 @@ const Command* CommandTable::find(std::string_view name) const {
   }
 }
 
+void CommandTable::enable_modules(ModuleSet modules) {
+  if (modules == enabled_modules_) return;
+  enabled_modules_ = modules;
+  rebuild_index();
+}
+
+const Command* CommandTable::find_disabled(std::string_view name) const {
+  const auto found = std::ranges::find_if(disabled_, [&](const Command* command) {
+    return command->called.size() == name.size() && equals_ignore_case(command->called, name);
+  });
+  return found == disabled_.end() ? nullptr : *found;
+}
+
 const Command* CommandTable::find_sub(const Command& container, std::string_view name) {
   for (const Command* sub : container.subcommands) {
     if (sub->called.size() == name.size() && equals_ignore_case(sub->called, name)) return sub;
@@ -215,6 +242,7 @@ const Command* CommandTable::within(const Command* command, std::span<const std:
 
 const Command* CommandTable::resolve_original(std::span<const std::string_view> arguments) const {
   const Command* command = find(arguments[0]);
+  if (command == nullptr) command = find_disabled(arguments[0]);
   if (command == nullptr) {
     const auto known = std::find_if(renamed_.begin(), renamed_.end(), [&](const Command* c) {
       return equals_ignore_case(c->name, arguments[0]);

@@ -27,7 +27,7 @@ constexpr LaterCommand kLater[] = {
     {"bf. cf. cms. tdigest. topk.", "the Bloom module"},
 };
 
-constexpr std::string_view kLaterCategories = "array bloom cms cuckoo json search tdigest timeseries topk";
+constexpr std::string_view kLaterCategories = "array cms cuckoo search tdigest timeseries topk";
 
 bool has_name(std::string_view names, std::string_view wanted) {
   while (!names.empty()) {

@@ -1,6 +1,7 @@
 // AUTH and HELLO: who a connection is and how it speaks.
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/handling/module_list.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -138,7 +139,7 @@ void describe_server(Call& call) {
                                                                  : wire_words::kPrimary);
   }
   reply.bulk("modules");
-  reply.array(0);
+  reply_module_list(call);
   if (zone.empty()) return;
   reply.bulk("availability_zone");
   reply.bulk(zone);

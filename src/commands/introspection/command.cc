@@ -13,10 +13,13 @@ namespace skein {
 
 namespace {
 
-// Returns the cache for a command's row, or with null for the whole reply, which follows the rows.
+// Returns the cache for a command's row, or with null for the whole reply, which follows the rows once for
+// each set of enabled modules.
 CachedReply& cached_rows(Services& services, const Command* command) {
-  if (services.command_rows.empty()) services.command_rows.resize(services.commands.all().size() + 1);
-  return command != nullptr ? services.command_rows[command->index] : services.command_rows.back();
+  const std::size_t rows = services.commands.all().size();
+  if (services.command_rows.empty()) services.command_rows.resize(rows + ModuleSet::all().bits + 1);
+  return services
+      .command_rows[command != nullptr ? command->index : rows + services.commands.enabled_modules().bits];
 }
 
 void write_cached_row(Call& call, const Command& command) {
@@ -123,7 +126,7 @@ struct NameFilter {
   [[nodiscard]] bool takes(const Command& command) const {
     switch (kind) {
       case Kind::kAll: return true;
-      case Kind::kModule: return false;  // there are none
+      case Kind::kModule: return command.module && kBuiltinModules[*command.module].listed_name == pattern;
       case Kind::kCategory: return (command.categories & category) != 0;
       case Kind::kPattern: return glob_match(pattern, command.name, true);
     }
@@ -137,6 +140,7 @@ std::optional<NameFilter> read_filter(const Call& call) {
   if (call.size() != 5 || !call.is_word(2, "filterby")) return std::nullopt;
   if (call.is_word(3, "module")) {
     filter.kind = NameFilter::Kind::kModule;
+    filter.pattern = call.arg(4);
   } else if (call.is_word(3, "aclcat")) {
     filter.kind = NameFilter::Kind::kCategory;
     filter.category = find_category(call.arg(4));

@@ -22,7 +22,7 @@ std::string_view group_name(Group group) {
                                          "sorted-set", "hash",     "pubsub",    "transactions",
                                          "connection", "server",   "scripting", "hyperloglog",
                                          "cluster",    "sentinel", "geo",       "stream",
-                                         "bitmap"};
+                                         "bitmap",     "module"};
   return kNames[static_cast<std::size_t>(group)];
 }
 
@@ -112,7 +112,10 @@ void write_command_docs(ReplyWriter& reply, const Command& command) {
   const std::initializer_list<Field> head = {{"summary", spec.summary},
                                              {"since", spec.since},
                                              {"group", group_name(spec.group)},
-                                             {"complexity", spec.complexity}};
+                                             {"complexity", spec.complexity},
+                                             {"module", command.module
+                                                            ? kBuiltinModules[*command.module].listed_name
+                                                            : ""}};
   const std::initializer_list<Field> tail = {{"deprecated_since", spec.deprecated_since},
                                              {"replaced_by", spec.replaced_by}};
   reply.bulk(command.name);

@@ -62,10 +62,10 @@ std::size_t count_names(std::span<const BitName> names, std::uint32_t bits) {
       std::count_if(names.begin(), names.end(), [&](const BitName& name) { return (bits & name.bit) != 0; }));
 }
 
-void write_flags(ReplyWriter& reply, const CommandSpec& spec) {
-  const bool movable = has_movable_keys(spec);
-  reply.set(count_names(kFlagNames, spec.flags) + (movable ? 1 : 0));
-  write_names(reply, kFlagNames, spec.flags, "");
+void write_flags(ReplyWriter& reply, const Command& command) {
+  const bool movable = has_movable_keys(*command.spec);
+  reply.set(count_names(kFlagNames, command.flags) + (movable ? 1 : 0));
+  write_names(reply, kFlagNames, command.flags, "");
   if (movable) reply.status("movablekeys");
 }
 
@@ -156,7 +156,7 @@ void write_command_row(ReplyWriter& reply, const Command& command, const Compat&
   reply.array(10);
   reply.bulk(command.name);
   reply.integer(command.arity);
-  write_flags(reply, spec);
+  write_flags(reply, command);
   reply.integer(range.first);
   reply.integer(range.last);
   reply.integer(range.step);

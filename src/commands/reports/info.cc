@@ -20,7 +20,13 @@ namespace skein {
 
 namespace {
 
-void write_modules_section(const InfoSource&, InfoText&) {}
+void write_modules_section(const InfoSource& from, InfoText& to) {
+  for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module) {
+    if (!from.services.settings.builtin_modules.has(module)) continue;
+    to.field("module", fmt::format("name={},ver={},api=1,filters=0,usedby=[],using=[],options=[]",
+                                   kBuiltinModules[module].listed_name, kBuiltinModuleVersion));
+  }
+}
 
 void write_lease(const InfoSource& from, InfoText& to) {
   const LeaseFigures lease = from.services.cluster->lease_figures();

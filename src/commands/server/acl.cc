@@ -34,9 +34,20 @@ constexpr CommandSpec kAclWhoami{
     .handler = acl_whoami,
 };
 
-void write_categories(ReplyWriter& reply) {
-  reply.array(std::size(kCategoryNames));
-  for (const BitName& category : kCategoryNames) reply.bulk(category.name);
+// Returns the categories of the built-in modules that are disabled. Rules may name them, but ACL CAT omits
+// them.
+std::uint32_t hidden_categories(const Call& call) {
+  return categories_of(ModuleSet::all() - call.node.settings.builtin_modules);
+}
+
+void write_categories(Call& call) {
+  const auto is_shown = [&](const BitName& category) {
+    return (category.bit & hidden_categories(call)) == 0;
+  };
+  call.reply.array(static_cast<std::size_t>(std::ranges::count_if(kCategoryNames, is_shown)));
+  for (const BitName& category : kCategoryNames) {
+    if (is_shown(category)) call.reply.bulk(category.name);
+  }
 }
 
 void acl_cat(Call& call) {
@@ -45,10 +56,10 @@ void acl_cat(Call& call) {
     return;
   }
   if (call.size() == 2) {
-    write_categories(call.reply);
+    write_categories(call);
     return;
   }
-  const std::uint32_t category = find_category(call.arg(2));
+  const std::uint32_t category = find_category(call.arg(2)) & ~hidden_categories(call);
   if (category == 0) {
     call.reply.error(fmt::format("ERR Unknown category '{}'", errors::shown(call.arg(2))));
     return;
@@ -57,7 +68,8 @@ void acl_cat(Call& call) {
   for (const auto& command : services_of(call).commands.all()) {
     // A container is listed through its subcommands.
     if (!command->is_listed() || (command->handler == nullptr && !command->subcommands.empty())) continue;
-    if ((command->categories & category) != 0) names.push_back(command->name);
+    if ((command->categories & category) != 0 && (command->categories & hidden_categories(call)) == 0)
+      names.push_back(command->name);
   }
   call.reply.array(names.size());
   for (const std::string_view name : names) call.reply.bulk(name);

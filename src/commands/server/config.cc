@@ -108,6 +108,8 @@ constexpr CommandSpec kConfigSet{
     .group = Group::kServer,
     .arity = at_least(4),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    // builtin-modules changes how the following requests are looked up.
+    .traits = {.changes_connection = true},
     .args = kConfigSetArgs,
     .tips = {"request_policy:all_nodes", "response_policy:all_succeeded"},
     .history = kConfigSetHistory,

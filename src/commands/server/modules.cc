@@ -1,6 +1,7 @@
-// Implements MODULE for compatibility. Skein does not support modules, so LIST is empty and LOAD fails.
+// Implements MODULE. Skein cannot load libraries, so LIST shows only built-in modules, and LOAD fails.
 #include <skein/command/call.h>
 #include <skein/command/handling/help.h>
+#include <skein/command/handling/module_list.h>
 #include <skein/command/table/grammar.h>
 #include <skein/config/config.h>
 #include <skein/session/access.h>
@@ -11,8 +12,6 @@ namespace skein {
 
 namespace {
 
-void module_list(Call& call) { call.reply.array(0); }
-
 constexpr CommandSpec kModuleList{
     .name = "LIST",
     .summary = "Lists the modules that are loaded.",
@@ -22,7 +21,7 @@ constexpr CommandSpec kModuleList{
     .arity = exactly(2),
     .flags = flag::kAdmin | flag::kNoScript,
     .tips = {"nondeterministic_output_order"},
-    .handler = module_list,
+    .handler = reply_module_list,
 };
 
 // Replies with an error and returns false unless enable-module-command allows this client to use MODULE.
@@ -33,8 +32,11 @@ bool may_load(Call& call) {
 }
 
 void module_load(Call& call) {
-  if (may_load(call))
-    call.reply.error("ERR Error loading the extension: Skein does not support Redis modules");
+  if (!may_load(call)) return;
+  if (module_of_library(call.arg(2)))
+    return call.reply.error(
+        "ERR Error loading the extension: this module is built in. Enable it with CONFIG SET builtin-modules");
+  call.reply.error("ERR Error loading the extension: Skein does not support Redis modules");
 }
 
 constexpr ArgSpec kModuleLoadArgs[] = {text_arg("path"), optional(multiple(text_arg("arg")))};
@@ -67,7 +69,12 @@ constexpr CommandSpec kModuleLoadex = kModuleLoad.variant({
 });
 
 void module_unload(Call& call) {
-  if (may_load(call)) call.reply.error("ERR Error unloading module: no such module with that name");
+  if (!may_load(call)) return;
+  const auto module = find_module(&BuiltinModule::listed_name, call.arg(2));
+  if (module && call.node.settings.builtin_modules.has(*module))
+    return call.reply.error(
+        "ERR Error unloading module: this module is built in. Disable it with CONFIG SET builtin-modules");
+  call.reply.error("ERR Error unloading module: no such module with that name");
 }
 
 constexpr ArgSpec kModuleUnloadArgs[] = {text_arg("name")};
@@ -92,7 +99,7 @@ constexpr const CommandSpec* kModuleSubcommands[] = {&kModuleHelp, &kModuleList,
 
 constexpr CommandSpec kModuleCommand{
     .name = "MODULE",
-    .summary = "Exists for compatibility; modules are not supported.",
+    .summary = "Lists the built-in modules; other modules cannot be loaded.",
     .complexity = "Depends on the subcommand.",
     .since = "4.0.0",
     .group = Group::kServer,

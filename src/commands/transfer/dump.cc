@@ -250,6 +250,7 @@ void restore(Call& call) {
     }
   } else {
     if ((*entry)->has_expiring_fields() && !may_expire_fields(call)) return;
+    if (!may_create(call, (*entry)->type())) return;
     if (needs_commands(**entry, has_ambiguous_backlen) && !has_room_for_commands(call, **entry)) return;
     (*entry)->set_access_clock(call.db().access_clock(options->use));
     const Entry& restored = **entry;

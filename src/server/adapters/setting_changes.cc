@@ -38,6 +38,7 @@ void Components::apply_limits() {
     };
   }
   acceptor.listeners().set_keepalive(settings.tcp_keepalive);
+  commands.enable_modules(settings.builtin_modules);
   key_notices.set(settings.notify_keyspace_events);
   tracking.set_limit(settings.tracking_table_max_keys);
   turns.memory().set_limit(client_memory_limit(settings));

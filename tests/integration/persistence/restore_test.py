@@ -109,7 +109,7 @@ class Aofs(Restores):
         self.assert_incomplete("incomplete command or transaction", path, ["a"])
 
     def test_a_damaged_aof_is_refused(self):
-        self.assert_refused("Unknown command", self.write("a.aof", "SET a 1", "JSON.SET b . 1"))
+        self.assert_refused("Unknown command", self.write("a.aof", "SET a 1", "TOPK.ADD b . 1"))
         self.assert_refused("Start a standalone server with that setting", self.directory / "a.aof")
         self.assert_refused("not valid in an AOF", self.write("a.aof", "SET a 1", "SAVE"))
         source = self.server(appendonly="yes")
@@ -208,7 +208,7 @@ class Dumps(Restores):
         self.target.ask("SAVE")
         dump = shutil.copy(self.target.folder / "dump.rdb", self.directory / "dump.rdb")
         for later in ("SET b 1", "DEL a", "MOVE a 1", "PEXPIREAT a 4102444800001", "HSET h f 2 g 1", "RPOPLPUSH l l",
-                      "HPEXPIREAT h 4102444800000 FIELDS 1 f", "XGROUP SETID s g 1", "JSON.SET b . 1"):
+                      "HPEXPIREAT h 4102444800000 FIELDS 1 f", "XGROUP SETID s g 1", "TOPK.ADD b . 1"):
             with self.subTest(later=later):
                 aof = self.write("a.aof", *saved, later)
                 self.assert_incomplete("may have writes", self.directory, ["a", "h", "l", "s"])

@@ -160,7 +160,7 @@ class LaterCommands(unittest.TestCase):
     def test_the_reason_stands_behind_the_words_of_redis(self):
         with Server() as skein, Server(reference_binary()) as redis, skein.connect() as ours, redis.connect() as theirs:
             for words, reason in ((("XCFGSET", "s"), b"(a command of Redis 8.6 that Skein does not have)"),
-                                  (("json.get", "k"), b"(a command of the JSON module that Skein does not have)"),
+                                  (("ft.info", "k"), b"(a command of the search module that Skein does not have)"),
                                   (("CLIENT", "import-source", "on"), b" (a command of Valkey 8.1 that Skein does not have)"),
                                   (("XDELE",), b"")):
                 self.assertEqual(theirs.request(*words)[:-2] + reason + b"\r\n", ours.request(*words))

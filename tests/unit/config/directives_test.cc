@@ -28,9 +28,6 @@ TEST(Directives, RowsAreComplete) {
     EXPECT_FALSE(row.group.empty()) << row.name;
     const int places = (row.number.read != nullptr) + (row.string != nullptr) + (row.special.read != nullptr);
     EXPECT_EQ(places, row.has_value() ? 1 : 0) << row.name;
-    if (row.standing == Standing::kRefused) {
-      EXPECT_FALSE(row.note.empty()) << row.name;
-    }
     const bool ranged = row.kind == ValueKind::kInteger || row.kind == ValueKind::kMemory ||
                         row.kind == ValueKind::kMemoryOrPercent || row.kind == ValueKind::kOctal;
     if (ranged) {

@@ -84,7 +84,6 @@ std::string remarks_of(const Directive& row) {
   switch (row.standing) {
     case Standing::kActs: break;
     case Standing::kAccepted: text = " **No effect**" + reason; break;
-    case Standing::kRefused: text = " **Prevents startup**" + reason; break;
     case Standing::kIgnored: text = " **Ignored**" + reason; break;
   }
   if (!row.alias.empty()) text += " Alias: " + code(row.alias) + ".";

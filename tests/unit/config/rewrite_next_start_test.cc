@@ -116,8 +116,7 @@ TEST_F(NextStarts, DefaultsHoldAgainstAnIncludedFile) {
 
 TEST_F(NextStarts, EveryDirectiveCanBeSetBackToItsDefault) {
   for (const auto& row : all_directives()) {
-    if (!row.has_value() || row.change == Change::kAtStartOnly || row.standing == Standing::kRefused)
-      continue;
+    if (!row.has_value() || row.change == Change::kAtStartOnly) continue;
     for (const std::string_view other :
          {"1", "no", "yes", "3mb", "debug", "volatile-ttl", "everysec", "always", "127.0.0.1", "x"}) {
       if (row.name == "dir" || row.name == "replicaof" || row.name == "appendonly") break;

@@ -35,4 +35,19 @@ namespace skein {
   return false;
 }
 
+// Returns whether all replicas can load a new key of this type, and replies with an error if they cannot.
+[[nodiscard]] inline bool may_create(Call& call, ValueType type) {
+  if (!is_module_type(type) || call.origin == CallOrigin::kPrimary) return true;
+  const std::string& replica = call.node.facts.replica_without_module[module_of(type)];
+  if (replica.empty()) return true;
+  call.reply.error("ERR " + describe_module_refusal(ModuleSet::only(module_of(type)), replica));
+  return false;
+}
+
+// Returns whether the key stays after JSON.DEL has emptied its root, as it does on Redis Stack 7.
+[[nodiscard]] inline bool keeps_emptied_root(const Call& call) {
+  const auto& keeps = call.node.facts.primary_keeps_emptied_root;
+  return call.origin == CallOrigin::kPrimary && keeps && keeps();
+}
+
 }  // namespace skein

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/compat.h>
 #include <skein/base/result.h>
 #include <skein/command/table/flags.h>
@@ -38,6 +39,7 @@ struct Command {
   std::vector<Command*> subcommands;
   // With `declared_flags`: this command once for each answer of that, with the flags and gates that follow.
   std::vector<Command> forms;
+  std::optional<ModuleIndex> module;  // The built-in module that provides the command.
 
   // The form that a call is judged as.
   [[nodiscard]] const Command& form_of(NodeView& node, std::span<const std::string_view> arguments) const;
@@ -50,7 +52,7 @@ struct Command {
   }
 };
 
-// All commands of a node. Immutable once built, but for rename-command at start.
+// All commands of a node. Immutable once built, but for rename-command at start and builtin-modules.
 class CommandTable {
  public:
   // Every spec must outlive the table.
@@ -74,6 +76,15 @@ class CommandTable {
 
   // An empty new name removes the command.
   Result<void> rename(std::string_view name, std::string_view to);
+  // Hides the commands of all other built-in modules from clients. resolve_original() still finds them. A new
+  // table has all modules enabled.
+  void enable_modules(ModuleSet modules);
+  [[nodiscard]] ModuleSet enabled_modules() const { return enabled_modules_; }
+  [[nodiscard]] bool is_enabled(const Command& command) const {
+    return !command.module || enabled_modules_.has(*command.module);
+  }
+  // Returns the command that find() would return if its module were enabled, or null.
+  [[nodiscard]] const Command* find_disabled(std::string_view name) const;
 
   // Containers and plain commands, without subcommands, in a stable order.
   [[nodiscard]] std::span<const Command* const> top_level() const { return top_level_; }
@@ -105,6 +116,8 @@ class CommandTable {
   std::vector<const Command*> words_of_primaries_;  // in no other list but `all_`
   std::vector<Cell> cells_;
   std::uint64_t cell_mask_ = 0;
+  ModuleSet enabled_modules_ = ModuleSet::all();
+  std::vector<const Command*> disabled_;
 };
 
 }  // namespace skein

@@ -45,6 +45,7 @@ enum : std::uint32_t {
   kNoAsyncLoading = 1U << 16,
   kAllowBusy = 1U << 17,
   kNoMulti = 1U << 18,
+  kModule = 1U << 19,  // Derived from Group::kModule.
 };
 }  // namespace flag
 
@@ -126,6 +127,7 @@ enum : std::uint32_t {
   kConnection = 1U << 18,
   kTransaction = 1U << 19,
   kScripting = 1U << 20,
+  kFirstOfModules = 1U << 21,  // Each built-in module has a category.
 };
 }  // namespace category
 

@@ -34,6 +34,7 @@ enum class Group : std::uint8_t {
   kGeo,
   kStream,
   kBitmap,
+  kModule,  // The prefix of the command's name selects the built-in module.
 };
 
 // Where keys stand among the arguments.

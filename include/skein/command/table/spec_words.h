@@ -1,10 +1,12 @@
 // The words the protocol has for the bits of specs, in the order redis lists them.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/command/table/flags.h>
 
 namespace skein {
@@ -18,6 +20,7 @@ inline constexpr BitName kFlagNames[] = {
     {flag::kWrite, "write"},
     {flag::kReadOnly, "readonly"},
     {flag::kDenyOom, "denyoom"},
+    {flag::kModule, "module"},
     {flag::kAdmin, "admin"},
     {flag::kPubsub, "pubsub"},
     {flag::kNoScript, "noscript"},
@@ -35,7 +38,7 @@ inline constexpr BitName kFlagNames[] = {
     {flag::kAllowBusy, "allow_busy"},
 };
 
-inline constexpr BitName kCategoryNames[] = {
+inline constexpr BitName kCoreCategoryNames[] = {
     {category::kKeyspace, "keyspace"},
     {category::kRead, "read"},
     {category::kWrite, "write"},
@@ -58,6 +61,19 @@ inline constexpr BitName kCategoryNames[] = {
     {category::kTransaction, "transaction"},
     {category::kScripting, "scripting"},
 };
+
+[[nodiscard]] constexpr std::uint32_t categories_of(ModuleSet modules) {
+  return modules.bits * category::kFirstOfModules;
+}
+
+inline constexpr auto kCategoryNames = [] {
+  std::array<BitName, std::size(kCoreCategoryNames) + kBuiltinModules.size()> names{};
+  std::size_t count = 0;
+  for (const BitName& name : kCoreCategoryNames) names[count++] = name;
+  for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module)
+    names[count++] = {categories_of(ModuleSet::only(module)), kBuiltinModules[module].name};
+  return names;
+}();
 
 inline constexpr BitName kKeyUseNames[] = {
     {key_use::kReadOnly, "RO"},

@@ -109,9 +109,9 @@ TEST_F(LoadingAFolder, AnUnknownOptionEndsTheStart) {
 }
 
 TEST_F(LoadingAFolder, AnUnknownCommandEndsTheStartAndNoRepairIsOffered) {
-  put_increments({first_ + as_arrays("JSON.SET b 2")});
+  put_increments({first_ + as_arrays("TOPK.ADD b 2")});
   const std::string why = refusal();
-  EXPECT_TRUE(holds(why, "at offset " + std::to_string(first_.size()) + ": Unknown command 'JSON.SET'"));
+  EXPECT_TRUE(holds(why, "at offset " + std::to_string(first_.size()) + ": Unknown command 'TOPK.ADD'"));
   EXPECT_TRUE(holds(why, "BGREWRITEAOF"));
   EXPECT_FALSE(holds(why, "--fix"));
 }
