@@ -76,6 +76,9 @@ std::size_t allocation_size(std::size_t size) { return (size + 15) & ~std::size_
 void* allocate(std::size_t size) {
   return or_end(size, [size] { return std::malloc(allocation_size(size)); });
 }
+void* allocate_zeroed(std::size_t size) {
+  return or_end(size, [size] { return std::calloc(1, allocation_size(size)); });
+}
 bool grow_in_place(void*, std::size_t, std::size_t) { return false; }
 bool can_allocate(std::size_t) { return true; }
 void release(void* memory, std::size_t) { std::free(memory); }
@@ -182,6 +185,9 @@ std::string allocator_name() {
 std::size_t allocation_size(std::size_t size) { return nallocx(size == 0 ? 1 : size, 0); }
 void* allocate(std::size_t size) {
   return or_end(size, [size] { return std::malloc(size == 0 ? 1 : size); });
+}
+void* allocate_zeroed(std::size_t size) {
+  return or_end(size, [size] { return std::calloc(1, size == 0 ? 1 : size); });
 }
 void release(void* memory, std::size_t size) { sdallocx(memory, size == 0 ? 1 : size, 0); }
 void* allocate_lines(std::size_t size) {

@@ -67,6 +67,8 @@ consteval auto registered(Member ModuleRegistration::*member) {
                      .command_prefix = "bf.",
                      .probe_command = "BF.LOADCHUNK",
                      .libraries = "redisbloom rebloom libvalkey_bloom"},
+          .type = bloom_module_type,
+          .commands = bloom_commands,
       },
   };
   std::array<Member, std::tuple_size_v<decltype(registrations)>> members{};

@@ -34,6 +34,8 @@ void use_arena(unsigned arena);
 
 // malloc and sized free. `size` must be what was asked for, or allocation_size of it.
 [[nodiscard]] void* allocate(std::size_t size);
+// Like allocate(), for memory that is filled with zeros. It does not touch fresh pages.
+[[nodiscard]] void* allocate_zeroed(std::size_t size);
 void release(void* memory, std::size_t size);
 // Tries to extend an allocation into the free pages after it, and returns whether it now has `size` bytes.
 // `size` must be a result of allocation_size.

@@ -12,6 +12,13 @@ namespace skein::errors {
 
 inline constexpr std::string_view kComparesNoString =
     "ERR Key should be of string type if conditions are specified";
+inline constexpr std::string_view kNoSuchFilter = "ERR not found";
+inline constexpr std::string_view kFilterExists = "ERR item exists";
+inline constexpr std::string_view kFilterFull = "ERR non scaling filter is full";
+inline constexpr std::string_view kFilterCannotGrow =
+    "ERR the filter is full, and another layer would exceed its limits";
+inline constexpr std::string_view kChunkOutsideFilter =
+    "ERR the chunk does not lie within one layer of the filter";
 inline constexpr std::string_view kFieldNotInteger = "ERR hash value is not an integer";
 inline constexpr std::string_view kFieldNotFloat = "ERR hash value is not a float";
 inline constexpr std::string_view kScoreNotNumber = "ERR resulting score is not a number (NaN)";
@@ -33,9 +40,10 @@ inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
 
 // Errors with their own code, such as WRONGTYPE, NOGROUP and BUSYKEY, also count as data-dependent.
 inline constexpr std::string_view kDataDependent[] = {
-    kNoSuchKey,        kOutOfRange,         kOverflow,         kNotFinite,       kStringTooLong,
-    kComparesNoString, kFieldNotInteger,    kFieldNotFloat,    kScoreNotNumber,  kSortedNotNumbers,
-    kNoSuchGeoMember,  kNoSuchHyperLogLog,  kGroupNeedsStream, kStreamExhausted, kAddedIdTooSmall,
+    kNoSuchFilter,     kFilterExists,       kFilterFull,       kFilterCannotGrow, kChunkOutsideFilter,
+    kNoSuchKey,        kOutOfRange,         kOverflow,         kNotFinite,        kStringTooLong,
+    kComparesNoString, kFieldNotInteger,    kFieldNotFloat,    kScoreNotNumber,   kSortedNotNumbers,
+    kNoSuchGeoMember,  kNoSuchHyperLogLog,  kGroupNeedsStream, kStreamExhausted,  kAddedIdTooSmall,
     kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
 
 // The errors that FUNCTION LOAD and FUNCTION RESTORE return for invalid arguments. All their other errors,

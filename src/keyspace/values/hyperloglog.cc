@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/murmur_hash.h>
+
 namespace skein::hll {
 
 namespace {
@@ -25,24 +27,7 @@ constexpr std::uint8_t kMaxSparseValue = 32;  // The sparse VAL opcode has five 
 // MurmurHash64A with Redis's seed, so that elements map to the same registers as in Redis.
 std::uint64_t hash_element(std::string_view element) {
   constexpr std::uint64_t kSeed = 0xadc83b19;
-  constexpr std::uint64_t kFactor = 0xc6a4a7935bd1e995;
-  constexpr int kShift = 47;
-  std::uint64_t hash = kSeed ^ (element.size() * kFactor);
-  for (; element.size() >= 8; element.remove_prefix(8)) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, element.data(), 8);
-    word *= kFactor;
-    word ^= word >> kShift;
-    hash = (hash ^ (word * kFactor)) * kFactor;
-  }
-  if (!element.empty()) {
-    std::uint64_t rest = 0;
-    for (std::size_t i = element.size(); i > 0; --i)
-      rest = rest << 8 | static_cast<std::uint8_t>(element[i - 1]);
-    hash = (hash ^ rest) * kFactor;
-  }
-  hash = (hash ^ (hash >> kShift)) * kFactor;
-  return hash ^ (hash >> kShift);
+  return murmur_hash64(element, kSeed);
 }
 
 std::uint8_t byte_at(std::string_view bytes, std::size_t at) { return static_cast<std::uint8_t>(bytes[at]); }

@@ -85,6 +85,17 @@ TEST_F(Specs, GrammarAndKeySpecsPointAtEachOther) {
 // One or more sample calls for every keyed command: `k...` words are its keys.
 const std::multimap<std::string, std::string> kSamples = {
     {"append", "APPEND k1 v"},
+    {"bf.add", "BF.ADD k1 a"},
+    {"bf.card", "BF.CARD k1"},
+    {"bf.debug", "BF.DEBUG k1"},
+    {"bf.exists", "BF.EXISTS k1 a"},
+    {"bf.info", "BF.INFO k1"},
+    {"bf.insert", "BF.INSERT k1 ITEMS a"},
+    {"bf.loadchunk", "BF.LOADCHUNK k1 1 a"},
+    {"bf.madd", "BF.MADD k1 a b"},
+    {"bf.mexists", "BF.MEXISTS k1 a b"},
+    {"bf.reserve", "BF.RESERVE k1 0.1 10"},
+    {"bf.scandump", "BF.SCANDUMP k1 0"},
     {"copy", "COPY k1 k2 DB 3 REPLACE"},
     {"decr", "DECR k1"},
     {"decrby", "DECRBY k1 3"},

@@ -14,14 +14,17 @@ namespace skein {
   return std::max(settings.proto_max_bulk_len, origin == CallOrigin::kPrimary ? kOfOthers : 0);
 }
 
-// The keyspace would grow by `bytes`, and `in_one_piece` of them or more have to be had at once. Writes the
-// refusal. A call from the primary is never refused.
-[[nodiscard]] inline bool has_room(Call& call, std::size_t bytes, std::size_t in_one_piece) {
+// The keyspace would grow by `bytes`, and `in_one_piece` of them or more have to be had at once. A call from
+// the primary is never refused.
+[[nodiscard]] inline bool lacks_room(const Call& call, std::size_t bytes, std::size_t in_one_piece) {
   const NodeFacts& facts = call.node.facts;
-  if (std::max(bytes, in_one_piece) < NodeFacts::kMuch || call.origin == CallOrigin::kPrimary ||
-      !facts.lacks_room || !facts.lacks_room(bytes, in_one_piece)) {
-    return true;
-  }
+  return std::max(bytes, in_one_piece) >= NodeFacts::kMuch && call.origin != CallOrigin::kPrimary &&
+         facts.lacks_room && facts.lacks_room(bytes, in_one_piece);
+}
+
+// The opposite of lacks_room(), which also writes the error reply.
+[[nodiscard]] inline bool has_room(Call& call, std::size_t bytes, std::size_t in_one_piece) {
+  if (!lacks_room(call, bytes, in_one_piece)) return true;
   call.reply.error(errors::kOutOfMemory);
   return false;
 }
