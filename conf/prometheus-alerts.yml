@@ -9,19 +9,19 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
-      # Every node reports these two, and none does during a routine failover.
+      # Every node reports these two, and none does during a routine failover. A replica group counts as one shard.
       - alert: SkeinShardDown
         expr: max without (instance) (redis_cluster_shards_down) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Shards that accept no writes: {{ $value }}. CLUSTER DOCTOR gives the cause and the fix."
+          summary: "Shards or groups that accept no writes: {{ $value }}. CLUSTER DOCTOR gives the cause and the fix."
       - alert: SkeinShardWithoutQuorum
         expr: max without (instance) (redis_cluster_shards_without_quorum) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Shards that cannot fail over: {{ $value }}. CLUSTER DOCTOR names the missing nodes."
+          summary: "Shards or groups that cannot fail over: {{ $value }}. CLUSTER DOCTOR names the missing nodes."
       # One minute is longer than a failover takes.
       - alert: SkeinCriticalFinding
         expr: sum by (instance, name) (skein_doctor_finding{severity="critical"}) > 0
@@ -64,7 +64,7 @@ groups:
         expr: increase(redis_cluster_write_lease_lapses[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lost contact with most primaries and blocked writes. Check for network faults and machine stalls."
+          summary: "{{ $labels.instance }} lost contact with its quorum and blocked writes. Check for network faults and machine stalls."
       - alert: SkeinSlowDisk
         expr: rate(skein_aof_slow_syncs_total[5m]) > 0.1
         for: 10m

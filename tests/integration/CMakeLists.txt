@@ -106,6 +106,9 @@ integration_test(failover/rolling_restart_test 180 QUICK)
 integration_test(families/takeover_test 180 NAME valkey_takeover AREA cluster EXTRA_TOOLS ARGS DebianValkey)
 set_property(TEST integration_valkey_takeover APPEND PROPERTY ENVIRONMENT SKEIN_FAMILIES=${CMAKE_SOURCE_DIR}/build/valkey)
 
+integration_test(groups/data_port_test 120 AREA sync)
+integration_test(groups/operations_test 180 NAME group_operations_test AREA sync)
+
 integration_test(hostile/bus_attack_test 120)
 integration_test(hostile/hostile_scripts_test 120)
 integration_test(hostile/hostile_test 300 SERIAL)

@@ -82,8 +82,14 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
 
 // A group has no CLUSTER NODES, so operators and the backup tool find its nodes here.
 void write_group(const InfoSource& from, InfoText& to) {
-  to.state("group_name", from.services.settings.group_name, gauge("skein_group_name"));
-  to.state("group_role", serving_role_name(from.services.facts.group_role), gauge("skein_group_role"));
+  const std::string_view name = from.services.settings.group_name;
+  const std::string_view own_role = serving_role_name(from.services.facts.group_role);
+  to.field("group_name", name);
+  to.field("group_role", own_role);
+  if (to.metrics() != nullptr) {
+    to.metrics()->add(gauge("skein_group_role"), "The node's replica group and its role there", 1,
+                      format_labels({{"group", name}, {"role", own_role}}));
+  }
   if (from.services.cluster == nullptr || !from.services.settings.follows_group) return;
   std::size_t count = 0;
   from.services.cluster->topology().for_each_node([&](NodeIndex index, const Node& node) {

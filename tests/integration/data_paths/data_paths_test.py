@@ -15,7 +15,7 @@ from random import Random
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from data_paths.dataset import read_encodings  # noqa: E402
-from data_paths.paths import CLUSTER_PATHS, PATHS, atomic_migration, restart  # noqa: E402
+from data_paths.paths import CLUSTER_PATHS, PATHS, aof_replay, atomic_migration, backup_and_restore, full_sync, restart  # noqa: E402
 from data_paths.trial import FEATURES, Trial  # noqa: E402
 from data_paths.values import declared_encodings  # noqa: E402
 
@@ -69,15 +69,19 @@ def add_tests():
         EachPath.add([], [path], expires=False)
         EachPathWithExpiry.add([], [path], expires=True)
     Chains.add(["idle_timeout"], [atomic_migration], expires=True, features=["timeout"])
+    Chains.add(["group"], [full_sync, aof_replay, backup_and_restore], expires=True, features=["group"])
     for number in range(int(os.environ.get("SKEIN_CHAINS", 4))):
         Chains.add([str(number)], random.choices(PATHS, k=random.randint(2, 3)), expires=random.random() < 0.7,
                    in_cluster=random.random() < 0.3)
     if os.environ.get("SKEIN_FEATURE_PAIRS"):
         for features in itertools.combinations(FEATURES, 2):
+            if features == ("sync", "group"):  # A group is always synchronous.
+                continue
             # Each pair has its own class, because SKEIN_SHARD divides classes among processes.
             name = "With" + "And".join(map(str.title, features))
             case = globals()[name] = type(name, (Case,), {})
             paths = Random(f"{SEED} {name}").sample(PATHS, len(PATHS))
+            paths = [path for path in paths if "group" not in features or path not in CLUSTER_PATHS]
             for start in range(0, len(paths), 3):
                 case.add([], paths[start:start + 3], expires=True, features=features)
 

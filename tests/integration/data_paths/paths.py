@@ -98,7 +98,7 @@ def aof_rewrite_as_commands(trial):
 def promote(trial, replica):
     trial.wait_replicated(replica)
     trial.check(replica)
-    replica.ask(*("CLUSTER", "FAILOVER") if trial.in_cluster else ("REPLICAOF", "NO", "ONE"))
+    replica.ask(*("CLUSTER", "FAILOVER") if trial.in_cluster or trial.in_group else ("REPLICAOF", "NO", "ONE"))
     wait_until(lambda: replica.info()["role"] == "master", 30, "the promotion")
     trial.take_all_slots(replica)
     trial.continue_with(replica)

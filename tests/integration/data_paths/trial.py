@@ -24,7 +24,7 @@ from .workload import Workload
 CLOCK_LIBRARY = pathlib.Path(os.environ.get("SKEIN_BUILD") or pathlib.Path(server_binary()).parents[1],
                              "tests/integration/libmanual_clock.so")
 START_TIME = 1_800_000_000_000
-FEATURES = ("tls", "users", "timeout", "maxmemory", "threads", "sync", "large")
+FEATURES = ("tls", "users", "timeout", "maxmemory", "threads", "sync", "large", "group")
 PASSWORD = "secret"
 # Apart from the test's own user, each has only the rights that the manual of d17807b4 lists for its job.
 USERS = {
@@ -90,6 +90,7 @@ class Trial(contextlib.ExitStack):
     def __init__(self, seed, in_cluster, expires, features=()):
         super().__init__()
         self.random, self.in_cluster, self.expires, self.features = Random(seed), in_cluster, expires, features
+        self.in_group = "group" in features
         self.nodes, self.replicas = [], {}
         self.primary = self.expected = self.workload = self.scratch = None
         self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="skein-test-")))
@@ -132,6 +133,8 @@ class Trial(contextlib.ExitStack):
         if self.in_cluster:
             node.options |= {"cluster-enabled": "yes", "cluster-node-timeout": 120_000, "cluster-failback": "no",
                              "cluster-allow-replica-migration": "no"}
+        if self.in_group:
+            node.options = {"group-name": "paths", "cluster-seeds": node.address, "cluster-node-timeout": 120_000} | node.options
         if "users" in self.features:
             users = {name: f"on >{PASSWORD} {rules}" for name, rules in USERS.items()} | {"default": "off -@all"}
             (node.folder / "users.acl").write_text("".join(f"user {name} {rules}\n" for name, rules in users.items()))
@@ -149,10 +152,12 @@ class Trial(contextlib.ExitStack):
             if missing := set(range(16384)) - set(own_slots(node)):
                 node.ask("CLUSTER", "ADDSLOTS", *missing)
             wait_serving(node)
+        if self.in_group:
+            wait_until(lambda: node.info()["group_role"] == "primary", 30, "the node to serve")
 
     def join(self, member):
-        """Starts an empty node, in the cluster of `member` if there is one."""
-        node = self.start_node()
+        """Starts an empty node, in the cluster or group of `member` if there is one."""
+        node = self.start_node(**{"cluster-seeds": member.address} if self.in_group else {})
         if self.in_cluster:
             members = [each for each in self.nodes if knows(member, each)]
             for each in members:
@@ -163,7 +168,8 @@ class Trial(contextlib.ExitStack):
 
     def add_replica(self, primary, wait=True):
         replica = self.join(primary)
-        replica.ask(*("CLUSTER", "REPLICATE", own_id(primary)) if self.in_cluster else ("REPLICAOF", primary.host, primary.port))
+        if not self.in_group:
+            replica.ask(*("CLUSTER", "REPLICATE", own_id(primary)) if self.in_cluster else ("REPLICAOF", primary.host, primary.port))
         self.replicas[replica] = primary
         if wait:
             self.wait_replicated(replica)
@@ -183,13 +189,15 @@ class Trial(contextlib.ExitStack):
         if "sync" in self.features:
             node.ask("CONFIG", "SET", "sync-replication", "no")
             wait_until(lambda: node.info()["sync_replication_state"] == "off", 60, "synchronous replication to end")
+        members = [own_id(other) for other in self.nodes if self.in_group and other is not node and own_id(other) in node.ask_text("INFO", "cluster")]
         for other in self.nodes:
             if other is not node:
                 assert other.running(), f"{other.address} has exited"
                 other.kill()
         if self.in_cluster:
-            for other in set(nodes(node)) - {own_id(node)}:
-                node.ask("CLUSTER", "FORGET", other)
+            members = set(nodes(node)) - {own_id(node)}
+        for other in members:
+            node.ask("CLUSTER", "FORGET", other)
         self.take_all_slots(node)
         if "sync" in self.features:
             node.configure("sync-replication", "yes")

@@ -16,6 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, wait_until  # noqa: E402
 from testbed.clusters import nodes  # noqa: E402
+from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port  # noqa: E402
 from testbed.migration import MigrationTest, fill, own_slots, wait_rebalanced  # noqa: E402
 from testbed.packages import debian_packages, node_packages  # noqa: E402
@@ -130,6 +131,21 @@ class InBrowser(MigrationTest):
         replica = self.enterContext(Server(replicaof=["127.0.0.1", server.port], replica_announce_ip="<b>bold</b>"))
         self.wait_text("#hosts", f"Replica <b>bold</b>:{replica.port} · 0 B behind")
         self.check_appearance("standalone", [("dark", 1280)])
+        self.assertEqual([], self.call("errors"))
+
+    def test_a_group_with_a_witness_through_a_failover(self):
+        group = self.enterContext(Group(data=2, witnesses=1))
+        for zone, server in zip("abc", group.servers):
+            configure([server], "availability-zone", zone)
+        self.open(group.witnesses[0])
+        self.wait_text("#verdict", r"Is the group healthy\?Healthy.*Yes")
+        self.wait_text(f'[data-node="{group.witnesses[0].address}"]', "Witness")
+        self.assertNotRegex(self.call("evaluate", "document.body.innerText"), "(?i)slot|shard")
+        self.check_appearance("group", [("light", 1280)])
+        configure(group.witnesses, "availability-zone", group.primary.options["availability-zone"])
+        self.wait_text("#verdict", "too few nodes would remain")
+        group.primary.kill()
+        self.wait_text("#failovers", f"{group.replicas[0].address} replaced {group.primary.address}")
         self.assertEqual([], self.call("errors"))
 
     def test_the_answers_for_other_layouts(self):

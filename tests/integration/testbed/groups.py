@@ -5,11 +5,19 @@ import contextlib
 from .ports import free_port
 from .resp import Closed
 from .servers import Server
+from .sync import pause
 from .waiting import wait_until
 
 NAME = "mymaster"
 # The node timeout is longer than any wait in a test. A test of partitions or frozen nodes sets a short one.
 DEFAULTS = {"group_name": NAME, "cluster_node_timeout": 600_000, "repl_diskless_sync_delay": 0}
+
+
+def ask_in(server, db, *words):
+    """Sends one command in the given database."""
+    with server.connect() as client:
+        client.ask("SELECT", db)
+        return client.ask(*words)
 
 
 class Group:
@@ -61,7 +69,7 @@ class Group:
         def find_primary():
             with contextlib.suppress(Closed):
                 infos = {server: server.info() for server in running}
-                primaries = [server for server in data if infos[server]["role"] == "master"]
+                primaries = [server for server in data if infos[server]["group_role"] == "primary"]
                 if len(primaries) != 1 or any(info["ready"] != "1" for info in infos.values()):
                     return None
                 info = infos[primaries[0]]
@@ -71,6 +79,12 @@ class Group:
         self.primary = wait_until(find_primary, 30, "a primary with all replicas in sync")
         self.replicas = [server for server in data if server is not self.primary]
         return self.primary
+
+    def crash(self, servers=None):
+        """Kills these nodes, or all, so that none of them sees another one fail."""
+        pause(*servers or self.servers)
+        for server in servers or self.servers:
+            server.kill()
 
     def stop(self):
         for server in self.servers:

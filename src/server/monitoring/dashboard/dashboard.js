@@ -1,5 +1,5 @@
 // Polls /status.json and draws the page.
-import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, judgeHealth, judgeHostLoss, knownHosts, listNames,
+import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeHealth, judgeHostLoss, knownHosts, listNames,
   mergeFindings, plural, slotCount, sum} from './model.js';
 import {element, formatBytes, formatCount, formatDuration, patch, progress, sparkline, svg, swatch} from './widgets.js';
 
@@ -47,15 +47,15 @@ const answerCard = (question, answer) => answer && element(`div.card.answer.${an
 /** @param {Status} status */
 function drawTotals(status) {
   const fresh = status.nodes.flatMap(node => freshSummary(status, node) ?? []);
-  const primaries = status.mode === 'cluster' ? fresh.filter(summary => !summary.primary) : fresh;
+  const primaries = hasPeers(status) ? fresh.filter(summary => !summary.primary) : fresh;
   const up = status.nodes.filter(({health}) => health === 'up').length;
   const partial = fresh.length < status.nodes.length ? ` (${fresh.length} of ${status.nodes.length} nodes)` : '';
   const shards = status.nodes.filter(({slots}) => slots.length > 0).length;
   /** @param {string} name @param {string} value @param {Node | false} below */
   const tile = (name, value, below) => element('div.card.tile', element('p.label', name), element('p.figure', value), below);
   return [
-    status.mode === 'cluster' && tile('Nodes up', `${up} of ${status.nodes.length}`,
-      element('p.note', `${plural(shards, 'shard')} on ${plural(knownHosts(status).length, 'host')}`)),
+    hasPeers(status) && tile('Nodes up', `${up} of ${status.nodes.length}`,
+      element('p.note', `${status.mode === 'group' ? `Group ${status.group_name}` : plural(shards, 'shard')} on ${plural(knownHosts(status).length, 'host')}`)),
     tile('Requests per second' + partial, formatCount(sum(fresh.map(({requests}) => requests))),
       sparkline(addHistories(fresh.map(summary => summary.request_history)), 'Requests per second', formatCount)),
     tile('Memory' + partial, formatBytes(sum(fresh.map(({memory}) => memory))),
@@ -111,7 +111,7 @@ function drawActivity(status) {
 function drawFindings(status) {
   const rows = mergeFindings(status).map(({severity, name, text, cure, reporters}) => element('li',
     element('p', element(`span.badge.${['critical', 'warning'].includes(severity) ? severity : 'unknown'}`, severity), element('strong', name),
-      status.mode === 'cluster' && element('span.note', `reported by ${listNames(reporters)}`)),
+      hasPeers(status) && element('span.note', `reported by ${listNames(reporters)}`)),
     element('p', text), element('p.fix', element('strong', 'Fix: '), cure)));
   return rows.length === 0 ? [] : [element('h2', 'Findings'), element('ul.card.rows', ...rows)];
 }
@@ -121,6 +121,8 @@ function describeRole(status, node, primary) {
   if (status.mode === 'sentinel') return 'Sentinel';
   if (node.is_replica) return `Replica of ${primary?.address ?? node.summary?.primary?.address ?? 'an unknown node'}`;
   if (status.mode === 'standalone') return 'Primary';
+  if (node.is_witness) return 'Witness';
+  if (status.mode === 'group') return node.slots.length > 0 ? 'Primary' : 'Not joined';
   return node.slots.length > 0 ? `Primary of ${plural(slotCount(node), 'slot')}` : 'No slots';
 }
 
@@ -128,7 +130,7 @@ function describeRole(status, node, primary) {
 function describeState(status, node) {
   const summary = freshSummary(status, node);
   if (node.health !== 'up') return ['critical', node.health];
-  if (node.is_shard_down) return ['critical', 'shard down'];
+  if (node.is_shard_down) return ['critical', status.mode === 'group' ? 'not serving' : 'shard down'];
   if (node.lacks_quorum) return ['critical', 'no quorum'];
   if (!summary) return ['unknown', node.summary ? 'stale' : 'no figures'];
   if (summary.readiness !== 'ready') return ['warning', summary.readiness];
@@ -182,12 +184,12 @@ function drawHosts(status) {
   // The hosts that the user has expanded stay expanded.
   const expanded = new Set([...document.querySelectorAll('#hosts details[open]')].map(card => card.getAttribute('data-host')));
   for (const card of cards) card.toggleAttribute('open', expanded.has(card.dataset.host ?? null));
-  return [element('h2', status.mode === 'cluster' ? 'Hosts' : 'Server'), element('div.hosts', ...cards)];
+  return [element('h2', hasPeers(status) ? 'Hosts' : 'Server'), element('div.hosts', ...cards)];
 }
 
 /** @param {Status} status */
 function drawFailovers(status) {
-  if (status.mode !== 'cluster') return [];
+  if (!hasPeers(status)) return [];
   const rows = [...status.failovers].reverse().map(({unix_ms: time, primary, former}) =>
     element('li', element('p', element('strong', `${primary} replaced ${former}`), element('span.note', new Date(time).toLocaleString()))));
   return [element('h2', 'Recent failovers'), element('ul.card.rows', ...rows, rows.length === 0 && element('li.note', 'This node has seen none.'))];
@@ -200,8 +202,8 @@ function draw(status) {
   const health = judgeHealth(status);
   const self = status.nodes.find(({id}) => id === status.self_id);
   document.title = `${health.headline} · Skein`;
-  show('source', [new Text(`${status.version} · ${status.mode === 'cluster' ? `as seen by ${self?.address}` : status.mode}`)]);
-  show('verdict', [answerCard(`Is the ${status.mode === 'cluster' ? 'cluster' : 'server'} healthy?`, health),
+  show('source', [new Text(`${status.version} · ${hasPeers(status) ? `as seen by ${self?.address}` : status.mode}`)]);
+  show('verdict', [answerCard(`Is the ${hasPeers(status) ? status.mode : 'server'} healthy?`, health),
     answerCard('Would it survive the loss of a host?', judgeHostLoss(status))]);
   show('totals', drawTotals(status));
   show('map', drawMap(status));

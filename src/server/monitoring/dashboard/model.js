@@ -30,6 +30,8 @@
  * @property {'up' | 'suspected' | 'down'} health
  * @property {boolean} [is_shard_down] It owns slots, and its shard accepts no writes.
  * @property {boolean} [lacks_quorum] It owns slots, and its shard cannot fail over.
+ * @property {string[]} [acceptors] With `cluster-quorum nodes`, the IDs of the nodes that vote for its shard.
+ * @property {boolean} [is_witness]
  * @property {boolean} is_replica
  * @property {string} primary_id
  * @property {[number, number][]} slots
@@ -38,7 +40,8 @@
  * @property {string} problem Why the node could not be asked.
  *
  * @typedef {object} Status
- * @property {'cluster' | 'standalone' | 'sentinel'} mode
+ * @property {'cluster' | 'group' | 'standalone' | 'sentinel'} mode
+ * @property {string} [group_name]
  * @property {string} version
  * @property {string} self_id
  * @property {boolean} serves
@@ -74,6 +77,9 @@ export function groupBy(items, keyOf) {
   for (const item of items) groups.set(keyOf(item), [...groups.get(keyOf(item)) ?? [], item]);
   return groups;
 }
+
+/** Returns whether the page shows several nodes. @param {Status} status */
+export const hasPeers = status => status.mode === 'cluster' || status.mode === 'group';
 
 /** @param {Status} status */
 export const knownHosts = status => [...new Set(status.nodes.map(({host}) => host).filter(Boolean))];
@@ -115,20 +121,25 @@ export function judgeHealth(status) {
   const stopped = status.nodes.filter(node => node.is_shard_down).map(({address}) => address);
   const stuck = status.nodes.filter(node => node.lacks_quorum).map(({address}) => address);
   const lacksSlots = status.mode === 'cluster' && served < SLOTS;
+  const isGroup = status.mode === 'group';
+  const lacksPrimary = isGroup && served === 0;
   const detail = [
+    lacksPrimary && 'The group has no working primary.',
+    isGroup && stuck.length > 0 && 'Too few nodes are left for a failover.',
     lacksSlots && `${plural(SLOTS - served, 'slot')} without a working primary.`,
-    stopped.length > 0 && `${plural(stopped.length, 'shard')} down: ${listNames(stopped)}.`,
-    stuck.length > 0 && `${plural(stuck.length, 'shard')} without a quorum: ${listNames(stuck)}.`,
+    !isGroup && stopped.length > 0 && `${plural(stopped.length, 'shard')} down: ${listNames(stopped)}.`,
+    !isGroup && stuck.length > 0 && `${plural(stuck.length, 'shard')} without a quorum: ${listNames(stuck)}.`,
     down.length > 0 && `Unreachable: ${listNames(down)}.`,
     unheard.length > 0 && `No figures from ${listNames(unheard)}.`,
     critical > 0 && `${plural(critical, 'critical finding')}.`,
     warnings > 0 && `${plural(warnings, 'warning')}.`,
   ].filter(Boolean).join(' ');
-  if (!status.serves) return {level: 'critical', headline: 'Down', detail: detail || 'This node rejects requests.'};
+  if (!status.serves || lacksPrimary) return {level: 'critical', headline: 'Down', detail: detail || 'This node rejects requests.'};
   if (lacksSlots || critical > 0) return {level: 'critical', headline: lacksSlots ? 'Some requests fail' : 'Needs action now', detail};
   if (detail) return {level: 'warning', headline: 'Serving, but needs attention', detail};
   return {level: 'good', headline: 'Healthy', detail: status.mode === 'cluster'
-    ? `All ${plural(SLOTS, 'slot')} are served, and every node is up.` : 'The server reports no problems.'};
+    ? `All ${plural(SLOTS, 'slot')} are served, and every node is up.`
+    : isGroup ? 'The primary serves, and every node is up.' : 'The server reports no problems.'};
 }
 
 /** Returns why the cluster would stay down after losing this host, or ''. @param {Status} status @param {string} host */
@@ -145,6 +156,12 @@ function findOutage(status, host) {
   const protectedIds = new Set(status.nodes.filter(canTakeOver).map(node => node.primary_id));
   const orphan = lost.find(({id}) => !protectedIds.has(id));
   if (orphan) return `${orphan.address} would have no synced replica to take over`;
+  const remaining = new Set(status.nodes.filter(remains).map(({id}) => id));
+  /** The primary breaks a tie. @param {ClusterNode} node */
+  const losesQuorum = ({id, acceptors}) =>
+    acceptors && 2 * acceptors.filter(each => remaining.has(each)).length + Number(remaining.has(id)) <= acceptors.length;
+  if (voters.some(losesQuorum)) return 'too few nodes would remain for a quorum';
+  if (voters.every(({acceptors}) => acceptors)) return '';
   return lost.length > 0 && 2 * lost.length >= voters.length ? 'too few primaries would remain to elect replacements' : '';
 }
 
@@ -160,11 +177,13 @@ export function judgeHostLoss(status) {
       : {level: 'warning', headline: 'No', detail: 'This server has no replica.'};
   }
   const hosts = knownHosts(status);
-  if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: 'The cluster has not formed.'};
+  if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: `The ${status.mode} has not formed.`};
   if (hosts.length <= 1) return {level: 'warning', headline: 'No', detail: 'All nodes run on one host.'};
   const troubled = status.nodes.find(node => node.is_shard_down || node.lacks_quorum);
-  if (troubled)
-    return {level: 'warning', headline: 'No', detail: `The shard of ${troubled.address} ${troubled.is_shard_down ? 'is already down' : 'cannot fail over'}.`};
+  if (troubled) {
+    const subject = status.mode === 'group' ? 'The group' : `The shard of ${troubled.address}`;
+    return {level: 'warning', headline: 'No', detail: `${subject} ${troubled.is_shard_down ? 'is already down' : 'cannot fail over'}.`};
+  }
   const fatal = hosts.filter(host => findOutage(status, host));
   if (fatal.length === 0)
     return {level: 'good', headline: 'Yes', detail: `If any one of the ${hosts.length} hosts fails, replicas on the others take over.`};
