@@ -31,6 +31,7 @@ inline constexpr NumberField kOldestPeerField{[](const Settings& s) {
                                               [](Settings& s, std::int64_t value) {
                                                 s.oldest_peer_given = static_cast<PeerAge>(value);
                                                 s.oldest_peer_found = PeerAge::kCurrent;
+                                                ++s.oldest_peer_assignments;
                                               }};
 
 inline constexpr std::array kReplicationRows{

@@ -92,6 +92,13 @@ std::optional<Problem> oldest_peer_lowered(const NodeCondition& node) {
       "once all replicas that old are upgraded or retired: CONFIG SET oldest-peer none"};
 }
 
+std::optional<Problem> replica_lacks_module(const NodeCondition& node) {
+  if (!node.lacked_module) return std::nullopt;
+  return Problem{fmt::format("{} cannot be created, because {} could not replicate them",
+                             node.lacked_module->values, node.lacked_module->replica),
+                 "upgrade that server, or remove it and run CONFIG SET oldest-peer none here"};
+}
+
 constexpr Check kReplicationChecks[] = {
     {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
     {"kResigned", Severity::kWarning, resigned},
@@ -100,6 +107,7 @@ constexpr Check kReplicationChecks[] = {
     {"kWritesLacking", Severity::kWarning, writes_lacking},
     {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},
     {"kReplicaTooOld", Severity::kWarning, replica_too_old},
+    {"kReplicaLacksModule", Severity::kWarning, replica_lacks_module},
     {"kOldestPeerLowered", Severity::kNotice, oldest_peer_lowered},
 };
 

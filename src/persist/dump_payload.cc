@@ -6,6 +6,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
+#include <skein/base/module_id.h>
 
 #include "rdb_format.h"
 #include "rdb_reader.h"
@@ -141,8 +142,7 @@ bool is_unsummed_payload(std::string_view payload) {
 std::size_t unpacked_size(std::string_view payload) {
   const auto value = find_value(payload);
   if (!value) return payload.size();
-  if (value->type->type == rdb::kModuleValueByte)
-    return payload.size() + rdb::measure_module_value(value->bytes);
+  if (value->type->type == kModuleValueByte) return payload.size() + rdb::measure_module_value(value->bytes);
   if (value->type->make_builder != nullptr) {
     rdb::Scratch scratch;
     rdb::ValueReader reader(scratch);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/text.h>
 #include <skein/resp/request_text.h>
 
 namespace skein {
@@ -32,6 +33,7 @@ constexpr std::array kVersionMarkers{
 std::string encode_version_probe() {
   std::string bytes;
   for (const VersionMarker& marker : kVersionMarkers) request_text::append(bytes, {marker.command});
+  for (const BuiltinModule& module : kBuiltinModules) request_text::append(bytes, {module.probe_command});
   request_text::append(bytes, {"QUIT"});
   return bytes;
 }
@@ -44,6 +46,19 @@ std::optional<RdbAudience> parse_version_probe(std::string_view answer) {
     answer.remove_prefix(end + 1);
   }
   return std::nullopt;
+}
+
+ModuleSet parse_module_probe(std::string_view answer) {
+  for (std::size_t i = 0; i < kVersionMarkers.size(); ++i) (void)take_until('\n', answer);
+  ModuleSet modules;
+  for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module) {
+    if (knows_probed_command(take_until('\n', answer))) modules.add(module);
+  }
+  return modules;
+}
+
+bool knows_probed_command(std::string_view reply) {
+  return reply.starts_with('-') && !reply.starts_with("-ERR unknown command");
 }
 
 RdbAudience audience_of_valkey(int major, int minor) {

@@ -71,16 +71,56 @@ void PrimaryLinkMachine::on_answer(std::string line, const std::optional<Place>&
     case Question::kAuth: on_auth_answer(line, now, effects); break;
     case Question::kPort: not_critical("listening-port"); break;
     case Question::kIp: not_critical("ip-address"); break;
-    case Question::kCapabilities: not_critical("capa"); break;
+    case Question::kCapabilities:
+      not_critical("capa");
+      on_capabilities_answer(line);
+      break;
     case Question::kToken:
       if (line.starts_with('-'))
         fail(fmt::format("The primary refuses synchronous replication: {}", line), now, effects);
       break;
-    case Question::kVersion: break;  // Redis does not know the word, and loses nothing by that
+    case Question::kVersion: on_version_answer(line, effects); break;
+    case Question::kRedis8: introducing.modules.keeps_emptied_root = !knows_probed_command(line); break;
+    case Question::kModule:
+      if (!knows_probed_command(line))
+        introducing.modules.lacked.add(kBuiltinModules.size() - 1 - introducing.open.size());
+      break;
     case Question::kPsync: on_psync_answer(line, place, now, effects); return;
   }
   const auto* still = std::get_if<Introducing>(&phase_);
-  if (still != nullptr && still->open.empty()) ask(place, effects);
+  if (still == nullptr || !still->open.empty()) return;
+  primary_modules_ = still->modules;
+  ask(place, effects);
+}
+
+void PrimaryLinkMachine::on_capabilities_answer(std::string_view line) {
+  if (!line.starts_with('+')) return;
+  auto& introducing = std::get<Introducing>(phase_);
+  for_each_listed(line, ' ', [&](std::string_view word) {
+    if (word == wire_words::kKeepsEmptiedRoot) introducing.modules.keeps_emptied_root = true;
+    if (!word.starts_with(wire_words::kModulesAre)) return;
+    introducing.has_listed_modules = true;
+    introducing.modules.lacked =
+        ModuleSet::all() - ModuleSet::parse(word.substr(wire_words::kModulesAre.size()));
+  });
+}
+
+// Valkey and Skein accept REPLCONF VERSION. Redis does not, and is probed with commands that lack their
+// arguments.
+void PrimaryLinkMachine::on_version_answer(std::string_view line, Effects& effects) {
+  auto& introducing = std::get<Introducing>(phase_);
+  if (introducing.has_listed_modules) return;
+  if (line.starts_with('+'))
+    introducing.modules = {.is_valkey_or_older_skein = true, .lacked = ModuleSet::all()};
+  if (!line.starts_with("-ERR Unrecognized")) return;
+  std::string bytes;
+  request_text::append(bytes, {"HSETEX"});
+  introducing.open.push_back(Question::kRedis8);
+  for (const BuiltinModule& module : kBuiltinModules) {
+    request_text::append(bytes, {module.probe_command});
+    introducing.open.push_back(Question::kModule);
+  }
+  effects.emplace_back(Send{std::move(bytes)});
 }
 
 void PrimaryLinkMachine::on_pong(const std::string& line, MonoTime now, Effects& effects) {
@@ -108,7 +148,8 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
     open.push_back(Question::kIp);
   }
   request_text::append(bytes,
-                       {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability});
+                       {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability,
+                        "capa", std::string(wire_words::kModulesAre) + ModuleSet::all().names()});
   open.push_back(Question::kCapabilities);
   if (!source_.is_none()) {
     request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str(),

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/module_id.h>
 #include <skein/base/text.h>
 #include <skein/replication/peer_verdict.h>
 
@@ -18,8 +19,8 @@ struct StreamCheck::Row {
     PeerAge from = PeerAge::kRedis74;
     bool in_valkey = false;
 
-    [[nodiscard]] bool hits(RdbAudience reader) const {
-      return reader.age >= from || (in_valkey && reader.family == RdbFamily::kValkey);
+    [[nodiscard]] bool hits(std::optional<RdbAudience> reader) const {
+      return reader && (reader->age >= from || (in_valkey && reader->family == RdbFamily::kValkey));
     }
   };
   struct Option {
@@ -133,6 +134,8 @@ void StreamCheck::take(std::string_view bytes) {
     if (matters) {
       const std::uint64_t before_end = number_ - std::min<std::uint64_t>(number_, kKeptOfWord);
       if (before_end < size) word_end_.append(bytes.substr(before_end, size - before_end));
+      if (position_ != 0 && position_ == row_->payload_at)
+        payload_head_.append(bytes.substr(0, std::min(size, kModulePayloadHead - payload_head_.size())));
     }
     bytes.remove_prefix(size);
     number_ -= size;
@@ -175,6 +178,8 @@ void StreamCheck::on_name(std::string_view name) {
   });
   row_ = nullptr;
   is_before_number_ = false;
+  payload_head_.clear();
+  if (const auto module = module_of_command(name); module && lacked_.has(*module)) unknown_ = to_upper(name);
   if (row == kCheckRows.end()) return;
   if (!row->options.empty() || row->payload_at != 0) {
     row_ = row;
@@ -187,7 +192,9 @@ void StreamCheck::on_argument(std::string_view end) {
   if (position_ == row_->payload_at && end.size() >= kPayloadFooter) {
     const std::string_view footer = end.substr(end.size() - kPayloadFooter);
     const int version = static_cast<std::uint8_t>(footer[0]) | static_cast<std::uint8_t>(footer[1]) << 8;
-    if (!reads_version(reader_, version))
+    if (const auto module = module_of_payload(payload_head_); module && lacked_.has(*module))
+      unknown_ = fmt::format("{} of {}", row_->command, kBuiltinModules[*module].values);
+    if (reader_ && !reads_version(*reader_, version))
       unknown_ = fmt::format("{} with a payload of version {}", row_->command, version);
   }
   if (position_ < row_->options_from) return;

@@ -22,12 +22,11 @@ struct BuiltinModule {
   std::string_view type_name;       // In TYPE and in RDB files. It has nine characters.
   std::string_view values;          // The values' name in messages, in the plural.
   std::string_view command_prefix;  // In lower case.
-  // A command with required arguments. If another server knows it, that server can load the values.
+  // A read command with required arguments. If another server knows it, that server can load the values.
   std::string_view probe_command;
   // The base names of the libraries that `loadmodule` accepts for this module, separated by spaces.
   std::string_view libraries;
   std::string_view events{};  // The names of the keyspace events, separated by spaces.
-  bool valkey_loads_values = false;
 };
 
 struct ModuleRegistration {
@@ -52,12 +51,11 @@ consteval auto registered(Member ModuleRegistration::*member) {
                      .type_name = "ReJSON-RL",
                      .values = "JSON documents",
                      .command_prefix = "json.",
-                     .probe_command = "JSON.SET",
+                     .probe_command = "JSON.GET",
                      .libraries = "rejson librejson redisjson libjson",
                      .events = "json.arrappend json.arrinsert json.arrpop json.arrtrim json.clear json.del "
                                "json.merge json.mset json.numincrby json.nummultby json.numpowby json.set "
-                               "json.strappend json.toggle",
-                     .valkey_loads_values = true},
+                               "json.strappend json.toggle"},
       },
       ModuleRegistration{
           .module = {.name = "bloom",
@@ -65,7 +63,7 @@ consteval auto registered(Member ModuleRegistration::*member) {
                      .type_name = "MBbloom--",
                      .values = "Bloom filters",
                      .command_prefix = "bf.",
-                     .probe_command = "BF.LOADCHUNK",
+                     .probe_command = "BF.SCANDUMP",
                      .libraries = "redisbloom rebloom libvalkey_bloom"},
           .type = bloom_module_type,
           .commands = bloom_commands,

@@ -21,6 +21,15 @@ inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
 // and in a replica's ACK.
 inline constexpr std::string_view kSkeinCapability = "skein";
 inline constexpr std::string_view kOldestPeerIs = "oldest-peer=";
+// A replica lists the built-in modules whose values it can load. Its primary answers with its own list after
+// +OK.
+inline constexpr std::string_view kModulesAre = "modules=";
+// Follows that answer if the stream may come from Redis Stack 7, whose JSON.DEL keeps an emptied document.
+inline constexpr std::string_view kKeepsEmptiedRoot = "keeps-emptied-root";
+// In an ACK, a replica lists the modules that one of its own replicas lacks.
+inline constexpr std::string_view kReplicasLack = "replicas-lack=";
+// A primary sends its encoded ModulePeers to its replicas after this prefix.
+inline constexpr std::string_view kModulePeersAre = "module-peers=";
 // In a cluster a replica names the node that it means to copy.
 inline constexpr std::string_view kSourceIs = "source=";
 // A cluster replica with this capability gets, after the ID in +CONTINUE, the offset at which that ID began.

@@ -73,9 +73,10 @@ struct NodeFacts {
   PeerAge oldest_replica = PeerAge::kCurrent;
   // For each built-in module, the name of a replica that could not load its values. Empty if there is none.
   std::array<std::string, kBuiltinModules.size()> replica_without_module;
+  ModuleSet lacked_by_connected_replicas{};
   // Called when a JSON.DEL from the primary has emptied a document. Returns whether the primary keeps the
   // key.
-  std::function<bool()> primary_keeps_emptied_root;
+  std::function<bool(std::string_view key)> primary_keeps_emptied_root;
   // The error for calls that meet kBusy; empty: they wait.
   std::string busy_refusal;
   bool file_is_replaced = false;  // a new file is being begun, which may end the trouble
@@ -83,6 +84,15 @@ struct NodeFacts {
   // The "host:port" of a standalone replica's primary, for clients that accept redirects. Otherwise empty.
   std::string primary_address;
   double ticks_per_micro = 1000;
+
+  // Returns the modules whose values must not be created now.
+  [[nodiscard]] ModuleSet refused_modules() const {
+    ModuleSet refused;
+    for (ModuleIndex module = 0; module < replica_without_module.size(); ++module) {
+      if (!replica_without_module[module].empty()) refused.add(module);
+    }
+    return refused;
+  }
   // It changes only on a node with `group-name`.
   ServingRole group_role = ServingRole::kPrimary;
 };

@@ -319,6 +319,8 @@ struct ReplicationSettings {
   // oldest-peer, our own: what an operator has said, and what replicas have lowered it to since.
   PeerAge oldest_peer_given{};
   PeerAge oldest_peer_found{};
+  // Setting oldest-peer, even to its current value, forgets the former replicas that lack a built-in module.
+  std::uint64_t oldest_peer_assignments = 0;
 
   [[nodiscard]] PeerAge oldest_peer() const { return std::max(oldest_peer_given, oldest_peer_found); }
 };

@@ -62,6 +62,7 @@ class Dispatcher {
     const CallListeners& listeners;
   };
   explicit Dispatcher(Parts parts) : parts_(parts) {}
+  [[nodiscard]] const NodeFacts& facts() const { return parts_.facts; }
   // Sets the NodeView that handlers get; before the first call.
   void set_node(NodeView& node) { node_ = &node; }
 

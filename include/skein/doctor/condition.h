@@ -105,6 +105,12 @@ struct NodeCondition {
     bool is_connected = false;  // A replica that needs this older version is connected.
   };
   std::optional<LoweredPeer> lowered_peer;
+  // Set if an enabled built-in module cannot create keys because of a replica.
+  struct LackedModule {
+    std::string values;
+    std::string replica;
+  };
+  std::optional<LackedModule> lacked_module;
   struct RefusedReplica {
     std::string address;
     std::string reason;

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/redis_version.h>
 
 namespace skein {
@@ -21,6 +22,21 @@ namespace skein {
 // answer is not from Redis 6.2 or later, which means that the probe reached a different server or an
 // unsupported version.
 [[nodiscard]] std::optional<RdbAudience> parse_version_probe(std::string_view answer);
+
+// Returns the modules that the probed server has. The result is valid only if parse_version_probe() accepts
+// the answer.
+[[nodiscard]] ModuleSet parse_module_probe(std::string_view answer);
+// Returns whether the reply to a command without its arguments shows that the server knows the command. Older
+// modules declare no arity, so any other error counts, including NOAUTH.
+[[nodiscard]] bool knows_probed_command(std::string_view reply);
+
+// The properties of a primary that affect the built-in modules. A replica learns them in the handshake.
+struct PrimaryModules {
+  // The primary is Valkey, whose module commands have other effects than Redis's, or a Skein that lacks them.
+  bool is_valkey_or_older_skein = false;
+  bool keeps_emptied_root = false;  // See wire_words::kKeepsEmptiedRoot.
+  ModuleSet lacked{};               // The modules that the primary could not replicate from this node.
+};
 
 [[nodiscard]] RdbAudience audience_of_valkey(int major, int minor);
 // Returns the version to assume for a replica that could not be identified. `given` is the configured

@@ -16,6 +16,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/sync_token.h>
 #include <skein/base/time.h>
+#include <skein/replication/peer_verdict.h>
 #include <skein/replication/sync_retry.h>
 
 namespace skein {
@@ -115,6 +116,8 @@ class PrimaryLinkMachine {
   void note_heard(MonoTime now) { heard_ = now; }
 
   [[nodiscard]] Stage stage() const;
+  // Describes the primary of the last complete handshake.
+  [[nodiscard]] const PrimaryModules& primary_modules() const { return primary_modules_; }
   // The primary was asked for its data and has refused nothing. It may gather others first, or make a
   // snapshot, but it says every few seconds that it is there: one that does not is not counted on.
   [[nodiscard]] bool is_awaiting_data(MonoTime now) const;
@@ -139,7 +142,18 @@ class PrimaryLinkMachine {
  private:
   static void say(Effects& effects, link_effect::Say::Level level, std::string text);
 
-  enum class Question : std::uint8_t { kPing, kAuth, kPort, kIp, kCapabilities, kToken, kVersion, kPsync };
+  enum class Question : std::uint8_t {
+    kPing,
+    kAuth,
+    kPort,
+    kIp,
+    kCapabilities,
+    kToken,
+    kVersion,
+    kRedis8,
+    kModule,
+    kPsync
+  };
 
   struct Idle {};
   struct Waiting {
@@ -151,6 +165,8 @@ class PrimaryLinkMachine {
   struct Introducing {
     std::vector<Question> open;   // answers to come, in order
     bool asked_for_more = false;  // PSYNC named a place
+    bool has_listed_modules = false;
+    PrimaryModules modules{};
   };
   struct AwaitingPayload {
     std::optional<ReplicationId> id;
@@ -184,6 +200,8 @@ class PrimaryLinkMachine {
   [[nodiscard]] std::optional<std::string> take_line(std::string_view& bytes, MonoTime now, Effects& effects);
   void on_answer(std::string line, const std::optional<Place>& place, MonoTime now, Effects& effects);
   void on_pong(const std::string& line, MonoTime now, Effects& effects);
+  void on_capabilities_answer(std::string_view line);
+  void on_version_answer(std::string_view line, Effects& effects);
   void on_auth_answer(const std::string& line, MonoTime now, Effects& effects);
   void on_psync_answer(const std::string& line, const std::optional<Place>& place, MonoTime now,
                        Effects& effects);
@@ -204,6 +222,7 @@ class PrimaryLinkMachine {
   NodeId source_;
   SyncToken token_;
   Phase phase_;
+  PrimaryModules primary_modules_;
   MonoTime heard_{};
   MonoTime attempted_{};
   MonoTime said_newline_{};

@@ -1,4 +1,4 @@
-// Scans the replication stream for commands that a Redis or Valkey replica does not support.
+// Scans the replication stream for commands that a Redis, Valkey or older Skein replica does not support.
 //
 // Such a replica would log an error, continue, and diverge from its primary. A primary adapts new writes to
 // its replicas (see oldest-peer), but unsupported commands can still be in the backlog from before the
@@ -12,13 +12,16 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/redis_version.h>
 
 namespace skein {
 
 class StreamCheck {
  public:
-  explicit StreamCheck(RdbAudience reader) : reader_(reader) {}
+  // `reader` is nullopt for a Skein, which can lack only built-in modules.
+  explicit StreamCheck(std::optional<RdbAudience> reader, ModuleSet lacked = {})
+      : reader_(reader), lacked_(lacked) {}
 
   // Scans the next bytes, in chunks of any size. The first chunk must start at a command boundary. Scanning
   // stops for good at input that is not a RESP command.
@@ -36,7 +39,9 @@ class StreamCheck {
   void on_name(std::string_view name);
   void on_argument(std::string_view end);
 
-  RdbAudience reader_;
+  std::optional<RdbAudience> reader_;
+  ModuleSet lacked_;
+  std::string payload_head_;  // The first bytes of a RESTORE payload.
   Expects expects_ = Expects::kHead;
   bool is_count_ = false;  // True if `number_` is an argument count, false if it is a bulk length.
   // The number parsed so far. Inside an argument, it counts the bytes left, including the CRLF.

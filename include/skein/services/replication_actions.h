@@ -125,6 +125,10 @@ class ReplicationActions {
 
   // Our primary's stream tells its oldest-peer, which is to hold here after a promotion.
   virtual void on_primary_oldest_peer(PeerAge) {}
+  // Takes the encoded ModulePeers from the primary's stream.
+  virtual void on_primary_module_peers(std::string_view /*text*/) {}
+  // See wire_words::kKeepsEmptiedRoot.
+  [[nodiscard]] virtual bool stream_keeps_emptied_root() const { return false; }
 
   // WAIT. How many replicas have acknowledged everything this session has written.
   [[nodiscard]] virtual std::uint64_t acknowledged_by(const Session& session) = 0;

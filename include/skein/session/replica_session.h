@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/sync_token.h>
@@ -30,12 +31,14 @@ struct ReplicaSession {
   bool wants_keys = true;  // rdb-filter-only
   bool wants_functions = true;
   bool wants_id_offset = false;     // capa id-offset
-  bool is_skein = false;            // capa skein: it reads all that this node writes
+  bool is_skein = false;            // capa skein: it reads all core types that this node writes
   std::optional<int> valkey_major;  // version; a Skein tells one, too
   int valkey_minor = 0;
   NodeId source;  // capa source=: the member of its cluster that it takes this node for
   // With its ACKs a Skein tells the oldest of its own replicas.
   PeerAge oldest_behind = PeerAge::kCurrent;
+  ModuleSet modules{};        // capa modules=: the built-in modules whose values it can load.
+  ModuleSet lacked_behind{};  // The modules that one of its own replicas lacks.
 
   // In the order a full sync goes through them. A partial resync begins at kOnline.
   enum class Phase : std::uint8_t {

@@ -71,6 +71,11 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =
         NodeId::parse(call.arg(at).substr(wire_words::kSourceIs.size())).value_or(NodeId{});
+  if (call.arg(at).starts_with(wire_words::kModulesAre))
+    introduced(call).modules = ModuleSet::parse(call.arg(at).substr(wire_words::kModulesAre.size()));
+  if (call.session.is_primary_link && call.arg(at).starts_with(wire_words::kModulePeersAre))
+    services_of(call).replication.on_primary_module_peers(
+        call.arg(at).substr(wire_words::kModulePeersAre.size()));
   if (const auto age = parse_oldest_peer(call.arg(at)); age && call.session.is_primary_link)
     services_of(call).replication.on_primary_oldest_peer(*age);
   return Option::kTaken;
@@ -119,6 +124,11 @@ Option read_acknowledgement(Call& call, std::size_t at) {
   if (const std::size_t next = at + (aof ? 3 : 1); next + 1 < call.size() && call.is_word(next, "sack")) {
     if (const auto safe = parse_int64(call.arg(next + 1)); safe && *safe <= *offset)
       call.session.replica->sync_acknowledged = ReplOffset{*safe};
+  }
+  call.session.replica->lacked_behind = {};
+  for (const std::string_view word : call.arguments.subspan(at)) {
+    if (word.starts_with(wire_words::kReplicasLack))
+      call.session.replica->lacked_behind = ModuleSet::parse(word.substr(wire_words::kReplicasLack.size()));
   }
   call.session.replica->oldest_behind = parse_oldest_peer(call.arguments.back()).value_or(PeerAge::kCurrent);
   services_of(call).replication.on_acknowledged(call.session, ReplOffset{*offset}, aof);
@@ -203,7 +213,12 @@ void replconf(Call& call) {
   for (std::size_t i = 1; i < call.size(); i += 2) {
     if (read_option(call, i) != Option::kTaken) return;
   }
-  call.reply.ok();
+  const auto lists_modules = [](std::string_view word) { return word.starts_with(wire_words::kModulesAre); };
+  if (std::ranges::none_of(call.arguments, lists_modules)) return call.reply.ok();
+  std::string answer = fmt::format("OK {}{}", wire_words::kModulesAre, ModuleSet::all().names());
+  if (services_of(call).replication.stream_keeps_emptied_root())
+    answer += fmt::format(" {}", wire_words::kKeepsEmptiedRoot);
+  call.reply.status(answer);
 }
 
 constexpr CommandSpec kReplconf{

@@ -5,6 +5,7 @@
 
 #include <skein/base/concat.h>
 #include <skein/base/wire_words.h>
+#include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/replication_actions.h>
@@ -96,6 +97,11 @@ void write_peers(const InfoSource& from, const ReplicationFacts& facts, InfoText
   const PeerAge oldest = from.services.config->oldest_peer();
   if (oldest != PeerAge::kCurrent) to.field("oldest_peer", name_of(oldest));
   if (!facts.oldest_peer_lowered_by.empty()) to.field("oldest_peer_lowered_by", facts.oldest_peer_lowered_by);
+  for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module) {
+    const std::string& replica = from.services.facts.replica_without_module[module];
+    if (!replica.empty() && !from.services.replication.follows_primary())
+      to.field(fmt::format("replica_without_{}", kBuiltinModules[module].name), replica);
+  }
   if (!facts.refusal) return;
   to.field("refused_replica", facts.refusal->replica);
   to.field("refused_replica_reason", facts.refusal->reason);

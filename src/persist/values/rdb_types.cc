@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include <skein/base/module_id.h>
+
 #include "value_foreign.h"
 #include "value_hash_expiring.h"
 #include "value_hash_shared.h"

@@ -73,7 +73,6 @@ void write_list(Encoder& encoder, const Entry& entry);
 void write_zset(Encoder& encoder, const Entry& entry);
 
 // value_module.cc
-inline constexpr std::uint8_t kModuleValueByte = 7;
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_module_builder();
 void write_module_value(Encoder& encoder, const Entry& entry);
 // Returns the unpacked size of the value's compressed strings, as far as the value can be read.

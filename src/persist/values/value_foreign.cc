@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <skein/base/module_id.h>
+
 namespace skein::rdb {
 
 namespace {

@@ -9,11 +9,6 @@
 
 namespace skein::rdb {
 
-// A module ID holds a name of nine 6-bit characters, followed by a version.
-inline constexpr std::string_view kModuleIdAlphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-inline constexpr int kModuleVersionBits = 10;
-
 // Serialized module data is a sequence of items that each start with an opcode. Opcode 0 ends it.
 inline constexpr std::array kModuleItems{
     Part{Part::Kind::kWhile, 9}, Part{Part::Kind::kLength},    // The item's opcode.

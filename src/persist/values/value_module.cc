@@ -1,5 +1,6 @@
 // Reads and writes module values. This file handles the module ID and the items' opcodes, and the built-in
 // module's ModuleType handles their content. The values of other modules are validated and skipped.
+#include <skein/base/module_id.h>
 #include <skein/modules/module_types.h>
 
 #include "rdb_format.h"
@@ -11,19 +12,6 @@ namespace skein::rdb {
 namespace {
 
 enum ModuleOpcode : std::uint8_t { kEndOfItems = 0, kUnsignedItem = 2, kDoubleItem = 4, kStringItem = 5 };
-
-// The module IDs with version 0.
-constexpr auto kModuleIds = [] {
-  std::array<std::uint64_t, kBuiltinModules.size()> ids{};
-  for (ModuleIndex module = 0; module < ids.size(); ++module) {
-    for (const char letter : kBuiltinModules[module].type_name) {
-      const auto digit = std::ranges::find(kModuleIdAlphabet, letter) - kModuleIdAlphabet.begin();
-      ids[module] = ids[module] << 6 | static_cast<std::uint64_t>(digit);
-    }
-    ids[module] <<= kModuleVersionBits;
-  }
-  return ids;
-}();
 
 class ModuleItemWriter final : public ModuleWriter {
  public:
@@ -80,9 +68,7 @@ class ModuleValueBuilder final : public ValueBuilder {
 
   void choose_loader(std::uint64_t id) {
     const auto version = static_cast<unsigned>(id % (1U << kModuleVersionBits));
-    for (ModuleIndex index = 0; index < kModuleIds.size(); ++index) {
-      if (kModuleIds[index] == id - version) loader_ = module_type(index).make_loader(version);
-    }
+    if (const auto index = module_of_id(id)) loader_ = module_type(*index).make_loader(version);
   }
 
   const char* take_operand(const PartValue& part) {

@@ -104,6 +104,17 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
+  [[nodiscard]] NodeId member_at(std::string_view ip, std::uint16_t port) const override {
+    NodeId found;
+    if (!node_->role.is_in_cluster() || port == 0) return found;
+    node_->role.cluster().node().topology().for_each_node([&](NodeIndex, const Node& member) {
+      const NodeAddress& address = member.address;
+      if ((address.port == port || address.other_port == port) && address.ip == ip && !member.in_handshake())
+        found = member.id;
+    });
+    return found;
+  }
+
   [[nodiscard]] NodeId source_id() const override {
     if (!node_->role.is_in_cluster()) return {};
     const auto& source = node_->role.cluster().replication_source();

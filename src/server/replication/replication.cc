@@ -233,7 +233,22 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   owner_.on_new_data(facts);
 }
 
+// Takes over the primary's list, because its replicas become this node's after a failover. So does the
+// primary itself. A Redis primary outside a cluster is left out, because it is usually being replaced.
+void Replication::on_primary_module_peers(std::string_view text) {
+  if (!link_->is_up()) return;
+  ModulePeers peers = ModulePeers::decode(text);
+  const PrimaryModules& primary = link_->primary_modules();
+  if (const NodeId id = owner_.source_id(); !id.is_none()) {
+    peers.set(id.view(), primary.lacked);
+  } else if (primary.is_valkey_or_older_skein) {
+    peers.set(link_->remote_address(), primary.lacked);
+  }
+  replicas_.update_module_peers(std::move(peers));
+}
+
 void Replication::on_link_changed() {
+  on_primary_module_peers({});
   if (handover_.state() == Handover::State::kInProgress && link_->is_up()) {
     replicas_.redirect_blocked_clients(link_->host(), link_->port());
     end_failover("");

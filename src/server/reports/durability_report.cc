@@ -49,6 +49,11 @@ void DurabilityReport::fill_replication(NodeCondition& node) const {
                          .by = facts.oldest_peer_lowered_by,
                          .is_connected = parts_.facts.oldest_replica >= found};
   }
+  const ModuleSet refused = parts_.facts.refused_modules() & parts_.config->builtin_modules;
+  for (ModuleIndex module = 0; module < kBuiltinModules.size() && !facts.primary; ++module) {
+    if (refused.has(module))
+      node.lacked_module = {refused.values(), parts_.facts.replica_without_module[module]};
+  }
   if (facts.refusal)
     node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};
   node.replicas_syncing = parts_.replication.replicas_syncing();

@@ -23,6 +23,20 @@ constexpr std::size_t kSendWindow = std::size_t{256} << 10;
 // is waiting for the snapshot's child process to exit. On timeout, the migration fails.
 constexpr seconds kStalledSnapshot{10};
 
+// Returns those of `wanted` that have keys in the slots. It visits the keys only if the database has such
+// values.
+ModuleSet modules_in_slots(const Database& db, const SlotBitmap& slots, ModuleSet wanted) {
+  wanted = wanted & ModuleSet::with_keys(db.module_keys());
+  ModuleSet found;
+  slots.for_each([&](Slot slot) {
+    if ((wanted - found).empty()) return;
+    db.walk_slot(slot, [&](const Entry& entry) {
+      if (is_module_type(entry.type())) found.add(module_of(entry.type()));
+    });
+  });
+  return found & wanted;
+}
+
 }  // namespace
 
 ExportLink::ExportLink(Parts parts, const MigrationJob& job)
@@ -80,6 +94,7 @@ void ExportLink::on_reply(const Reply& reply) {
   if (name == link_messages::kAck) {
     const std::string_view note = reply.parts.size() > 3 ? std::string_view(reply.parts[3].text) : "";
     can_target_save_ = can_target_save_ || note == link_messages::kCanSave;
+    if (note == link_messages::kCanSave) target_modules_ = ModuleSet::parse(reply.parts.back().text);
     if (note == link_messages::kSaved) on_target_saved(reply.parts.back().text);
     return;
   }
@@ -97,6 +112,12 @@ void ExportLink::on_written() {
 }
 
 void ExportLink::start_snapshot() {
+  if (const ModuleSet lacked =
+          modules_in_slots(parts_.keyspace.db(0), slots_, ModuleSet::all() - target_modules_);
+      !lacked.empty())
+    return fail(fmt::format(
+        "the slots have {}, which the target or one of its replicas cannot load. Upgrade that shard first",
+        lacked.values()));
   client_->send_command({"CLUSTER", "SYNCSLOTS", std::string(link_messages::kAck),
                          std::string(link_messages::kSize),
                          std::to_string(estimate_slot_sizes(parts_.keyspace.db(0), slots_).total)});

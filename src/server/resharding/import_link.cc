@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
+#include <skein/base/module_id.h>
 #include <skein/command/table/key_finder.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/stream_calls.h>
@@ -31,7 +32,9 @@ void ImportLink::send(LinkMessage message, const ShardId& shard) {
   if (message != LinkMessage::kAccept) return push(link_messages::command_for(message, shard));
   client_.begin_push().append("+OK\r\n");
   is_accepted_ = takes_data_ = true;
-  const std::string_view note[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck, link_messages::kCanSave};
+  const std::string modules = (ModuleSet::all() - parts_.dispatcher.facts().refused_modules()).names();
+  const std::string_view note[] = {"CLUSTER", "SYNCSLOTS", link_messages::kAck, link_messages::kCanSave,
+                                   modules};
   push(note);
 }
 
@@ -155,6 +158,12 @@ bool ImportLink::has_memory_for(std::size_t bytes) {
 }
 
 void ImportLink::apply(const Prepared& request) {
+  const bool is_restore = request.command->name.starts_with("restore");
+  if (const auto module = is_restore ? module_of_payload(request.arguments[3]) : request.command->module) {
+    const std::string& replica = parts_.dispatcher.facts().replica_without_module[*module];
+    if (!replica.empty())
+      return parts_.listener.on_link_failed(describe_module_refusal(ModuleSet::only(*module), replica));
+  }
   std::size_t bytes = 0;
   for (const std::string_view argument : request.arguments) bytes += argument.size();
   if (!has_memory_for(bytes)) {

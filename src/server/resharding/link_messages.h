@@ -20,7 +20,9 @@ inline constexpr seconds kAckInterval{1};
 // An ACK can have SIZE, CAN-SAVE, SAVE or SAVED as an extra argument, which older versions ignore.
 // SIZE is followed by the source's estimate of the keys' memory usage in bytes.
 inline constexpr std::string_view kSize = "SIZE";
-inline constexpr std::string_view kCanSave = "CAN-SAVE";  // The target announces that it supports SAVE.
+// The target announces that it supports SAVE. The built-in modules whose values it accepts follow as one
+// word.
+inline constexpr std::string_view kCanSave = "CAN-SAVE";
 inline constexpr std::string_view kSave = "SAVE";  // The source asks the target to put the keys on disk.
 // The target's answer to SAVE. It is followed by AOF, RDB or NONE, which says where the keys are stored.
 inline constexpr std::string_view kSaved = "SAVED";

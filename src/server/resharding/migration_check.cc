@@ -36,6 +36,8 @@ void CheckReport::write(ReplyWriter& reply) const {
   if (available_bytes) fields.emplace_back("available", std::to_string(*available_bytes));
   if (source_has_aof) fields.emplace_back("source-has-aof", "");
   if (target_lacks_aof) fields.emplace_back("target-lacks-aof", "");
+  fields.emplace_back("source-modules", source_modules.names());
+  fields.emplace_back("target-modules", target_modules.names());
   reply.array(2 * fields.size());
   for (const auto& [name, value] : fields) {
     reply.bulk(name);
@@ -53,6 +55,8 @@ void CheckReport::merge(const Reply& reply) {
     if (field == "available") available_bytes = parse_uint64(value);
     if (field == "source-has-aof") source_has_aof = true;
     if (field == "target-lacks-aof") target_lacks_aof = true;
+    if (field == "source-modules") source_modules = source_modules | ModuleSet::parse(value);
+    if (field == "target-modules") target_modules = target_modules | ModuleSet::parse(value);
     if (field != "name") continue;
     const std::string_view checksum = take_until(' ', value);
     names[std::string(value)].emplace(checksum);
@@ -70,6 +74,11 @@ void CheckReport::conclude(const std::string& target_name) {
     problems.insert(
         fmt::format("{}: The imported keys need about {:.1f} MiB, but maxmemory leaves {:.1f} MiB. Raise it",
                     target_name, to_mebibytes(needed_bytes), to_mebibytes(*available_bytes)));
+  }
+  if (const ModuleSet lacked = source_modules - target_modules; !lacked.empty()) {
+    warnings.insert(fmt::format(
+        "{}: This node or one of its replicas cannot load its source's {}, so slots that have any will not move. Upgrade this shard",
+        target_name, lacked.values()));
   }
   if (source_has_aof && target_lacks_aof) {
     warnings.insert(fmt::format(
@@ -149,6 +158,7 @@ SlotSizes MigrationCheck::check_source(const NodeId& target, const SlotBitmap& s
                                        CheckReport& report) const {
   check_either_end(true, target, slots, report);
   report.source_has_aof = report.source_has_aof || parts_.settings.appendonly;
+  report.source_modules = report.source_modules | ModuleSet::with_keys(parts_.keyspace.module_keys());
   return estimate_slot_sizes(parts_.keyspace.db(0), slots);
 }
 
@@ -157,6 +167,7 @@ void MigrationCheck::check_target(const NodeId& source, const SlotBitmap& slots,
   check_either_end(false, source, slots, report);
   check_memory(sizes, report);
   const Settings& settings = parts_.settings;
+  report.target_modules = ModuleSet::all() - parts_.replication.replicas().refused_modules();
   report.target_lacks_aof = !settings.appendonly;
   if (const std::string& error = parts_.append_only.write_error(); !error.empty())
     add_problem("This node cannot write its AOF: " + error, report);

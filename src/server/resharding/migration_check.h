@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include <skein/base/builtin_modules.h>
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 
@@ -37,6 +38,8 @@ struct CheckReport {
   std::optional<std::uint64_t> available_bytes;
   bool source_has_aof = false;
   bool target_lacks_aof = false;
+  ModuleSet source_modules;  // The built-in modules that have keys on a source, in any slot.
+  ModuleSet target_modules;  // Those whose values the target accepts.
 
   // `write` encodes this report as a reply, and `merge` adds another node's reply to this report. The reply
   // is an array of alternating names and values. Names can repeat, and unknown names are ignored.

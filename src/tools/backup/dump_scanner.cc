@@ -24,6 +24,7 @@ void DumpSummary::count_key(int db, const Entry& entry, UnixMillis now) {
   }
   databases.insert(db);
   used_slots.set(slot_of_key(entry.key()));
+  if (is_module_type(entry.type())) module_slots[module_of(entry.type())].set(slot_of_key(entry.key()));
   if (db == 0 && entry.key() == backup::kRestoreMarker) has_restore_marker = true;
 }
 

@@ -23,6 +23,8 @@ struct DumpSummary {
   std::uint64_t foreign_keys = 0;  // The keys in other slots, which a slot migration can leave behind.
   std::set<int> databases;         // The databases that have unexpired keys.
   SlotBitmap used_slots;           // The slots that have unexpired keys.
+  std::array<SlotBitmap, kBuiltinModules.size()>
+      module_slots;  // The same for the keys of each built-in module.
   std::vector<std::string> libraries;
   std::optional<ReplicationId> replication_id;
   UnixMillis created{};  // When the snapshot began, rounded down to a second. It is 0 if unknown.

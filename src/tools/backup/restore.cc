@@ -26,6 +26,7 @@ class Restore {
   Result<void> run(const Login& login) {
     if (auto found = find_shards(login); !found) return found;
     if (auto valid = verify_sources(); !valid) return valid;
+    if (auto able = check_modules(); !able) return Error(able.error().message() + ". Nothing was written");
     if (auto empty = check_target(); !empty) return empty;
     if (auto marked = set_marker(); !marked) return marked.error();
     if (auto written = write_all(); !written) {
@@ -88,6 +89,18 @@ class Restore {
     versions.warn_of_differences();
     libraries_ = versions.choose();
     return check_origins(sources_, options_.completeness);
+  }
+
+  Result<void> check_modules() {
+    for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module) {
+      SlotBitmap slots;
+      for (const RestoreSource& source : sources_) slots = slots | source.summary().module_slots[module];
+      for (ShardWriter& writer : writers_) {
+        if ((slots & writer.link().shard().slots).empty()) continue;
+        if (auto able = writer.check_module(module); !able) return able;
+      }
+    }
+    return {};
   }
 
   Result<void> check_target() {

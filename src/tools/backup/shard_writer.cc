@@ -56,6 +56,22 @@ Result<void> ShardWriter::begin() {
   return {};
 }
 
+Result<void> ShardWriter::check_module(ModuleIndex index) {
+  const BuiltinModule& module = kBuiltinModules[index];
+  const auto probe = link_.call({module.probe_command});
+  if (!probe && mentions(probe.error(), "builtin-modules")) {
+    print_warning(fmt::format("clients of {} can use the restored {} only if builtin-modules includes {}",
+                              name_of(link_.shard()), module.values, module.name));
+  } else if (!probe && mentions(probe.error(), "unknown command")) {
+    return Error(fmt::format("{} cannot load the backup's {}. Upgrade that server", name_of(link_.shard()),
+                             module.values));
+  }
+  const auto replica = link_.read_info("replication", fmt::format("replica_without_{}", module.name));
+  if (!replica) return replica.error();
+  if (replica->empty()) return {};
+  return Error(describe_module_refusal(ModuleSet::only(index), *replica)).within(name_of(link_.shard()));
+}
+
 void ShardWriter::write_whole(const Entry& entry) {
   if (entry.has_expiry()) {
     link_.add(

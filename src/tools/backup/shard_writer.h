@@ -19,6 +19,8 @@ class ShardWriter {
 
   // Must be called before the first write.
   Result<void> begin();
+  // Fails if the primary or one of its replicas could not load the module's values.
+  Result<void> check_module(ModuleIndex index);
   // Replaces the key. An error may belong to an earlier key, because writes are pipelined.
   Result<void> write(int db, const Entry& entry, UnixMillis now);
   // Deletes a large key that has expired in the backup. An interrupted restore may have written only some of

@@ -15,6 +15,7 @@
 #include <skein/commands/table.h>
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>
+#include <skein/keyspace/encoding.h>
 
 #include "library_check.h"
 
@@ -72,6 +73,7 @@ class TakeoverCheck {
     const auto arrays = ask_one({"COMMAND", "INFO", "ARSET"}, "");
     if (has_modules || !arrays || (!arrays->parts.empty() && arrays->parts[0].kind != Reply::Kind::kNull))
       check_keys();
+    advise_modules(is_valkey);
     return std::move(found_);
   }
 
@@ -109,9 +111,13 @@ class TakeoverCheck {
       const std::size_t bar = name.find('|');
       const std::string_view whole = name;
       const std::array words{whole.substr(0, bar), whole.substr(bar + 1)};
-      const bool is_known =
-          commands_.resolve(std::span(words).first(bar == std::string::npos ? 1 : 2)) != nullptr;
-      if (is_known || first_value_in(figures) == "0") continue;
+      if (first_value_in(figures) == "0") continue;
+      if (const Command* known =
+              commands_.resolve(std::span(words).first(bar == std::string::npos ? 1 : 2))) {
+        if (known->module) used_modules_.add(*known->module);
+        if (known->module && known->is(flag::kWrite)) written_modules_.add(*known->module);
+        continue;
+      }
       const LaterCommand* const later = find_later_command(name);
       const bool is_optional = later != nullptr && later->is_optional;
       (is_optional ? found_.notes : found_.obstacles)
@@ -208,11 +214,37 @@ class TakeoverCheck {
       // Skip the built-in module that runs Valkey's Lua scripts.
       if (module.field("name") == "lua") continue;
       has_types = true;
+      auto builtin = find_module(&BuiltinModule::listed_name, module.field("name"));
+      if (!builtin) builtin = find_module(&BuiltinModule::name, module.field("name"));
+      if (builtin) {
+        used_modules_.add(*builtin);
+        continue;
+      }
       found_.notes.push_back(fmt::format(
-          "module {}: Skein does not support modules. This matters only if this report lists its keys or commands",
+          "module {}: Skein cannot load this module. This matters only if this report lists its keys or commands",
           shown_word(module.field("name"))));
     }
     return has_types;
+  }
+
+  void advise_modules(bool is_valkey) {
+    if (is_valkey && !written_modules_.empty()) {
+      found_.obstacles.push_back(fmt::format(
+          "{}: Skein cannot replicate them from or to Valkey, whose commands have other effects than Redis's. Stop the "
+          "writers, and start Skein on an RDB file of this server",
+          written_modules_.values()));
+    }
+    if (const ModuleSet modules = used_modules_ | written_modules_; !modules.empty()) {
+      found_.notes.push_back(fmt::format(
+          "this server has {}: add `builtin-modules {}` to Skein's configuration, because their commands are off by default",
+          modules.values(), modules.names(" ")));
+    }
+    for (const Directive& row : all_directives()) {
+      if (!row.name.starts_with("bf-") || config_.is_default(row)) continue;
+      found_.notes.push_back(fmt::format(
+          "set `{} {}` in Skein before it replicates this server, because Redis does not propagate the defaults of a new filter",
+          row.name, config_.text(row)));
+    }
   }
 
   void check_cluster() {
@@ -255,8 +287,6 @@ class TakeoverCheck {
 
   bool count_types(const std::vector<Reply>& keys,
                    std::map<std::string, std::pair<std::uint64_t, std::string>>& by_type) {
-    constexpr std::array<std::string_view, 7> kSupported{"string", "list",   "set", "zset",
-                                                         "hash",   "stream", "none"};
     std::vector<AskedWords> requests;
     requests.reserve(keys.size());
     for (const Reply& key : keys) requests.push_back({"TYPE", key.text});
@@ -268,7 +298,8 @@ class TakeoverCheck {
         return false;
       }
       const std::string& type = (*types)[i].text;
-      if (std::ranges::find(kSupported, type) == kSupported.end())
+      if (const auto module = find_module(&BuiltinModule::type_name, type)) written_modules_.add(*module);
+      if (type != "none" && !parse_type_name(type))
         ++by_type.try_emplace(type, 0, keys[i].text).first->second.first;
     }
     return true;
@@ -278,6 +309,8 @@ class TakeoverCheck {
   const CommandTable commands_{all_command_specs()};
   Config config_;  // Holds the settings of the server that is being checked.
   InfoFields info_;
+  ModuleSet used_modules_;     // The modules that the server lists, or whose commands it has run.
+  ModuleSet written_modules_;  // Those that have keys, or whose write commands it has run.
   TakeoverReport found_;
 };
 

@@ -60,6 +60,10 @@ const std::vector<Sick>& all_that_is_known() {
        [](NodeCondition& node) {
          node.script.emplace(NodeCondition::Script{.kill_command = "SCRIPT KILL", .refuses = true});
        }},
+      {"kReplicaLacksModule",
+       [](NodeCondition& node) {
+         node.lacked_module = {"Bloom filters", "10.0.0.2:6379"};
+       }},
       {"kOldestPeerLowered",
        [](NodeCondition& node) { node.lowered_peer.emplace(NodeCondition::LoweredPeer{}); }},
       {"kFailingOver", [](NodeCondition& node) { node.is_failing_over = true; }},

@@ -97,8 +97,8 @@ TEST_F(Linked, SaysWhatRedisSays) {
             "*3\r\n$4\r\nAUTH\r\n$1\r\nu\r\n$1\r\np\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n7001\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$10\r\nip-address\r\n$8\r\n10.0.0.1\r\n"
-            "*7\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
-            "$4\r\ncapa\r\n$5\r\nskein\r\n"
+            "*9\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+            "$4\r\ncapa\r\n$5\r\nskein\r\n$4\r\ncapa\r\n$18\r\nmodules=json,bloom\r\n"
             "*3\r\n$8\r\nREPLCONF\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n");
   sent.clear();
   feed("+OK\r\n+OK\r\n+OK\r\n+OK\r\n");
@@ -109,9 +109,28 @@ TEST_F(Linked, SaysWhatRedisSays) {
 
 TEST_F(Linked, APrimaryThatKnowsNoVersionIsNotWorthALine) {
   connect();
-  feed("+PONG\r\n+OK\r\n+OK\r\n-ERR Unrecognized REPLCONF option: version\r\n+CONTINUE\r\n");
+  feed("+PONG\r\n+OK\r\n+OK\r\n-ERR Unrecognized REPLCONF option: version\r\n");
+  feed("-ERR unknown command\r\n-ERR unknown command\r\n-ERR unknown command\r\n+CONTINUE\r\n");
   EXPECT_EQ(link.stage(), PrimaryLinkMachine::Stage::kConnected);
   EXPECT_EQ(said.find("version"), std::string::npos) << said;
+}
+
+TEST_F(Linked, LearnsThePrimarysModules) {
+  const auto learn = [&](const std::string& answers) {
+    connect();
+    feed("+PONG\r\n+OK\r\n" + answers);
+    const PrimaryModules& primary = link.primary_modules();
+    return primary.lacked.names() + (primary.keeps_emptied_root ? " keeps" : "") +
+           (primary.is_valkey_or_older_skein ? " valkey" : "");
+  };
+  const std::string redis = "+OK\r\n-ERR Unrecognized REPLCONF option: version\r\n";
+  const std::string known = "-ERR wrong number of arguments\r\n";
+  const std::string unknown = "-ERR unknown command\r\n";
+  EXPECT_EQ(learn("+OK\r\n+OK\r\n"), "json,bloom valkey");
+  EXPECT_EQ(learn("+OK modules=json,later,bloom\r\n+OK\r\n"), "");
+  EXPECT_EQ(learn("+OK modules=json keeps-emptied-root\r\n+OK\r\n"), "bloom keeps");
+  EXPECT_EQ(learn(redis + known + unknown + known), "json");
+  EXPECT_EQ(learn(redis + unknown + "-NOPERM\r\n" + unknown), "bloom keeps");
 }
 
 TEST_F(Linked, APrimaryWithoutPingIsOneAllTheSame) {

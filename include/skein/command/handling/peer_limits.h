@@ -47,7 +47,7 @@ namespace skein {
 // Returns whether the key stays after JSON.DEL has emptied its root, as it does on Redis Stack 7.
 [[nodiscard]] inline bool keeps_emptied_root(const Call& call) {
   const auto& keeps = call.node.facts.primary_keeps_emptied_root;
-  return call.origin == CallOrigin::kPrimary && keeps && keeps();
+  return call.origin == CallOrigin::kPrimary && keeps && keeps(call.arg(1));
 }
 
 }  // namespace skein

@@ -20,6 +20,7 @@
 #include <skein/dispatch/request_batch.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/replication/log.h>
+#include <skein/replication/peer_verdict.h>
 #include <skein/resp/request_parser.h>
 #include <skein/server/log/log.h>
 #include <skein/session/session.h>
@@ -76,6 +77,7 @@ class PrimaryCalls final : public Peer {
   void note_new_data() { lacking_writes_ = 0; }
   // The link is up: a client of its own, in the database where the last one stood.
   void begin_session(std::uint64_t id);
+  void set_primary(const PrimaryModules& primary) { primary_ = primary; }
   [[nodiscard]] Session& session() { return *session_; }
   [[nodiscard]] const Session& session() const { return *session_; }
   // Received, whether executed or not, beyond the log's end.
@@ -93,6 +95,8 @@ class PrimaryCalls final : public Peer {
   // False when it has ended at a call whose failure ends the link.
   bool run_batch();
   void note_aside(std::size_t from, std::size_t to);
+  void apply_for_redis_stack(const Prepared& request, std::size_t from, std::size_t to);
+  [[nodiscard]] bool keep_emptied_root(std::string_view key);
   [[nodiscard]] bool goes_on_after_failures();
   // A write has failed for what its keys hold. False where a full sync is to mend that.
   [[nodiscard]] bool bears_difference();
@@ -118,8 +122,17 @@ class PrimaryCalls final : public Peer {
   std::size_t parsed_ = 0;
   std::size_t end_ = 0;
   std::size_t batch_begins_at_ = 0;
-  // Of what is not in the log yet, for replicas alone: from, to.
-  std::deque<std::pair<ReplOffset, ReplOffset>> asides_;
+  // A command that is not in the log yet, and that the AOF may not get as it is.
+  struct Aside {
+    ReplOffset from;
+    ReplOffset to;
+    // Null if the command is only for replicas. Otherwise it is a module's write, which the address of its
+    // key identifies while it runs. The AOF gets that write unchanged, unless `instead` is set.
+    const char* key = nullptr;
+    std::string instead{};
+  };
+  std::deque<Aside> asides_;
+  PrimaryModules primary_;
   bool has_work_ = false;
   bool running_ = false;
   bool abandoned_ = false;   // reset while running

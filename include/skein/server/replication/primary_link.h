@@ -131,6 +131,9 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   [[nodiscard]] bool has_diverged() const {
     return !host_.empty() && (data_lost_ || lacks_writes() || was_writable_);
   }
+  [[nodiscard]] const PrimaryModules& primary_modules() const { return link_.primary_modules(); }
+  // Returns the IP address and port of the primary. Requires is_up().
+  [[nodiscard]] const std::string& remote_address() const { return stream_.session().address; }
   [[nodiscard]] const SyncToken& token() const { return link_.token(); }
   // Closes a synchronous link, so that the primary's writers do not wait for a long final save.
   void leave_in_sync_set();

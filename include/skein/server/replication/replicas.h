@@ -20,6 +20,7 @@
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/lag_verdict.h>
 #include <skein/replication/log.h>
+#include <skein/replication/module_peers.h>
 #include <skein/replication/peer_verdict.h>
 #include <skein/replication/snapshot_pace.h>
 #include <skein/replication/sync_backoff.h>
@@ -102,6 +103,9 @@ class Replicas {
   // An error where an operator has just raised it above a replica that is connected.
   [[nodiscard]] Result<void> judge_oldest_peer() const;
   void apply_settings();
+  // Replaces the remembered servers that lack a built-in module with `peers` and the connected replicas.
+  void update_module_peers(ModulePeers peers);
+  [[nodiscard]] ModuleSet refused_modules() const;
 
   [[nodiscard]] std::uint64_t acknowledged_by(ReplOffset written) const {
     return count_in_sync(&ReplicaSession::acknowledged, written);
@@ -185,6 +189,15 @@ class Replicas {
   void tell_oldest_peer();
   void fill_peers(ReplicationFacts& facts, MonoTime now) const;
 
+  // replicas_modules.cc
+  [[nodiscard]] ModuleSet stored_modules() const;
+  void refresh_module_peers();
+  void refuse_lacked_modules(ModuleSet stored);
+  void load_module_peers();
+  void save_module_peers();
+  void apply_module_peer_settings();
+  void tell_module_peers();
+
   // replicas_sync.cc
   void begin_full_sync(Follower& follower);
   [[nodiscard]] bool hold_back(Follower& follower);
@@ -258,8 +271,14 @@ class Replicas {
   std::optional<ReplicationFacts::Refusal> refusal_;  // the last one
   MonoTime refused_at_{};
   LogLimiter refusal_log_{seconds{60}};
-  std::optional<PeerAge> told_oldest_;                // by the stream, since the last Skein has come
-  bool has_told_oldest_ = false;                      // ever
+  std::optional<PeerAge> told_oldest_;  // by the stream, since the last Skein has come
+  bool has_told_oldest_ = false;        // ever
+  ModulePeers module_peers_;
+  std::string module_peers_path_;  // The file that holds them, or empty.
+  bool has_had_module_peers_ = false;
+  bool has_told_module_peers_ = false;
+  std::uint64_t module_state_ = 0;  // A hash of the replicas' state at the last refresh_module_peers().
+  std::uint64_t oldest_peer_assignments_ = parts_.config->oldest_peer_assignments;
   std::shared_ptr<SyncSnapshot> current_;             // whose child runs
   std::vector<std::unique_ptr<Follower>> followers_;  // in the order they came
   asio::steady_timer held_timer_;

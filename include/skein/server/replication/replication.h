@@ -76,6 +76,10 @@ class Replication final : public ReplicationActions,
   void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) override;
   void acknowledge_to_primary() override;
   void on_primary_oldest_peer(PeerAge age) override { primary_oldest_peer_ = age; }
+  void on_primary_module_peers(std::string_view text) override;
+  [[nodiscard]] bool stream_keeps_emptied_root() const override {
+    return link_->primary_modules().keeps_emptied_root;
+  }
   [[nodiscard]] std::uint64_t acknowledged_by(const Session& session) override;
   void ask_for_offsets() override;
   [[nodiscard]] Keepers kept_by(const Session& session) override;

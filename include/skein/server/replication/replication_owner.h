@@ -78,6 +78,8 @@ class ReplicationOwner {
   // outside cluster mode.
   [[nodiscard]] virtual NodeId own_id() const = 0;
   [[nodiscard]] virtual NodeId source_id() const = 0;
+  // Returns the ID of the member that serves clients at this address, or an empty ID.
+  [[nodiscard]] virtual NodeId member_at(std::string_view /*ip*/, std::uint16_t /*port*/) const { return {}; }
   // Returns the token that this replica must present to its primary. It is empty without sync-replication.
   [[nodiscard]] virtual SyncToken source_token() const = 0;
   [[nodiscard]] virtual bool accepts_token(const SyncToken& token) const = 0;

@@ -184,6 +184,7 @@ void Replicas::tell_refusal(const Session& session, const SyncRequest& request, 
 void Replicas::go_on(Follower& follower, ReplOffset at) {
   const Session& session = follower.session;
   if (follower.facts().is_skein) told_oldest_.reset();
+  if (!follower.facts().modules.empty()) has_told_module_peers_ = false;
   follower.caught_up = true;  // it was let in by the backlog, within which its limit never is
   follower.stream.emplace(parts_.log.read_from(at));
   session.replica->acknowledged = at;

@@ -48,6 +48,22 @@ std::string fix_for_refusal(const Follower& follower, const NewerData& data) {
   return cure;
 }
 
+ReplicationFacts::Refusal refusal_for_modules(const Follower& follower, ModuleSet lacked) {
+  const bool is_valkey = !follower.facts().is_skein && follower.facts().valkey_major;
+  const std::string_view cause =
+      is_valkey
+          ? "it is Valkey, whose module commands have other effects than Redis's, so it cannot replicate"
+      : follower.is_presumed ? "it cannot be probed, and may be unable to load"
+                             : "it cannot load";
+  return {.replica = name_of_replica(follower.session),
+          .reason = fmt::format("{} the {} here", cause, lacked.values()),
+          .cure = fmt::format(
+              "run a current Skein or Redis 8 with its modules there, or delete those keys{}",
+              follower.is_presumed
+                  ? ". If it has the modules: open its port to this node, or CONFIG SET rdb-format redis-8.8"
+                  : "")};
+}
+
 }  // namespace
 
 NewerData Replicas::newer_data() const {
@@ -67,8 +83,10 @@ void Replicas::identify(Follower& follower) {
   } else if (replica.is_skein) {
     // Keep the default listpack format, with padded backlen fields, which every version of Skein can read.
     follower.audience = {.family = parts_.config->rdb_audience().family};
+    follower.lacked_modules = ModuleSet::all() - replica.modules;
   } else if (replica.valkey_major) {
     follower.audience = audience_of_valkey(*replica.valkey_major, replica.valkey_minor);
+    follower.lacked_modules = ModuleSet::all();
   } else {
     follower.is_presumed = true;
     follower.audience = {.age = presumed_age()};
@@ -76,6 +94,8 @@ void Replicas::identify(Follower& follower) {
     // During FAILOVER, this replica is the former primary and the source of all our data. If the data has
     // hash field TTLs, the replica must therefore support them, as Redis 7.4 does.
     if (follower.hands_over && newer_data().expiring_hashes != 0) follower.audience.age = PeerAge::kRedis74;
+    if (parts_.config->rdb_format != RdbFormat::kRedis88)
+      follower.lacked_modules = ModuleSet::all() - (follower.hands_over ? stored_modules() : ModuleSet{});
     if (ask_port(follower)) return;
   }
   admit(follower);
@@ -86,11 +106,12 @@ bool Replicas::ask_port(Follower& follower) {
   const auto is_asked = [](const auto& other) { return other->question != nullptr; };
   if (!place || std::count_if(followers_.begin(), followers_.end(), is_asked) >= kMaxProbes) return false;
   const DialWay way{.source = parts_.config->bind_source_addr, .uses_tls = follower.session.uses_tls};
-  const auto on_answer = [this, &follower](std::optional<RdbAudience> audience) {
+  const auto on_answer = [this, &follower](std::optional<RdbAudience> audience, ModuleSet modules) {
     follower.question.reset();
     if (audience) {
       follower.is_presumed = false;
       follower.audience = *audience;
+      follower.lacked_modules = ModuleSet::all() - modules;
     }
     admit(follower);
     remove_doomed();
@@ -104,15 +125,20 @@ bool Replicas::ask_port(Follower& follower) {
 bool Replicas::refuse_if_too_old(Follower& follower) {
   const NewerData data = newer_data();
   const std::string beyond = unsupported_data(follower.audience.age, data);
-  if (follower.is_tool() || beyond.empty()) return false;
+  const ModuleSet lacked = follower.lacked_modules & stored_modules();
+  if (follower.is_tool() || (beyond.empty() && lacked.empty())) return false;
   const MonoTime now = read_boot_clock();
   refused_at_ = now;
-  refusal_ = {.replica = name_of_replica(follower.session),
-              .reason = fmt::format("it {} Redis {}, which cannot hold the {} here",
-                                    follower.is_presumed ? "does not say what it is and counts as"
-                                                         : "holds as much as",
-                                    name_of(follower.audience.age), beyond),
-              .cure = fix_for_refusal(follower, data)};
+  if (beyond.empty()) {
+    refusal_ = refusal_for_modules(follower, lacked);
+  } else {
+    refusal_ = {.replica = name_of_replica(follower.session),
+                .reason = fmt::format("it {} Redis {}, which cannot hold the {} here",
+                                      follower.is_presumed ? "does not say what it is and counts as"
+                                                           : "holds as much as",
+                                      name_of(follower.audience.age), beyond),
+                .cure = fix_for_refusal(follower, data)};
+  }
   if (refusal_log_.next(now)) {
     parts_.logger.warning(fmt::format("Replica {} is refused: {}. Fix: {}", refusal_->replica,
                                       refusal_->reason, refusal_->cure));
@@ -133,8 +159,9 @@ void Replicas::refuse_waiting_if_too_old() {
 }
 
 void Replicas::begin_check(Follower& follower, ReplOffset from) {
-  if (follower.is_tool() || follower.facts().is_skein) return;
-  follower.check.emplace(follower.audience);
+  if (follower.is_tool() || (follower.facts().is_skein && follower.lacked_modules.empty())) return;
+  follower.check.emplace(follower.facts().is_skein ? std::nullopt : std::optional(follower.audience),
+                         follower.lacked_modules);
   follower.checked.emplace(parts_.log.read_from(from));
 }
 
@@ -171,6 +198,7 @@ void Replicas::refresh_oldest() {
     if (age > note_.age() && follower->facts().has_data_set()) lower(age, name_of_replica(follower->session));
   }
   parts_.facts.oldest_replica = oldest;
+  refresh_module_peers();
   parts_.feed.suit(std::max(oldest, parts_.config->oldest_peer()));
 }
 
@@ -196,6 +224,7 @@ void Replicas::warn_of_note(const Error& error) {
 
 void Replicas::load_oldest_peer() {
   note_.load();
+  load_module_peers();
   parts_.node.on_oldest_peer_found(note_.age());
   refresh_oldest();
   if (note_.age() == PeerAge::kCurrent) return;
@@ -224,6 +253,7 @@ Result<void> Replicas::judge_oldest_peer() const {
 // the operator has set a newer version, the detected one is also deleted from disk. Otherwise it is restored.
 void Replicas::apply_settings() {
   const Settings& settings = parts_.config.settings();
+  apply_module_peer_settings();
   const bool is_raised = settings.oldest_peer() < note_.age();
   if (is_raised)
     parts_.logger.notice(fmt::format("oldest-peer is raised to {}", name_of(settings.oldest_peer())));
@@ -235,7 +265,8 @@ void Replicas::apply_settings() {
     follower->audience.age = presumed_age();
     // Restart the scan for unsupported commands with the new version. This is safe because the old scan
     // stopped at a command boundary.
-    if (follower->check && follower->check->unknown().empty()) follower->check.emplace(follower->audience);
+    if (follower->check && follower->check->unknown().empty())
+      follower->check.emplace(follower->audience, follower->lacked_modules);
   }
   refresh_oldest();
 }
@@ -243,6 +274,7 @@ void Replicas::apply_settings() {
 // Propagates oldest-peer to Skein replicas, so that a promoted replica already has the value before the older
 // Redis replicas reconnect to it.
 void Replicas::tell_oldest_peer() {
+  tell_module_peers();
   const PeerAge age = parts_.config->oldest_peer();
   if (told_oldest_ == age || (!has_told_oldest_ && holds_field_expiries(age))) return;
   const auto listens = [](const auto& follower) { return follower->stream && follower->facts().is_skein; };

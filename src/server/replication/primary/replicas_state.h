@@ -55,7 +55,8 @@ struct Follower {
 
   std::unique_ptr<VersionProbe> question;  // while its port is being asked
   RdbAudience audience;
-  bool is_presumed = false;  // `audience` is neither told nor answered
+  bool is_presumed = false;    // `audience` is neither told nor answered
+  ModuleSet lacked_modules{};  // The built-in modules that it cannot replicate.
   bool is_admitted = false;
   // The replica is sent nothing of the stream that has not passed the check.
   std::optional<StreamCheck> check;

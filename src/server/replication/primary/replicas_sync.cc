@@ -228,6 +228,7 @@ void Replicas::attach(Follower& follower, const std::shared_ptr<SyncSnapshot>& s
   if (!follower.facts().rdb_only) follower.stream.emplace(parts_.log.read_from(snapshot->at));
   begin_check(follower, snapshot->at);
   if (follower.facts().is_skein) told_oldest_.reset();
+  if (!follower.facts().modules.empty()) has_told_module_peers_ = false;
   if (snapshot->kind == Kind::kStream) {
     follower.facts().phase = Phase::kReceivingSnapshot;
     follower.head += fmt::format("$EOF:{}\r\n", snapshot->mark);

@@ -25,6 +25,7 @@ void Replicas::on_cron(Now now) {
   now_ = now.mono;
   const std::size_t backlog = parts_.config->repl_backlog_size;
   if (parts_.log.backlog_limit() != backlog) parts_.log.set_backlog(backlog);
+  if (!module_peers_.empty()) update_module_peers(module_peers_);
   keep_alive(now_);
   if (now_ >= judges_silence_from_) cut_silent(now_);
   if (others_wait_for_hung(now_)) cut_hung(now_);

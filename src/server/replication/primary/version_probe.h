@@ -19,7 +19,7 @@ namespace skein {
 
 class VersionProbe final : public RespClient::Owner {
  public:
-  using Done = std::function<void(std::optional<RdbAudience>)>;
+  using Done = std::function<void(std::optional<RdbAudience>, ModuleSet)>;
 
   VersionProbe(const asio::any_io_executor& executor, const asio::ip::tcp::endpoint& address,
                const DialWay& way, Done done)
@@ -40,7 +40,7 @@ class VersionProbe final : public RespClient::Owner {
   }
   void on_socket_down(const std::string& /*why*/) override {
     client_->close();
-    std::exchange(done_, nullptr)(parse_version_probe(answer_));
+    std::exchange(done_, nullptr)(parse_version_probe(answer_), parse_module_probe(answer_));
   }
 
   std::shared_ptr<RespClient> client_;

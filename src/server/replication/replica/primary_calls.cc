@@ -9,6 +9,7 @@
 
 #include <skein/command/handling/room.h>
 #include <skein/dispatch/stream_calls.h>
+#include <skein/resp/request_text.h>
 #include <skein/session/watch.h>
 
 namespace skein {
@@ -30,9 +31,14 @@ PrimaryCalls::PrimaryCalls(Parts parts, std::function<void()> closed)
     : parts_(parts),
       closed_(std::move(closed)),
       session_(std::make_unique<Session>(0, this)),
-      batch_(parts.keyspace, parts.facts) {}
+      batch_(parts.keyspace, parts.facts) {
+  parts_.facts.primary_keeps_emptied_root = [this](std::string_view key) { return keep_emptied_root(key); };
+}
 
-PrimaryCalls::~PrimaryCalls() { forget(); }
+PrimaryCalls::~PrimaryCalls() {
+  parts_.facts.primary_keeps_emptied_root = nullptr;
+  forget();
+}
 
 void PrimaryCalls::begin_session(std::uint64_t id) {
   SKEIN_ASSERT(!running_);
@@ -112,6 +118,12 @@ bool PrimaryCalls::gather() {
       Prepared& request = batch_.add(*session_, first, parsed_ + parser_.consumed()).request;
       parts_.dispatcher.prepare_original(request, session_->db);
       damage_ = refuse_in_stream(request, "which no primary sends");
+      if (primary_.is_valkey_or_older_skein && request.command != nullptr && request.command->module)
+          [[unlikely]] {
+        damage_ = fmt::format(
+            "'{}' from Valkey, whose commands for {} have other effects than Redis's and cannot be replicated",
+            request.command->name, kBuiltinModules[*request.command->module].values);
+      }
       if (!damage_.empty()) {
         const bool is_harmless = is_ignored_in_stream(request.arguments);
         batch_.drop_last();
@@ -149,7 +161,12 @@ bool PrimaryCalls::run_batch() {
       note_aside(i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
     if (!told_of_producers_ && names_producer(item.request)) [[unlikely]]
       tell_of_producers();
-    parts_.dispatcher.apply(*session_, item.request);
+    if (primary_.keeps_emptied_root && item.request.command->module && item.request.command->is(flag::kWrite))
+        [[unlikely]] {
+      apply_for_redis_stack(item.request, i == 0 ? batch_begins_at_ : batch_[i - 1].end, item.end);
+    } else {
+      parts_.dispatcher.apply(*session_, item.request);
+    }
     if (!parts_.dispatcher.failures().empty()) [[unlikely]]
       follows = goes_on_after_failures();
     if (abandoned_ || !follows) break;
@@ -210,16 +227,38 @@ void PrimaryCalls::note_aside(std::size_t from, std::size_t to) {
   const auto place = [&](std::size_t at) {
     return parts_.log.end() + (static_cast<std::int64_t>(at) - static_cast<std::int64_t>(logged_));
   };
-  asides_.emplace_back(place(from), place(to));
+  asides_.push_back({place(from), place(to)});
+}
+
+// Applies a module command, and records its position for keep_emptied_root(). A queued command runs later, on
+// a copy of its arguments.
+void PrimaryCalls::apply_for_redis_stack(const Prepared& request, std::size_t from, std::size_t to) {
+  note_aside(from, to);
+  asides_.back().key = request.arguments[1].data();
+  const Transaction* const transaction = session_->transaction.get();
+  const std::size_t queued = transaction != nullptr ? transaction->calls.size() : 0;
+  parts_.dispatcher.apply(*session_, request);
+  if (transaction != nullptr && transaction->calls.size() > queued)
+    asides_.back().key = transaction->calls.back().arguments[1].data();
+}
+
+// The AOF gets JSON.CLEAR in place of the JSON.DEL, which would delete the key when the AOF is loaded.
+bool PrimaryCalls::keep_emptied_root(std::string_view key) {
+  const auto command = std::find_if(asides_.rbegin(), asides_.rend(),
+                                    [&](const Aside& aside) { return aside.key == key.data(); });
+  if (!running_ || command == asides_.rend()) return false;
+  request_text::append(command->instead, {"JSON.CLEAR", key, "$"});
+  return true;
 }
 
 void PrimaryCalls::note_executed() {
   if (executed_ == logged_) return;
   const ReplOffset end = parts_.log.end() + static_cast<std::int64_t>(executed_ - logged_);
-  while (!asides_.empty() && asides_.front().second <= end) {
-    if (parts_.log.asides() != nullptr)
-      parts_.log.asides()->add(asides_.front().first, asides_.front().second);
-    parts_.log.note_no_writes(asides_.front().first, asides_.front().second);
+  while (!asides_.empty() && asides_.front().to <= end) {
+    Aside& aside = asides_.front();
+    if (parts_.log.asides() != nullptr && (aside.key == nullptr || !aside.instead.empty()))
+      parts_.log.asides()->add(aside.from, aside.to, std::move(aside.instead));
+    if (aside.key == nullptr) parts_.log.note_no_writes(aside.from, aside.to);
     asides_.pop_front();
   }
   parts_.log.append({bytes_.get() + logged_, executed_ - logged_});

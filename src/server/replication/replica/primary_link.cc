@@ -168,6 +168,10 @@ void PrimaryLink::acknowledge() {
   // A Skein as our primary writes nothing that our own replicas cannot hold. Others pass the words over.
   const PeerAge oldest = parts_.facts.oldest_replica;
   const std::string told = std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
+  const ModuleSet lacked = parts_.facts.lacked_by_connected_replicas;
+  const std::string lacked_word =
+      lacked.empty() ? "" : std::string(wire_words::kReplicasLack) + lacked.names();
+  if (!lacked.empty()) words.insert(words.end(), {"capa", lacked_word});
   if (!holds_field_expiries(oldest)) words.insert(words.end(), {"capa", told});
   std::string request;
   request_text::append(request, words);
@@ -456,6 +460,7 @@ void PrimaryLink::tell_changes() {
 void PrimaryLink::begin_session() {
   end_session();
   stream_.begin_session(parts_.sessions.next_id());
+  stream_.set_primary(link_.primary_modules());
   Session& session = stream_.session();
   session.address = socket_->stream().remote().text();
   session.local_address = socket_->stream().local().text();

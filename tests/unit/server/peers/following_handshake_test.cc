@@ -21,8 +21,9 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   Wire& link = be_called();
   EXPECT_TRUE(link.is_quiet());
   link.write("+PONG\r\n");
-  EXPECT_EQ(link.next(3),
-            "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2 capa skein; REPLCONF version 9.0.0");
+  EXPECT_EQ(
+      link.next(3),
+      "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
   link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");
