@@ -25,6 +25,11 @@ bool has_word(std::string_view text, std::string_view word) {
   return padded.find(" " + std::string(word) + " ") != std::string::npos;
 }
 
+bool requires_bus_secret(const Settings& settings) {
+  const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
+  return has_secret && settings.cluster_secret_mode == ClusterSecretMode::kRequire;
+}
+
 }  // namespace
 
 Result<void> check_title(std::string_view text) {
@@ -103,10 +108,8 @@ Result<void> check_host(std::string_view text) {
 }
 
 bool has_unauthenticated_bus(const Settings& settings) {
-  const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
-  const bool requires_secret = has_secret && settings.cluster_secret_mode == ClusterSecretMode::kRequire;
   const bool requires_tls = settings.tls_cluster && !settings.tls_cluster_accept_plain;
-  return settings.is_on_bus() && !requires_secret && !requires_tls;
+  return settings.is_on_bus() && !requires_bus_secret(settings) && !requires_tls;
 }
 
 Result<void> check_bus_protection(const Settings& settings) {
@@ -114,6 +117,15 @@ Result<void> check_bus_protection(const Settings& settings) {
   return Error(
       "the cluster bus would accept unauthenticated peers. Use tls-cluster without tls-cluster-accept-plain, or "
       "cluster-secret with cluster-secret-mode require, or set cluster-bus-port-protected-mode no");
+}
+
+Result<void> check_cluster_settings(const Settings& settings) {
+  if (!settings.cluster_settings) return {};
+  if (!settings.is_on_bus()) return Error("cluster-settings yes requires cluster-enabled yes or group-name");
+  if (requires_bus_secret(settings)) return {};
+  return Error(
+      "cluster-settings yes requires cluster-secret or cluster-secret-file with cluster-secret-mode require, "
+      "because any peer on the cluster bus can change the users");
 }
 
 }  // namespace skein

@@ -27,5 +27,7 @@ Result<void> check_host(std::string_view text);
 [[nodiscard]] bool has_unauthenticated_bus(const Settings& settings);
 // Fails if `cluster-bus-port-protected-mode` forbids these settings.
 Result<void> check_bus_protection(const Settings& settings);
+// Fails if `cluster-settings yes` lacks a signed cluster bus.
+Result<void> check_cluster_settings(const Settings& settings);
 
 }  // namespace skein

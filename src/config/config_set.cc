@@ -91,6 +91,10 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     undo(config, change);
     return invalid("cluster-bus-port-protected-mode", result.error().message());
   }
+  if (auto result = check_cluster_settings(config.settings()); !result) {
+    undo(config, change);
+    return invalid("cluster-settings", result.error().message());
+  }
   return change;
 }
 

@@ -228,6 +228,9 @@ class Loader {
   }
 
   Result<void> read_bus_protection() {
+    if (auto result = check_cluster_settings(loaded_.config.settings()); !result)
+      return config_error(set_at_[&directive("cluster-settings")], "cluster-settings",
+                          result.error().message());
     const auto line = set_at_.find(&directive("cluster-bus-port-protected-mode"));
     if (line == set_at_.end() || !has_unauthenticated_bus(loaded_.config.settings())) return {};
     if (auto result = check_bus_protection(loaded_.config.settings()); !result)

@@ -50,6 +50,7 @@ struct Row : Directive {
     traits = static_cast<std::uint16_t>(traits | more);
     return *this;
   }
+  constexpr Row local() { return trait(kNodeLocal); }
   constexpr Row as(ValueKind value_kind) {
     kind = value_kind;
     return *this;

@@ -50,15 +50,20 @@ inline constexpr std::array kReplicationRows{
     /// Stops a replica from enforcing `maxmemory`, so that only its primary evicts keys.
     boolean<&S::replica_ignore_maxmemory>("replica-ignore-maxmemory", "yes").also("slave-ignore-maxmemory"),
     /// Lets Sentinels list this replica to their clients.
-    boolean<&S::replica_announced>("replica-announced", "yes"),
+    boolean<&S::replica_announced>("replica-announced", "yes").local(),
     /// Keeps a replica applying its primary's writes when it cannot persist them, instead of exiting.
     boolean<&S::replica_ignore_disk_write_errors>("replica-ignore-disk-write-errors", "no"),
     /// Sentinel prefers to promote the replica with the lowest value, and never promotes one with 0.
-    integer<&S::replica_priority>("replica-priority", "100", 0, kIntMax).also("slave-priority"),
+    integer<&S::replica_priority>("replica-priority", "100", 0, kIntMax).local().also("slave-priority"),
     /// The address that a replica reports to its primary, for example behind NAT.
-    text<&S::replica_announce_ip>("replica-announce-ip", "").checked(check_host).also("slave-announce-ip"),
+    text<&S::replica_announce_ip>("replica-announce-ip", "")
+        .local()
+        .checked(check_host)
+        .also("slave-announce-ip"),
     /// The port that a replica reports to its primary; 0 means the port that it listens on.
-    integer<&S::replica_announce_port>("replica-announce-port", "0", 0, kPortMax).also("slave-announce-port"),
+    integer<&S::replica_announce_port>("replica-announce-port", "0", 0, kPortMax)
+        .local()
+        .also("slave-announce-port"),
     /// Streams a full sync directly to replicas instead of writing an RDB file first.
     boolean<&S::repl_diskless_sync>("repl-diskless-sync", "yes"),
     /// How many seconds a primary may wait for more replicas before it starts a diskless sync.
@@ -102,26 +107,27 @@ inline constexpr std::array kClusterRows{
     /// The port of the cluster bus; 0 means the client port plus 10000.
     integer<&S::cluster_port>("cluster-port", "0", 0, kPortMax).at_start(),
     /// The IP address that this node advertises to nodes and clients, for example behind NAT.
-    text<&S::cluster_announce_ip>("cluster-announce-ip", "").checked(check_host),
+    text<&S::cluster_announce_ip>("cluster-announce-ip", "").local().checked(check_host),
     /// The hostname that this node advertises in addition to its IP address.
-    text<&S::cluster_announce_hostname>("cluster-announce-hostname", "").checked(check_hostname),
+    text<&S::cluster_announce_hostname>("cluster-announce-hostname", "").local().checked(check_hostname),
     /// The client port that this node advertises; 0 means the port that it listens on.
-    integer<&S::cluster_announce_port>("cluster-announce-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_port>("cluster-announce-port", "0", 0, kPortMax).local(),
     /// The TLS port that this node advertises; 0 means the port that it listens on.
-    integer<&S::cluster_announce_tls_port>("cluster-announce-tls-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_tls_port>("cluster-announce-tls-port", "0", 0, kPortMax).local(),
     /// The cluster bus port that this node advertises; 0 means the port that it listens on.
-    integer<&S::cluster_announce_bus_port>("cluster-announce-bus-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_bus_port>("cluster-announce-bus-port", "0", 0, kPortMax).local(),
     /// The IPv4 address that clients are given for this node, if it differs from the one that nodes use. From
     /// Valkey.
-    text<&S::cluster_announce_client_ipv4>("cluster-announce-client-ipv4", "").checked(check_ipv4),
+    text<&S::cluster_announce_client_ipv4>("cluster-announce-client-ipv4", "").local().checked(check_ipv4),
     /// The address of this node for clients that connect over IPv6. From Valkey.
-    text<&S::cluster_announce_client_ipv6>("cluster-announce-client-ipv6", "").checked(check_ipv6),
+    text<&S::cluster_announce_client_ipv6>("cluster-announce-client-ipv6", "").local().checked(check_ipv6),
     /// The port that clients are given for this node; 0 means the one that nodes are given. From Valkey.
-    integer<&S::cluster_announce_client_port>("cluster-announce-client-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_client_port>("cluster-announce-client-port", "0", 0, kPortMax).local(),
     /// The TLS port that clients are given for this node; 0 means the one that nodes are given. From Valkey.
-    integer<&S::cluster_announce_client_tls_port>("cluster-announce-client-tls-port", "0", 0, kPortMax),
+    integer<&S::cluster_announce_client_tls_port>("cluster-announce-client-tls-port", "0", 0, kPortMax)
+        .local(),
     /// A name that other nodes log beside this node's ID when it fails or recovers.
-    text<&S::cluster_announce_human_nodename>("cluster-announce-human-nodename", ""),
+    text<&S::cluster_announce_human_nodename>("cluster-announce-human-nodename", "").local(),
     /// Selects whether redirects and `CLUSTER SLOTS` give a node's IP address, its hostname or only its port.
     choice<&S::cluster_preferred_endpoint_type>("cluster-preferred-endpoint-type", "ip", kEndpointWords),
     /// Marks the whole cluster as down while any slot has no working primary.
@@ -137,13 +143,14 @@ inline constexpr std::array kClusterRows{
     integer<&S::cluster_migration_barrier>("cluster-migration-barrier", "1", 0, kIntMax),
     /// Stops this replica from starting an automatic failover.
     boolean<&S::cluster_replica_no_failover>("cluster-replica-no-failover", "no")
+        .local()
         .also("cluster-slave-no-failover"),
     /// Stops a replica from starting an automatic failover after it has been disconnected from its primary
     /// for about this many node timeouts; 0 disables the check.
     integer<&S::cluster_replica_validity_factor>("cluster-replica-validity-factor", "10", 0, kIntMax)
         .also("cluster-slave-validity-factor"),
     /// The maximum size of the send buffer of one cluster bus link; 0 means 64 MiB.
-    memory<&S::cluster_link_sendbuf_limit>("cluster-link-sendbuf-limit", "0", 0, UINT64_MAX),
+    memory<&S::cluster_link_sendbuf_limit>("cluster-link-sendbuf-limit", "0", 0, UINT64_MAX).local(),
     /// The number of databases in cluster mode, which must be 1. From Valkey, whose CLI reads it.
     special("cluster-databases", "1", kClusterDatabasesField),
     /// The `host:port[@bus-port]` addresses of the nodes with which this node automatically forms or joins a
@@ -182,12 +189,13 @@ inline constexpr std::array kClusterRows{
     /// The zone of this node; clients read it from `HELLO`, `INFO` and `CLUSTER SLOTS`, and
     /// `cluster-failback` and
     /// `CLUSTER DOCTOR` treat the nodes of one zone as one host. From Valkey.
-    text<&S::availability_zone>("availability-zone", ""),
+    text<&S::availability_zone>("availability-zone", "").local(),
     /// Delivers keyspace notifications to subscribers on every node of the cluster. Skein only.
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no"),
     /// The shared secret that authenticates cluster bus packets; if two are given, the first signs and both
     /// are accepted. Skein only.
     special("cluster-secret", "", kClusterSecretField)
+        .local()
         .trait(kManyWords | kSensitive | kNoComment)
         .acts(SettingAction::kBusSecret),
     /// A file that contains the value for `cluster-secret`. Skein only.
@@ -196,11 +204,18 @@ inline constexpr std::array kClusterRows{
         .acts(SettingAction::kBusSecret),
     /// With `accept`, the node also accepts unsigned packets, so that a running cluster can adopt a secret.
     /// Skein only.
-    choice<&S::cluster_secret_mode>("cluster-secret-mode", "require", kSecretModeWords),
+    choice<&S::cluster_secret_mode>("cluster-secret-mode", "require", kSecretModeWords).local(),
     /// Rejects a configuration in which neither `tls-cluster` nor `cluster-secret` authenticates every peer
     /// on
     /// the cluster bus. From Redis 8.
     boolean<&S::cluster_bus_port_protected_mode>("cluster-bus-port-protected-mode", "no"),
+    /// Lets `CLUSTER APPLY` change this node's users, function libraries and directives; needs
+    /// `cluster-secret`.
+    /// Skein only.
+    boolean<&S::cluster_settings>("cluster-settings", "no").local(),
+    /// The shared directives, `user:<name>` and `library:<name>` for which this node keeps its own value; `*`
+    /// means all. Skein only.
+    special("cluster-settings-ignore", "", kIgnoredSettingsField).local().trait(kManyWords | kRepeats),
     /// Makes this node a witness, which votes in its cluster or replica group but never holds data. Skein
     /// only.
     boolean<&S::cluster_witness>("cluster-witness", "no").at_start().trait(kAcceptsCurrentValue),
@@ -208,9 +223,9 @@ inline constexpr std::array kClusterRows{
     /// master name. Skein only.
     text<&S::group_name>("group-name", "").checked(check_group_name).at_start().trait(kAcceptsCurrentValue),
     /// The port on which a node of a replica group answers Sentinel clients; 0 disables it. Skein only.
-    integer<&S::group_discovery_port>("group-discovery-port", "0", 0, kPortMax),
+    integer<&S::group_discovery_port>("group-discovery-port", "0", 0, kPortMax).local(),
     /// The discovery port that this node advertises; 0 means the port that it listens on. Skein only.
-    integer<&S::group_announce_discovery_port>("group-announce-discovery-port", "0", 0, kPortMax),
+    integer<&S::group_announce_discovery_port>("group-announce-discovery-port", "0", 0, kPortMax).local(),
     /// The password for the discovery port, which is open to all clients without one. Skein only.
     text<&S::group_discovery_pass>("group-discovery-pass", "").trait(kSensitive),
 };
@@ -275,17 +290,17 @@ inline constexpr std::array kSentinelRows{
     file_only("sentinel known-sentinel", 3),
 };
 
-constexpr Row of_certificates(Row row) { return row.acts(SettingAction::kCertificates); }
+constexpr Row of_certificates(Row row) { return row.acts(SettingAction::kCertificates).local(); }
 
 inline constexpr std::array kTlsRows{
     /// The TCP port for TLS clients; 0 disables it.
-    integer<&S::tls_port>("tls-port", "0", 0, kPortMax).acts(SettingAction::kListen),
+    integer<&S::tls_port>("tls-port", "0", 0, kPortMax).local().acts(SettingAction::kListen),
     /// Allows `tls-port` to equal `port`, which then accepts both TLS and plaintext clients. Skein only.
-    boolean<&S::tls_share_port>("tls-share-port", "no").acts(SettingAction::kListen),
+    boolean<&S::tls_share_port>("tls-share-port", "no").local().acts(SettingAction::kListen),
     /// Uses TLS on the cluster bus.
     of_certificates(boolean<&S::tls_cluster>("tls-cluster", "no")),
     /// Also accepts plaintext cluster bus links, so that a running cluster can move to TLS. Skein only.
-    boolean<&S::tls_cluster_accept_plain>("tls-cluster-accept-plain", "no"),
+    boolean<&S::tls_cluster_accept_plain>("tls-cluster-accept-plain", "no").local(),
     /// Makes a replica connect to its primary with TLS.
     of_certificates(boolean<&S::tls_replication>("tls-replication", "no")),
     /// Requires TLS clients to present a valid certificate; `optional` verifies one only if it is presented.
@@ -293,7 +308,7 @@ inline constexpr std::array kTlsRows{
     /// Logs a TLS client in as the ACL user that its certificate names, in the common name or in a URI among
     /// the
     /// subject alternative names.
-    choice<&S::tls_auth_clients_user>("tls-auth-clients-user", "off", kTlsUserWords),
+    choice<&S::tls_auth_clients_user>("tls-auth-clients-user", "off", kTlsUserWords).local(),
     /// Requires, on outgoing connections, that the server's certificate matches its hostname or address.
     /// Skein only.
     of_certificates(boolean<&S::tls_verify_host>("tls-verify-host", "no")),
@@ -331,7 +346,7 @@ inline constexpr std::array kTlsRows{
     of_certificates(integer<&S::tls_session_cache_timeout>("tls-session-cache-timeout", "300", 0, kIntMax)),
     /// The number of seconds between checks for renewed certificate files; 0 disables them. From Valkey,
     /// where the default is 0.
-    integer<&S::tls_auto_reload_interval>("tls-auto-reload-interval", "10", 0, kIntMax),
+    integer<&S::tls_auto_reload_interval>("tls-auto-reload-interval", "10", 0, kIntMax).local(),
 };
 
 }  // namespace skein

@@ -55,16 +55,17 @@ using S = Settings;
 
 inline constexpr std::array kNetworkRows{
     /// The addresses to listen on; an address with a `-` prefix is skipped if it is unavailable.
-    special("bind", "* -::*", kBindField).trait(kManyWords).acts(SettingAction::kListen),
+    special("bind", "* -::*", kBindField).local().trait(kManyWords).acts(SettingAction::kListen),
     /// The local address that outgoing connections to other servers use.
-    text<&S::bind_source_addr>("bind-source-addr", "").checked(check_host),
+    text<&S::bind_source_addr>("bind-source-addr", "").local().checked(check_host),
     /// The TCP port for clients without TLS; 0 disables it.
-    integer<&S::port>("port", "6379", 0, kPortMax).acts(SettingAction::kListen),
+    integer<&S::port>("port", "6379", 0, kPortMax).local().acts(SettingAction::kListen),
     /// The TCP port for [metrics, probes and the dashboard](../guide/monitoring.md); 0 disables it. Skein
     /// only.
-    integer<&S::metrics_port>("metrics-port", "0", 0, kPortMax).acts(SettingAction::kListenForHttp),
+    integer<&S::metrics_port>("metrics-port", "0", 0, kPortMax).local().acts(SettingAction::kListenForHttp),
     /// The addresses on which `metrics-port` listens, in the syntax of `bind`. Skein only.
     special("metrics-bind", kDefaultMetricsBind, kMetricsBindField)
+        .local()
         .trait(kManyWords)
         .acts(SettingAction::kListenForHttp),
     /// Additional host names by which `metrics-port` may be reached without a password. Skein only.

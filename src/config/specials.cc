@@ -3,6 +3,7 @@
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/config/bus_secrets.h>
+#include <skein/config/shared_names.h>
 
 #include <algorithm>
 #include <array>
@@ -343,6 +344,30 @@ Result<void> read_cluster_seeds(Settings& settings, std::span<const std::string>
 std::vector<FileLine> cluster_seeds_lines(const Settings& settings) {
   if (settings.cluster_seeds.empty()) return {};
   return {{print_cluster_seeds(settings)}};
+}
+
+std::string print_ignored_settings(const Settings& settings) {
+  return join_words(settings.cluster_settings_ignore);
+}
+
+Result<void> read_ignored_settings(Settings& settings, std::span<const std::string> words, bool adding) {
+  auto names = adding && !words.empty() ? settings.cluster_settings_ignore : std::vector<std::string>{};
+  for (const std::string& word : words) {
+    if (word.empty()) continue;
+    auto name = word == "*" ? word : canonical_shared_name(word);
+    if (!name || word.find(' ') != std::string::npos)
+      return Error("each argument must be a directive, user:<name>, library:<name> or *");
+    if (std::ranges::find(names, *name) != names.end()) continue;
+    if (names.size() == 1024) return Error("at most 1024 names are allowed; * means all");
+    names.push_back(std::move(*name));
+  }
+  settings.cluster_settings_ignore = std::move(names);
+  return {};
+}
+
+std::vector<FileLine> ignored_settings_lines(const Settings& settings) {
+  if (settings.cluster_settings_ignore.empty()) return {};
+  return {{quote(print_ignored_settings(settings))}};
 }
 
 std::string print_cluster_secret(const Settings& settings) { return join_words(settings.cluster_secret); }

@@ -70,6 +70,12 @@ std::vector<FileLine> cluster_seeds_lines(const Settings& settings);
 inline constexpr SpecialField kClusterSeedsField{print_cluster_seeds, read_cluster_seeds, cluster_seeds_lines,
                                                  "\"\""};
 
+std::string print_ignored_settings(const Settings& settings);
+Result<void> read_ignored_settings(Settings& settings, std::span<const std::string> words, bool adding);
+std::vector<FileLine> ignored_settings_lines(const Settings& settings);
+inline constexpr SpecialField kIgnoredSettingsField{print_ignored_settings, read_ignored_settings,
+                                                    ignored_settings_lines, "\"\""};
+
 std::string print_cluster_secret(const Settings& settings);
 Result<void> read_cluster_secret(Settings& settings, std::span<const std::string> words, bool adding);
 std::vector<FileLine> cluster_secret_lines(const Settings& settings);

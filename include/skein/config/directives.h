@@ -81,6 +81,8 @@ enum DirectiveTrait : std::uint16_t {
   // back all that CONFIG GET lists, except the immutable names that they know. With an alias, only the alias
   // is new.
   kAcceptsCurrentValue = 1024,
+  // CLUSTER APPLY refuses it, because it identifies the node or is needed to receive the next change.
+  kNodeLocal = 2048,
 };
 
 // How a number-like member (bool, integer, span of time, enumeration) is reached.
@@ -132,6 +134,10 @@ struct Directive {
   [[nodiscard]] constexpr bool is(DirectiveTrait trait) const { return (traits & trait) != 0; }
   // Whether it has a value: CONFIG GET shows it.
   [[nodiscard]] constexpr bool has_value() const { return kind != ValueKind::kFileOnly; }
+  // Returns whether CLUSTER APPLY may set the directive on all nodes.
+  [[nodiscard]] constexpr bool can_be_shared() const {
+    return change == Change::kWhileRunning && (traits & (kProtected | kNamesFile | kNodeLocal)) == 0;
+  }
 };
 
 // In the order of docs/reference/configuration.md.

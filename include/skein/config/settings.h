@@ -377,6 +377,8 @@ struct ClusterSettings {
   std::string cluster_secret_file;
   ClusterSecretMode cluster_secret_mode{};
   bool cluster_bus_port_protected_mode{};
+  bool cluster_settings{};
+  std::vector<std::string> cluster_settings_ignore;  // Canonical names (shared_names.h), or "*".
   bool cluster_witness{};
   std::string group_name;
   std::uint16_t group_discovery_port{};

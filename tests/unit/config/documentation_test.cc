@@ -93,7 +93,8 @@ std::string remarks_of(const Directive& row) {
 
 std::string_view settable(const Directive& row) {
   if (row.change == Change::kAtStartOnly) return "no";
-  return row.is(kProtected) ? "protected" : "yes";
+  if (row.is(kProtected)) return "protected";
+  return row.can_be_shared() ? "yes" : "node-local";
 }
 
 std::string tables() {
