@@ -27,6 +27,11 @@ std::optional<Contradiction> find_setting_without_group(const Config& config) {
     if (!config.is_default(directive(name)))
       return Contradiction{name, fmt::format("{} requires a replica group (group-name)", name)};
   }
+  if (config->cluster_quorum == ClusterQuorum::kNodes && !config->sync_replication) {
+    return Contradiction{
+        "cluster-quorum",
+        "cluster-quorum nodes requires sync-replication yes, because replicas vote only on the in-sync set of synchronous replication"};
+  }
   if (config->cluster_witness && !config->cluster_enabled)
     return Contradiction{"cluster-witness", "cluster-witness requires cluster-enabled yes or group-name"};
   return std::nullopt;

@@ -11,6 +11,7 @@ inline constexpr std::string_view kDisklessLoadWords[] = {"disabled", "on-empty-
 inline constexpr std::string_view kPropagationWords[] = {"ignore", "panic", "panic-on-replicas"};
 inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown-endpoint"};
 inline constexpr std::string_view kFailbackWords[] = {"no", "restart", "yes"};
+inline constexpr std::string_view kQuorumWords[] = {"primaries", "nodes"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
 inline constexpr std::string_view kTlsUserWords[] = {"off", "CN", "URI"};
 inline constexpr std::string_view kSecretModeWords[] = {"accept", "require"};
@@ -176,6 +177,9 @@ inline constexpr std::array kClusterRows{
     /// Makes a cluster primary acknowledge a write only when every replica in its in-sync set has it, and
     /// replaces a primary whose process has died without waiting for the node timeout. Skein only.
     boolean<&S::sync_replication>("sync-replication", "no").acts(SettingAction::kSyncReplication),
+    /// Which nodes decide on a failover. With `nodes`, which needs `sync-replication yes`, replicas vote too.
+    /// A cluster switches when all of its nodes have the same value. Skein only.
+    choice<&S::cluster_quorum>("cluster-quorum", "primaries", kQuorumWords),
     /// With `sync-replication yes`, refuses writes while fewer than this many replicas are in sync. Skein
     /// only.
     integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),

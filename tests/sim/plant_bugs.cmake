@@ -85,8 +85,8 @@ plant(cluster/node/state/epochs.cc
   [[if (!sim::planted.reuse_election_epoch) edited_voter_.current_epoch = {voter_.current_epoch.value + 1 + gap};]])
 
 plant(cluster/node/failover/state_tracker.cc
-  [[all.reachable_voters < all.voters / 2 + 1;]]
-  [[all.reachable_voters < all.voters / 2 + 1 && !sim::planted.serve_in_minority;]])
+  [[!uses_.quorum.reaches_quorum();]]
+  [[!uses_.quorum.reaches_quorum() && !sim::planted.serve_in_minority;]])
 
 plant(cluster/node/state/open_slots.cc
   [[if (to.is_none() || !settings_.mark_packets) return false;]]
@@ -238,13 +238,13 @@ plant(cluster/node/sync/in_sync_set.cc
   [=[if (sim::planted.remove_before_chosen && problem_of(member) != Problem::kNone) return;
   awaited_.push_back(]=])
 plant(cluster/node/sync/in_sync_set.cc
-  [=[  if (next.members.size() == 1) {]=]
+  [=[  if (next.members.size() == 1 &&]=]
   [=[  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     const NodeId& id = topology_.node(index).id;
     if (sim::planted.add_lagging_replica && tracker_.is_all_committed() && uses_.records.record()->find(id) == nullptr && next.find(id) == nullptr && is_connected(id))
       next.members.push_back({id, uses_.records.peer(id).status->incarnation});
   }
-  if (next.members.size() == 1) {]=])
+  if (next.members.size() == 1 &&]=])
 plant(cluster/node/sync/in_sync_set.cc
   [=[awaited_.push_back(]=]
   [=[if (!sim::planted.ignore_joiners || records.record()->has(member)) awaited_.push_back(]=])

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <skein/base/builtin_modules.h>
+#include <skein/base/cluster_quorum.h>
 #include <skein/base/compat.h>
 #include <skein/base/endpoint_type.h>
 #include <skein/base/failback_mode.h>
@@ -359,6 +360,7 @@ struct ClusterSettings {
   FailbackMode cluster_failback{};
   std::string availability_zone;
   bool sync_replication{};
+  ClusterQuorum cluster_quorum{};
   int min_sync_replicas{};
   milliseconds sync_recovery_timeout{};
   bool sync_seal_writes{};

@@ -148,6 +148,8 @@ class ReplicationActions {
   // that is in sync has acknowledged what this turn writes, though not for long. Without such a replica
   // nothing happens.
   virtual void hold_replies(Session&) {}
+  // Holds the client's replies until the shard record has this node's slots and config epoch.
+  virtual void hold_for_claim(Session&) {}
 
   // A new history begins: DEBUG CHANGE-REPL-ID.
   virtual void change_id() = 0;

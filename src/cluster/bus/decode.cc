@@ -95,6 +95,10 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
   packet.state_ok = state == 0;
   const auto flags = static_cast<std::uint8_t>(wire_header.message_flags[0]);
   packet.paused = (flags & wire::kPaused) != 0;
+  const auto quorum_flags = static_cast<std::uint8_t>(wire_header.message_flags[2]);
+  packet.quorum =
+      (quorum_flags & wire::kWantsNodeQuorum) != 0 ? ClusterQuorum::kNodes : ClusterQuorum::kPrimaries;
+  if (!packet.marked || (quorum_flags & wire::kSupportsNodeQuorum) == 0) packet.quorum.reset();
   packet.forced = (flags & wire::kForceAck) != 0;
   packet.understands_extensions = (flags & wire::kExtensionData) != 0;
   packet.slots = wire::text(wire_header.slots);
@@ -213,7 +217,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
     packet.forming = value.substr(0, value.find('\0'));
-  } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync)) {
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync) ||
+             type == static_cast<std::uint16_t>(wire::Extension::kSyncWithClaims)) {
     packet.sync = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kMigration)) {
     packet.migration = value.substr(0, value.find('\0'));

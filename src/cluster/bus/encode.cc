@@ -49,6 +49,9 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.forced) flags |= wire::kForceAck;
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
+  header.message_flags[2] =
+      static_cast<char>((from.quorum ? wire::kSupportsNodeQuorum : 0) |
+                        (from.quorum == ClusterQuorum::kNodes ? wire::kWantsNodeQuorum : 0));
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
       (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0) |
@@ -63,6 +66,8 @@ std::string finish_packet(std::string bytes, bool mark) {
   if (mark) {
     wire::set_text(header.mark, wire::kSkeinMark);
     wire::set_number(header.checksum, crc32c(0, bytes));  // over zeros in its own place
+  } else {
+    header.message_flags[2] = 0;
   }
   return bytes;
 }
@@ -202,7 +207,9 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     ++count;
   }
   if (!extensions.sync.empty()) {
-    append_extension(bytes, wire::Extension::kSync, extensions.sync);
+    append_extension(bytes,
+                     extensions.sync_has_claims ? wire::Extension::kSyncWithClaims : wire::Extension::kSync,
+                     extensions.sync);
     ++count;
   }
   if (!extensions.migration.empty()) {

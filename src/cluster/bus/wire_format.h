@@ -72,6 +72,10 @@ static_assert(offsetof(Header, flags) == 2250);
 static_assert(offsetof(Header, state) == 2252);
 static_assert(offsetof(Header, message_flags) == 2253);
 
+// Bits of the last byte of `message_flags`, which Redis and Valkey leave zero. Only marked packets have them.
+inline constexpr std::uint8_t kSupportsNodeQuorum = 0x80;
+inline constexpr std::uint8_t kWantsNodeQuorum = 0x40;
+
 struct Gossip {
   Bytes<40> id;
   Bytes<4> ping_sent;
@@ -212,6 +216,7 @@ enum class Extension : std::uint16_t {
   kPlacement = 0x5308,
   kSync = 0x5309,
   kMigration = 0x530a,
+  kSyncWithClaims = 0x530b,
   kOutage = 0x5310
 };
 

@@ -76,6 +76,11 @@ bool withdraw_fail_report(NodeHealth& health, NodeIndex reporter) {
   return true;
 }
 
+bool has_fail_report(const NodeHealth& health, NodeIndex reporter, MonoTime now, milliseconds node_timeout) {
+  const auto at = std::ranges::lower_bound(health.reports, reporter, {}, &FailReport::reporter);
+  return at != health.reports.end() && at->reporter == reporter && is_fresh(*at, now, node_timeout);
+}
+
 void drop_old_fail_reports(NodeHealth& health, MonoTime now, milliseconds node_timeout) {
   std::erase_if(health.reports,
                 [&](const FailReport& report) { return !is_fresh(report, now, node_timeout); });

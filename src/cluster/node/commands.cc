@@ -82,6 +82,13 @@ Result<void> Commands::meet(Args args, Now now, std::string_view port_kind) {
   return {};
 }
 
+Result<void> Commands::check_claim_can_change() const {
+  if (!uses_.own_claim.needs_record() || (uses_.own_claim.is_in_effect() && !uses_.quorum.is_cut_off()))
+    return {};
+  return Error(
+      "CLUSTERDOWN The command was not executed, because this node cannot change its shard record. See CLUSTER DOCTOR on this node");
+}
+
 Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const {
   // Redis lets a replica own slots in its own view, which nobody else ever sees.
   if (edit == SlotEdit::kAdd && self().is_replica() && uses_.forgetting.is_assignable(first)) {
@@ -93,6 +100,9 @@ Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, Slo
     if (edit == SlotEdit::kAdd && !uses_.forgetting.is_assignable({s}))
       return refusal("Slot {} is already busy", s);
     if (seen.has({s})) return refusal("Slot {} specified multiple times", s);
+    if (auto allowed = check_claim_can_change();
+        !allowed && (edit == SlotEdit::kAdd || topology_.owner({s}) == kSelf))
+      return allowed;
     seen.set({s});
   }
   return {};
@@ -102,8 +112,8 @@ void Commands::apply_slot_edit(SlotEdit edit, const SlotBitmap& slots) {
   uses_.decisions.set_slot_verdict(edit == SlotEdit::kAdd ? "kAddedByOperator" : "kDeletedByOperator");
   slots.for_each([&](Slot slot) {
     if (edit == SlotEdit::kAdd) uses_.marks.delete_leftovers(slot);
-    if (!topology_.importing_from(slot).is_none()) uses_.owners.set_importing(slot, kNoNode);
     uses_.owners.move_slot(slot, edit == SlotEdit::kAdd ? kSelf : kNoNode);
+    if (!topology_.importing_from(slot).is_none()) uses_.owners.set_importing(slot, kNoNode);
   });
 }
 
@@ -140,6 +150,7 @@ Result<void> Commands::edit_slot_ranges(SlotEdit edit, Args pairs) {
 
 Result<void> Commands::flush_slots() {
   if (keys_.total_keys() > 0) return refusal("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+  if (auto allowed = check_claim_can_change(); !allowed) return allowed;
   uses_.decisions.set_slot_verdict("kDeletedByOperator");
   uses_.owners.move_all_slots(kSelf, kNoNode);
   return {};
@@ -226,6 +237,7 @@ Result<void> Commands::set_slot_node(Slot slot, std::string_view id, Now now) {
     return refusal("Can't assign hashslot {} to a different node while I still hold keys for this hash slot.",
                    slot.value);
   }
+  if (auto allowed = check_claim_can_change(); !allowed && was_mine != (to == kSelf)) return allowed;
   if (auto allowed = uses_.marks.on_set_slot(slot, to); !allowed) return allowed;
   if (to == kSelf) uses_.marks.delete_leftovers(slot);
   if (!has_keys) uses_.owners.set_migrating(slot, kNoNode);
@@ -331,8 +343,9 @@ Result<void> Commands::set_config_epoch(std::string_view text) {
 // Told with the next heartbeats and not at once: redis-cli --cluster fix gives the slot's new owner an epoch
 // before it takes the slot from those who also have keys of it, and they would delete them.
 Result<std::string> Commands::bump_epoch() {
+  if (auto allowed = check_claim_can_change(); !allowed) return allowed.error();
   const bool bumped = uses_.epochs.take_new_epoch().has_value();
-  return fmt::format("{} {}", bumped ? "BUMPED" : "STILL", self().config_epoch.value);
+  return fmt::format("{} {}", bumped ? "BUMPED" : "STILL", uses_.own_claim.next_epoch().value);
 }
 
 Result<std::int64_t> Commands::count_failure_reports(std::string_view id, Now now) {

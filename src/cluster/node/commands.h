@@ -3,6 +3,8 @@
 
 #include "state/bans.h"
 #include "state/member_part.h"
+#include "state/node_quorum.h"
+#include "state/own_claim.h"
 
 namespace skein::member {
 
@@ -43,6 +45,8 @@ class Commands final : public Part {
     const Views& views;
     ShardRecords& records;
     MarkStore& marks;
+    const OwnClaim& own_claim;
+    const NodeQuorum& quorum;
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -63,6 +67,7 @@ class Commands final : public Part {
   Result<std::vector<std::string>> replicas(std::string_view id, Now now, ClientLink client) const;
 
  private:
+  [[nodiscard]] Result<void> check_claim_can_change() const;
   // The member of that id; the error begins with `unknown`.
   Result<NodeIndex> find_named(std::string_view id, std::string_view unknown) const;
   void apply_slot_edit(SlotEdit edit, const SlotBitmap& slots);

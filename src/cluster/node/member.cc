@@ -162,6 +162,10 @@ void Member::update_sync_replication(Now now) {
   records.update();
   if (!records.is_in_use()) return;
   proposals.update(now);
+  quorum.update();
+  if (quorum.is_retired()) records.drop_unused_claims();
+  promotion.follow_record(now);
+  own_claim.update();
   succession.update(now);
   guard.follow_record(now);
   lease_grants.update(now.mono);

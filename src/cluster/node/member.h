@@ -54,8 +54,10 @@
 #include "state/mark_store.h"
 #include "state/member_part.h"
 #include "state/node_editor.h"
+#include "state/node_quorum.h"
 #include "state/open_slots.h"
 #include "state/open_votes.h"
+#include "state/own_claim.h"
 #include "state/recovery_log.h"
 #include "state/versions.h"
 #include "state/views.h"
@@ -98,11 +100,13 @@ class Member final : private KnowledgeOwner, public Part {
   ManualFailoverState mf_state{owned};
   Views views{owned};
   ShardRecords records{owned, {mf_state}};
+  NodeQuorum quorum{owned, {records}};
+  OwnClaim own_claim{owned, {records}};
   Versions versions{owned, {records}};
   RecoveryLog recovery_log{owned, {versions}};
   GuardState guard_state{owned, {versions}};
   Decisions decisions{owned, {open_slots}};
-  Epochs epochs{owned, {mf_state}};
+  Epochs epochs{owned, {mf_state, own_claim}};
   OwnAddress own_address{owned, {rows}};
   Links bus_links{owned, {own_address, rows}};
   OpenVotes open_votes{owned, {decisions}};
@@ -110,16 +114,16 @@ class Member final : private KnowledgeOwner, public Part {
   UnverifiedNodes unverified{owned, {bus_links}};
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks}};
-  Proposals proposals{owned, {heartbeats, records}};
+  Proposals proposals{owned, {heartbeats, records, quorum}};
   LeaseGrants lease_grants{owned, {records}};
-  InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants}};
+  InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants, own_claim, quorum}};
   ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
   SpareSearch spare_search{owned, {heartbeats}};
   RemovalCheck removal_check{owned, {heartbeats}};
-  Owners owners{owned, {decisions, unverified}};
+  Owners owners{owned, {decisions, unverified, own_claim, records}};
   Votes votes{owned, {guard_state, decisions, epochs, heartbeats, open_votes, mf_state, records}};
   Confirmations confirmations{owned, {guard_state, decisions, epochs, heartbeats, mf_state, records, votes}};
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners, marks}};
@@ -128,22 +132,24 @@ class Member final : private KnowledgeOwner, public Part {
                       recovery_log}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
-  UrgentGossip news{owned, {elections, heartbeats}};
-  StateTracker service{owned, {guard_state, in_sync, versions}};
+  UrgentGossip news{owned, {elections, heartbeats, quorum}};
+  StateTracker service{owned, {guard_state, in_sync, versions, quorum}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state}};
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
-                         versions}};
-  SyncReport sync_report{owned, {decisions, in_sync, read_lease, proposals, records, succession}};
+                         versions, own_claim, quorum}};
+  SyncReport sync_report{owned, {decisions, in_sync, read_lease, proposals, records, succession, quorum}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, in_sync}};
-  Claims claims{owned, {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks}};
+  Claims claims{owned,
+                {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks,
+                 records}};
   SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease, records, succession}};
   ReplicaMigration migration{owned, {decisions, roles, records}};
   Promotion promotion{owned,
                       {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
-                       mf_state, marks}};
+                       mf_state, marks, own_claim, records}};
   Removal removal{owned,
                   {bus_links, decisions, epochs, unverified, role_checker, messages, open_votes, places,
                    roles, rows}};
@@ -152,22 +158,22 @@ class Member final : private KnowledgeOwner, public Part {
   Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds, removal_check}};
   Handover handover{owned,
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
-                     write_lease}};
+                     write_lease, own_claim, quorum}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
-  Outages outages{owned, {heartbeats, proposals, records, sync_report}};
+  Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
                            removal_check, spare_search, outages}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
-                                  roles, mf_state, write_lease, in_sync, records}};
+                                  roles, mf_state, write_lease, in_sync, records, own_claim}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
-  Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal}};
+  Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Commands commands{owned,
                     {bans, decisions, epochs, following, forgetting, forming, unverified, heartbeats, moves,
-                     discovery, owners, removal, roles, rows, views, records, marks}};
-  FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease}};
-  Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector}};
+                     discovery, owners, removal, roles, rows, views, records, marks, own_claim, quorum}};
+  FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease, quorum}};
+  Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector, quorum}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);

@@ -194,6 +194,15 @@ bool ClusterNode::accepts_replica(const SyncToken& token) const { return member_
 
 SyncInfo ClusterNode::sync_info() const { return member_->sync_report.info(); }
 
+QuorumInfo ClusterNode::quorum_info() const { return member_->sync_report.quorum_info(); }
+bool ClusterNode::is_cut_off() const { return member_->quorum.is_cut_off(); }
+ClaimStatus ClusterNode::claim_status() const {
+  if (!topology().self().is_primary() || member_->records.is_fenced() || is_cut_off())
+    return ClaimStatus::kUnknown;
+  // The operator goes on to other nodes, so the reply must not overtake the announcement.
+  const bool is_unsent = member_->records.has_claim() && is_saving();
+  return member_->own_claim.is_recorded() && !is_unsent ? ClaimStatus::kRecorded : ClaimStatus::kPending;
+}
 bool ClusterNode::is_needed_as_acceptor() const { return !member_->records.find_dependents().empty(); }
 
 void ClusterNode::on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded) {

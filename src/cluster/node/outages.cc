@@ -34,24 +34,19 @@ std::string quote_outage_line(std::string_view line) {
 
 }  // namespace
 
-bool Outages::reaches_majority() const {
-  const Census& all = topology_.census();
-  return all.reachable_voters > all.voters / 2;
-}
-
 // The FAIL flag alone is not enough: it outlasts a primary's return, and a minority cannot set it.
 bool Outages::is_absent(NodeIndex node, MonoTime now) const {
   const Node& row = topology_.node(node);
   const MonoTime heard = health_.at(node).data_received;
-  return (row.has_failed() || (row.is_suspected() && !reaches_majority())) &&
+  return (row.has_failed() || (row.is_suspected() && !uses_.quorum.reaches_quorum())) &&
          (heard == MonoTime{} || now - heard >= settings_.node_timeout);
 }
 
 bool Outages::lacks_quorum(const NodeId& owner) const {
   const insync::Record* record = uses_.records.record_of(owner);
-  if (record == nullptr) return !reaches_majority();
+  if (record == nullptr) return !uses_.quorum.reaches_quorum();
   // A sole member is its own acceptor. If it is unreachable, the shard lacks its data rather than votes.
-  if (record->members.size() == 1) return false;
+  if (record->acceptors.size() == 1) return false;
   return !record->is_quorum([&](const NodeId& id) { return !uses_.records.is_unreachable(id); });
 }
 

@@ -14,6 +14,7 @@
 #include <skein/cluster/node/doctor/doctor_report.h>
 
 #include "links/heartbeats.h"
+#include "state/node_quorum.h"
 #include "sync/sync_report.h"
 
 namespace skein::member {
@@ -25,6 +26,7 @@ class Outages final : public Part {
     const Proposals& proposals;
     const ShardRecords& records;
     const SyncReport& sync_report;
+    const NodeQuorum& quorum;
   };
   // Returns this node's DOCTOR findings. It is called only during an outage, because it is expensive.
   using Examine = std::function<std::vector<Diagnosis>()>;
@@ -46,7 +48,6 @@ class Outages final : public Part {
     int without_quorum = 0;
   };
 
-  [[nodiscard]] bool reaches_majority() const;
   [[nodiscard]] bool is_absent(NodeIndex node, MonoTime now) const;
   [[nodiscard]] bool lacks_quorum(const NodeId& owner) const;
   [[nodiscard]] bool is_blocked(MonoTime now) const;

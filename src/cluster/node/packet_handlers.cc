@@ -47,6 +47,7 @@ void Member::register_packet_handlers() {
 
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
   packets.on(kAnswer, records, &ShardRecords::on_answer);
+  packets.on(kAnswer, quorum, &NodeQuorum::on_answer);
   packets.on(kAnswer, guard, &RestartGuard::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
@@ -105,6 +106,8 @@ void Member::answer_ping(Arrival& arrival) {
   if (type == MessageType::kMeet && arrival.sender.is_none()) discovery.start_handshake_with_sender(arrival);
   if (arrival.sender.is_none()) forgetting.rediscover(arrival);
   claims.update_replaced_primary(arrival);
+  if (const NodeIndex owner = records.conflicting_owner(); !owner.is_none())
+    heartbeats.send_update(arrival.origin.link, owner, arrival.now.mono);
   heartbeats.send_heartbeat(MessageType::kPong, arrival.origin.link,
                             arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
                             {.answer = role_checker.answer_to(arrival),

@@ -4,6 +4,7 @@
 
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/rules/epochs.h>
 
 #include "links/links.h"
 #include "links/unverified_nodes.h"
@@ -17,9 +18,6 @@ namespace skein::member {
 
 namespace {
 
-// A packet whose epoch is this far ahead of the current epoch is dropped as corrupt. If accepted, the epoch
-// would spread through the cluster and could never be lowered.
-constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
 // Epoch jumps larger than this are rate-limited, so that forged packets cannot exhaust the epoch range. An
 // election adds only one, so real jumps are rare: a node was down for long, or an operator set the epoch.
 constexpr std::uint64_t kLargeEpochJump = std::uint64_t{1} << 16;
@@ -52,6 +50,8 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
     note_drop(origin, packet->sender, fault, now);
     return;
   }
+  if (uses_.quorum.refuse(arrival))
+    return note_drop(origin, packet->sender, "its sender does not support cluster-quorum nodes", now);
   outbox_.count_received(packet->type);
   const bool known = !arrival.sender.is_none() && arrival.sender != kSelf;
   // A reply on the outbound link verifies a node that was known only from gossip.
@@ -137,6 +137,8 @@ void Packets::learn_header(const Arrival& arrival) {
   health(arrival.sender).offset = packet.offset;
   health(arrival.sender).has_functions = packet.has_functions;
   health(arrival.sender).migrates_slots = packet.migrates_slots;
+  health(arrival.sender).quorum = packet.quorum.value_or(ClusterQuorum::kPrimaries);
+  health(arrival.sender).lacks_node_quorum = !packet.quorum;
   health(arrival.sender).disk_fails = packet.disk_fails;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, uses_.views.shown_offset(primary), arrival.now.mono);

@@ -7,6 +7,7 @@
 
 #include "packet_drops.h"
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -26,6 +27,7 @@ class Packets final : public Part {
     UnverifiedNodes& unverified;
     const Views& views;
     const FailureDetector& detector;
+    NodeQuorum& quorum;
   };
   // The stages through which a packet passes, in this order.
   enum Stage : std::uint8_t {

@@ -6,6 +6,7 @@
 #include <skein/command/node_facts.h>
 #include <skein/command/table/spec.h>
 #include <skein/services/cluster_actions.h>
+#include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
 
 namespace skein {
@@ -73,6 +74,14 @@ inline void conclude(Call& call, const Result<void>& result) {
   if (!bumps_epoch || member.prepare_epoch_bump()) return false;
   call.suspend(SuspendReason::kEpoch);
   return true;
+}
+
+// With `cluster-quorum nodes`, holds the reply until the command's change to the slots or the epoch is
+// recorded.
+inline void hold_for_claim(Call& call) {
+  if (call.origin == CallOrigin::kPrimary || call.session.peer() == nullptr) return;
+  if (services_of(call).cluster->claim_status() == ClaimStatus::kPending)
+    services_of(call).replication.hold_for_claim(call.session);
 }
 
 // More arguments than any form of the subcommand has.

@@ -12,6 +12,7 @@ void bumpepoch(Call& call, ClusterNode& member) {
   if (waits_in_doubt(call, member, true)) return;
   const auto bumped = member.bump_epoch(call.now);
   conclude(call, bumped, [&] { call.reply.status(*bumped); });
+  if (bumped) hold_for_claim(call);
 }
 
 void count_failure_reports(Call& call, ClusterNode& member) {

@@ -24,6 +24,7 @@ constexpr ArgSpec kRangesArgs[] = {{.name = "start-slot_end-slot",
 // and saved behind that.
 void conclude_slots(Call& call, const Result<void>& result) {
   services_of(call).cluster_actions->carry_out_slot_move();
+  if (result) hold_for_claim(call);
   answer_carried_out(call, result, [&] { call.reply.ok(); });
 }
 
@@ -51,7 +52,10 @@ void delslotsrange(Call& call, ClusterNode& member) {
   conclude_slots(call, member.del_slot_ranges(own_arguments(call), call.now));
 }
 
-void flushslots(Call& call, ClusterNode& member) { conclude(call, member.flush_slots(call.now)); }
+void flushslots(Call& call, ClusterNode& member) {
+  conclude(call, member.flush_slots(call.now));
+  hold_for_claim(call);
+}
 
 void setslot(Call& call, ClusterNode& member) {
   const bool takes_slot = call.size() > 4 && call.is_word(3, "node") && call.arg(4) == member.id().view();

@@ -54,6 +54,10 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
   to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
   to.field("sync_unready_nodes", sync.unready_nodes, gauge("skein_sync_unready_nodes"));
   to.field("sync_record", sync.record_number);
+  const QuorumInfo quorum = from.services.cluster->quorum_info();
+  to.state("sync_quorum", quorum.uses_nodes ? "nodes" : "primaries", gauge("skein_sync_quorum"));
+  to.field("sync_acceptors", quorum.acceptors.size(), gauge("skein_sync_acceptors"));
+  to.field("sync_acceptors_reachable", quorum.reachable, gauge("skein_sync_acceptors_reachable"));
   to.state("sync_seal_state", sync.seal_state, gauge("skein_sync_seal_state"));
   for (std::size_t i = 0; i < sync.nodes.size(); ++i) {
     const SyncInfo::Node& node = sync.nodes[i];

@@ -56,6 +56,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.failback = s.cluster_failback;
   node.availability_zone = s.availability_zone;
   node.sync_replication = s.sync_replication;
+  node.quorum = s.cluster_quorum;
   node.min_sync_replicas = static_cast<std::size_t>(s.min_sync_replicas);
   node.sync_recovery_timeout = capped(s.sync_recovery_timeout);
   node.migration_barrier = s.cluster_migration_barrier;

@@ -15,6 +15,7 @@
 #include <variant>
 #include <vector>
 
+#include <skein/base/cluster_quorum.h>
 #include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
@@ -184,6 +185,8 @@ struct PacketHeader {
   bool understands_extensions = false;
   bool has_functions = false;   // The sender has function libraries. Only in marked packets.
   bool migrates_slots = false;  // The sender supports atomic slot migration. Only in marked packets.
+  // The sender's cluster-quorum. It is unset in packets from Redis and from releases without that directive.
+  std::optional<ClusterQuorum> quorum = ClusterQuorum::kPrimaries;
   // Set in an UPDATE that tells a candidate of another owner with the same config epoch. If `forced` is set
   // too, the sender voted for that owner.
   bool reports_tie = false;
@@ -265,6 +268,7 @@ struct Extensions {
   std::string_view valkey_zone{};  // Valkey 9.1 takes the zone in an extension of its own.
   std::string_view outage{};
   std::string_view sync{};
+  bool sync_has_claims = false;  // `sync` then goes into an extension that older releases ignore.
   std::string_view migration{};
 };
 // `header.type` is PING, PONG or MEET.

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/cluster_quorum.h>
 #include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
@@ -55,6 +56,9 @@ struct NodeHealth {
   MonoTime named_at{};
   bool has_functions = false;          // According to its newest packet.
   std::optional<bool> migrates_slots;  // Whether it supports atomic slot migration, once it was heard.
+  // The node's cluster-quorum once it was heard, and whether it is Redis or a release without that directive.
+  std::optional<ClusterQuorum> quorum;
+  bool lacks_node_quorum = false;
   // Set while a CLUSTER FORGET of this node waits for a failover.
   std::optional<MonoTime> forget_deadline;
   // The host at which it last answered a connection from this node.
@@ -94,6 +98,9 @@ void forget_progress(NodeHealth& replica);
 bool add_fail_report(NodeHealth& health, NodeIndex reporter, MonoTime now);
 // True when there was one to withdraw.
 bool withdraw_fail_report(NodeHealth& health, NodeIndex reporter);
+// Returns whether `reporter` has a report about the node that has not expired.
+[[nodiscard]] bool has_fail_report(const NodeHealth& health, NodeIndex reporter, MonoTime now,
+                                   milliseconds node_timeout);
 // Those that are too old do not count any more.
 void drop_old_fail_reports(NodeHealth& health, MonoTime now, milliseconds node_timeout);
 // But those that are too old; only words of those who vote count.

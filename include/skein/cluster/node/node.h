@@ -195,6 +195,11 @@ class ClusterNode {
   // Returns whether a replica with this non-empty token may sync from this node now.
   [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
   [[nodiscard]] SyncInfo sync_info() const;
+  [[nodiscard]] QuorumInfo quorum_info() const;
+  // Returns whether `cluster-quorum nodes` is in effect, and no quorum of this node's acceptors has answered
+  // within the node timeout. state() is then kFail.
+  [[nodiscard]] bool is_cut_off() const;
+  [[nodiscard]] ClaimStatus claim_status() const;
   // These are for the simulator's invariants. They return the newest record of this node's shard, the record
   // that is in force in another node's shard, and this node's incarnation.
   [[nodiscard]] const insync::Record* shard_record() const;

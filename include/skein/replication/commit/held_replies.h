@@ -23,6 +23,7 @@ enum class Commit : std::uint8_t {
   kAnyReplica,  // At least one replica has acknowledged the offset.
   kDurable,     // The AOF has the offset, as `appendfsync` requires.
   kInSyncSet,   // Every member of the in-sync set has acknowledged the offset (sync-replication).
+  kClaim,       // The shard record holds this node's slots and config epoch (cluster-quorum nodes).
 };
 
 // Stands for an offset that is not known yet, because the write has not been added to the stream.
@@ -38,7 +39,8 @@ class HoldState {
   // Returns true if the client must not execute further commands. If such a wait is abandoned, the client's
   // output must be discarded, because it could acknowledge a write that is later lost.
   [[nodiscard]] bool is_blocked() const {
-    return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet))) != 0;
+    return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet) |
+                     bit(Commit::kClaim))) != 0;
   }
   // Returns true if the client is waiting for a commit, and not only for the next lease check.
   [[nodiscard]] bool is_waiting() const { return (bits_ & ~kUnchecked) != 0; }
@@ -136,7 +138,7 @@ class HeldReplies {
     return ended;
   }
 
-  std::array<Holds, 4> queues_;  // There is one queue for each Commit value, in order of arrival.
+  std::array<Holds, 5> queues_;  // There is one queue for each Commit value, in order of arrival.
 };
 
 }  // namespace skein

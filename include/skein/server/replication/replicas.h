@@ -118,6 +118,7 @@ class Replicas {
   [[nodiscard]] std::optional<ReplOffset> fsynced() const { return file_kept_; }
   // Replies from here on wait until a replica in sync has what this turn writes, or for half a second.
   void hold_replies(Session& session);
+  void hold_for_claim(Session& session);
   // A replica that waits for a full sync gets it at once, without repl-diskless-sync-delay: this node is
   // about to end.
   void hurry_full_syncs(bool on);

@@ -84,6 +84,7 @@ class Replication final : public ReplicationActions,
   void ask_for_offsets() override;
   [[nodiscard]] Keepers kept_by(const Session& session) override;
   void hold_replies(Session& session) override { replicas_.hold_replies(session); }
+  void hold_for_claim(Session& session) override { replicas_.hold_for_claim(session); }
   Result<void> begin_failover(const FailoverRequest& request) override;
   Result<void> abort_failover() override;
   [[nodiscard]] bool is_failing_over() const override { return handover_.is_under_way(); }

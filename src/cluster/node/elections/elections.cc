@@ -74,6 +74,7 @@ StandingFacts Elections::standing_facts(MonoTime now) const {
 // The primary that a shard record has chosen asks for forced votes. Voters need not wait for the old
 // primary's lease to end, because that node cannot commit any more.
 bool Elections::is_forced() const {
+  if (uses_.records.has_claim()) return false;
   return uses_.records.is_on() ? uses_.records.may_claim_slots() : uses_.mf_state.may_elect();
 }
 

@@ -45,13 +45,16 @@ void UrgentGossip::announce_primary(Now now) {
 void UrgentGossip::send_pfails(Now now) {
   if (!has_unsent_pfails_) return;
   has_unsent_pfails_ = false;
-  if (!self().is_voter()) return;
+  const std::vector<NodeId> observers = uses_.quorum.find_observers();
+  if (!self().is_voter() && observers.empty()) return;
   std::vector<NodeIndex> suspects;
   std::vector<NodeIndex> voters;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf) return;
     if (node.is_suspected() && !health(index).hearsay) suspects.push_back(index);
-    if (node.is_voter() && !node.is_suspected() && !node.has_failed() && links(index).can_send())
+    const bool counts = (self().is_voter() && node.is_voter() && uses_.quorum.record() == nullptr) ||
+                        std::ranges::count(observers, node.id) > 0;
+    if (counts && !node.is_suspected() && !node.has_failed() && links(index).can_send())
       voters.push_back(index);
   });
   if (suspects.empty()) return;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -14,6 +15,7 @@ class UrgentGossip final : public Part {
   struct Uses {
     Elections& elections;
     Heartbeats& heartbeats;
+    const NodeQuorum& quorum;
   };
   UrgentGossip(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

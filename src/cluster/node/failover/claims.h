@@ -2,6 +2,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 
@@ -27,6 +28,7 @@ class Claims final : public Part {
     ManualFailoverState& mf_state;
     const WriteLease& write_lease;
     const MarkStore& marks;
+    const ShardRecords& records;
   };
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -56,6 +58,7 @@ class Claims final : public Part {
   [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
   [[nodiscard]] bool beats_former_primary(const Claim& claim) const;
   [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;
+  [[nodiscard]] bool was_importing(const Claim& claim, Slot slot) const;
   void release_all_slots();
   [[nodiscard]] NodeIndex find_newer_owner(const Arrival& arrival) const;
   [[nodiscard]] bool may_have_been_replaced(MonoTime now) const;

@@ -5,6 +5,7 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 #include "elections/elections.h"
 #include "elections/roles.h"
@@ -94,7 +95,13 @@ bool ManualFailover::is_primary_down() const {
 }
 
 void ManualFailover::override_record(Now now) {
-  uses_.records.begin_series(uses_.records.is_on());
+  auto claim = uses_.records.is_on() ? uses_.own_claim.successor_claim() : std::nullopt;
+  if (claim) {
+    // This node's record may be outdated, so it also keeps the slots that its shard has announced.
+    claim->slots = claim->slots | topology_.slots_of(self().is_primary() ? kSelf : self().primary);
+    claim->epoch = std::max(self().config_epoch, uses_.records.record()->claim->epoch);
+  }
+  uses_.records.begin_series(uses_.records.is_on(), claim);
   if (!uses_.records.is_on()) return;
   uses_.decisions.decide(
       EventLevel::kWarning, "kSyncOverride",

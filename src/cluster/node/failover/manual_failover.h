@@ -2,6 +2,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/own_claim.h"
 
 namespace skein::member {
 
@@ -33,6 +34,7 @@ class ManualFailover final : public Part {
     WriteLease& write_lease;
     const InSyncSet& in_sync;
     ShardRecords& records;
+    const OwnClaim& own_claim;
   };
   ManualFailover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

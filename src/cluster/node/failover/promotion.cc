@@ -20,14 +20,17 @@
 namespace skein::member {
 
 void Promotion::on_vote(const Arrival& arrival) {
-  if (!topology_.node(arrival.sender).is_voter()) return;
+  if (!topology_.node(arrival.sender).is_voter() || uses_.records.has_claim() ||
+      uses_.own_claim.needs_record())
+    return;
   if (self().is_primary()) return uses_.confirmations.on_confirmation(arrival);
   if (const auto won = uses_.elections.count_vote(arrival)) replace_primary(won, arrival.now);
 }
 
 // Takes over the primary's role and slots. Packets that announce this are held until nodes.conf is saved.
 void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
-  const SlotBitmap slots = topology_.slots_of(self().primary);
+  const SlotBitmap slots =
+      uses_.records.has_claim() ? uses_.own_claim.inherited_slots() : topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
   const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
   const StreamedMoves streamed = uses_.moves.take_told_slots();
@@ -43,12 +46,16 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     // A majority has just elected this node, so it skips the rejoin delay that follows a minority partition.
     shared_.minority_at = {};
   }
-  slots.for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+  uses_.owners.take_slots(slots);
   streamed.arrived().for_each([&](Slot slot) {
     if (is_given_up(slot)) uses_.owners.move_slot(slot, kSelf);
   });
-  if (uses_.marks.marks().phase == MigrationPhase::kReleased)
-    uses_.owners.move_slots(uses_.marks.marks().slots, kSelf, uses_.marks.other_primary());
+  give_up_released_slots();
+  // The record can hold an imported slot of which the source has not heard yet.
+  for (const ShownSlot& open : shown) {
+    if (uses_.records.has_claim() && open.arrives && slots.has(open.slot))
+      uses_.owners.note_taken(open.slot, open.other);
+  }
   uses_.moves.open_inherited_slots(shown);
   drop_keys_of_others(streamed, holds_data_of_others);
   save_first();
@@ -56,13 +63,63 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   uses_.heartbeats.broadcast_pong(now);
 }
 
+void Promotion::give_up_released_slots() {
+  if (uses_.marks.marks().phase == MigrationPhase::kReleased)
+    uses_.owners.move_slots(uses_.marks.marks().slots, kSelf, uses_.marks.other_primary());
+}
+
+void Promotion::follow_record(Now now) {
+  if (!uses_.records.leads()) return;
+  const auto& claim = uses_.records.record()->claim;
+  if (!uses_.own_claim.is_in_effect()) {
+    if (claim) self().is_primary() ? renew_claim(claim->epoch, now) : promote_by_record(claim->epoch, now);
+    if (self().is_primary()) uses_.own_claim.begin_term();
+    return;
+  }
+  const auto recorded = uses_.own_claim.take_recorded();
+  const Epoch epoch = claim ? claim->epoch : recorded ? recorded->epoch : Epoch{};
+  const std::uint64_t before = claim_stamp();
+  if (epoch > self().config_epoch) uses_.epochs.take_recorded_epoch(epoch);
+  if (recorded)
+    uses_.owners.take_slots(recorded->slots,
+                            uses_.marks.is_handing_over() ? "kMigrated" : "kAssignedByOperator");
+  if (claim_stamp() != before) uses_.heartbeats.broadcast_pong(now);
+}
+
+void Promotion::promote_by_record(Epoch epoch, Now now) {
+  if (!uses_.records.may_claim_slots() || uses_.own_claim.is_outranked(epoch)) return;
+  if (uses_.own_claim.inherited_slots().empty() && !uses_.moves.has_arriving_slots_shown()) return;
+  log(EventLevel::kWarning,
+      fmt::format(
+          "Failover won: the acceptors have chosen this node as the shard's primary, with configEpoch {}",
+          epoch.value));
+  uses_.epochs.take_recorded_epoch(epoch);
+  replace_primary(std::nullopt, now);
+}
+
+// Starts a new term on a node that is a primary already, for example after a restart. Another primary may
+// have changed the shard's slots in between.
+void Promotion::renew_claim(Epoch epoch, Now now) {
+  const SlotBitmap slots = uses_.own_claim.inherited_slots();
+  std::vector<Slot> lost;
+  (topology_.slots_of(kSelf) - slots).for_each([&](Slot slot) {
+    const NodeIndex target = topology_.migrating_to(slot);
+    uses_.owners.move_slot(slot, target);
+    if (keys_.keys_in(slot) == 0 || uses_.marks.is_handing_over(slot)) return;
+    target.is_none() ? lost.push_back(slot) : uses_.moves.keep_keys({&slot, 1}, target);
+  });
+  if (!lost.empty()) outbox_.push(SlotsLost{std::move(lost)});
+  if (epoch > self().config_epoch) uses_.epochs.take_recorded_epoch(epoch);
+  uses_.owners.take_slots(slots);
+  give_up_released_slots();
+  uses_.heartbeats.broadcast_pong(now);
+}
+
 // Returns whether the slot has no owner, or its recorded owner is another node that no longer claims it.
 bool Promotion::is_given_up(Slot slot) const {
   const NodeIndex owner = topology_.owner(slot);
   if (owner.is_none() || owner == kSelf) return owner.is_none();
-  const NodeLinks& heard = links(owner);
-  return heard.claim_since != MonoTime{} && heard.claim_epoch == topology_.node(owner).config_epoch &&
-         !heard.claim.has(slot);
+  return links(owner).has_given_up(slot, topology_.node(owner).config_epoch);
 }
 
 // Deletes keys in slots that other primaries serve. Otherwise those slots would be marked as importing, and

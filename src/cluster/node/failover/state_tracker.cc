@@ -16,14 +16,14 @@ constexpr milliseconds kStartDelay{2000};
 }  // namespace
 
 bool StateTracker::is_starting(MonoTime now) const {
-  return now - shared_.started < kStartDelay && shared_.promoted == MonoTime{} &&
-         shared_.unchallenged_at < shared_.started;
+  return now - shared_.started < kStartDelay && uses_.quorum.record() == nullptr &&
+         shared_.promoted == MonoTime{} && shared_.unchallenged_at < shared_.started;
 }
 
 bool StateTracker::is_rejoining(MonoTime now) const {
   return self().is_primary() && shared_.minority_at != MonoTime{} &&
          now - shared_.minority_at < rejoin_delay(settings_.node_timeout) &&
-         shared_.unchallenged_at < shared_.minority_at;
+         shared_.unchallenged_at < shared_.minority_at && uses_.quorum.record() == nullptr;
 }
 
 // Always false for a node on its first start: such a node cannot have been replaced, and it needs the full
@@ -57,7 +57,7 @@ ClusterState StateTracker::compute_state(MonoTime now) {
 
   const Census& all = topology_.census();
   const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;
-  const bool minority = all.reachable_voters < all.voters / 2 + 1;
+  const bool minority = !uses_.quorum.reaches_quorum();
   if (minority) shared_.minority_at = now;
   if (uses_.versions.refuses_clients()) return ClusterState::kFail;
   if (minority || (settings_.require_full_coverage && !covered)) return ClusterState::kFail;

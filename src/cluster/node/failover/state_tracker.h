@@ -2,6 +2,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -15,6 +16,7 @@ class StateTracker final : public Part {
     const GuardState& guard_state;
     const InSyncSet& in_sync;
     const Versions& versions;
+    const NodeQuorum& quorum;
   };
   StateTracker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

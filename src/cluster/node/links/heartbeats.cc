@@ -97,6 +97,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .valkey_zone = valkey_zone_for(to),
                                  .outage = placement ? health(kSelf).outage : std::string_view{},
                                  .sync = sync,
+                                 .sync_has_claims = sync.starts_with(insync::kClaimsPrefix),
                                  .migration = migration},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
@@ -196,6 +197,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.state_ok = shared_.state == ClusterState::kOk;
   header.has_functions = data_.has_functions;
   header.migrates_slots = true;
+  header.quorum = settings_.quorum;
   header.hears_key_events = hears_key_events_;
   header.disk_fails = data_.disk_fails;
   return header;

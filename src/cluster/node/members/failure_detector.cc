@@ -186,7 +186,8 @@ void FailureDetector::on_gossip(const Arrival& arrival, const GossipEntry& entry
   const bool failing = shows_failure(entry.flags);
   NodeHealth& heard = health(index);
   if (index == kSelf && entry.flags.has(NodeFlag::kFail)) heard.failed_at = now;
-  if (index != kSelf && arrival.sender != index && sender.is_primary()) {
+  if (index != kSelf && arrival.sender != index &&
+      (sender.is_primary() || uses_.quorum.record() != nullptr)) {
     if (failing) {
       if (add_fail_report(heard, arrival.sender, now)) {
         log(EventLevel::kVerbose,
@@ -229,10 +230,14 @@ void FailureDetector::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
   const auto is_agreed = [&](std::size_t reports) {
     return judge_fail(topology_, index, reports) == FailVerdict::kFail;
   };
-  // Counting only the valid failure reports is slower, so return early if even the total number of reports is
-  // below the quorum.
-  if (!is_agreed(health(index).reports.size())) return;
-  if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
+  if (const insync::Record* record = uses_.quorum.record()) {
+    if (!uses_.quorum.agrees_on_failure(*record, index, now)) return;
+  } else {
+    // Counting only the valid failure reports is slower, so return early if even the total number of reports
+    // is below the quorum.
+    if (!is_agreed(health(index).reports.size())) return;
+    if (!is_agreed(count_fail_reports(health(index), topology_, now, settings_.node_timeout))) return;
+  }
   log(EventLevel::kNotice,
       fmt::format("Marking node {} as failing (quorum reached).", topology_.node(index).label()));
   SKEIN_ASSERT(index != kSelf && topology_.node(index).is_suspected());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -22,6 +23,7 @@ class FailureDetector final : public Part {
     UrgentGossip& news;
     NodeEditor& rows;
     WriteLease& write_lease;
+    const NodeQuorum& quorum;
   };
   FailureDetector(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -25,11 +25,19 @@ milliseconds max_forget_delay(milliseconds node_timeout) { return 3 * node_timeo
 }  // namespace
 
 void Forgetting::forget(NodeIndex index, Now now) {
-  if (!can_fail_over(index)) return remove_and_ban(index, now.mono);
+  if (!can_fail_over(index) && !uses_.quorum.depends_on(index)) return remove_and_ban(index, now.mono);
   if (health(index).forget_deadline) return;
   const milliseconds delay = max_forget_delay(settings_.node_timeout);
   health(index).forget_deadline = now.mono + delay;
   has_deferred_ = true;
+  if (!can_fail_over(index)) {
+    return uses_.decisions.decide(
+        EventLevel::kNotice, ailment_name(Ailment::kForgetDeferred),
+        fmt::format(
+            "CLUSTER FORGET of {} is deferred for up to {} ms, because this shard needs its vote to choose other acceptors",
+            name_node(topology_.node(index)), delay.count()),
+        now);
+  }
   // A host that has just died still looks connected. If the node answers, no failover is coming.
   if (links(index).out_is_up) uses_.heartbeats.ping(index, now);
   uses_.decisions.decide(
@@ -48,7 +56,7 @@ void Forgetting::finish_deferred(MonoTime now) {
     if (!deadline) return;
     const Node& node = topology_.node(index);
     const bool is_up = links(index).out_is_up && !health(index).ping_pending() && !node.has_failed();
-    if (!is_up && now < *deadline && can_fail_over(index)) {
+    if (now < *deadline && ((!is_up && can_fail_over(index)) || uses_.quorum.depends_on(index))) {
       has_deferred_ = true;
       return;
     }
@@ -72,6 +80,11 @@ bool Forgetting::can_fail_over(NodeIndex primary) const {
     if (node.is_voter()) ++voters;
     if (node.primary == primary && !node.flags.has(NodeFlag::kNoFailover)) has_candidate = true;
   });
+  const NodeId& id = topology_.node(primary).id;
+  if (const insync::Record* record = uses_.records.record_of(id); record != nullptr && record->claim)
+    return has_candidate && record->is_quorum([&](const NodeId& other) {
+      return other != id && !uses_.records.is_unreachable(other);
+    });
   return has_candidate && voters >= fail_quorum(topology_);
 }
 
@@ -109,6 +122,7 @@ bool Forgetting::accepts_bus_forget(NodeIndex index, MonoTime now) const {
   const Node& node = topology_.node(index);
   const NodeHealth& heard = health_.at(index);
   if (can_fail_over(index) && now - heard.failed_at < max_forget_delay(settings_.node_timeout)) return false;
+  if (uses_.quorum.depends_on(index)) return false;
   return node.slot_count == 0 || (node.has_failed() && now - heard.data_received > settings_.node_timeout);
 }
 

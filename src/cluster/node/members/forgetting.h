@@ -7,6 +7,8 @@
 
 #include "state/bans.h"
 #include "state/member_part.h"
+#include "state/node_quorum.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 
@@ -23,6 +25,8 @@ class Forgetting final : public Part {
     Heartbeats& heartbeats;
     Discovery& discovery;
     Removal& removal;
+    const NodeQuorum& quorum;
+    const ShardRecords& records;
   };
   Forgetting(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

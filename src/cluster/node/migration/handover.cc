@@ -38,7 +38,8 @@ nanoseconds Handover::undo_limit() const {
 
 bool Handover::is_acting_primary(MonoTime now) const {
   const WriteLease& lease = uses_.write_lease;
-  return self().is_primary() && now < lease.write_lease_end() && lease.may_assign_slots(true, now);
+  return self().is_primary() && !uses_.quorum.is_cut_off() && now < lease.write_lease_end() &&
+         lease.may_assign_slots(true, now);
 }
 
 NodeIndex Handover::find_unconfirmed_replica() const {
@@ -63,6 +64,8 @@ bool Handover::passes_barrier(MonoTime now) const {
   if (!may_write_ || !is_acting_primary(now)) return false;
   if (store.marks().shard.is_none()) return true;
   if (!marks_offset_ || !outbox_.is_saved(marks_barrier_)) return false;
+  // A successor must agree on the slots. This also keeps a target from aborting while its claim is undecided.
+  if (!uses_.own_claim.is_recorded()) return false;
   if (uses_.records.is_on())
     return uses_.in_sync.has_committed(*marks_offset_) && find_unconfirmed_replica().is_none();
   const bool must_continue = !may_undo_ && (store.is_handing_over() || !store.has_job());
@@ -74,6 +77,7 @@ std::string Handover::describe_wait() const {
   if (!outbox_.is_saved(marks_barrier_)) return "nodes.conf has not been saved";
   if (const NodeIndex replica = find_unconfirmed_replica(); !replica.is_none())
     return fmt::format("replica {} has not caught up", name_node(topology_.node(replica)));
+  if (!uses_.own_claim.is_recorded()) return "the acceptors have not recorded this shard's slots";
   return "this primary cannot accept writes";
 }
 
@@ -245,13 +249,14 @@ void Handover::continue_as_target(Now now) {
 }
 
 // Takes the slots under a new config epoch and announces them. Returns false, and takes nothing, if more
-// nodes must learn the current epoch first.
+// nodes must learn the current epoch first. It also returns false if it has left the claim to a shard record.
 bool Handover::claim(const SlotBitmap& slots, Now now) {
   if (!uses_.epochs.prepare_unvoted_epoch()) return false;
   may_undo_ = false;
   uses_.store.set_unclaimed(false);
   uses_.epochs.take_unvoted_epoch();
   slots.for_each([&](Slot slot) { uses_.owners.move_migrated_slot(slot, kSelf); });
+  if (uses_.own_claim.needs_record()) return false;
   if (!slots.empty()) claim_barrier_ = outbox_.last_barrier();
   uses_.heartbeats.broadcast_pong(now);
   return true;

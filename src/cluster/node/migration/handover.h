@@ -7,6 +7,8 @@
 #include <skein/doctor/finding.h>
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
+#include "state/own_claim.h"
 
 namespace skein::member {
 
@@ -34,6 +36,8 @@ class Handover final : public Part {
     Roles& roles;
     const ShardRecords& records;
     const WriteLease& write_lease;
+    const OwnClaim& own_claim;
+    const NodeQuorum& quorum;
   };
   Handover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

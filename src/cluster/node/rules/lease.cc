@@ -236,8 +236,8 @@ LeaseVerdict Lease::judge(const Topology& topology, Epoch current_epoch, millise
   // With its first slots on their way here a replica may stand for its place already. So it has asked before
   // it owns them, and the epoch it then takes for them is no reason to wait.
   const bool is_replaceable =
-      topology.self().is_voter() ||
-      (topology.self().is_primary() && (is_migrating_ || !topology.importing().empty()));
+      !is_waived_ && (topology.self().is_voter() ||
+                      (topology.self().is_primary() && (is_migrating_ || !topology.importing().empty())));
   const bool waits = is_needed() && verdict_ != LeaseVerdict::kHeld;
   const bool unchanged = !has_news_ && period == period_ && voters_revision_ == topology.voters_revision() &&
                          judged_epoch_ == current_epoch && is_replaceable == was_replaceable_;

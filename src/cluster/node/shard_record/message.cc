@@ -21,7 +21,9 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, SavedRecords>) return std::tie(s.shards, s.shard_of, s.lineage);
   if constexpr (std::is_same_v<T, Lineage>) return std::tie(s.current, s.abandoned);
   if constexpr (std::is_same_v<T, Request>) return std::tie(s.ballot, s.value, s.is_forced);
-  if constexpr (std::is_same_v<T, ReplOffset>) return std::tie(s.value);
+  if constexpr (std::is_same_v<T, ReplOffset> || std::is_same_v<T, Epoch> || std::is_same_v<T, Slot>)
+    return std::tie(s.value);
+  if constexpr (std::is_same_v<T, ShardClaim>) return std::tie(s.epoch, s.slots);
   if constexpr (std::is_same_v<T, DataPosition>) return std::tie(s.history, s.offset);
   if constexpr (std::is_same_v<T, Generation>) return std::tie(s.epoch, s.series, s.founder, s.number);
   if constexpr (std::is_same_v<T, DataVersion>) return std::tie(s.generation, s.offset);
@@ -47,15 +49,30 @@ auto appended_fields_of(auto& message) { return std::tie(message.seal, message.v
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
 
+// With `has_claims`, the text starts with kClaimsPrefix, and each Record and Request ends with its claim.
+struct FieldWriter : std::string {
+  bool has_claims = false;
+};
+struct FieldReader : std::string_view {
+  bool has_claims = false;
+};
+
+bool has_claims(const SavedRecords& saved) {
+  return std::ranges::any_of(saved.shards, &ShardState::has_claim);
+}
+bool has_claims(const Message& message) { return highest_claim_epoch(message).has_value(); }
+
 // An optional and a container are written as a count followed by the elements.
 template <typename T>
-void write_field(std::string& text, const T& value) {
+void write_field(FieldWriter& text, const T& value) {
   if constexpr (std::is_integral_v<T>) {
     char digits[16];
     text.append(digits, std::to_chars(digits, std::end(digits), static_cast<std::uint64_t>(value), 16).ptr);
     text += ',';
   } else if constexpr (HexName<T>) {
     text.append(value.view()) += ',';
+  } else if constexpr (std::is_same_v<T, SlotBitmap>) {
+    write_field(text, SlotRuns(value.wire()).ranges());
   } else if constexpr (requires { value.has_value(); }) {
     write_field(text, value.has_value());
     if (value) write_field(text, *value);
@@ -66,6 +83,9 @@ void write_field(std::string& text, const T& value) {
     std::apply([&](const auto&... field) { (write_field(text, field), ...); }, fields_of(value));
     if constexpr (std::is_same_v<T, Message>)
       std::apply([&](const auto&... field) { (write_field(text, field), ...); }, appended_fields_of(value));
+    if constexpr (requires { value.claim; }) {
+      if (text.has_claims) write_field(text, value.claim);
+    }
   }
 }
 
@@ -77,6 +97,7 @@ bool follows(const std::optional<Record>& value, RecordId base) {
 // Counters are limited so that incrementing one cannot overflow.
 bool is_valid(const RecordId& id) { return std::max({id.epoch, id.series, id.number}) <= 2 * kMaxEpoch; }
 bool is_valid(const Ballot& ballot) { return ballot.round <= kMaxEpoch; }
+bool is_valid(const ShardClaim& claim) { return claim.epoch.value <= 2 * kMaxEpoch; }
 bool is_valid(const ShardState& state) { return follows(state.vote.value, state.record.id); }
 
 bool is_valid(const Record& record) {
@@ -102,7 +123,7 @@ std::string_view take_field(std::string_view& text) {
 }
 
 template <typename T>
-bool read_field(std::string_view& text, T& value) {
+bool read_field(FieldReader& text, T& value) {
   std::uint64_t number = 0;
   if constexpr (std::is_integral_v<T>) {
     const std::string_view field = take_field(text);
@@ -113,6 +134,14 @@ bool read_field(std::string_view& text, T& value) {
     const auto name = T::parse(take_field(text));
     value = name.value_or(T{});
     return name.has_value();
+  } else if constexpr (std::is_same_v<T, SlotBitmap>) {
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> ranges;
+    if (!read_field(text, ranges)) return false;
+    for (const auto& [first, last] : ranges) {
+      if (first < number || first > last || last >= kSlotCount) return false;
+      for (number = first; number <= last; ++number) value.set({static_cast<std::uint16_t>(number)});
+    }
+    return true;
   } else if constexpr (requires { value.has_value(); }) {
     return read_field(text, number) && (number == 0 || (number == 1 && read_field(text, value.emplace())));
   } else if constexpr (requires { typename T::mapped_type; }) {
@@ -130,6 +159,7 @@ bool read_field(std::string_view& text, T& value) {
       const auto read_all = [&](auto&... field) { return (read_field(text, field) && ...); };
       ok = ok && (text.empty() || std::apply(read_all, appended_fields_of(value)));
     }
+    if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);
     return ok;
   }
@@ -137,20 +167,36 @@ bool read_field(std::string_view& text, T& value) {
 
 template <typename T>
 std::string encode_fields(const T& value) {
-  std::string text;
+  FieldWriter text{{}, has_claims(value)};
   text.reserve(256);
+  if (text.has_claims) text += kClaimsPrefix;
   write_field(text, value);
-  return text;
+  return static_cast<std::string&&>(text);
 }
 
 template <typename T>
-std::optional<T> parse_fields(std::string_view text) {
+std::optional<T> parse_fields(std::string_view encoded) {
+  FieldReader text{encoded, encoded.starts_with(kClaimsPrefix)};
+  if (text.has_claims) text.remove_prefix(kClaimsPrefix.size());
   std::optional<T> value{std::in_place};
   if (!read_field(text, *value)) value.reset();
   return value;
 }
 
 }  // namespace
+
+std::optional<Epoch> highest_claim_epoch(const Message& message) {
+  std::optional<Epoch> highest;
+  const auto add = [&](const auto& holder) {
+    if (holder && holder->claim) highest = std::max(highest.value_or(Epoch{}), holder->claim->epoch);
+  };
+  add(message.own_record);
+  add(message.your_record);
+  add(message.request);
+  if (message.request) add(message.request->value);
+  if (message.vote) add(message.vote->value);
+  return highest;
+}
 
 std::string encode(const Message& message) { return encode_fields(message); }
 std::string encode(const SavedRecords& saved) { return encode_fields(saved); }

@@ -4,9 +4,27 @@
 #include "slots/owners.h"
 #include "state/decisions.h"
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 namespace skein::member {
 
 void Owners::move_slot(Slot slot, NodeIndex to) {
+  if (to != kSelf || topology_.owner(slot) == kSelf || !uses_.own_claim.defer_slot(slot)) set_owner(slot, to);
+}
+
+void Owners::take_slots(const SlotBitmap& slots, std::string_view verdict) {
+  uses_.decisions.set_slot_verdict(verdict);
+  slots.for_each([&](Slot slot) {
+    set_owner(slot, kSelf);
+    const NodeIndex source = topology_.importing_from(slot);
+    if (source.is_none()) return;
+    note_taken(slot, topology_.node(source).id);
+    set_importing(slot, kNoNode);
+  });
+  uses_.decisions.set_slot_verdict({});
+}
+
+void Owners::set_owner(Slot slot, NodeIndex to) {
   if (topology_.owner(slot) == to) return;
   uses_.decisions.note_slot_owner(slot, to);
   // When this node loses a slot, the slot's migrating state ends.
@@ -49,16 +67,24 @@ void Owners::move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to) {
 
 void Owners::set_migrating(Slot slot, NodeIndex to) { edited_topology_.set_migrating(slot, to); }
 
-void Owners::set_importing(Slot slot, NodeIndex from) { edited_topology_.set_importing(slot, from); }
+void Owners::set_importing(Slot slot, NodeIndex from) {
+  // An import goes on until the shard record has the slot.
+  if (!uses_.own_claim.awaits_slot(slot)) edited_topology_.set_importing(slot, from);
+}
 
 void Owners::close_all_slots() {
   while (!topology_.migrating().empty()) set_migrating(topology_.migrating().front().slot, kNoNode);
-  while (!topology_.importing().empty()) set_importing(topology_.importing().front().slot, kNoNode);
+  while (!topology_.importing().empty())
+    edited_topology_.set_importing(topology_.importing().front().slot, kNoNode);
 }
 
 void Owners::forget_taken_from(const Arrival& arrival) {
   if (taken_.empty()) return;
-  const SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
+  SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
+  // The sender's successor can still claim the slots that are in its shard record.
+  if (const insync::Record* record = uses_.records.record_of(arrival.packet.sender);
+      record != nullptr && record->claim)
+    claimed = claimed | record->claim->slots;
   const NodeId& sender = topology_.node(arrival.sender).id;
   std::erase_if(taken_, [&](const Taken& taken) { return taken.from == sender && !claimed.has(taken.slot); });
 }

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/own_claim.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 
@@ -14,10 +16,16 @@ class Owners final : public Editor {
   struct Uses {
     Decisions& decisions;
     UnverifiedNodes& unverified;
+    OwnClaim& own_claim;
+    const ShardRecords& records;
   };
   Owners(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
+  // With `cluster-quorum nodes`, a move to this node happens only when the shard record has it (rule 16).
   void move_slot(Slot slot, NodeIndex to);
+  // Gives this node slots that need no further record, and ends their import. `verdict` is for the decision
+  // log.
+  void take_slots(const SlotBitmap& slots, std::string_view verdict = {});
   void move_all_slots(NodeIndex from, NodeIndex to);
   // Calls move_migrated_slot for each slot in `slots` that `from` owns.
   void move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to);
@@ -46,6 +54,8 @@ class Owners final : public Editor {
     Slot slot;
     NodeId from;
   };
+
+  void set_owner(Slot slot, NodeIndex to);
 
   const Uses uses_;
   std::vector<Taken> taken_;

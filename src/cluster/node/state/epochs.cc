@@ -86,7 +86,7 @@ void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
   // Leave the collision unresolved if this primary may have been replaced, because a new epoch would take the
   // slots back from its successor.
   if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
-  if (could_overtake_election()) return;
+  if (could_overtake_election() || !uses_.own_claim.is_recorded()) return;
   take_unvoted_epoch();
   log(EventLevel::kVerbose, fmt::format("WARNING: configEpoch collision with node {}. configEpoch set to {}",
                                         topology_.node(other).id.view(), voter_.current_epoch.value));
@@ -107,9 +107,10 @@ void Epochs::bump_epoch() {
 
 void Epochs::take_unvoted_epoch() {
   edited_voter_.current_epoch = max_epoch(topology_, voter_.current_epoch).next();
+  save_first();
+  if (uses_.own_claim.defer_epoch(voter_.current_epoch)) return;
   set_config_epoch_of(kSelf, voter_.current_epoch);
   note_own_epoch();
-  save_first();
 }
 
 // Returns whether taking a new epoch now could override a failover on the other side of a partition. The
@@ -176,6 +177,11 @@ void Epochs::take_won_epoch(Epoch epoch) {
   // Mark this node's vote as used in the epoch that it won. Otherwise both this node and the old primary,
   // which does not know of the failover yet, could vote, and a second candidate could win the same epoch.
   edited_voter_.spend(epoch);
+}
+
+void Epochs::take_recorded_epoch(Epoch epoch) {
+  assign_epoch(kSelf, epoch);
+  forget_own_epoch();
 }
 
 void Epochs::take_confirmed_epoch(Epoch epoch) {

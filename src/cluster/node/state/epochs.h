@@ -3,6 +3,7 @@
 #pragma once
 
 #include "member_part.h"
+#include "state/own_claim.h"
 
 namespace skein::member {
 
@@ -12,6 +13,7 @@ class Epochs final : public Editor {
  public:
   struct Uses {
     const ManualFailoverState& mf_state;
+    OwnClaim& own_claim;
   };
   Epochs(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
@@ -48,6 +50,7 @@ class Epochs final : public Editor {
   void begin_election(std::uint64_t gap);
   void begin_confirmation(std::uint64_t gap, MonoTime now);
   void take_won_epoch(Epoch epoch);
+  void take_recorded_epoch(Epoch epoch);
   void take_confirmed_epoch(Epoch epoch);
 
   void give_vote(NodeIndex primary, NodeIndex candidate, MonoTime now);

@@ -60,6 +60,10 @@ struct NodeLinks {
   std::optional<MonoTime> out_failing_since;
   MonoTime in_probed{};  // when an overdue ping was last repeated on the inbound link
 
+  // Returns whether the member's last header had this config epoch, but not the slot.
+  [[nodiscard]] bool has_given_up(Slot slot, Epoch epoch) const {
+    return claim_since != MonoTime{} && claim_epoch == epoch && !claim.has(slot);
+  }
   [[nodiscard]] bool sends_inbound() const { return out_failing_since && !in.is_none(); }
   // The link for this node's pings, votes and announcements. Pub/Sub messages always use `out`, so that they
   // stay in order.

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/cluster/node/rules/epochs.h>
+#include <skein/cluster/topology/slot_ranges.h>
+
 namespace skein::member {
 
 namespace {
@@ -129,7 +132,8 @@ std::vector<NodeId> ShardRecords::find_dependents() const {
   if (2 * voters_up <= topology_.voter_count()) return dependents;
   for (const insync::ShardState& state : saved_.shards) {
     const insync::Record& record = state.record;
-    if (&state == own_ || !record.is_on || !record.has_acceptor(self().id) || !record.is_quorum(is_up))
+    if (&state == own_ || !record.is_on || record.claim || !record.has_acceptor(self().id) ||
+        !record.is_quorum(is_up))
       continue;
     for (const insync::Member& member : record.members) {
       if (shard_of(member.node) == record.id.shard && is_up(member.node)) dependents.push_back(member.node);
@@ -149,6 +153,7 @@ std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
   Peer& receiver = peer(id);
   message.lease = receiver.lease_to_send;
   receiver.was_told_enabled = settings_.sync_replication;
+  receiver.told_quorum = settings_.quorum;
   receiver.asked_at = receiver.asked_at.value_or(now);
   if (own_ != nullptr) {
     if (!has_record(receiver.status, own_->record.id)) message.own_record = own_->record;
@@ -169,9 +174,10 @@ std::string ShardRecords::message_for(NodeIndex to, MonoTime now) {
 }
 
 void ShardRecords::on_heartbeat(const Arrival& arrival) {
+  conflicting_owner_ = kNoNode;
   if (arrival.packet.sync.empty() || !arrival.sender_is_settled || !settings_.mark_packets) return;
   auto message = insync::parse_message(arrival.packet.sync);
-  if (!message) return;
+  if (!message || highest_claim_epoch(*message) > Epoch{voter_.current_epoch.value + kMaxEpochLead}) return;
   if (!is_in_use()) renew_incarnation();
   const NodeId& id = arrival.packet.sender;
   const insync::PeerStatus& status = message->status;
@@ -200,6 +206,8 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
       !has_restarted(*listed))
     restarted_.push_back(*listed);
   if (!message->request) return;
+  conflicting_owner_ = find_conflicting_owner(status.own, *message->request);
+  if (!conflicting_owner_.is_none()) return;
   vote(status.own, *message->request);
   if (!is_vote_saved(id) && std::ranges::find(unanswered_, id) == unanswered_.end())
     unanswered_.push_back(id);
@@ -318,6 +326,17 @@ void ShardRecords::drop_unused_record() {
     saved_.shards.erase(std::ranges::find_if(saved_.shards, is_unused));
 }
 
+void ShardRecords::drop_unused_claims() {
+  const auto is_unused = [&](const insync::ShardState& state) {
+    return state.has_claim() && std::ranges::none_of(saved_.shard_of, [&](const auto& entry) {
+             return entry.second == state.record.id.shard;
+           });
+  };
+  if (std::erase_if(saved_.shards, is_unused) == 0) return;
+  own_ = find(shard_of(self().id));
+  save_lazily();
+}
+
 void ShardRecords::learn(const insync::Record& record) {
   insync::ShardState* state = find(record.id.shard);
   if (state == nullptr) {
@@ -345,14 +364,14 @@ void ShardRecords::learn(const insync::Record& record) {
   candidacy_.reset();
 }
 
-void ShardRecords::begin_series(bool is_on) {
+void ShardRecords::begin_series(bool is_on, const std::optional<insync::ShardClaim>& claim) {
   const insync::RecordId last = own_ == nullptr ? insync::RecordId{random_number()} : own_->record.id;
   // The record's ID becomes this node's generation, so it must exceed the asynchronous generations too.
   const Generation& highest = shared_.highest_generation;
   const insync::RecordId id{last.shard,
                             std::max({last.epoch, self().config_epoch.value, std::uint64_t{highest.epoch}}),
                             std::max<std::uint64_t>(last.series, highest.series) + 1, incarnation_};
-  learn({id, random_number(), is_on, {me()}, {self().id}});
+  learn({id, random_number(), is_on, {me()}, {self().id}, claim});
   set_shard_of(self().id, id.shard);
   own_ = find(id.shard);
   has_foreign_data_ = false;
@@ -361,6 +380,32 @@ void ShardRecords::begin_series(bool is_on) {
 bool ShardRecords::knows_no_successor(const insync::RecordId& id) const {
   const insync::ShardState* state = find(id.shard);
   return state != nullptr && state->record.id == id && !state->vote.value;
+}
+
+std::vector<NodeIndex> ShardRecords::find_newer_owners(const insync::Record& record) const {
+  std::vector<NodeIndex> owners;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (record.claim && node.is_voter() && node.config_epoch > record.claim->epoch &&
+        shard_of(node.id) != record.id.shard)
+      owners.push_back(index);
+  });
+  return owners;
+}
+
+// Returns a primary from which the proposer would take slots back. A slot that its owner no longer announces
+// does not count, because the proposer might never learn of that claim.
+NodeIndex ShardRecords::find_conflicting_owner(const insync::RecordId& base,
+                                               const insync::Request& request) const {
+  const insync::ShardState* state = find(base.shard);
+  if (!request.claim || state == nullptr || state->record.id != base) return kNoNode;
+  for (const NodeIndex owner : find_newer_owners(state->record)) {
+    bool conflicts = false;
+    (topology_.slots_of(owner) & request.claim->slots).for_each([&](Slot slot) {
+      conflicts = conflicts || !links(owner).has_given_up(slot, topology_.node(owner).config_epoch);
+    });
+    if (conflicts) return owner;
+  }
+  return kNoNode;
 }
 
 void ShardRecords::vote_on_own_request() {

@@ -26,6 +26,7 @@ class ShardRecords final : public Part {
     std::optional<insync::VersionReport> version;
     bool is_unsupported = false;    // The peer is a Redis or an older Skein.
     bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
+    ClusterQuorum told_quorum{};    // The same for cluster-quorum.
     // When this node sent the oldest message that the peer has not answered.
     std::optional<MonoTime> asked_at;
     MonoTime pinged_at{};
@@ -71,6 +72,8 @@ class ShardRecords final : public Part {
   [[nodiscard]] const insync::Record* record() const { return is_on() ? newest() : nullptr; }
   [[nodiscard]] const insync::Record* record_of(const NodeId& node) const;
   [[nodiscard]] bool is_on() const { return own_ != nullptr && own_->record.is_on; }
+  // Returns whether this node's shard uses `cluster-quorum nodes`.
+  [[nodiscard]] bool has_claim() const { return is_on() && own_->record.claim; }
   [[nodiscard]] const insync::Vote& own_vote() const { return own_->vote; }
 
   [[nodiscard]] insync::Member me() const { return {self().id, incarnation_}; }
@@ -135,7 +138,17 @@ class ShardRecords final : public Part {
   // Stores an agreed shard record if it is newer than the one that this node has for that shard.
   void learn(const insync::Record& record);
   // Creates a shard record without consensus, with this node as the primary and the only in-sync member.
-  void begin_series(bool is_on);
+  void begin_series(bool is_on, const std::optional<insync::ShardClaim>& claim = std::nullopt);
+  // Returns the primaries of other shards whose config epoch is above that of the record's claim.
+  [[nodiscard]] std::vector<NodeIndex> find_newer_owners(const insync::Record& record) const;
+  // Returns the primary whose newer claim made this node refuse a promise in the last heartbeat, or kNoNode.
+  [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
+  // Returns whether nodes.conf has a claim, which keeps older releases from starting with it.
+  [[nodiscard]] bool holds_claims() const {
+    return std::ranges::any_of(saved_.shards, &insync::ShardState::has_claim);
+  }
+  // Drops the records with a claim whose shards have no nodes left to switch them back.
+  void drop_unused_claims();
   // Gives this node a new random incarnation number, as a restart does. The node then no longer counts as a
   // member of any in-sync set (rule 7 in docs/internals/sync-replication.md).
   void renew_incarnation() { incarnation_ = random_number(); }
@@ -164,6 +177,8 @@ class ShardRecords final : public Part {
   void drop_unused_record();
   [[nodiscard]] std::array<ReplicationId, 3> replication_ids() const;
   void vote(const insync::RecordId& base, const insync::Request& request);
+  [[nodiscard]] NodeIndex find_conflicting_owner(const insync::RecordId& base,
+                                                 const insync::Request& request) const;
   void save_before_sending();
 
   const Uses uses_;
@@ -173,6 +188,7 @@ class ShardRecords final : public Part {
   std::vector<insync::Member> restarted_;
   std::map<insync::ShardId, SaveTicket> unsaved_votes_;
   std::vector<NodeId> unanswered_;
+  NodeIndex conflicting_owner_ = kNoNode;
   insync::Incarnation incarnation_ = 0;
   std::optional<insync::Request> request_;
   std::optional<insync::Seal> loaded_seal_;

@@ -54,7 +54,7 @@ bool InSyncSet::is_connected(const NodeId& replica) const {
 // replica is allowed, because it will join the in-sync set while writes are paused.
 bool InSyncSet::may_hand_over_to(const NodeId& replica) const {
   if (!uses_.records.is_on()) return true;
-  if (!is_serving() || !is_connected(replica)) return false;
+  if (!is_serving() || !is_connected(replica) || uses_.quorum.is_cut_off()) return false;
   const insync::Member* member = uses_.records.record()->find(replica);
   return (member != nullptr && problem_of(*member) == Problem::kNone) || count_replicas_in_sync() == 0;
 }
@@ -97,7 +97,7 @@ NodeIndex InSyncSet::find_unsupported_node() const {
 // Returns whether this primary should turn synchronous replication on. It must hold the write lease, which
 // proves that no replica has been elected in its place.
 bool InSyncSet::should_start(MonoTime now) const {
-  return settings_.sync_replication && settings_.mark_packets && self().is_primary() && data_.is_whole &&
+  return wants_sync() && settings_.mark_packets && self().is_primary() && data_.is_whole &&
          shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
          (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
 }
@@ -118,7 +118,8 @@ bool InSyncSet::is_first_record_known(MonoTime now) const {
     // A manual failover needs the next record, and cannot wait until a silent replica is marked PFAIL.
     if (!uses_.mf_state.is_yielding() || is_connected(node.id)) replicas_know = false;
   });
-  return replicas_know && voters > topology_.voter_count() / 2 && is_serving() && lease_.is_good(now);
+  return replicas_know && (records.has_claim() || voters > topology_.voter_count() / 2) && is_serving() &&
+         lease_.is_good(now);
 }
 
 void InSyncSet::update(Now now) {
@@ -133,8 +134,9 @@ void InSyncSet::update(Now now) {
   // Choose the Paxos acceptors again when the topology or a shard record has changed. Also do so once a
   // second, because a change in reachability does not show in either revision.
   const std::uint64_t stamp = topology_.revision() + records.revision() + shared_.ticks / 10;
-  if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_)
-    acceptors_ = uses_.proposals.choose_acceptors(2);
+  const bool is_switching =
+      uses_.quorum.is_wanted() != records.has_claim() || lists_nodes_ != records.has_claim();
+  if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_ || is_switching) choose_acceptors();
   if (is_serving() && !uses_.grants.awaits_predecessor()) find_joiners(now.mono);
   probe_acceptors(now);
   if (uses_.proposals.is_ready(now.mono)) propose_changes(now);
@@ -143,6 +145,20 @@ void InSyncSet::update(Now now) {
   awaited_.clear();
   for_each_awaited([&](const insync::Member& member) { awaited_.push_back(member.incarnation); });
   tracker_.set_awaited(awaited_, now.mono);
+}
+
+// Only a serving primary switches the quorum, and only if the new acceptors are reachable.
+void InSyncSet::choose_acceptors() {
+  const auto choose = [&](bool among_nodes) {
+    lists_nodes_ = among_nodes;
+    acceptors_ = among_nodes ? uses_.quorum.choose_acceptors() : uses_.proposals.choose_acceptors(2);
+    return acceptors_.has_value();
+  };
+  const bool has_claim = uses_.records.has_claim();
+  const bool switches = uses_.quorum.is_wanted() != has_claim && uses_.own_claim.is_in_effect() &&
+                        tracker_.committed() && lease_.is_good(shared_.last_tick) &&
+                        !uses_.mf_state.is_yielding();
+  if (!switches || !choose(!has_claim)) choose(has_claim);
 }
 
 void InSyncSet::follow_record(MonoTime now) {
@@ -227,7 +243,7 @@ insync::Record InSyncSet::choose_next_record() const {
   // Even if sync-replication was turned off, keep it on until this node owns the slots and has committed the
   // data that it had at its promotion. Until then, the shard record must keep the previous primary from
   // acknowledging writes.
-  next.is_on = settings_.sync_replication || !is_serving() || !tracker_.committed();
+  next.is_on = wants_sync() || !is_serving() || !tracker_.committed();
   for (const insync::Member& member : joining_) {
     if (!acceptors_ || !tracker_.has_committed_data(member.incarnation)) continue;
     // Do not add a replica that lacks the current slot migration state. A restarted replica can have all the
@@ -248,9 +264,10 @@ insync::Record InSyncSet::choose_next_record() const {
          !keeps_predecessor(next.members[i])))
       next.members.erase(next.members.begin() + static_cast<std::ptrdiff_t>(i));
   }
-  if (next.members.size() == 1) {
+  next.claim = lists_nodes_ && next.is_on ? uses_.own_claim.next_claim() : std::nullopt;
+  if (next.members.size() == 1 && !next.claim) {
     next.acceptors = {self().id};
-  } else if (acceptors_) {
+  } else if (acceptors_ && lists_nodes_ == next.claim.has_value()) {
     next.acceptors = *acceptors_;
   }
   return next;
@@ -308,8 +325,8 @@ void InSyncSet::confirm_changes(Now now) {
     if (was_slow && is_doubtful) {
       log(EventLevel::kNotice,
           fmt::format(
-              "The other primaries answered late, so this node may have been partitioned. Writes wait up to {} ms more for its replicas before it removes any from the in-sync set",
-              lag_limit() / milliseconds{1}));
+              "The {} answered late, so this node may have been partitioned. Writes wait up to {} ms more for its replicas before it removes any from the in-sync set",
+              record.claim ? "acceptors" : "other primaries", lag_limit() / milliseconds{1}));
     }
   }
   if (is_doubtful && now.mono < *remove_at_) return;
@@ -321,6 +338,7 @@ void InSyncSet::confirm_changes(Now now) {
 }
 
 void InSyncSet::track_proposed(const insync::Record& next) {
+  uses_.own_claim.on_proposed(next);
   for (const insync::Member& member : next.members) {
     if (!uses_.records.record()->has(member) && !contains_member(proposed_, member))
       proposed_.push_back(member);

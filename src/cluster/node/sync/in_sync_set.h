@@ -9,6 +9,8 @@
 
 #include "lease_grants.h"
 #include "proposals.h"
+#include "state/node_quorum.h"
+#include "state/own_claim.h"
 
 namespace skein::member {
 
@@ -22,6 +24,8 @@ class InSyncSet final : public Part {
     ShardRecords& records;
     const MarkStore& marks;
     const LeaseGrants& grants;
+    OwnClaim& own_claim;
+    const NodeQuorum& quorum;
   };
   // Why a replica is, or should be, outside the in-sync set.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging };
@@ -42,7 +46,8 @@ class InSyncSet final : public Part {
   // Returns whether this primary refuses clients, or cannot get a quorum to change the shard record. CLUSTER
   // FAILOVER TAKEOVER is then allowed on this node, although it is not a replica.
   [[nodiscard]] bool is_stuck(MonoTime now) const {
-    return refuses_clients(now) || uses_.proposals.is_stalled(now);
+    return refuses_clients(now) || uses_.proposals.is_stalled(now) ||
+           (uses_.records.has_claim() && uses_.quorum.is_cut_off());
   }
   // Returns whether writes must wait, which has two causes. Either the shard record does not name this node
   // as the primary, or min-sync-replicas is set and this new primary has not yet committed its existing data.
@@ -86,6 +91,11 @@ class InSyncSet final : public Part {
   [[nodiscard]] nanoseconds lag_limit() const;
   [[nodiscard]] bool should_start(MonoTime now) const;
   [[nodiscard]] bool is_first_record_known(MonoTime now) const;
+  // A cluster with `cluster-quorum nodes` keeps all of its shards synchronous.
+  [[nodiscard]] bool wants_sync() const {
+    return settings_.sync_replication || uses_.records.has_claim() || uses_.quorum.is_wanted();
+  }
+  void choose_acceptors();
   void follow_record(MonoTime now);
   void find_joiners(MonoTime now);
   void delay_rejoin(const insync::Member& member, MonoTime now);
@@ -117,6 +127,7 @@ class InSyncSet final : public Part {
   bool was_probe_slow_ = false;
   // The Paxos acceptors to use if the in-sync set includes a replica. Unset if too few are reachable.
   std::optional<std::vector<NodeId>> acceptors_;
+  bool lists_nodes_ = false;  // `acceptors_` was chosen for `cluster-quorum nodes`.
   std::uint64_t acceptors_stamp_ = 0;
   MonoTime served_at_{};
   bool has_commands_ = false;

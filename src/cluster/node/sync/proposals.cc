@@ -59,7 +59,9 @@ void Proposals::withdraw() {
 }
 
 void Proposals::send_request(Now now) {
-  uses_.records.set_request(insync::Request{proposer_->ballot(), proposer_->value(), is_forced_});
+  uses_.records.set_request(
+      insync::Request{proposer_->ballot(), proposer_->value(), is_forced_,
+                      is_preparing() && !uses_.records.leads() ? wanted_.claim : std::nullopt});
   for (const NodeId& acceptor : uses_.records.record()->acceptors) ping(topology_.find(acceptor), now);
   uses_.records.vote_on_own_request();
 }
@@ -75,6 +77,7 @@ void Proposals::update(Now now) {
   if (was_proposing && current_id() == base_) count_votes(now);
   if (current_id() == base_) return;
   base_ = current_id();
+  has_switched_ = std::exchange(had_claim_, uses_.records.has_claim()) != uses_.records.has_claim();
   withdraw();
   since_.reset();
   highest_round_ = failures_ = 0;
@@ -118,6 +121,8 @@ bool Proposals::needs_record(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const ShardRecords& records = uses_.records;
   if (records.knows_record(node.id) || records.peer(node.id).is_unsupported) return false;
+  if (has_switched_ && records.leads()) return true;
+  if (records.has_claim() && records.newest()->has_acceptor(node.id)) return true;
   return node.is_voter() || node.primary == kSelf || records.is_in_shard(node.id) ||
          records.newest()->find(node.id) != nullptr;
 }
@@ -129,11 +134,13 @@ bool Proposals::needs_ping(NodeIndex index) const {
   if (index == self().primary && records.is_on() && !records.is_in_shard(id)) return true;
   if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
   if (peer.is_unsupported) return false;
-  return !peer.status || peer.was_told_enabled != settings_.sync_replication || needs_record(index);
+  return !peer.status || peer.was_told_enabled != settings_.sync_replication ||
+         peer.told_quorum != settings_.quorum || needs_record(index);
 }
 
 void Proposals::on_tick(Now now) {
   if (!settings_.mark_packets) return;
+  for (const NodeIndex acceptor : uses_.quorum.choose_pings()) ping_if_due(acceptor, now);
   // A stopping node waits for the next records of these shards, which come with the answers.
   if (data_.is_stopping) {
     for (const NodeId& dependent : uses_.records.find_dependents())

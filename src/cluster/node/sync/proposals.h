@@ -3,6 +3,7 @@
 #pragma once
 
 #include "links/heartbeats.h"
+#include "state/node_quorum.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
@@ -12,6 +13,7 @@ class Proposals final : public Part {
   struct Uses {
     Heartbeats& heartbeats;
     ShardRecords& records;
+    const NodeQuorum& quorum;
   };
   Proposals(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -24,6 +26,9 @@ class Proposals final : public Part {
     return proposer_ && !is_prepared_ && since_ && now - *since_ >= seconds{1};
   }
   [[nodiscard]] bool is_forced() const { return proposer_ && is_forced_; }
+  // Returns whether this node is still collecting promises, and for which record.
+  [[nodiscard]] bool is_preparing() const { return proposer_ && !proposer_->value(); }
+  [[nodiscard]] const insync::Record& wanted() const { return wanted_; }
   // Proposes `next` as the shard's next record. The caller must check is_ready() first. Paxos may choose a
   // competing proposal instead.
   void propose(insync::Record next, bool is_forced, Now now);
@@ -38,7 +43,7 @@ class Proposals final : public Part {
   void on_tick(Now now);
 
   // Returns the Paxos acceptors for a shard record with this node as primary and an in-sync set of `members`
-  // nodes. Returns nullopt if too few acceptors are reachable for a quorum.
+  // nodes, under `cluster-quorum primaries`. Returns nullopt if too few acceptors are reachable for a quorum.
   [[nodiscard]] std::optional<std::vector<NodeId>> choose_acceptors(std::size_t members) const;
   // Pings the other nodes of the shard, at most once per tick.
   void ping_shard(Now now);
@@ -57,6 +62,9 @@ class Proposals final : public Part {
   insync::Record wanted_;
   bool is_forced_ = false;
   bool is_prepared_ = false;
+  bool had_claim_ = false;
+  bool has_switched_ =
+      false;  // The current record has changed the quorum, which all nodes should learn at once.
   std::optional<MonoTime> since_;
   std::uint64_t highest_round_ = 0;
   std::uint64_t failures_ = 0;

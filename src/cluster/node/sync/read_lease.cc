@@ -71,8 +71,9 @@ MonoTime ReadLease::confirmed_until(MonoTime now) const {
 MonoTime ReadLease::compute_end(MonoTime now) const {
   if (term_ == 0) return uses_.records.is_fenced() ? MonoTime{} : MonoTime::max();
   if (uses_.grants.awaits_predecessor()) return {};
-  // A sole member is also the only acceptor, so its record cannot change without its knowledge.
-  if (uses_.records.record()->members.size() == 1 || has_older_peer()) return MonoTime::max();
+  // If a sole member is also the only acceptor, its record cannot change without its knowledge.
+  const insync::Record& record = *uses_.records.record();
+  if ((record.members.size() == 1 && !record.claim) || has_older_peer()) return MonoTime::max();
   MonoTime end = MonoTime::max();
   uses_.in_sync.for_each_awaited(
       [&](const insync::Member& member) { end = std::min(end, granted_until(member)); });

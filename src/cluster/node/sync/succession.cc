@@ -44,8 +44,17 @@ bool Succession::accepts(const SyncToken& token) const {
 }
 
 bool Succession::has_slots_to_claim() const {
-  return uses_.records.follows_own_shard() &&
-         (topology_.node(self().primary).is_voter() || uses_.moves.has_arriving_slots_shown());
+  if (!uses_.records.follows_own_shard()) return false;
+  const bool has_slots = uses_.records.has_claim() ? uses_.own_claim.inherited_slots() != SlotBitmap{}
+                                                   : topology_.node(self().primary).is_voter();
+  return has_slots || uses_.moves.has_arriving_slots_shown();
+}
+
+// With `cluster-quorum nodes` a member does not wait for FAIL, because the acceptors check their own
+// suspicion.
+bool Succession::seems_down(const insync::Record& record) const {
+  const NodeId& primary = record.primary().node;
+  return record.claim ? uses_.records.is_unreachable(primary) : uses_.records.is_down(primary);
 }
 
 void Succession::update(Now now) {
@@ -53,7 +62,7 @@ void Succession::update(Now now) {
   align_roles(now);
   const insync::Record* record = records.record();
   const bool has_restarted = record != nullptr && records.has_restarted(record->primary());
-  const bool is_vacant = has_restarted || (record != nullptr && records.is_down(record->primary().node));
+  const bool is_vacant = has_restarted || (record != nullptr && seems_down(*record));
   if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
     vacant_since_.reset();
     recovery_.reset();
@@ -73,6 +82,10 @@ void Succession::update(Now now) {
   if (data_.is_stopping && !self().is_voter()) action = Action::kWait;
   const bool is_forced = is_requested || has_restarted;
   if (action == Action::kWait || is_forced != uses_.proposals.is_forced()) uses_.proposals.withdraw();
+  // An acceptor may have answered with an UPDATE instead of its promise.
+  if (const auto& claim = uses_.proposals.wanted().claim;
+      uses_.proposals.is_preparing() && claim && claim->slots != uses_.own_claim.inherited_slots())
+    uses_.proposals.withdraw();
   if (action != Action::kWait && uses_.proposals.is_ready(now.mono)) propose_self(action, is_forced, now);
 }
 
@@ -278,14 +291,19 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
     return member.node == self().id || drops_members || !may_be_intact(member, now.mono);
   });
   next.members.insert(next.members.begin(), records.me());
+  next.claim = uses_.own_claim.successor_claim();
+  const auto choose_acceptors = [&] {
+    return next.claim ? uses_.quorum.choose_acceptors()
+                      : uses_.proposals.choose_acceptors(next.members.size());
+  };
   // A predecessor that shuts down stays for now if this node would be the only member, because the whole
   // cluster may be stopping. Its later removal needs acceptors that wait for it, which older releases do not.
-  const bool keeps_predecessor = next.members.size() == 2 && records.find_older_nodes(next).empty() &&
-                                 uses_.proposals.choose_acceptors(2).has_value();
+  const bool keeps_predecessor =
+      next.members.size() == 2 && records.find_older_nodes(next).empty() && choose_acceptors().has_value();
   std::erase_if(next.members, [&](const insync::Member& member) {
     return !keeps_predecessor && records.is_leaving(member);
   });
-  next.acceptors = uses_.proposals.choose_acceptors(next.members.size()).value_or(next.acceptors);
+  next.acceptors = choose_acceptors().value_or(next.acceptors);
   if (!uses_.proposals.undecided_since()) log_proposal(action, now);
   uses_.proposals.propose(std::move(next), is_forced, now);
 }

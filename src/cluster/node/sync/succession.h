@@ -14,6 +14,8 @@
 #include "slots/slot_moves.h"
 #include "state/bans.h"
 #include "state/decisions.h"
+#include "state/node_quorum.h"
+#include "state/own_claim.h"
 #include "state/versions.h"
 
 namespace skein::member {
@@ -31,6 +33,8 @@ class Succession final : public Part {
     ShardRecords& records;
     Roles& roles;
     const Versions& versions;
+    const OwnClaim& own_claim;
+    const NodeQuorum& quorum;
   };
   Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -63,6 +67,7 @@ class Succession final : public Part {
   enum class Action : std::uint8_t { kWait, kFailOver, kRecover };
 
   [[nodiscard]] bool is_forgotten(const NodeId& node, MonoTime now) const;
+  [[nodiscard]] bool seems_down(const insync::Record& record) const;
   [[nodiscard]] bool has_slots_to_claim() const;
   [[nodiscard]] std::optional<Candidate> candidate(const NodeId& node) const;
   [[nodiscard]] insync::Candidacy own_candidacy(MonoTime now);

@@ -116,6 +116,19 @@ SyncInfo SyncReport::info() const {
   return info;
 }
 
+QuorumInfo SyncReport::quorum_info() const {
+  const insync::Record* record = uses_.quorum.record();
+  const bool uses_nodes = record != nullptr;
+  if (!uses_nodes) record = uses_.records.record();
+  if (record == nullptr) return {};
+  const auto is_up = [&](const NodeId& id) {
+    return uses_nodes ? uses_.quorum.is_answering(id) : !uses_.records.is_unreachable(id);
+  };
+  return {uses_nodes, record->acceptors,
+          static_cast<std::size_t>(std::ranges::count_if(record->acceptors, is_up)),
+          record->is_quorum(is_up)};
+}
+
 std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   Findings found;
   if (!uses_.records.is_in_use()) return found;

@@ -5,6 +5,7 @@
 
 #include "in_sync_set.h"
 #include "read_lease.h"
+#include "state/node_quorum.h"
 #include "succession.h"
 
 namespace skein::member {
@@ -18,10 +19,12 @@ class SyncReport final : public Part {
     const Proposals& proposals;
     const ShardRecords& records;
     const Succession& succession;
+    const NodeQuorum& quorum;
   };
   SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] SyncInfo info() const;
+  [[nodiscard]] QuorumInfo quorum_info() const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   // Returns the finding that explains why this node's shard commits no writes, if that is the case.
   [[nodiscard]] std::optional<Diagnosis> own_outage(MonoTime now) const;

@@ -29,6 +29,18 @@ void SyncCommit::on_cluster_input() {
   const MonoTime now = read_boot_clock();
   update(now);
   settle(*node_, now, parts_.config->cluster_allow_reads_when_down, in_script());
+  if (!gate_.held().all(Commit::kClaim).empty()) settle_claim_holds(now);
+}
+
+void SyncCommit::settle_claim_holds(MonoTime now) {
+  const ClaimStatus status = node_->claim_status();
+  if (status == ClaimStatus::kRecorded) return gate_.release(Commit::kClaim);
+  if (in_script()) return;
+  const milliseconds limit = 2 * std::max<milliseconds>(node_->settings().node_timeout, seconds{5});
+  const auto expired =
+      gate_.held().expire(Commit::kClaim, status == ClaimStatus::kPending ? now - limit : now);
+  for (const auto& hold : expired) gate_.drop(*hold.client);
+  report_dropped(expired.size(), "the acceptors have not recorded a change of this node's slots");
 }
 
 void SyncCommit::on_mode_changed() {

@@ -29,6 +29,10 @@ void Replicas::hold_replies(Session& session) {
     asks_acknowledgements_ = true;
 }
 
+void Replicas::hold_for_claim(Session& session) {
+  parts_.turns.gate().held().hold(Commit::kClaim, &Client::of(session), {}, read_boot_clock());
+}
+
 // Runs at the end of an event loop iteration, when its writes are in the replication log.
 void Replicas::note_written() {
   ReplyGate::Held& held = parts_.turns.gate().held();

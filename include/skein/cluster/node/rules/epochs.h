@@ -6,6 +6,10 @@
 
 namespace skein {
 
+// A packet whose epoch is this far ahead of the current epoch is dropped as corrupt. If accepted, the epoch
+// would spread through the cluster and could never be lowered.
+inline constexpr std::uint64_t kMaxEpochLead = std::uint64_t{1} << 32;
+
 // The greatest epoch anybody is known to have used.
 [[nodiscard]] Epoch max_epoch(const Topology& topology, Epoch current);
 

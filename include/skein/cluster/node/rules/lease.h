@@ -151,6 +151,8 @@ class Lease {
 
   // A primary in an atomic slot migration needs a lease even without slots, because it can be replaced.
   void set_migrating(bool is_migrating) { is_migrating_ = is_migrating; }
+  // A shard with `cluster-quorum nodes` holds no elections, so its primary needs no lease.
+  void set_waived(bool is_waived) { is_waived_ = is_waived; }
 
   // After every input and with time. Cheap when nothing it depends on has changed.
   LeaseVerdict judge(const Topology& topology, Epoch current_epoch, milliseconds node_timeout, MonoTime now);
@@ -248,6 +250,7 @@ class Lease {
   bool called_failed_ = false;
   bool is_confirmable_ = false;
   bool is_migrating_ = false;
+  bool is_waived_ = false;
   bool lacks_others_ = false;  // it is voted out, and the others that answer are no majority
   std::uint64_t lapses_ = 0;
   std::uint64_t renewals_ = 0;

@@ -53,6 +53,7 @@ struct Request {
   Ballot ballot;
   std::optional<Record> value;
   bool is_forced = false;  // If set, acceptors vote even if they can still reach the shard's primary.
+  std::optional<ShardClaim> claim{};  // In a successor's prepare request, the claim that it will propose.
 
   friend bool operator==(const Request&, const Request&) = default;
 };
@@ -101,6 +102,13 @@ struct Message {
 
   friend bool operator==(const Message&, const Message&) = default;
 };
+
+// Returns nullopt if the message contains no claim.
+[[nodiscard]] std::optional<Epoch> highest_claim_epoch(const Message& message);
+
+// An encoding starts with this prefix if it contains a claim. Older releases reject it, so they cannot drop
+// the claim and keep the rest of the record.
+inline constexpr std::string_view kClaimsPrefix = "v2,";
 
 // The heartbeat extension and the saved records are both encoded as comma-separated hexadecimal fields
 // without spaces. The parsers return nullopt for a malformed text, and ignore fields that a later version has

@@ -13,6 +13,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/paxos.h>
 #include <skein/cluster/node/shard_record/lineage.h>
+#include <skein/cluster/topology/slot_bitmap.h>
 
 namespace skein::insync {
 
@@ -48,12 +49,22 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
+// The slots of a shard, and the config epoch with which its primary announces them (rule 13).
+struct ShardClaim {
+  Epoch epoch;
+  SlotBitmap slots;
+
+  friend bool operator==(const ShardClaim&, const ShardClaim&) = default;
+};
+
 struct Record {
   RecordId id;
   Term term = 0;                  // Changes whenever a member becomes the primary.
   bool is_on = false;             // False in the record that turns synchronous replication off.
   std::vector<Member> members;    // The primary comes first.
   std::vector<NodeId> acceptors;  // The nodes that choose the next record, sorted.
+  // Set if the shard uses `cluster-quorum nodes`. The record then replaces the election.
+  std::optional<ShardClaim> claim{};
 
   [[nodiscard]] const Member& primary() const { return members.front(); }
   [[nodiscard]] bool has(const Member& member) const {
@@ -88,6 +99,8 @@ using Vote = paxos::Vote<Incarnation, std::optional<Record>>;
 struct ShardState {
   Record record;
   Vote vote;
+
+  [[nodiscard]] bool has_claim() const { return record.claim || (vote.value && vote.value->claim); }
 
   friend bool operator==(const ShardState&, const ShardState&) = default;
 };

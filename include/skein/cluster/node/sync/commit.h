@@ -45,6 +45,23 @@ struct ReadLeaseStatus {
   friend bool operator==(const ReadLeaseStatus&, const ReadLeaseStatus&) = default;
 };
 
+// The nodes that decide on a failover of this node's shard. A witness or spare reports those of a shard with
+// slots.
+struct QuorumInfo {
+  bool uses_nodes = false;  // `cluster-quorum nodes` is in effect.
+  std::vector<NodeId> acceptors;
+  std::size_t reachable = 0;  // This includes the node itself, if it is an acceptor.
+  bool has_quorum = false;
+};
+
+// Whether a command that has changed this node's slots or config epoch may be answered.
+enum class ClaimStatus : std::uint8_t {
+  kRecorded,
+  kPending,
+  kUnknown  // This node is not a serving primary any more, and cannot tell whether the change will take
+            // effect.
+};
+
 // The state of this node's shard, for INFO and the readiness check.
 struct SyncInfo {
   enum class State : std::uint8_t {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/cluster_quorum.h>
 #include <skein/base/failback_mode.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/plan.h>
@@ -40,6 +41,7 @@ struct NodeSettings {
   FailbackMode failback = FailbackMode::kRestart;
   std::string availability_zone;
   bool sync_replication = false;
+  ClusterQuorum quorum = ClusterQuorum::kPrimaries;
   std::size_t min_sync_replicas = 0;
   milliseconds sync_recovery_timeout{0};
   int migration_barrier = 1;         // replicas a primary keeps before one may migrate away

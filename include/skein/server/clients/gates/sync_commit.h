@@ -53,6 +53,7 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   void drop_overdue(MonoTime since) override;
   [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_call_suspended; }
   void update(MonoTime now);
+  void settle_claim_holds(MonoTime now);
   void report_dropped(std::size_t clients, std::string_view why);
 
   Parts parts_;

@@ -1,0 +1,28 @@
+// Chooses Paxos acceptors among nodes of any role.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include <skein/base/ids.h>
+
+namespace skein::insync {
+
+struct AcceptorCandidate {
+  NodeId id;
+  std::string_view host;
+  bool is_reachable = false;
+  bool is_primary = false;  // The node owns slots.
+  bool is_current = false;  // The node is an acceptor now.
+};
+
+// Returns the sorted acceptors, which always include the first candidate. Forgotten nodes must not be passed.
+//
+// The list is as long as the number of reachable candidates, or of current acceptors if that is larger,
+// rounded down to an odd number and at most kMaxAcceptors. Two nodes are both listed. The choice prefers
+// reachable nodes, then the least used hosts, primaries and current acceptors. Ties go to the IDs that follow
+// the first candidate's, so that the shards of a large cluster do not all load the same nodes.
+[[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
+
+}  // namespace skein::insync
