@@ -1,0 +1,56 @@
+// The tree form of a document: a table of nodes, the first of which is the root.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include <skein/keyspace/values/value_object.h>
+
+#include "node.h"
+
+namespace skein::json {
+
+class Tree final : public ValueObject {
+ public:
+  using NodeId = std::uint32_t;
+
+  // Copies a packed container. Below the root, containers of more than `run_bytes` become nodes.
+  Tree(const Value& root, std::uint64_t hash_seed, std::size_t run_bytes);
+  Tree(const Tree& other);
+
+  [[nodiscard]] Value view(NodeId id = 0) const { return nodes_[id].view(); }
+  [[nodiscard]] NodeId id_of(const Value& node) const { return static_cast<NodeId>(&node.node() - nodes_.data()); }
+
+  // Replaces `removed` children from `position` on with those of a packed container. In an object, the positions
+  // of the other members must not change.
+  void splice(NodeId id, std::size_t position, std::size_t removed, const Value& added);
+  // Removes a member, and moves the last one into its position.
+  void erase_member(NodeId id, std::size_t position);
+  // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise returns null.
+  [[nodiscard]] char* extend(NodeId id, std::size_t position, std::size_t bytes);
+
+  [[nodiscard]] std::unique_ptr<ValueObject> copy() const override { return std::make_unique<Tree>(*this); }
+  [[nodiscard]] std::size_t memory() const override;
+  [[nodiscard]] std::size_t allocations() const override { return runs_ + nodes_.size(); }
+  bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
+  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override { return relocate_bytes(relocator, sizeof *this); }
+
+  // The size of the document's text. Editor keeps it up to date, but only once it has been needed.
+  std::optional<std::size_t> text_size;
+
+ private:
+  template <typename Change>
+  void change_node(NodeId id, Change&& change);
+  NodeId add_node(NodeId parent, const Value& packed);
+  void free_node(NodeId id);
+  void forget_children(NodeId id, std::size_t position, std::size_t count);
+
+  std::vector<Node> nodes_;
+  NodeId first_free_ = 0;  // Unused nodes form a list through `parent`, which ends with 0.
+  std::uint64_t hash_seed_;
+  std::size_t run_bytes_;
+  std::size_t node_memory_ = 0;
+  std::size_t runs_ = 0;
+};
+
+}  // namespace skein::json
