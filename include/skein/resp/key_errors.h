@@ -37,6 +37,17 @@ inline constexpr std::string_view kLastIdTooSmall =
 inline constexpr std::string_view kAddedCountTooSmall =
     "ERR The entries_added specified in XSETID is smaller than the target stream length";
 inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
+inline constexpr std::string_view kJsonNoKey = "ERR could not perform this operation on a key that doesn't exist";
+inline constexpr std::string_view kJsonNotAtRoot = "ERR new objects must be created at the root";
+inline constexpr std::string_view kJsonIndexOutOfRange = "ERR array index out of range";
+inline constexpr std::string_view kJsonIndexOutOfBounds = "ERR index out of bounds";
+inline constexpr std::string_view kJsonOverflow = "ERR numeric overflow";
+inline constexpr std::string_view kJsonNotFinite = "ERR result is not a number";
+inline constexpr std::string_view kJsonNoPath = "ERR Path does not exist";
+inline constexpr std::string_view kJsonNoArray = "ERR Path does not exist or not an array";
+inline constexpr std::string_view kJsonNoBoolean = "ERR Path does not exist or not a bool";
+inline constexpr std::string_view kJsonNoNumber = "ERR Path does not exist or does not contains a number";
+inline constexpr std::string_view kJsonNoString = "ERR Path does not exist or not a string";
 
 // Errors with their own code, such as WRONGTYPE, NOGROUP and BUSYKEY, also count as data-dependent.
 inline constexpr std::string_view kDataDependent[] = {
@@ -44,7 +55,7 @@ inline constexpr std::string_view kDataDependent[] = {
     kNoSuchKey,        kOutOfRange,         kOverflow,         kNotFinite,        kStringTooLong,
     kComparesNoString, kFieldNotInteger,    kFieldNotFloat,    kScoreNotNumber,   kSortedNotNumbers,
     kNoSuchGeoMember,  kNoSuchHyperLogLog,  kGroupNeedsStream, kStreamExhausted,  kAddedIdTooSmall,
-    kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary};
+    kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary, kJsonNoKey, kJsonNotAtRoot, kJsonIndexOutOfRange, kJsonIndexOutOfBounds, kJsonOverflow, kJsonNotFinite, kJsonNoPath, kJsonNoArray, kJsonNoBoolean, kJsonNoNumber, kJsonNoString};
 
 // The errors that FUNCTION LOAD and FUNCTION RESTORE return for invalid arguments. All their other errors,
 // such as a compile error or a duplicate name, count as data-dependent.

@@ -64,7 +64,7 @@ std::vector<Value> Evaluator::find(Selectors selectors, bool only_first) {
   std::vector<Value> values;
   walk(selectors, {{.value = root_}}, [&](const Visit& at) {
     values.push_back(at.child.value);
-    return may_keep_match(values.size() * sizeof(Value)) && !only_first;
+    return may_keep_match(sizeof(Value)) && !only_first;
   });
   return values;
 }
@@ -73,17 +73,19 @@ Targets Evaluator::find_targets(Selectors selectors) {
   Targets targets;
   AddressBook addresses(targets, selectors);
   walk(selectors, {{.value = root_}}, [&](const Visit& at) {
-    targets.list.push_back({at.child.value, addresses.id_of(at), static_cast<std::uint32_t>(targets.list.size())});
-    return may_keep_match(targets.memory());
+    const std::size_t before = targets.memory();
+targets.list.push_back({at.child.value, addresses.id_of(at), static_cast<std::uint32_t>(targets.list.size())});
+    return may_keep_match(targets.memory() - before);
   });
   return targets;
 }
 
-// The matches so far take `memory` bytes, which can be many times the size of the document.
-bool Evaluator::may_keep_match(std::size_t memory) {
-  if (memory > checked_memory_ && budget.is_limited()) {
-    checked_memory_ = memory + memory / 2;
-    if (!can_allocate(4 * memory)) return budget.fail("OOM not enough memory for the matches of this JSON path");
+// The list of matches can take many times the memory of the document.
+bool Evaluator::may_keep_match(std::size_t bytes) {
+  kept_memory_ += bytes;
+  if (kept_memory_ > checked_memory_ && budget.is_limited()) {
+    checked_memory_ = kept_memory_ + kept_memory_ / 2;
+    if (!can_allocate(4 * kept_memory_)) return budget.fail("OOM not enough memory for the matches of this JSON path");
   }
   return budget.count_match();
 }

@@ -136,6 +136,16 @@ void Printer::print(const Value& value) {
   }
 }
 
+void Printer::print_array(std::span<const Value> elements) {
+  open('[');
+  for (const Value& element : elements) {
+    if (exceeds_limit()) break;
+    next();
+    print(element);
+  }
+  close(']');
+}
+
 Printer printed(const Value& value) {
   Printer printer;
   printer.reserve(value.size + value.size / 2);

@@ -27,7 +27,7 @@ class Evaluator {
   // Selects the document for the following calls.
   void open(const Value& root) {
     root_ = root;
-    budget.add_document(root);
+budget.add_document(root);
   }
   [[nodiscard]] std::vector<Value> find(Selectors selectors, bool only_first);
   [[nodiscard]] Targets find_targets(Selectors selectors);
@@ -46,7 +46,7 @@ class Evaluator {
   bool select(Selectors selectors, const Visit& at, const OnMatch& on_match);
   bool select_elements(Selectors selectors, const Visit& at, const OnMatch& on_match);
   bool walk_operand(const Operand& operand, const Value& current, const OnMatch& on_match);
-  bool may_keep_match(std::size_t memory);
+  bool may_keep_match(std::size_t bytes);
 
   bool holds(const Condition& condition, const Value& current);
   bool compare(Condition::Type type, const Value& a, const Value& b);
@@ -55,7 +55,8 @@ class Evaluator {
   Value root_;
   RegexCache regexes_;
   std::size_t depth_ = 0;
-  std::size_t checked_memory_ = 1024 * 1024;
+  std::size_t kept_memory_ = 0;
+std::size_t checked_memory_ = 1024 * 1024;
 };
 
 }  // namespace skein::json

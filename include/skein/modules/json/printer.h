@@ -1,6 +1,8 @@
 // Prints JSON values as text, exactly as Redis formats them.
 #pragma once
 
+#include <span>
+
 #include <skein/modules/json/buffer.h>
 #include <skein/modules/json/value.h>
 
@@ -26,6 +28,7 @@ class Printer {
   void reserve(std::size_t bytes) { out_.spare(bytes + kShortText); }
 
   void print(const Value& value);
+void print_array(std::span<const Value> elements);
 
   // These print a container that is not stored anywhere. Call next() before each child, with the name of a member.
   void open(char bracket);
