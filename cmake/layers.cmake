@@ -9,7 +9,7 @@ skein_layer(keyspace/values SEES base keyspace/packed keyspace/table LIBS lzf)
 skein_layer(keyspace SEES base keyspace/packed keyspace/table keyspace/values)
 
 # The value types of the built-in modules. Their registry, base/builtin_modules.h, forward-declares ModuleType and CommandSpec.
-skein_layer(modules/json SEES base keyspace keyspace/values keyspace/packed)
+skein_layer(modules/json SEES base keyspace keyspace/values LIBS simdjson re2 cbor)
 skein_layer(modules/bloom SEES base keyspace keyspace/values)
 skein_layer(modules SEES base keyspace modules/json modules/bloom)
 

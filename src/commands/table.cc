@@ -34,7 +34,6 @@ std::span<const CommandSpec* const> all_command_specs() {
   static const auto of_modules = [] {
     std::vector<const CommandSpec*> specs;
     for (const auto commands : registered(&ModuleRegistration::commands)) {
-      if (commands == nullptr) continue;
       std::ranges::copy(commands(), std::back_inserter(specs));
     }
     return specs;

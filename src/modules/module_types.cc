@@ -4,9 +4,6 @@ namespace skein {
 
 const ModuleType& module_type(ModuleIndex module) {
   static constexpr auto kTypes = registered(&ModuleRegistration::type);
-  static constexpr ModuleType kNone{0, nullptr, [](unsigned) { return std::unique_ptr<ModuleLoader>(); },
-                                    nullptr, nullptr};
-  if (kTypes[module] == nullptr) return kNone;
   return kTypes[module]();
 }
 

@@ -31,8 +31,8 @@ struct BuiltinModule {
 
 struct ModuleRegistration {
   BuiltinModule module;
-  const ModuleType& (*type)() = nullptr;
-  std::span<const CommandSpec* const> (*commands)() = nullptr;
+  const ModuleType& (*type)();
+  std::span<const CommandSpec* const> (*commands)();
 };
 
 const ModuleType& json_module_type();
@@ -56,6 +56,8 @@ consteval auto registered(Member ModuleRegistration::*member) {
                      .events = "json.arrappend json.arrinsert json.arrpop json.arrtrim json.clear json.del "
                                "json.merge json.mset json.numincrby json.nummultby json.numpowby json.set "
                                "json.strappend json.toggle"},
+          .type = json_module_type,
+          .commands = json_commands,
       },
       ModuleRegistration{
           .module = {.name = "bloom",

@@ -37,7 +37,8 @@ inline constexpr std::string_view kLastIdTooSmall =
 inline constexpr std::string_view kAddedCountTooSmall =
     "ERR The entries_added specified in XSETID is smaller than the target stream length";
 inline constexpr std::string_view kNoSuchLibrary = "ERR Library not found";
-inline constexpr std::string_view kJsonNoKey = "ERR could not perform this operation on a key that doesn't exist";
+inline constexpr std::string_view kJsonNoKey =
+    "ERR could not perform this operation on a key that doesn't exist";
 inline constexpr std::string_view kJsonNotAtRoot = "ERR new objects must be created at the root";
 inline constexpr std::string_view kJsonIndexOutOfRange = "ERR array index out of range";
 inline constexpr std::string_view kJsonIndexOutOfBounds = "ERR index out of bounds";
@@ -51,11 +52,13 @@ inline constexpr std::string_view kJsonNoString = "ERR Path does not exist or no
 
 // Errors with their own code, such as WRONGTYPE, NOGROUP and BUSYKEY, also count as data-dependent.
 inline constexpr std::string_view kDataDependent[] = {
-    kNoSuchFilter,     kFilterExists,       kFilterFull,       kFilterCannotGrow, kChunkOutsideFilter,
-    kNoSuchKey,        kOutOfRange,         kOverflow,         kNotFinite,        kStringTooLong,
-    kComparesNoString, kFieldNotInteger,    kFieldNotFloat,    kScoreNotNumber,   kSortedNotNumbers,
-    kNoSuchGeoMember,  kNoSuchHyperLogLog,  kGroupNeedsStream, kStreamExhausted,  kAddedIdTooSmall,
-    kLastIdTooSmall,   kAddedCountTooSmall, kNoSuchLibrary, kJsonNoKey, kJsonNotAtRoot, kJsonIndexOutOfRange, kJsonIndexOutOfBounds, kJsonOverflow, kJsonNotFinite, kJsonNoPath, kJsonNoArray, kJsonNoBoolean, kJsonNoNumber, kJsonNoString};
+    kNoSuchFilter,        kFilterExists,         kFilterFull,       kFilterCannotGrow, kChunkOutsideFilter,
+    kNoSuchKey,           kOutOfRange,           kOverflow,         kNotFinite,        kStringTooLong,
+    kComparesNoString,    kFieldNotInteger,      kFieldNotFloat,    kScoreNotNumber,   kSortedNotNumbers,
+    kNoSuchGeoMember,     kNoSuchHyperLogLog,    kGroupNeedsStream, kStreamExhausted,  kAddedIdTooSmall,
+    kLastIdTooSmall,      kAddedCountTooSmall,   kNoSuchLibrary,    kJsonNoKey,        kJsonNotAtRoot,
+    kJsonIndexOutOfRange, kJsonIndexOutOfBounds, kJsonOverflow,     kJsonNotFinite,    kJsonNoPath,
+    kJsonNoArray,         kJsonNoBoolean,        kJsonNoNumber,     kJsonNoString};
 
 // The errors that FUNCTION LOAD and FUNCTION RESTORE return for invalid arguments. All their other errors,
 // such as a compile error or a duplicate name, count as data-dependent.

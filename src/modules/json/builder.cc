@@ -39,7 +39,8 @@ bool may_repeat_names(const Value& object) {
   for (const char* at = object.data; at != object.end(); at = end_of_member(at)) {
     if (count == members.size()) return true;
     const std::string_view name = Value::unpack(at).bytes();
-    const std::uint64_t bit = name.empty() ? 1 : 1ULL << (name.size() * 11 + name.front() * 5 + name.back()) % 64;
+    const std::uint64_t bit =
+        name.empty() ? 1 : 1ULL << (name.size() * 11 + name.front() * 5 + name.back()) % 64;
     for (std::size_t i = 0; (seen & bit) != 0 && i < count; ++i) {
       if (Value::unpack(members[i]).bytes() == name) return true;
     }
@@ -101,8 +102,11 @@ void Builder::add_integer(Integer value) {
   if (value < INT64_MIN || value > UINT64_MAX) return add_real(static_cast<double>(value));
   const auto bits = static_cast<std::uint64_t>(value);
   const bool is_unsigned = value > INT64_MAX;
-  const std::size_t size = is_unsigned ? 8 : value == 0 ? 0 : std::bit_width(value < 0 ? ~bits : bits) / 8 + 1;
-  char* const at = write_header(out_.spare(kMaxHeader + sizeof bits), is_unsigned ? Form::kUnsigned : Form::kInteger, size);
+  const std::size_t size = is_unsigned  ? 8
+                           : value == 0 ? 0
+                                        : std::bit_width(value < 0 ? ~bits : bits) / 8 + 1;
+  char* const at = write_header(out_.spare(kMaxHeader + sizeof bits),
+                                is_unsigned ? Form::kUnsigned : Form::kInteger, size);
   std::memcpy(at, &bits, sizeof bits);
   out_.end_at(at + size);
 }

@@ -11,7 +11,18 @@ namespace {
 
 // The result of one call of libcbor's streaming decoder.
 struct CborItem {
-  enum class Type : std::uint8_t { kInvalid, kWord, kUnsigned, kNegative, kReal, kText, kBytes, kArray, kMap, kTag };
+  enum class Type : std::uint8_t {
+    kInvalid,
+    kWord,
+    kUnsigned,
+    kNegative,
+    kReal,
+    kText,
+    kBytes,
+    kArray,
+    kMap,
+    kTag
+  };
   Type type = Type::kInvalid;
   std::uint64_t number = 0;  // An integer, a size, a tag, or the Form of a word.
   double real = 0;
@@ -19,7 +30,9 @@ struct CborItem {
 };
 
 template <CborItem::Type kType>
-constexpr auto kOnCborNumber = [](void* item, auto number) { *static_cast<CborItem*>(item) = {kType, number}; };
+constexpr auto kOnCborNumber = [](void* item, auto number) {
+  *static_cast<CborItem*>(item) = {kType, number};
+};
 template <CborItem::Type kType>
 constexpr auto kOnCborString = [](void* item, cbor_data data, auto size) {
   *static_cast<CborItem*>(item) = {kType, size, 0, reinterpret_cast<const char*>(data)};
@@ -32,14 +45,20 @@ cbor_callbacks make_cbor_callbacks() {
   cbor_callbacks on = cbor_empty_callbacks;
   assign(kOnCborNumber<Type::kUnsigned>, on.uint8, on.uint16, on.uint32, on.uint64);
   assign(kOnCborNumber<Type::kNegative>, on.negint8, on.negint16, on.negint32, on.negint64);
-  assign([](void* item, auto real) { *static_cast<CborItem*>(item) = {Type::kReal, 0, real}; }, on.float2, on.float4, on.float8);
+  assign(
+      [](void* item, auto real) {
+        *static_cast<CborItem*>(item) = {Type::kReal, 0, real};
+      },
+      on.float2, on.float4, on.float8);
   on.string = kOnCborString<Type::kText>;
   on.byte_string = kOnCborString<Type::kBytes>;
   on.array_start = kOnCborNumber<Type::kArray>;
   on.map_start = kOnCborNumber<Type::kMap>;
   on.tag = kOnCborNumber<Type::kTag>;
   on.null = [](void* item) { kOnCborNumber<Type::kWord>(item, static_cast<unsigned>(Form::kNull)); };
-  on.boolean = [](void* item, bool value) { kOnCborNumber<Type::kWord>(item, static_cast<unsigned>(value ? Form::kTrue : Form::kFalse)); };
+  on.boolean = [](void* item, bool value) {
+    kOnCborNumber<Type::kWord>(item, static_cast<unsigned>(value ? Form::kTrue : Form::kFalse));
+  };
   return on;
 }
 
@@ -50,10 +69,12 @@ struct TypedArray {
   Form form;
 };
 constexpr std::uint64_t kBfloat16Tag = 65536;
-constexpr TypedArray kTypedArrays[] = {
-    {64, 1, Form::kUnsigned}, {69, 2, Form::kUnsigned}, {70, 4, Form::kUnsigned}, {71, 8, Form::kUnsigned},
-    {72, 1, Form::kInteger},  {77, 2, Form::kInteger},  {78, 4, Form::kInteger},  {79, 8, Form::kInteger},
-    {84, 2, Form::kReal},     {85, 4, Form::kReal},     {86, 8, Form::kReal},     {kBfloat16Tag, 2, Form::kReal}};
+constexpr TypedArray kTypedArrays[] = {{64, 1, Form::kUnsigned}, {69, 2, Form::kUnsigned},
+                                       {70, 4, Form::kUnsigned}, {71, 8, Form::kUnsigned},
+                                       {72, 1, Form::kInteger},  {77, 2, Form::kInteger},
+                                       {78, 4, Form::kInteger},  {79, 8, Form::kInteger},
+                                       {84, 2, Form::kReal},     {85, 4, Form::kReal},
+                                       {86, 8, Form::kReal},     {kBfloat16Tag, 2, Form::kReal}};
 
 double decode_16_bit_float(std::uint16_t bits, std::uint64_t tag) {
   if (tag == kBfloat16Tag) return std::bit_cast<float>(std::uint32_t{bits} << 16);
@@ -80,9 +101,11 @@ class CborReader {
     static const cbor_callbacks callbacks = make_cbor_callbacks();
     CborItem item;
     if (rest_.empty()) return {};
-    const auto result = cbor_stream_decode(reinterpret_cast<cbor_data>(rest_.data()), rest_.size(), &callbacks, &item);
+    const auto result =
+        cbor_stream_decode(reinterpret_cast<cbor_data>(rest_.data()), rest_.size(), &callbacks, &item);
     // The last test guards against a string size that overflows in the decoder.
-    if (result.status != CBOR_DECODER_FINISHED || (item.data != nullptr && item.number >= result.read)) return {};
+    if (result.status != CBOR_DECODER_FINISHED || (item.data != nullptr && item.number >= result.read))
+      return {};
     rest_.remove_prefix(result.read);
     return item;
   }
@@ -127,13 +150,15 @@ class CborReader {
   bool read_typed_array(std::uint64_t tag) {
     const TypedArray* const array = std::ranges::find(kTypedArrays, tag, &TypedArray::tag);
     const CborItem bytes = next();
-    if (array == std::end(kTypedArrays) || bytes.type != Type::kBytes || bytes.number % array->width != 0) return false;
+    if (array == std::end(kTypedArrays) || bytes.type != Type::kBytes || bytes.number % array->width != 0)
+      return false;
     const std::size_t start = out_.open();
     for (std::size_t at = 0; at < bytes.number; at += array->width) {
       const Value element{bytes.data + at, array->width, array->form};
       if (element.is_integer()) {
         out_.add_integer(element.integer());
-      } else if (!add_real(element.size == 2 ? decode_16_bit_float(load_as<std::uint16_t>(element.data), tag) : element.real())) {
+      } else if (!add_real(element.size == 2 ? decode_16_bit_float(load_as<std::uint16_t>(element.data), tag)
+                                             : element.real())) {
         return false;
       }
     }

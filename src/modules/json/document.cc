@@ -62,10 +62,12 @@ std::size_t text_size(const Entry& entry) {
 Entry* store_document(std::string_view key, Entry* entry, const Builder& document, const Layout& layout) {
   const Value root = document.value();
   if (!root.is_container() || document.bytes().size() <= layout.packed_bytes) {
-    return entry != nullptr ? Entry::assign(entry, kPackedJson, document.bytes(), true) : Entry::create(key, kPackedJson, document.bytes(), std::nullopt);
+    return entry != nullptr ? Entry::assign(entry, kPackedJson, document.bytes(), true)
+                            : Entry::create(key, kPackedJson, document.bytes(), std::nullopt);
   }
   auto tree = std::make_unique<Tree>(root, layout.hash_seed, layout.run_bytes);
-  return entry != nullptr ? Entry::assign_object(entry, kJsonTree, std::move(tree), true) : Entry::create_object(key, kJsonTree, std::move(tree), std::nullopt);
+  return entry != nullptr ? Entry::assign_object(entry, kJsonTree, std::move(tree), true)
+                          : Entry::create_object(key, kJsonTree, std::move(tree), std::nullopt);
 }
 
 std::optional<Value> Editor::find(Address address) const {
@@ -111,7 +113,8 @@ void Editor::erase(Address address) {
     track_splice(position, 1, nothing);
     const Value rest = drop_children(parent, position + 1);
     const std::size_t between = rest.count() - 1;
-    replace_packed({take_children(parent, position), drop_children(rest, between), take_children(rest, between)});
+    replace_packed(
+        {take_children(parent, position), drop_children(rest, between), take_children(rest, between)});
   }
   pack_small_nodes(parent_of(address));
 }
@@ -217,7 +220,8 @@ void Editor::splice_children(std::size_t position, std::size_t removed, const Va
     return tree.splice(tree.id_of(container), position, removed, added);
   }
   const Value rest = drop_children(container, position);
-  replace_packed({{container.data, container.size - rest.size, container.form}, added, drop_children(rest, removed)});
+  replace_packed(
+      {{container.data, container.size - rest.size, container.form}, added, drop_children(rest, removed)});
 }
 
 // Gives the packed container at the end of the trail the children of `parts`. This changes the headers of its
@@ -238,7 +242,8 @@ void Editor::replace_packed(std::initializer_list<Value> parts) {
   std::size_t top = last;
   for (; top > 0 && trail_[top - 1].value.form != Form::kNode; --top) {
     const Value& child = trail_[top].value;
-    sizes[top - 1] = trail_[top - 1].value.size - (child.end() - start_of(child)) + header_size(form_at(top), sizes[top]) + sizes[top];
+    sizes[top - 1] = trail_[top - 1].value.size - (child.end() - start_of(child)) +
+                     header_size(form_at(top), sizes[top]) + sizes[top];
   }
   if (top == last) return replace_at(top, Value::of(form, payload.view()));
 
@@ -262,7 +267,8 @@ void Editor::replace_at(std::size_t level, const Value& value) {
     return;
   }
   Tree& tree = *tree_of(*entry_);
-  tree.splice(tree.id_of(trail_[level - 1].value), trail_[level].position, 1, wrap_child({trail_[level].name, value}).value());
+  tree.splice(tree.id_of(trail_[level - 1].value), trail_[level].position, 1,
+              wrap_child({trail_[level].name, value}).value());
 }
 
 void Editor::pack_small_nodes(Address address) {
@@ -270,7 +276,8 @@ void Editor::pack_small_nodes(Address address) {
   descend(address);
   for (std::size_t level = 0; level < trail_.size() && trail_[level].value.form == Form::kNode; ++level) {
     const Value node = trail_[level].value;
-    if (node.size <= (level == 0 ? layout_.packed_bytes : layout_.run_bytes) / 2) return replace_at(level, node);
+    if (node.size <= (level == 0 ? layout_.packed_bytes : layout_.run_bytes) / 2)
+      return replace_at(level, node);
   }
 }
 

@@ -32,7 +32,9 @@ class Evaluator::OnMatch {
  public:
   template <typename Function>
   OnMatch(const Function& function)
-      : function_(&function), call_([](const void* f, const Visit& at) -> bool { return (*static_cast<const Function*>(f))(at); }) {}
+      : function_(&function),
+        call_([](const void* f, const Visit& at) -> bool { return (*static_cast<const Function*>(f))(at); }) {
+  }
   bool operator()(const Visit& at) const { return call_(function_, at); }
 
  private:
@@ -44,13 +46,17 @@ class Evaluator::OnMatch {
 class Evaluator::AddressBook {
  public:
   AddressBook(Targets& targets, Selectors selectors)
-      : targets_(targets), may_revisit_(std::ranges::any_of(selectors, [](const Selector& s) { return s.is_recursive || s.is_union(); })) {}
+      : targets_(targets), may_revisit_(std::ranges::any_of(selectors, [](const Selector& s) {
+          return s.is_recursive || s.is_union();
+        })) {}
 
   AddressId id_of(const Visit& at) {
     if (at.parent == nullptr || at.id != 0) return at.id;
     const AddressId parent = id_of(*at.parent);
     AddressId& id = may_revisit_ ? known_[std::uint64_t{parent} << 32 | at.child.position] : at.id;
-    if (id == 0) id = targets_.add_address(parent, at.child.is_member() ? Step{at.child.name.bytes()} : Step{.index = at.child.position});
+    if (id == 0)
+      id = targets_.add_address(parent, at.child.is_member() ? Step{at.child.name.bytes()}
+                                                             : Step{.index = at.child.position});
     return at.id = id;
   }
 
@@ -74,7 +80,8 @@ Targets Evaluator::find_targets(Selectors selectors) {
   AddressBook addresses(targets, selectors);
   walk(selectors, {{.value = root_}}, [&](const Visit& at) {
     const std::size_t before = targets.memory();
-targets.list.push_back({at.child.value, addresses.id_of(at), static_cast<std::uint32_t>(targets.list.size())});
+    targets.list.push_back(
+        {at.child.value, addresses.id_of(at), static_cast<std::uint32_t>(targets.list.size())});
     return may_keep_match(targets.memory() - before);
   });
   return targets;
@@ -85,7 +92,8 @@ bool Evaluator::may_keep_match(std::size_t bytes) {
   kept_memory_ += bytes;
   if (kept_memory_ > checked_memory_ && budget.is_limited()) {
     checked_memory_ = kept_memory_ + kept_memory_ / 2;
-    if (!can_allocate(4 * kept_memory_)) return budget.fail("OOM not enough memory for the matches of this JSON path");
+    if (!can_allocate(4 * kept_memory_))
+      return budget.fail("OOM not enough memory for the matches of this JSON path");
   }
   return budget.count_match();
 }
@@ -99,7 +107,8 @@ bool Evaluator::walk(Selectors selectors, const Visit& at, const OnMatch& on_mat
   ++depth_;
   bool continues = select(selectors, at, on_match);
   if (selectors[0].is_recursive && element_size(value.form) == 0) {
-    for (Children child = value.children(); continues && child != Children::end(); ++child) continues = walk(selectors, {*child, &at}, on_match);
+    for (Children child = value.children(); continues && child != Children::end(); ++child)
+      continues = walk(selectors, {*child, &at}, on_match);
   }
   --depth_;
   return continues;
@@ -135,7 +144,8 @@ bool Evaluator::select_elements(Selectors selectors, const Visit& at, const OnMa
     for (const std::int64_t index : numbers) {
       const std::size_t position = clamp_index(index, count);
       if (!budget.spend(skipping_steps(array, position))) return false;
-      if (position < count && !walk(selectors.subspan(1), {*array.children(position), &at}, on_match)) return false;
+      if (position < count && !walk(selectors.subspan(1), {*array.children(position), &at}, on_match))
+        return false;
     }
     return true;
   }
@@ -151,12 +161,15 @@ bool Evaluator::select_elements(Selectors selectors, const Visit& at, const OnMa
 
 std::optional<Child> Evaluator::member(const Value& object, std::string_view name) {
   auto child = object.member(name);
-  budget.spend(skipping_steps(object, 2 * (child ? child->position : object.count())) + name.size() / Budget::kBytesPerStep);
+  budget.spend(skipping_steps(object, 2 * (child ? child->position : object.count())) +
+               name.size() / Budget::kBytesPerStep);
   return child;
 }
 
 bool Evaluator::walk_operand(const Operand& operand, const Value& current, const OnMatch& on_match) {
-  const Value start = operand.type == Operand::Type::kLiteral ? Value::unpack(operand.literal.data()) : operand.type == Operand::Type::kRoot ? root_ : current;
+  const Value start = operand.type == Operand::Type::kLiteral ? Value::unpack(operand.literal.data())
+                      : operand.type == Operand::Type::kRoot  ? root_
+                                                              : current;
   return walk(operand.selectors, {{.value = start}}, on_match);
 }
 
@@ -173,8 +186,8 @@ bool Evaluator::holds(const Condition& condition, const Value& current) {
   const bool is_negated = condition.type == Type::kNotEqual;
   const bool found_none = walk_operand(condition.left, current, [&](const Visit& left) {
     return condition.type != Type::kExists && walk_operand(condition.right, current, [&](const Visit& right) {
-      return !compare(is_negated ? Type::kEqual : condition.type, left.child.value, right.child.value);
-    });
+             return !compare(is_negated ? Type::kEqual : condition.type, left.child.value, right.child.value);
+           });
   });
   return found_none == is_negated;
 }
@@ -208,7 +221,9 @@ bool Evaluator::equal(const Value& a, const Value& b) {
   if (!budget.spend(1) || a.kind() != b.kind()) return false;
   if (a.form == Form::kReal && b.form == Form::kReal) return a.real() == b.real();
   // Every other scalar has only one packed form.
-  if (!a.is_container()) return a.form == b.form && a.size == b.size && budget.spend(a.size / Budget::kBytesPerStep) && a.bytes() == b.bytes();
+  if (!a.is_container())
+    return a.form == b.form && a.size == b.size && budget.spend(a.size / Budget::kBytesPerStep) &&
+           a.bytes() == b.bytes();
   Children other = b.children();
   for (const Child& child : a.children()) {
     if (other == Children::end() || !budget.spend(child.name.size / Budget::kBytesPerStep)) return false;

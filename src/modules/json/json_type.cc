@@ -1,5 +1,6 @@
-// The stored formats of JSON documents. Version 3 is one string of JSON text, and version 4 one string of CBOR.
-// Version 2 is the text and a number, followed by two strings about a search index if that number is not 0.
+// The stored formats of JSON documents. Version 3 is one string of JSON text, and version 4 one string of
+// CBOR. Version 2 is the text and a number, followed by two strings about a search index if that number is
+// not 0.
 #include <skein/base/builtin_modules.h>
 #include <skein/keyspace/module_type.h>
 #include <skein/modules/json/document.h>
@@ -17,9 +18,13 @@ class DocumentLoader final : public ModuleLoader {
 
   const char* take(const ModuleItem& item) override {
     const std::size_t position = taken_++;
-    if (position >= expected_ || item.kind != (position == 1 ? ModuleItem::Kind::kNumber : ModuleItem::Kind::kString))
+    if (position >= expected_ ||
+        item.kind != (position == 1 ? ModuleItem::Kind::kNumber : ModuleItem::Kind::kString))
       return "unexpected item in a JSON document";
-    if (position == 0) return (is_cbor_ ? parse_cbor(item.string, document_) : parse_text(item.string, kMaxLoadedDepth, document_)).error;
+    if (position == 0)
+      return (is_cbor_ ? parse_cbor(item.string, document_)
+                       : parse_text(item.string, kMaxLoadedDepth, document_))
+          .error;
     if (position == 1 && item.number != 0) expected_ += 2;
     return nullptr;
   }
@@ -27,7 +32,9 @@ class DocumentLoader final : public ModuleLoader {
   const char* end() override {
     if (taken_ != expected_) return "incomplete JSON document";
     const Value root = document_.value();
-    return max_text_size(root) > kMaxTextSize && text_size(root) > kMaxTextSize ? "JSON document too large to be saved as text" : nullptr;
+    return max_text_size(root) > kMaxTextSize && text_size(root) > kMaxTextSize
+               ? "JSON document too large to be saved as text"
+               : nullptr;
   }
 
   OwnedEntry finish(std::string_view key, const ValueRules& rules) override {
@@ -47,7 +54,10 @@ constexpr ModuleType kDocumentType{
     .make_loader = [](unsigned version) -> std::unique_ptr<ModuleLoader> {
       return version >= 2 && version <= 4 ? std::make_unique<DocumentLoader>(version) : nullptr;
     },
-    .write_commands = [](const Entry& entry, const EmitCommand& emit) { emit({"JSON.SET", entry.key(), "$", printed(root_of(entry)).text()}); },
+    .write_commands =
+        [](const Entry& entry, const EmitCommand& emit) {
+          emit({"JSON.SET", entry.key(), "$", printed(root_of(entry)).text()});
+        },
     .digest = [](const Entry& entry, ValueDigest& digest) { digest.mix(printed(root_of(entry)).text()); },
 };
 

@@ -40,7 +40,9 @@ class NameIndex {
     std::uint32_t position = kFree;
   };
 
-  [[nodiscard]] std::uint32_t hash_of(std::string_view name) const { return static_cast<std::uint32_t>(hash_key(name, seed_)); }
+  [[nodiscard]] std::uint32_t hash_of(std::string_view name) const {
+    return static_cast<std::uint32_t>(hash_key(name, seed_));
+  }
   [[nodiscard]] std::size_t wrap(std::size_t i) const { return i & (cells_.size() - 1); }
   void store(Cell cell);
   void resize(std::size_t cells);

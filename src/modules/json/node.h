@@ -6,8 +6,9 @@
 
 namespace skein::json {
 
-// The payload of a child that is a node: its distance from its parent in the tree's table of nodes. It stays valid
-// when the table is moved or copied. Only a node's own children can be references, not values nested in them.
+// The payload of a child that is a node: its distance from its parent in the tree's table of nodes. It stays
+// valid when the table is moved or copied. Only a node's own children can be references, not values nested in
+// them.
 using NodeReference = std::int32_t;
 
 struct Node {

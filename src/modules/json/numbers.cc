@@ -51,7 +51,9 @@ bool add_result(Builder& out, Operation operation, const Value& a, const Value& 
   if (a.is_integer() && b.is_integer()) {
     const Integer x = a.integer();
     const Integer y = b.integer();
-    const std::optional<Integer> result = operation == Operation::kAdd ? x + y : operation == Operation::kMultiply ? product_of(x, y) : power_of(x, y);
+    const std::optional<Integer> result = operation == Operation::kAdd        ? x + y
+                                          : operation == Operation::kMultiply ? product_of(x, y)
+                                                                              : power_of(x, y);
     const Integer greatest = std::max(x, y) > INT64_MAX ? Integer{UINT64_MAX} : Integer{INT64_MAX};
     if (!result || *result < INT64_MIN || *result > greatest) return false;
     out.add_integer(*result);
@@ -59,7 +61,9 @@ bool add_result(Builder& out, Operation operation, const Value& a, const Value& 
   }
   const double x = a.real();
   const double y = b.real();
-  const double result = operation == Operation::kAdd ? x + y : operation == Operation::kMultiply ? x * y : std::pow(x, y);
+  const double result = operation == Operation::kAdd        ? x + y
+                        : operation == Operation::kMultiply ? x * y
+                                                            : std::pow(x, y);
   if (!std::isfinite(result)) return false;
   out.add_real(result);
   return true;
@@ -74,7 +78,8 @@ bool add_rounded(Builder& out, const Value& value, const FloatType& type) {
   const std::size_t start = out.open();
   for (const Child& child : value.children()) {
     if (child.is_member()) out.add(child.name);
-    if (!(rounds ? add_rounded_number(out, child.value.real(), type) : add_rounded(out, child.value, type))) return false;
+    if (!(rounds ? add_rounded_number(out, child.value.real(), type) : add_rounded(out, child.value, type)))
+      return false;
   }
   value.is_object() ? out.close_object(start) : out.close_array(start);
   return true;

@@ -13,14 +13,17 @@ namespace {
 
 // These lists are part of Redis's error replies.
 constexpr std::string_view kExpectName = "<string>, '*'";
-constexpr std::string_view kExpectSubscript = "'<string>[,<string>,...]', '<number>', ['start:end:steps'], '*'";
+constexpr std::string_view kExpectSubscript =
+    "'<string>[,<string>,...]', '<number>', ['start:end:steps'], '*'";
 constexpr std::string_view kExpectSlice = "['start:end:steps']";
 constexpr std::string_view kExpectFilter = "single_filter";
 constexpr std::string_view kExpectOperator = "ge, gt, le, lt, eq, ne, re, and, or, '..'";
 
 constexpr std::pair<std::string_view, Condition::Type> kComparisons[] = {
-    {"==", Condition::Type::kEqual}, {"!=", Condition::Type::kNotEqual}, {"<=", Condition::Type::kLessOrEqual},
-    {">=", Condition::Type::kGreaterOrEqual}, {"<", Condition::Type::kLess}, {">", Condition::Type::kGreater}, {"=~", Condition::Type::kMatches}};
+    {"==", Condition::Type::kEqual},       {"!=", Condition::Type::kNotEqual},
+    {"<=", Condition::Type::kLessOrEqual}, {">=", Condition::Type::kGreaterOrEqual},
+    {"<", Condition::Type::kLess},         {">", Condition::Type::kGreater},
+    {"=~", Condition::Type::kMatches}};
 
 // A recursive descent parser. Each read function returns false after it has set the error.
 class PathParser {
@@ -31,15 +34,17 @@ class PathParser {
   Result<Path> parse(bool is_legacy) {
     Path path{.is_legacy = is_legacy};
     path.selectors.reserve(4);
-    if (read_selectors(path.selectors) && (at_ == text_.size() || expected("'.', '..', '['", at_))) return path;
+    if (read_selectors(path.selectors) && (at_ == text_.size() || expected("'.', '..', '['", at_)))
+      return path;
     return Error(std::move(error_));
   }
 
  private:
   bool expected(std::string_view choices, std::size_t position) {
     // The ERR code makes a replica drop its link, instead of skipping the write (resp/key_errors.h).
-    error_ = fmt::format("{0}Error occurred at position {1}, Error at position {1}: expected one of the following: {2}",
-                         sender_ == Sender::kPrimary ? "ERR " : "", position, choices);
+    error_ = fmt::format(
+        "{0}Error occurred at position {1}, Error at position {1}: expected one of the following: {2}",
+        sender_ == Sender::kPrimary ? "ERR " : "", position, choices);
     return false;
   }
 
@@ -58,11 +63,14 @@ class PathParser {
   // Takes characters up to white space or one of `delimiters`.
   std::string_view take_word(std::string_view delimiters) {
     const std::size_t start = at_;
-    while (at_ < text_.size() && static_cast<std::uint8_t>(text_[at_]) > ' ' && delimiters.find(text_[at_]) == std::string_view::npos) ++at_;
+    while (at_ < text_.size() && static_cast<std::uint8_t>(text_[at_]) > ' ' &&
+           delimiters.find(text_[at_]) == std::string_view::npos)
+      ++at_;
     return text_.substr(start, at_ - start);
   }
 
-  // A backslash escapes only a quote or a backslash. Elsewhere it stands for itself, as regular expressions need.
+  // A backslash escapes only a quote or a backslash. Elsewhere it stands for itself, as regular expressions
+  // need.
   bool take_string(std::string& out) {
     if (!is_at_quote()) return false;
     const char delimiter = text_[at_++];
@@ -207,7 +215,8 @@ class PathParser {
 
 Result<Path> parse_path(std::string_view text, Sender sender) {
   if (text == "$" || text == ".") return Path{.is_legacy = text == "."};
-  if (sender == Sender::kClient && text.size() > kMaxPathSize) return Error(fmt::format("ERR JSON path is longer than {} bytes", kMaxPathSize));
+  if (sender == Sender::kClient && text.size() > kMaxPathSize)
+    return Error(fmt::format("ERR JSON path is longer than {} bytes", kMaxPathSize));
   if (!is_utf8(text)) return Error("ERR JSON path is not valid UTF-8");
   if (text.starts_with('$')) return PathParser(text, sender).parse(false);
   return PathParser(std::string(text.starts_with('.') ? "$" : "$.").append(text), sender).parse(true);

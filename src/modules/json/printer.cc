@@ -34,7 +34,8 @@ char* write_escape(char* at, char c) {
   constexpr std::string_view kCharacters = "\"\\\b\f\n\r\t";
   constexpr std::string_view kLetters = "\"\\bfnrt";
   *at++ = '\\';
-  if (const std::size_t i = kCharacters.find(c); i != std::string_view::npos) return write_text(at, kLetters.substr(i, 1));
+  if (const std::size_t i = kCharacters.find(c); i != std::string_view::npos)
+    return write_text(at, kLetters.substr(i, 1));
   at = write_text(at, c < 16 ? "u000" : "u001");
   *at++ = "0123456789abcdef"[c & 15];
   return at;
@@ -131,7 +132,8 @@ void Printer::print(const Value& value) {
     case Form::kFalse: return out_.end_at(write_text(at, "false"));
     case Form::kTrue: return out_.end_at(write_text(at, "true"));
     case Form::kInteger: return out_.end_at(at + write_int64(at, static_cast<std::int64_t>(value.integer())));
-    case Form::kUnsigned: return out_.end_at(std::to_chars(at, at + kShortText, load_as<std::uint64_t>(value.data)).ptr);
+    case Form::kUnsigned:
+      return out_.end_at(std::to_chars(at, at + kShortText, load_as<std::uint64_t>(value.data)).ptr);
     default: return out_.end_at(write_real(at, value.real()));
   }
 }

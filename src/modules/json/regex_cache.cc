@@ -18,8 +18,8 @@ struct UnicodePattern {
   bool is_exact = true;
 };
 
-// In Redis, \d, \s and \w cover all of Unicode, but in RE2 only ASCII. This spells them out. RE2 cannot express a
-// Unicode word boundary, or a negated class within brackets.
+// In Redis, \d, \s and \w cover all of Unicode, but in RE2 only ASCII. This spells them out. RE2 cannot
+// express a Unicode word boundary, or a negated class within brackets.
 UnicodePattern with_unicode_classes(std::string_view pattern) {
   constexpr std::string_view kLetters = "dswDSW";
   constexpr std::string_view kClasses[] = {R"(\p{Nd})", R"(\t-\r\x85\pZ)", R"(\pL\pM\p{Nd}\p{Nl}\p{Pc})"};
@@ -77,7 +77,8 @@ struct RegexCache::Programs {
     const RE2& program = by_pattern.try_emplace(source, source, options).first->second;
     if (!program.ok() && !budget.is_limited()) budget.fail(kRegexUnsupported);
     if (program.error_code() == RE2::ErrorPatternTooLarge) budget.fail(kRegexTooLarge);
-    return budget.spend(program.ok() ? 16 * static_cast<std::size_t>(program.ProgramSize()) : 0) ? &program : nullptr;
+    return budget.spend(program.ok() ? 16 * static_cast<std::size_t>(program.ProgramSize()) : 0) ? &program
+                                                                                                 : nullptr;
   }
 
   std::map<std::string, RE2, std::less<>> by_pattern;
@@ -93,7 +94,8 @@ bool RegexCache::matches(std::string_view text, std::string_view pattern, Budget
   if (program == nullptr || !program->ok()) return false;
   // At worst, RE2 runs the whole program for each byte.
   if (!budget.spend(text.size() * (1 + static_cast<std::size_t>(program->ProgramSize()) / 64))) return false;
-  if (pattern.find('\\') != std::string_view::npos && std::ranges::any_of(text, [](char c) { return (c & 0x80) != 0; })) {
+  if (pattern.find('\\') != std::string_view::npos &&
+      std::ranges::any_of(text, [](char c) { return (c & 0x80) != 0; })) {
     const UnicodePattern unicode = with_unicode_classes(pattern);
     if (!unicode.is_exact && !budget.is_limited()) return budget.fail(kRegexUnsupported);
     program = programs_->compile(unicode.text, budget);

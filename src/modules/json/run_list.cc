@@ -14,7 +14,8 @@ struct RunWriter {
   std::vector<Run> runs{};
 
   [[nodiscard]] bool fits(std::size_t bytes, std::size_t count) const {
-    return !runs.empty() && runs.back().bytes.size() + bytes <= max_bytes && runs.back().count + count <= Run::kMaxChildren;
+    return !runs.empty() && runs.back().bytes.size() + bytes <= max_bytes &&
+           runs.back().count + count <= Run::kMaxChildren;
   }
   void add(Run run) {
     if (run.count == 0) return;
@@ -52,7 +53,9 @@ struct RunWriter {
 Run split_off(Run& run, std::size_t position) {
   if (position == 0) return std::exchange(run, {});
   if (position == run.count) return {};
-  Run tail{.bytes = Buffer(drop_children(run.view(), position).bytes()), .count = static_cast<std::uint16_t>(run.count - position), .form = run.form};
+  Run tail{.bytes = Buffer(drop_children(run.view(), position).bytes()),
+           .count = static_cast<std::uint16_t>(run.count - position),
+           .form = run.form};
   run.bytes.truncate(run.bytes.size() - tail.bytes.size());
   run.count = static_cast<std::uint16_t>(position);
   return tail;
@@ -68,7 +71,8 @@ std::size_t RunList::memory() const {
 
 std::size_t RunList::find(std::size_t position) const {
   std::size_t run = 0;
-  for (std::size_t left = runs_.size(); left > 1; left -= left / 2) run += first_of(run + left / 2) <= position ? left / 2 : 0;
+  for (std::size_t left = runs_.size(); left > 1; left -= left / 2)
+    run += first_of(run + left / 2) <= position ? left / 2 : 0;
   return run;
 }
 
@@ -89,14 +93,18 @@ void RunList::splice(std::size_t position, std::size_t removed, const Value& add
   for (std::size_t run = end - 1; run > begin; --run) head = take(run - 1);
   split_off(head, kept);
 
-  // Small neighbors are merged, but only into runs that are well below the limits, so that the next edit does not split them again.
-  const auto is_small = [&](const Run& run) { return run.bytes.size() <= run_bytes / 3 && run.count <= Run::kMaxChildren / 3; };
+  // Small neighbors are merged, but only into runs that are well below the limits, so that the next edit does
+  // not split them again.
+  const auto is_small = [&](const Run& run) {
+    return run.bytes.size() <= run_bytes / 3 && run.count <= Run::kMaxChildren / 3;
+  };
   const bool merges = is_small(head) && is_small(tail) && added.size <= run_bytes / 3;
   if (merges && begin > 0 && is_small(runs_[begin - 1])) writer.add(take(--begin));
   writer.add(std::move(head));
   writer.add_children(added);
   writer.add(std::move(tail));
-  if (end < runs_.size() && is_small(runs_[end]) && !writer.runs.empty() && is_small(writer.runs.back())) writer.add(take(end++));
+  if (end < runs_.size() && is_small(runs_[end]) && !writer.runs.empty() && is_small(writer.runs.back()))
+    writer.add(take(end++));
   replace(begin, end, std::move(writer.runs), children);
 }
 
@@ -148,7 +156,8 @@ void RunList::replace(std::size_t begin, std::size_t end, std::vector<Run> runs,
     if (runs_.size() < runs_.capacity() / 4) runs_.shrink_to_fit();
   }
   for (Run& run : runs) {
-    if (fits_smaller_allocation(run.bytes.size(), run.bytes.capacity())) run.bytes.set_capacity(run.bytes.size());
+    if (fits_smaller_allocation(run.bytes.size(), run.bytes.capacity()))
+      run.bytes.set_capacity(run.bytes.size());
     run.first = position - shift_of(begin);
     position += run.count;
     bytes_ += run.bytes.size();

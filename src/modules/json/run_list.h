@@ -1,4 +1,5 @@
-// The children of a large container, in runs of limited size, so that an edit moves only the bytes of one run.
+// The children of a large container, in runs of limited size, so that an edit moves only the bytes of one
+// run.
 #pragma once
 
 #include <vector>
@@ -8,8 +9,8 @@
 
 namespace skein::json {
 
-// Consecutive children, as the payload of a packed container. A run in a list is never empty, and a child that
-// exceeds the size limit has a run to itself.
+// Consecutive children, as the payload of a packed container. A run in a list is never empty, and a child
+// that exceeds the size limit has a run to itself.
 struct Run {
   static constexpr std::size_t kMaxChildren = 128;
 
@@ -39,7 +40,8 @@ class RunList {
   // Returns the position of the run's first child.
   [[nodiscard]] std::size_t first_of(std::size_t run) const { return runs_[run].first + shift_of(run); }
 
-  // Replaces `removed` children from `position` on with those of a packed container, which must not point into this list.
+  // Replaces `removed` children from `position` on with those of a packed container, which must not point
+  // into this list.
   void splice(std::size_t position, std::size_t removed, const Value& added, std::size_t run_bytes);
   // Adds uninitialized bytes to the end of a run, and returns the run's new address.
   char* extend(std::size_t run, std::size_t bytes);
@@ -55,8 +57,8 @@ class RunList {
   std::size_t bytes_ = 0;
   std::size_t capacity_ = 0;
   std::uint32_t children_ = 0;
-  // An insertion or removal changes the positions in all later runs. That change stays pending for the runs from
-  // `shift_from_` on, modulo 2^32, so that a series of nearby edits does not have to visit them.
+  // An insertion or removal changes the positions in all later runs. That change stays pending for the runs
+  // from `shift_from_` on, modulo 2^32, so that a series of nearby edits does not have to visit them.
   std::uint32_t shift_ = 0;
   std::size_t shift_from_ = 0;
 };

@@ -6,7 +6,8 @@ namespace skein::json {
 
 AddressId Targets::add_address(AddressId parent, const Step& step) {
   links_.reserve(4);
-  links_.push_back({step.is_member() ? names_.size() : step.index, step.name.size(), parent, static_cast<std::uint16_t>(link(parent).depth + 1), step.is_member()});
+  links_.push_back({step.is_member() ? names_.size() : step.index, step.name.size(), parent,
+                    static_cast<std::uint16_t>(link(parent).depth + 1), step.is_member()});
   names_ += step.name;
   return static_cast<AddressId>(links_.size());
 }
@@ -14,7 +15,8 @@ AddressId Targets::add_address(AddressId parent, const Step& step) {
 Address Targets::address(const Target& target) {
   steps_.resize(link(target.id).depth);
   for (Link at = link(target.id); at.depth > 0; at = link(at.parent))
-    steps_[at.depth - 1U] = at.is_member ? Step{{names_.data() + at.index, at.name_size}} : Step{.index = at.index};
+    steps_[at.depth - 1U] =
+        at.is_member ? Step{{names_.data() + at.index, at.name_size}} : Step{.index = at.index};
   return steps_;
 }
 
@@ -30,7 +32,8 @@ void Targets::keep_outermost() {
   for (const Target& target : list) is_target[target.id] = true;
   // A parent has a lower ID than its children.
   std::vector<bool> is_covered(address_count());
-  for (AddressId id = 1; id <= links_.size(); ++id) is_covered[id] = is_target[link(id).parent] || is_covered[link(id).parent];
+  for (AddressId id = 1; id <= links_.size(); ++id)
+    is_covered[id] = is_target[link(id).parent] || is_covered[link(id).parent];
   std::size_t kept = 0;
   for (const Target target : list) {
     if (!is_covered[target.id]) list[kept++] = target;

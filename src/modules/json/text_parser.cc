@@ -54,7 +54,8 @@ class TextReader {
 
   ParseOutcome read(std::string_view text, ondemand::parser& parser, Buffer& padded) {
     has_escapes_ = text.find('\\') != std::string_view::npos;
-    // The text is wrapped in an array, because versions of simdjson differ in how they check a scalar at the root.
+    // The text is wrapped in an array, because versions of simdjson differ in how they check a scalar at the
+    // root.
     const std::size_t size = text.size() + 2;
     char* const copy = padded.spare(size + simdjson::SIMDJSON_PADDING);
     copy[0] = '[';
@@ -63,14 +64,17 @@ class TextReader {
     std::memset(copy + size, 0, simdjson::SIMDJSON_PADDING);
     ondemand::document document;
     ondemand::array wrapper;
-    if (!ok(parser.iterate(copy, size, padded.capacity()).get(document)) || !ok(document.get_array().get(wrapper))) return outcome_;
+    if (!ok(parser.iterate(copy, size, padded.capacity()).get(document)) ||
+        !ok(document.get_array().get(wrapper)))
+      return outcome_;
     std::size_t values = 0;
     for (auto element : wrapper) {
       if (++values > 1) break;
       if (!ok(element.error()) || !read_value(element.value_unsafe(), 0)) return outcome_;
     }
     if (values == 0) return {kExpectedValue};
-    if (values > 1 || document.current_location().error() != simdjson::OUT_OF_BOUNDS) return {"trailing characters"};
+    if (values > 1 || document.current_location().error() != simdjson::OUT_OF_BOUNDS)
+      return {"trailing characters"};
     return outcome_;
   }
 
@@ -79,7 +83,9 @@ class TextReader {
     outcome_.error = error;
     return error == nullptr;
   }
-  bool ok(simdjson::error_code code) { return code == simdjson::SUCCESS || ok(simdjson::error_message(code)); }
+  bool ok(simdjson::error_code code) {
+    return code == simdjson::SUCCESS || ok(simdjson::error_message(code));
+  }
 
   bool read_value(ondemand::value& value, std::size_t depth) {
     ondemand::json_type type{};
@@ -102,7 +108,8 @@ class TextReader {
 
   static std::string_view token_of(ondemand::value& value) {
     std::string_view token = value.raw_json_token();
-    while (token.back() == ' ' || token.back() == '\n' || token.back() == '\t' || token.back() == '\r') token.remove_suffix(1);
+    while (token.back() == ' ' || token.back() == '\n' || token.back() == '\t' || token.back() == '\r')
+      token.remove_suffix(1);
     return token;
   }
 
@@ -182,6 +189,8 @@ ParseOutcome parse_text(std::string_view text, std::size_t max_depth, Builder& o
   return TextReader(max_depth, out).read(text, memory.parser, memory.padded);
 }
 
-bool is_utf8(std::string_view text) { return text.empty() || simdjson::validate_utf8(text.data(), text.size()); }
+bool is_utf8(std::string_view text) {
+  return text.empty() || simdjson::validate_utf8(text.data(), text.size());
+}
 
 }  // namespace skein::json

@@ -4,14 +4,21 @@
 
 namespace skein::json {
 
-Tree::Tree(const Value& root, std::uint64_t hash_seed, std::size_t run_bytes) : hash_seed_(hash_seed), run_bytes_(run_bytes) {
+Tree::Tree(const Value& root, std::uint64_t hash_seed, std::size_t run_bytes)
+    : hash_seed_(hash_seed), run_bytes_(run_bytes) {
   add_node(0, root);
   nodes_.shrink_to_fit();
 }
 
 // NOLINTNEXTLINE(bugprone-copy-constructor-init): The base class has no state and cannot be copied.
 Tree::Tree(const Tree& other)
-    : ValueObject(), text_size(other.text_size), nodes_(other.nodes_), first_free_(other.first_free_), hash_seed_(other.hash_seed_), run_bytes_(other.run_bytes_), runs_(other.runs_) {
+    : ValueObject(),
+      text_size(other.text_size),
+      nodes_(other.nodes_),
+      first_free_(other.first_free_),
+      hash_seed_(other.hash_seed_),
+      run_bytes_(other.run_bytes_),
+      runs_(other.runs_) {
   for (const Node& node : nodes_) node_memory_ += node.memory();
 }
 
@@ -58,7 +65,8 @@ void Tree::free_node(NodeId id) {
 void Tree::forget_children(NodeId id, std::size_t position, std::size_t count) {
   if (count == 0) return;
   for (const Child& child : view(id).children(position)) {
-    if (child.is_member()) change_node(id, [&](Node& node) { node.names.erase(child.name.bytes(), child.position); });
+    if (child.is_member())
+      change_node(id, [&](Node& node) { node.names.erase(child.name.bytes(), child.position); });
     if (child.value.form == Form::kNode) free_node(id_of(child.value));
     if (--count == 0) break;
   }
@@ -83,7 +91,8 @@ void Tree::splice(NodeId id, std::size_t position, std::size_t removed, const Va
   change_node(id, [&](Node& node) {
     node.runs.splice(position, removed, has_links ? Value::of(added.form, linked.view()) : added, run_bytes_);
     if (!node.is_object) return;
-    for (const Child& member : added.children()) node.names.insert(member.name.bytes(), position + member.position);
+    for (const Child& member : added.children())
+      node.names.insert(member.name.bytes(), position + member.position);
   });
 }
 

@@ -19,21 +19,26 @@ class Tree final : public ValueObject {
   Tree(const Tree& other);
 
   [[nodiscard]] Value view(NodeId id = 0) const { return nodes_[id].view(); }
-  [[nodiscard]] NodeId id_of(const Value& node) const { return static_cast<NodeId>(&node.node() - nodes_.data()); }
+  [[nodiscard]] NodeId id_of(const Value& node) const {
+    return static_cast<NodeId>(&node.node() - nodes_.data());
+  }
 
-  // Replaces `removed` children from `position` on with those of a packed container. In an object, the positions
-  // of the other members must not change.
+  // Replaces `removed` children from `position` on with those of a packed container. In an object, the
+  // positions of the other members must not change.
   void splice(NodeId id, std::size_t position, std::size_t removed, const Value& added);
   // Removes a member, and moves the last one into its position.
   void erase_member(NodeId id, std::size_t position);
-  // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise returns null.
+  // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise
+  // returns null.
   [[nodiscard]] char* extend(NodeId id, std::size_t position, std::size_t bytes);
 
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override { return std::make_unique<Tree>(*this); }
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return runs_ + nodes_.size(); }
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
-  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override { return relocate_bytes(relocator, sizeof *this); }
+  [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
+    return relocate_bytes(relocator, sizeof *this);
+  }
 
   // The size of the document's text. Editor keeps it up to date, but only once it has been needed.
   std::optional<std::size_t> text_size;

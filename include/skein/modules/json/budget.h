@@ -1,5 +1,5 @@
-// Limits the work of one command to a constant plus a multiple of the size of its documents, because a short path
-// can otherwise take exponential time and memory.
+// Limits the work of one command to a constant plus a multiple of the size of its documents, because a short
+// path can otherwise take exponential time and memory.
 #pragma once
 
 #include <string_view>
@@ -8,7 +8,8 @@
 
 namespace skein::json {
 
-inline constexpr std::string_view kPathTooExpensive = "ERR JSON path takes too many steps or has too many matches for this document";
+inline constexpr std::string_view kPathTooExpensive =
+    "ERR JSON path takes too many steps or has too many matches for this document";
 
 class Budget {
  public:

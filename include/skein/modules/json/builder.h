@@ -49,7 +49,8 @@ class Builder {
   Buffer out_;
 };
 
-// Appends the children of a packed container as the payload of a container of `form`, which must be able to hold them.
+// Appends the children of a packed container as the payload of a container of `form`, which must be able to
+// hold them.
 void append_children(Buffer& out, Form form, const Value& packed);
 
 }  // namespace skein::json

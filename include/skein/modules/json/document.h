@@ -38,8 +38,10 @@ using Address = std::span<const Step>;
 [[nodiscard]] Value root_of(const Entry& entry);
 // Returns the size of the document's text. For a tree, only the first call has to measure it.
 [[nodiscard]] std::size_t text_size(const Entry& entry);
-// Stores the builder's only value in `entry`, which keeps its TTL, or in a new entry if that is null. Returns the entry to use from now on.
-[[nodiscard]] Entry* store_document(std::string_view key, Entry* entry, const Builder& document, const Layout& layout);
+// Stores the builder's only value in `entry`, which keeps its TTL, or in a new entry if that is null. Returns
+// the entry to use from now on.
+[[nodiscard]] Entry* store_document(std::string_view key, Entry* entry, const Builder& document,
+                                    const Layout& layout);
 
 // No edit can fail, so the caller checks the limits first. The arguments must not point into the document.
 class Editor {
@@ -53,7 +55,8 @@ class Editor {
 
   // Replaces a value, or adds a member to an existing object. Returns false if the address allows neither.
   bool set(Address address, const Value& value);
-  // Removes a value other than the root, if it exists. The last member of an object takes a removed one's position.
+  // Removes a value other than the root, if it exists. The last member of an object takes a removed one's
+  // position.
   void erase(Address address);
 
   // The remaining functions require that the address exists, and that its value has the right kind.

@@ -27,7 +27,7 @@ class Evaluator {
   // Selects the document for the following calls.
   void open(const Value& root) {
     root_ = root;
-budget.add_document(root);
+    budget.add_document(root);
   }
   [[nodiscard]] std::vector<Value> find(Selectors selectors, bool only_first);
   [[nodiscard]] Targets find_targets(Selectors selectors);
@@ -56,7 +56,7 @@ budget.add_document(root);
   RegexCache regexes_;
   std::size_t depth_ = 0;
   std::size_t kept_memory_ = 0;
-std::size_t checked_memory_ = 1024 * 1024;
+  std::size_t checked_memory_ = 1024 * 1024;
 };
 
 }  // namespace skein::json

@@ -79,7 +79,8 @@ template <typename T>
 inline char* write_header(char* at, Form form, std::size_t size) {
   const auto row = static_cast<std::size_t>(form);
   const std::size_t bytes = header_size(form, size) - 1;
-  *at++ = static_cast<char>(kTagTable.first_tag[row] + (bytes == 0 ? size : kShortSizes[row] + std::countr_zero(bytes)));
+  *at++ = static_cast<char>(kTagTable.first_tag[row] +
+                            (bytes == 0 ? size : kShortSizes[row] + std::countr_zero(bytes)));
   for (std::size_t i = 0; i < bytes; ++i) *at++ = static_cast<char>(size >> 8 * i);
   return at;
 }

@@ -26,8 +26,12 @@ struct Selector {
   std::vector<std::int64_t> numbers{};  // The indexes, or the start, end and step of a slice.
   std::unique_ptr<Condition> filter{};
 
-  [[nodiscard]] bool is_union() const { return names.size() > 1 || (type == Type::kIndexes && numbers.size() > 1); }
-  [[nodiscard]] bool is_static() const { return !is_recursive && !is_union() && (type == Type::kNames || type == Type::kIndexes); }
+  [[nodiscard]] bool is_union() const {
+    return names.size() > 1 || (type == Type::kIndexes && numbers.size() > 1);
+  }
+  [[nodiscard]] bool is_static() const {
+    return !is_recursive && !is_union() && (type == Type::kNames || type == Type::kIndexes);
+  }
 };
 
 struct Operand {
@@ -38,7 +42,18 @@ struct Operand {
 };
 
 struct Condition {
-  enum class Type : std::uint8_t { kAny, kAll, kExists, kEqual, kNotEqual, kLess, kLessOrEqual, kGreater, kGreaterOrEqual, kMatches };
+  enum class Type : std::uint8_t {
+    kAny,
+    kAll,
+    kExists,
+    kEqual,
+    kNotEqual,
+    kLess,
+    kLessOrEqual,
+    kGreater,
+    kGreaterOrEqual,
+    kMatches
+  };
   Type type = Type::kExists;
   std::vector<Condition> parts{};  // For kAny and kAll.
   Operand left{};

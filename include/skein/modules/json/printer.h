@@ -17,9 +17,13 @@ struct TextStyle {
 
 class Printer {
  public:
-  // Once the text exceeds `keep` bytes, the printer may discard it and only measure it. Soon after `limit` bytes, it stops.
+  // Once the text exceeds `keep` bytes, the printer may discard it and only measure it. Soon after `limit`
+  // bytes, it stops.
   explicit Printer(std::size_t keep = SIZE_MAX, std::size_t limit = SIZE_MAX, const TextStyle& style = {})
-      : keep_(keep), limit_(limit), style_(style), has_lines_(!style.indent.empty() || !style.newline.empty()) {}
+      : keep_(keep),
+        limit_(limit),
+        style_(style),
+        has_lines_(!style.indent.empty() || !style.newline.empty()) {}
 
   [[nodiscard]] std::size_t size() const { return discarded_ + out_.size(); }
   [[nodiscard]] bool exceeds_limit() const { return size() > limit_; }
@@ -28,9 +32,10 @@ class Printer {
   void reserve(std::size_t bytes) { out_.spare(bytes + kShortText); }
 
   void print(const Value& value);
-void print_array(std::span<const Value> elements);
+  void print_array(std::span<const Value> elements);
 
-  // These print a container that is not stored anywhere. Call next() before each child, with the name of a member.
+  // These print a container that is not stored anywhere. Call next() before each child, with the name of a
+  // member.
   void open(char bracket);
   void next(const Value& name = {});
   void close(char bracket);

@@ -27,12 +27,14 @@ class Targets {
   [[nodiscard]] Address address(const Target& target);
   [[nodiscard]] std::size_t max_depth() const;
   [[nodiscard]] std::size_t address_count() const { return links_.size() + 1; }
-  [[nodiscard]] std::size_t memory() const { return list.size() * sizeof(Target) + links_.size() * sizeof(Link) + names_.size(); }
+  [[nodiscard]] std::size_t memory() const {
+    return list.size() * sizeof(Target) + links_.size() * sizeof(Link) + names_.size();
+  }
 
   // Removes repeated targets, and those inside other targets.
   void keep_outermost();
-  // Orders the targets so that changing or removing one does not affect the addresses of the later ones: the deepest
-  // come first, and the elements of an array from last to first. Other targets keep their order.
+  // Orders the targets so that changing or removing one does not affect the addresses of the later ones: the
+  // deepest come first, and the elements of an array from last to first. Other targets keep their order.
   void sort_for_editing();
 
  private:

@@ -1,4 +1,5 @@
-// A read-only view of a JSON value in either the packed or the tree form. It is valid until its document changes.
+// A read-only view of a JSON value in either the packed or the tree form. It is valid until its document
+// changes.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ struct Node;
 
 struct Value {
   const char* data = nullptr;  // The payload, or the Node.
-  std::size_t size = 0;        // The size of the payload. For a node, that of all packed data in and below it.
+  std::size_t size = 0;  // The size of the payload. For a node, that of all packed data in and below it.
   Form form = Form::kNull;
 
   [[nodiscard]] static Value unpack(const char* header) {
@@ -34,7 +35,9 @@ struct Value {
       return {header + 1, tag.size, tag.form};
     return {header + 1 + tag.size_bytes, load_unsigned(header + 1, tag.size_bytes), tag.form};
   }
-  [[nodiscard]] static Value of(Form form, std::string_view payload = "") { return {payload.data(), payload.size(), form}; }
+  [[nodiscard]] static Value of(Form form, std::string_view payload = "") {
+    return {payload.data(), payload.size(), form};
+  }
   [[nodiscard]] static Value of_string(std::string_view text);
 
   [[nodiscard]] Kind kind() const;
@@ -126,6 +129,8 @@ inline Children Value::children(std::size_t from) const { return {*this, from}; 
 [[nodiscard]] Value drop_children(const Value& packed, std::size_t count);
 [[nodiscard]] Value take_children(const Value& packed, std::size_t count);
 
-[[nodiscard]] inline bool needs_escape(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == '"' || c == '\\'; }
+[[nodiscard]] inline bool needs_escape(char c) {
+  return static_cast<std::uint8_t>(c) < 0x20 || c == '"' || c == '\\';
+}
 
 }  // namespace skein::json

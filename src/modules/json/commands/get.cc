@@ -8,8 +8,8 @@ namespace skein::json {
 
 namespace {
 
-// Replies with the text that `print` produces from a document. A text that is much larger than the document is
-// first only measured, so that refusing it takes no memory.
+// Replies with the text that `print` produces from a document. A text that is much larger than the document
+// is first only measured, so that refusing it takes no memory.
 template <typename Print>
 void reply_text(Call& call, const Value& root, const TextStyle& style, const Print& print) {
   constexpr std::size_t kAlwaysKept = 1024 * 1024;
@@ -44,14 +44,17 @@ bool reply_matches(Query& query, const Value& root, const TextStyle& style) {
   if (least > query.call.node.settings.proto_max_bulk_len) {
     query.call.reply.error(kReplyTooLong);
   } else {
-    reply_text(query.call, root, style, [&](Printer& printer) { print_matches(printer, matches, query.path.is_legacy); });
+    reply_text(query.call, root, style,
+               [&](Printer& printer) { print_matches(printer, matches, query.path.is_legacy); });
   }
   return true;
 }
 
-// Replies with an object that has a member for each path. The legacy format applies only if all paths use that syntax.
+// Replies with an object that has a member for each path. The legacy format applies only if all paths use
+// that syntax.
 void reply_paths(Query& query, std::span<const std::string_view> paths, const TextStyle& style) {
-  const bool is_legacy = std::ranges::none_of(paths, [](std::string_view path) { return path.starts_with('$'); });
+  const bool is_legacy =
+      std::ranges::none_of(paths, [](std::string_view path) { return path.starts_with('$'); });
   std::set<std::string_view> seen;
   std::vector<std::pair<std::string_view, std::vector<Value>>> results;
   for (const std::string_view path : paths) {
@@ -80,7 +83,8 @@ void json_get(Call& call) {
   TextStyle style;
   std::vector<std::string_view> paths;
   for (std::size_t i = 2; i < call.size(); ++i) {
-    const auto* option = std::ranges::find_if(kStyleOptions, [&](const auto& row) { return call.is_word(i, row.first); });
+    const auto* option =
+        std::ranges::find_if(kStyleOptions, [&](const auto& row) { return call.is_word(i, row.first); });
     if (option != std::end(kStyleOptions)) {
       if (++i == call.size()) return call.reply.error(errors::wrong_arity(call.command.name));
       style.*option->second = call.arg(i);
@@ -97,18 +101,20 @@ void json_get(Call& call) {
   if (!reply_matches(query, root_of(*query.entry), style)) call.reply.error(errors::kJsonNoPath);
 }
 
-constexpr ArgSpec kGetArgs[] = {key_arg(), optional(text_arg("indent", "INDENT")), optional(text_arg("newline", "NEWLINE")), optional(text_arg("space", "SPACE")), optional(multiple(kPathArg))};
+constexpr ArgSpec kGetArgs[] = {key_arg(), optional(text_arg("indent", "INDENT")),
+                                optional(text_arg("newline", "NEWLINE")),
+                                optional(text_arg("space", "SPACE")), optional(multiple(kPathArg))};
 constexpr CommandSpec kGet{
-.name = "JSON.GET",
-.summary = "Returns the values at one or more paths as JSON text.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(2),
-.flags = flag::kReadOnly,
-.keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-.args = kGetArgs,
-.handler = json_get,
+    .name = "JSON.GET",
+    .summary = "Returns the values at one or more paths as JSON text.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(2),
+    .flags = flag::kReadOnly,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kGetArgs,
+    .handler = json_get,
 };
 
 void json_mget(Call& call) {
@@ -131,16 +137,16 @@ void json_mget(Call& call) {
 
 constexpr ArgSpec kMgetArgs[] = {multiple(key_arg()), kPathArg};
 constexpr CommandSpec kMget{
-.name = "JSON.MGET",
-.summary = "Returns the values at a path in several documents.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(3),
-.flags = flag::kReadOnly,
-.keys = {keys_from(1, -2, 1, key_use::kReadOnly | key_use::kAccess)},
-.args = kMgetArgs,
-.handler = json_mget,
+    .name = "JSON.MGET",
+    .summary = "Returns the values at a path in several documents.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(3),
+    .flags = flag::kReadOnly,
+    .keys = {keys_from(1, -2, 1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kMgetArgs,
+    .handler = json_mget,
 };
 
 }  // namespace

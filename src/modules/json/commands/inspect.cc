@@ -8,7 +8,8 @@ namespace skein::json {
 
 namespace {
 
-// A command's replies if there is nothing to inspect, which in Redis differ between commands. An empty text stands for null.
+// A command's replies if there is nothing to inspect, which in Redis differ between commands. An empty text
+// stands for null.
 struct Refusals {
   std::optional<Kind> kind{};  // The kind of value that the command needs.
   std::string_view no_key{};
@@ -17,14 +18,18 @@ struct Refusals {
   std::string_view legacy_wrong_kind{};
 };
 
-void reply_refusal(Call& call, std::string_view error) { error.empty() ? call.reply.null() : call.reply.error(error); }
+void reply_refusal(Call& call, std::string_view error) {
+  error.empty() ? call.reply.null() : call.reply.error(error);
+}
 
-// Calls `measure` with each match of the right kind, before anything is sent, so that it can fail the budget. The reply for a match is that result, unless there is a `reply` function.
+// Calls `measure` with each match of the right kind, before anything is sent, so that it can fail the budget.
+// The reply for a match is that result, unless there is a `reply` function.
 void inspect(Query& query, const Refusals& refusals, const std::function<std::int64_t(const Value&)>& measure,
              void (*reply)(Call&, const Value&) = nullptr) {
   Call& call = query.call;
   const bool is_legacy = query.path.is_legacy;
-  if (query.entry == nullptr) return reply_refusal(call, is_legacy ? refusals.legacy_no_key : refusals.no_key);
+  if (query.entry == nullptr)
+    return reply_refusal(call, is_legacy ? refusals.legacy_no_key : refusals.no_key);
   const auto matches = query.find_values();
   if (!matches) return;
   if (is_legacy && matches->empty()) return reply_refusal(call, refusals.legacy_no_match);
@@ -45,7 +50,8 @@ void inspect(Query& query, const Refusals& refusals, const std::function<std::in
 }
 
 // Replies with the content of each match. `size_of` returns how many bytes that takes at least.
-void inspect_content(Call& call, const Refusals& refusals, std::size_t (*size_of)(const Value&), void (*reply)(Call&, const Value&)) {
+void inspect_content(Call& call, const Refusals& refusals, std::size_t (*size_of)(const Value&),
+                     void (*reply)(Call&, const Value&)) {
   Query query(call);
   if (!query.open(1, path_argument(call, 2))) return;
   std::size_t total = 0;
@@ -69,42 +75,50 @@ void inspect_length(Call& call, const Refusals& refusals) {
 }
 
 void json_strlen(Call& call) {
-  inspect_length(call, {.kind = Kind::kString, .no_key = errors::kJsonNoKey, .legacy_no_match = errors::kJsonNoPath, .legacy_wrong_kind = kExpectedString});
+  inspect_length(call, {.kind = Kind::kString,
+                        .no_key = errors::kJsonNoKey,
+                        .legacy_no_match = errors::kJsonNoPath,
+                        .legacy_wrong_kind = kExpectedString});
 }
 
 constexpr CommandSpec kStrlen{
-.name = "JSON.STRLEN",
-.summary = "Returns the length in bytes of the strings at a path.",
-.complexity = kPerMatch,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(2),
-.flags = flag::kReadOnly,
-.keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-.args = kKeyAndOptionalPath,
-.handler = json_strlen,
+    .name = "JSON.STRLEN",
+    .summary = "Returns the length in bytes of the strings at a path.",
+    .complexity = kPerMatch,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(2),
+    .flags = flag::kReadOnly,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndOptionalPath,
+    .handler = json_strlen,
 };
 
 void json_arrlen(Call& call) {
-  inspect_length(call, {.kind = Kind::kArray, .no_key = errors::kJsonNoKey, .legacy_no_match = errors::kJsonNoPath, .legacy_wrong_kind = errors::kJsonNoArray});
+  inspect_length(call, {.kind = Kind::kArray,
+                        .no_key = errors::kJsonNoKey,
+                        .legacy_no_match = errors::kJsonNoPath,
+                        .legacy_wrong_kind = errors::kJsonNoArray});
 }
 
 constexpr CommandSpec kArrlen = kStrlen.variant({
-.name = "JSON.ARRLEN",
-.summary = "Returns the length of the arrays at a path.",
-.handler = json_arrlen,
+    .name = "JSON.ARRLEN",
+    .summary = "Returns the length of the arrays at a path.",
+    .handler = json_arrlen,
 });
 
 constexpr std::string_view kNoObject = "ERR Path does not exist or not an object";
 
 void json_objlen(Call& call) {
-  inspect_length(call, {.kind = Kind::kObject, .no_key = kNoObject, .legacy_wrong_kind = "WRONGTYPE wrong type of path value - expected object"});
+  inspect_length(call, {.kind = Kind::kObject,
+                        .no_key = kNoObject,
+                        .legacy_wrong_kind = "WRONGTYPE wrong type of path value - expected object"});
 }
 
 constexpr CommandSpec kObjlen = kStrlen.variant({
-.name = "JSON.OBJLEN",
-.summary = "Returns the number of members of the objects at a path.",
-.handler = json_objlen,
+    .name = "JSON.OBJLEN",
+    .summary = "Returns the number of members of the objects at a path.",
+    .handler = json_objlen,
 });
 
 std::size_t size_of_names(const Value& object) {
@@ -119,14 +133,15 @@ void reply_names(Call& call, const Value& object) {
 }
 
 void json_objkeys(Call& call) {
-  inspect_content(call, {.kind = Kind::kObject, .no_key = errors::kJsonNoKey, .legacy_wrong_kind = kNoObject}, size_of_names, reply_names);
+  inspect_content(call, {.kind = Kind::kObject, .no_key = errors::kJsonNoKey, .legacy_wrong_kind = kNoObject},
+                  size_of_names, reply_names);
 }
 
 constexpr CommandSpec kObjkeys = kStrlen.variant({
-.name = "JSON.OBJKEYS",
-.summary = "Returns the member names of the objects at a path.",
-.complexity = kPerByte,
-.handler = json_objkeys,
+    .name = "JSON.OBJKEYS",
+    .summary = "Returns the member names of the objects at a path.",
+    .complexity = kPerByte,
+    .handler = json_objkeys,
 });
 
 void reply_as_resp(Call& call, const Value& value) {
@@ -146,13 +161,15 @@ void reply_as_resp(Call& call, const Value& value) {
   }
 }
 
-void json_resp(Call& call) { inspect_content(call, {.legacy_no_match = errors::kJsonNoPath}, text_size, reply_as_resp); }
+void json_resp(Call& call) {
+  inspect_content(call, {.legacy_no_match = errors::kJsonNoPath}, text_size, reply_as_resp);
+}
 
 constexpr CommandSpec kResp = kStrlen.variant({
-.name = "JSON.RESP",
-.summary = "Returns the values at a path as nested RESP arrays.",
-.complexity = kPerByte,
-.handler = json_resp,
+    .name = "JSON.RESP",
+    .summary = "Returns the values at a path as nested RESP arrays.",
+    .complexity = kPerByte,
+    .handler = json_resp,
 });
 
 void json_type(Call& call) {
@@ -164,13 +181,14 @@ void json_type(Call& call) {
   if (call.reply.protocol() == 3) call.reply.array(1);
   if (query.entry == nullptr || (query.path.is_legacy && matches->empty())) return call.reply.null();
   if (!query.path.is_legacy) call.reply.array(matches->size());
-  for (const Value& value : *matches) call.reply.bulk(value.is_integer() ? "integer" : kNames[static_cast<std::size_t>(value.kind())]);
+  for (const Value& value : *matches)
+    call.reply.bulk(value.is_integer() ? "integer" : kNames[static_cast<std::size_t>(value.kind())]);
 }
 
 constexpr CommandSpec kType = kStrlen.variant({
-.name = "JSON.TYPE",
-.summary = "Returns the types of the values at a path.",
-.handler = json_type,
+    .name = "JSON.TYPE",
+    .summary = "Returns the types of the values at a path.",
+    .handler = json_type,
 });
 
 void json_arrindex(Call& call) {
@@ -181,8 +199,10 @@ void json_arrindex(Call& call) {
   const auto stop = call.size() > 5 ? call.integer(5, kBadInteger) : 0;
   Query query(call);
   if (!stop || !query.open(1, call.arg(2))) return;
-  constexpr Refusals kRefusals{Kind::kArray, errors::kJsonNoPath, errors::kJsonNoPath, errors::kJsonNoPath, "WRONGTYPE wrong type of path value - expected array"};
-  // As a document, a large object has an index, so it can be compared with members in another order in linear time.
+  constexpr Refusals kRefusals{Kind::kArray, errors::kJsonNoPath, errors::kJsonNoPath, errors::kJsonNoPath,
+                               "WRONGTYPE wrong type of path value - expected array"};
+  // As a document, a large object has an index, so it can be compared with members in another order in linear
+  // time.
   const OwnedEntry indexed(store_document("", nullptr, wanted.packed, {call.db().value_rules().hash_seed}));
   const Value value = root_of(*indexed);
   inspect(query, kRefusals, [&](const Value& array) -> std::int64_t {
@@ -198,18 +218,19 @@ void json_arrindex(Call& call) {
 }
 
 constexpr ArgSpec kArrindexRange[] = {int_arg("start"), optional(int_arg("stop"))};
-constexpr ArgSpec kArrindexArgs[] = {key_arg(), kPathArg, text_arg("value"), optional(block_arg("range", kArrindexRange))};
+constexpr ArgSpec kArrindexArgs[] = {key_arg(), kPathArg, text_arg("value"),
+                                     optional(block_arg("range", kArrindexRange))};
 constexpr CommandSpec kArrindex{
-.name = "JSON.ARRINDEX",
-.summary = "Returns the first index of a value in the arrays at a path.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(4),
-.flags = flag::kReadOnly,
-.keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
-.args = kArrindexArgs,
-.handler = json_arrindex,
+    .name = "JSON.ARRINDEX",
+    .summary = "Returns the first index of a value in the arrays at a path.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(4),
+    .flags = flag::kReadOnly,
+    .keys = {key_at(1, key_use::kReadOnly | key_use::kAccess)},
+    .args = kArrindexArgs,
+    .handler = json_arrindex,
 };
 
 void json_debug_memory(Call& call) {
@@ -217,21 +238,22 @@ void json_debug_memory(Call& call) {
   if (!query.open(2, path_argument(call, 3))) return;
   if (query.entry == nullptr) return query.path.is_legacy ? call.reply.integer(0) : call.reply.array(0);
   inspect(query, {.legacy_no_match = errors::kJsonNoPath}, [&](const Value& value) {
-    return static_cast<std::int64_t>(query.path.is_root() ? query.entry->memory() : header_size(value.form, value.size) + value.size);
+    return static_cast<std::int64_t>(query.path.is_root() ? query.entry->memory()
+                                                          : header_size(value.form, value.size) + value.size);
   });
 }
 
 constexpr CommandSpec kDebugMemory{
-.name = "MEMORY",
-.summary = "Returns the size in bytes of the values at a path.",
-.complexity = kPerMatch,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(3),
-.flags = flag::kReadOnly,
-.keys = {key_at(2, key_use::kReadOnly | key_use::kAccess)},
-.args = kKeyAndOptionalPath,
-.handler = json_debug_memory,
+    .name = "MEMORY",
+    .summary = "Returns the size in bytes of the values at a path.",
+    .complexity = kPerMatch,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(3),
+    .flags = flag::kReadOnly,
+    .keys = {key_at(2, key_use::kReadOnly | key_use::kAccess)},
+    .args = kKeyAndOptionalPath,
+    .handler = json_debug_memory,
 };
 constexpr CommandSpec kDebugHelp = help_spec("1.0.0", Group::kModule);
 constexpr const CommandSpec* kDebugSubcommands[] = {&kDebugMemory, &kDebugHelp};
@@ -249,7 +271,8 @@ constexpr CommandSpec kDebug{
 }  // namespace
 
 SpecList inspect_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kStrlen, &kArrlen, &kObjlen, &kObjkeys, &kResp, &kType, &kArrindex, &kDebug};
+  static constexpr const CommandSpec* kSpecs[] = {&kStrlen, &kArrlen, &kObjlen,   &kObjkeys,
+                                                  &kResp,   &kType,   &kArrindex, &kDebug};
   return kSpecs;
 }
 

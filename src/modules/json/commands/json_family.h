@@ -16,6 +16,7 @@ SpecList array_commands();
 inline constexpr ArgSpec kPathArg = text_arg("path");
 inline constexpr ArgSpec kKeyAndOptionalPath[] = {key_arg(), optional(kPathArg)};
 inline constexpr std::string_view kPerMatch = "O(N), where N is the number of values that the path visits";
-inline constexpr std::string_view kPerByte = "O(N+M), where N is the number of values that the path visits and M is the size of the values read or written";
+inline constexpr std::string_view kPerByte =
+    "O(N+M), where N is the number of values that the path visits and M is the size of the values read or written";
 
 }  // namespace skein::json

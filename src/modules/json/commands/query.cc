@@ -10,7 +10,8 @@
 namespace skein {
 
 SpecList json_commands() {
-  static const auto all = joined({json::get_commands(), json::inspect_commands(), json::set_commands(), json::remove_commands(), json::scalar_commands(), json::array_commands()});
+  static const auto all = joined({json::get_commands(), json::inspect_commands(), json::set_commands(),
+                                  json::remove_commands(), json::scalar_commands(), json::array_commands()});
   return all;
 }
 
@@ -18,12 +19,16 @@ namespace json {
 
 namespace {
 
-std::size_t depth_limit(const Call& call) { return sender_of(call) == Sender::kClient ? kMaxDepth : kMaxLoadedDepth; }
+std::size_t depth_limit(const Call& call) {
+  return sender_of(call) == Sender::kClient ? kMaxDepth : kMaxLoadedDepth;
+}
 
 // Measures texts only if the document may be near the limit. A document above the limit may still shrink.
 bool exceeds_text_limit(const Entry* entry, const Growth& growth, std::size_t limit) {
   const auto added_with = [&](std::size_t each) { return Integer{each} * growth.copies + growth.other_text; };
-  if ((entry != nullptr ? max_text_size(root_of(*entry)) : 0) + added_with(max_text_size(growth.added)) <= limit) return false;
+  if ((entry != nullptr ? max_text_size(root_of(*entry)) : 0) + added_with(max_text_size(growth.added)) <=
+      limit)
+    return false;
   Integer added = added_with(text_size(growth.added));
   for (const Target& target : growth.replaced) added -= text_size(target.value);
   return added > 0 && (entry != nullptr ? text_size(*entry) : 0) + added > limit;
@@ -37,7 +42,8 @@ bool has_at_most(Call& call, std::size_t arguments) {
 
 bool Input::parse(Call& call, std::size_t position) {
   const std::string_view text = call.arg(position);
-  if (sender_of(call) == Sender::kClient && !can_allocate(kParserMemoryFactor * text.size())) return refuse(call, errors::kOutOfMemory);
+  if (sender_of(call) == Sender::kClient && !can_allocate(kParserMemoryFactor * text.size()))
+    return refuse(call, errors::kOutOfMemory);
   const ParseOutcome outcome = parse_text(text, depth_limit(call), packed);
   depth = std::max(depth, outcome.depth);
   return outcome.error == nullptr || refuse(call, concat({"ERR invalid JSON: ", outcome.error}));
@@ -71,7 +77,8 @@ bool Query::parse(std::string_view path_text) {
 }
 
 bool Query::open_targets(std::string_view path_text) {
-  return open(1, path_text) && (entry != nullptr || refuse(call, errors::kJsonNoKey)) && find_targets(path.selectors);
+  return open(1, path_text) && (entry != nullptr || refuse(call, errors::kJsonNoKey)) &&
+         find_targets(path.selectors);
 }
 
 std::optional<std::vector<Value>> Query::find_values() {
@@ -92,12 +99,16 @@ bool Query::keep_targets(Kind kind, std::string_view legacy_error) {
   return !targets.list.empty() || !path.is_legacy || refuse(call, legacy_error);
 }
 
-bool Query::is_within_budget() { return evaluator.budget.error().empty() || refuse(call, evaluator.budget.error()); }
+bool Query::is_within_budget() {
+  return evaluator.budget.error().empty() || refuse(call, evaluator.budget.error());
+}
 
 bool Query::may_grow(const Growth& growth) {
   if (growth.copies == 0) return true;
   if (growth.depth > depth_limit(call)) return refuse(call, concat({"ERR ", kNestedTooDeeply}));
-  if (exceeds_text_limit(entry, growth, std::min<std::size_t>(longest_string(call.node.settings, call.origin), kMaxTextSize)))
+  if (exceeds_text_limit(entry, growth,
+                         std::min<std::size_t>(longest_string(call.node.settings, call.origin),
+                                               kMaxTextSize)))
     return refuse(call, "ERR JSON document exceeds maximum allowed size (proto-max-bulk-len)");
   // One copy is no larger than the request, so the check of maxmemory before the command covers it.
   return growth.copies == 1 || has_room_for_copies(call, growth.copies * (growth.added.size + 1));

@@ -1,5 +1,5 @@
-// The steps that JSON commands share: parsing arguments, finding the document and the matches, and checking limits.
-// A function that returns false or nothing has replied with an error.
+// The steps that JSON commands share: parsing arguments, finding the document and the matches, and checking
+// limits. A function that returns false or nothing has replied with an error.
 #pragma once
 
 #include <skein/command/call.h>
@@ -12,13 +12,16 @@ namespace skein::json {
 inline constexpr std::string_view kNotADocument = "Existing key has wrong Redis type";
 inline constexpr std::string_view kBadInteger = "Couldn't parse as integer";
 inline constexpr std::string_view kExpectedString = "WRONGTYPE wrong type of path value - expected string";
-inline constexpr std::string_view kReplyTooLong = "ERR JSON reply exceeds maximum allowed size (proto-max-bulk-len)";
+inline constexpr std::string_view kReplyTooLong =
+    "ERR JSON reply exceeds maximum allowed size (proto-max-bulk-len)";
 
 inline bool refuse(Call& call, std::string_view error) {
   call.reply.error(error);
   return false;
 }
-[[nodiscard]] inline Sender sender_of(const Call& call) { return call.origin == CallOrigin::kPrimary ? Sender::kPrimary : Sender::kClient; }
+[[nodiscard]] inline Sender sender_of(const Call& call) {
+  return call.origin == CallOrigin::kPrimary ? Sender::kPrimary : Sender::kClient;
+}
 // Returns the path at `position`, which defaults to the root in the legacy syntax.
 [[nodiscard]] inline std::string_view path_argument(const Call& call, std::size_t position) {
   return position < call.size() ? call.arg(position) : ".";
@@ -57,12 +60,14 @@ class Query {
 
   [[nodiscard]] std::optional<std::vector<Value>> find_values();
   [[nodiscard]] bool find_targets(Evaluator::Selectors selectors);
-  // Keeps only the targets of this kind, in the order for editing. A legacy path that has none gets `legacy_error`.
+  // Keeps only the targets of this kind, in the order for editing. A legacy path that has none gets
+  // `legacy_error`.
   [[nodiscard]] bool keep_targets(Kind kind, std::string_view legacy_error);
   [[nodiscard]] bool is_within_budget();
   [[nodiscard]] bool may_grow(const Growth& growth);
 
-  // Replies with a result for each match, by its rank, or with null if keep_targets() dropped it. A legacy path gets only the last result.
+  // Replies with a result for each match, by its rank, or with null if keep_targets() dropped it. A legacy
+  // path gets only the last result.
   template <typename Reply>
   void reply_for_targets(Reply&& reply) {
     std::ranges::sort(targets.list, {}, &Target::rank);

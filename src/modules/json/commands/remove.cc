@@ -26,21 +26,21 @@ void json_del(Call& call) {
 }
 
 constexpr CommandSpec kDel{
-.name = "JSON.DEL",
-.summary = "Removes the values at a path, and deletes the key if nothing remains.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(2),
-.flags = flag::kWrite,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-.args = kKeyAndOptionalPath,
-.handler = json_del,
+    .name = "JSON.DEL",
+    .summary = "Removes the values at a path, and deletes the key if nothing remains.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(2),
+    .flags = flag::kWrite,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
+    .args = kKeyAndOptionalPath,
+    .handler = json_del,
 };
 constexpr CommandSpec kForget = kDel.variant({
-.name = "JSON.FORGET",
-.summary = "Is another name for JSON.DEL.",
-.handler = json_del,
+    .name = "JSON.FORGET",
+    .summary = "Is another name for JSON.DEL.",
+    .handler = json_del,
 });
 
 void json_clear(Call& call) {
@@ -53,7 +53,9 @@ void json_clear(Call& call) {
   });
   targets.keep_outermost();
   for (Target& target : targets.list)
-    target.value = Value::of(target.value.is_object() ? Form::kObject : target.value.is_array() ? Form::kArray : Form::kInteger);
+    target.value = Value::of(target.value.is_object()  ? Form::kObject
+                             : target.value.is_array() ? Form::kArray
+                                                       : Form::kInteger);
   Writer::run(call, 1, module_event("json.clear"), [&](Writer& writer) {
     for (const Target& target : targets.list) writer.set(targets.address(target), target.value);
   });
@@ -61,16 +63,16 @@ void json_clear(Call& call) {
 }
 
 constexpr CommandSpec kClear{
-.name = "JSON.CLEAR",
-.summary = "Empties the containers at a path, and sets the numbers there to 0.",
-.complexity = kPerByte,
-.since = "2.0.0",
-.group = Group::kModule,
-.arity = at_least(2),
-.flags = flag::kWrite,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
-.args = kKeyAndOptionalPath,
-.handler = json_clear,
+    .name = "JSON.CLEAR",
+    .summary = "Empties the containers at a path, and sets the numbers there to 0.",
+    .complexity = kPerByte,
+    .since = "2.0.0",
+    .group = Group::kModule,
+    .arity = at_least(2),
+    .flags = flag::kWrite,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kDelete)},
+    .args = kKeyAndOptionalPath,
+    .handler = json_clear,
 };
 
 }  // namespace

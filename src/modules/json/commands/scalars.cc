@@ -9,10 +9,11 @@ namespace skein::json {
 
 namespace {
 
-// Replaces each target with the scalar that `compute(out, old)` adds, and returns those by rank. They point into
-// `results`. All are computed first, so that nothing changes if `compute` returns false for one.
+// Replaces each target with the scalar that `compute(out, old)` adds, and returns those by rank. They point
+// into `results`. All are computed first, so that nothing changes if `compute` returns false for one.
 template <typename Compute>
-std::optional<std::vector<Value>> replace_scalars(Query& query, KeyEvent event, Builder& results, const Compute& compute) {
+std::optional<std::vector<Value>> replace_scalars(Query& query, KeyEvent event, Builder& results,
+                                                  const Compute& compute) {
   Targets& targets = query.targets;
   // If a value is matched again, the computation continues from its previous result.
   std::vector<std::size_t> offset_by_id(targets.address_count(), SIZE_MAX);
@@ -25,7 +26,8 @@ std::optional<std::vector<Value>> replace_scalars(Query& query, KeyEvent event, 
   if (targets.list.empty()) return by_rank;
   const Value all = Value::of(Form::kArray, results.bytes());
   for (const Child& result : all.children()) by_rank[targets.list[result.position].rank] = result.value;
-  if (!query.may_grow({.added = all, .replaced = targets.list, .other_text = -std::ssize(targets.list) - 1})) return std::nullopt;
+  if (!query.may_grow({.added = all, .replaced = targets.list, .other_text = -std::ssize(targets.list) - 1}))
+    return std::nullopt;
   Writer::run(query.call, 1, event, [&](Writer& writer) {
     for (const Target& target : targets.list) writer.set(targets.address(target), by_rank[target.rank]);
   });
@@ -43,7 +45,9 @@ void calculate(Call& call, Operation operation, KeyEvent event) {
   if (number.kind() != Kind::kNumber) return call.reply.error("bad input number");
   Builder storage;
   const auto results = replace_scalars(query, event, storage, [&](Builder& out, const Value& old) {
-    return add_result(out, operation, old, number) || refuse(call, old.is_integer() && number.is_integer() ? errors::kJsonOverflow : errors::kJsonNotFinite);
+    return add_result(out, operation, old, number) ||
+           refuse(call,
+                  old.is_integer() && number.is_integer() ? errors::kJsonOverflow : errors::kJsonNotFinite);
   });
   if (!results) return;
   if (is_resp3 || query.path.is_legacy) {
@@ -62,36 +66,37 @@ void json_numpowby(Call& call) { calculate(call, Operation::kPower, module_event
 
 constexpr ArgSpec kNumberArgs[] = {key_arg(), kPathArg, double_arg("value")};
 constexpr CommandSpec kNumincrby{
-.name = "JSON.NUMINCRBY",
-.summary = "Adds a value to the numbers at a path.",
-.complexity = kPerMatch,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = exactly(4),
-.flags = flag::kWrite,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
-.args = kNumberArgs,
-.handler = json_numincrby,
+    .name = "JSON.NUMINCRBY",
+    .summary = "Adds a value to the numbers at a path.",
+    .complexity = kPerMatch,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = exactly(4),
+    .flags = flag::kWrite,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kNumberArgs,
+    .handler = json_numincrby,
 };
 constexpr CommandSpec kNummultby = kNumincrby.variant({
-.name = "JSON.NUMMULTBY",
-.summary = "Multiplies the numbers at a path by a value.",
-.handler = json_nummultby,
+    .name = "JSON.NUMMULTBY",
+    .summary = "Multiplies the numbers at a path by a value.",
+    .handler = json_nummultby,
 });
 constexpr CommandSpec kNumpowby = kNumincrby.variant({
-.name = "JSON.NUMPOWBY",
-.summary = "Raises the numbers at a path to a power.",
-.handler = json_numpowby,
+    .name = "JSON.NUMPOWBY",
+    .summary = "Raises the numbers at a path to a power.",
+    .handler = json_numpowby,
 });
 
 void json_toggle(Call& call) {
   Query query(call);
   if (!query.open_targets(call.arg(2)) || !query.keep_targets(Kind::kBoolean, errors::kJsonNoBoolean)) return;
   Builder storage;
-  const auto results = replace_scalars(query, module_event("json.toggle"), storage, [](Builder& out, const Value& old) {
-    out.add(old.form == Form::kTrue ? Form::kFalse : Form::kTrue);
-    return true;
-  });
+  const auto results =
+      replace_scalars(query, module_event("json.toggle"), storage, [](Builder& out, const Value& old) {
+        out.add(old.form == Form::kTrue ? Form::kFalse : Form::kTrue);
+        return true;
+      });
   if (!results) return;
   query.reply_for_targets([&](std::size_t rank) {
     const bool value = (*results)[rank].form == Form::kTrue;
@@ -101,16 +106,16 @@ void json_toggle(Call& call) {
 
 constexpr ArgSpec kToggleArgs[] = {key_arg(), kPathArg};
 constexpr CommandSpec kToggle{
-.name = "JSON.TOGGLE",
-.summary = "Negates the booleans at a path.",
-.complexity = kPerMatch,
-.since = "2.0.0",
-.group = Group::kModule,
-.arity = exactly(3),
-.flags = flag::kWrite,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
-.args = kToggleArgs,
-.handler = json_toggle,
+    .name = "JSON.TOGGLE",
+    .summary = "Negates the booleans at a path.",
+    .complexity = kPerMatch,
+    .since = "2.0.0",
+    .group = Group::kModule,
+    .arity = exactly(3),
+    .flags = flag::kWrite,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kToggleArgs,
+    .handler = json_toggle,
 };
 
 void json_strappend(Call& call) {
@@ -122,7 +127,10 @@ void json_strappend(Call& call) {
   }
   if (suffix.value().kind() != Kind::kString) return call.reply.error(kExpectedString);
   Targets& targets = query.targets;
-  if (!query.may_grow({.added = suffix.value(), .copies = targets.list.size(), .other_text = -2 * std::ssize(targets.list)})) return;
+  if (!query.may_grow({.added = suffix.value(),
+                       .copies = targets.list.size(),
+                       .other_text = -2 * std::ssize(targets.list)}))
+    return;
   std::vector<std::size_t> sizes(query.match_count);
   Writer::run(call, 1, module_event("json.strappend"), [&](Writer& writer) {
     for (const Target& target : targets.list) {
@@ -136,22 +144,23 @@ void json_strappend(Call& call) {
 
 constexpr ArgSpec kStrappendArgs[] = {key_arg(), optional(kPathArg), text_arg("value")};
 constexpr CommandSpec kStrappend{
-.name = "JSON.STRAPPEND",
-.summary = "Appends a JSON string to the strings at a path.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(3),
-.flags = flag::kWrite | flag::kDenyOom,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kInsert)},
-.args = kStrappendArgs,
-.handler = json_strappend,
+    .name = "JSON.STRAPPEND",
+    .summary = "Appends a JSON string to the strings at a path.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(3),
+    .flags = flag::kWrite | flag::kDenyOom,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kInsert)},
+    .args = kStrappendArgs,
+    .handler = json_strappend,
 };
 
 }  // namespace
 
 SpecList scalar_commands() {
-  static constexpr const CommandSpec* kSpecs[] = {&kNumincrby, &kNummultby, &kNumpowby, &kToggle, &kStrappend};
+  static constexpr const CommandSpec* kSpecs[] = {&kNumincrby, &kNummultby, &kNumpowby, &kToggle,
+                                                  &kStrappend};
   return kSpecs;
 }
 

@@ -27,13 +27,18 @@ class Assignment {
  public:
   Assignment(std::size_t position, const SetOptions& options) : position_(position), options_(options) {}
 
-  // Replies with an error and returns false if the write is not possible. If the command has other writes to the
-  // same key, `added_text` accumulates their sizes, and replaced values are not deducted from the document's.
+  // Replies with an error and returns false if the write is not possible. If the command has other writes to
+  // the same key, `added_text` accumulates their sizes, and replaced values are not deducted from the
+  // document's.
   [[nodiscard]] bool prepare(Query& query, std::size_t* added_text = nullptr) {
     Call& call = query.call;
-    if (!parse_value(call) || !query.open(position_, call.arg(position_ + 1)) || !resolve(query)) return false;
+    if (!parse_value(call) || !query.open(position_, call.arg(position_ + 1)) || !resolve(query))
+      return false;
     const Value value = input_.value();
-    Growth growth{.added = value, .copies = copies(), .depth = targets_.max_depth() + input_.depth, .other_text = name_text_};
+    Growth growth{.added = value,
+                  .copies = copies(),
+                  .depth = targets_.max_depth() + input_.depth,
+                  .other_text = name_text_};
     if (action_ == Action::kMerge) {
       query.evaluator.budget.spend((copies() - 1) * (value.size / 4));
       if (!query.is_within_budget()) return false;
@@ -50,7 +55,9 @@ class Assignment {
   }
 
   [[nodiscard]] std::size_t copies() const { return action_ == Action::kStore ? 1 : targets_.list.size(); }
-  [[nodiscard]] std::size_t repeated_bytes() const { return copies() > 1 ? copies() * input_.packed.bytes().size() : 0; }
+  [[nodiscard]] std::size_t repeated_bytes() const {
+    return copies() > 1 ? copies() * input_.packed.bytes().size() : 0;
+  }
 
   void apply(Call& call, KeyEvent event) {
     if (action_ == Action::kStore) {
@@ -62,7 +69,8 @@ class Assignment {
     Writer::run(call, position_, event, [&](Writer& writer) {
       for (const Target& target : targets_.list) {
         const Address address = targets_.address(target);
-        action_ == Action::kMerge ? writer.merge(address, input_.value()) : writer.set(address, input_.value());
+        action_ == Action::kMerge ? writer.merge(address, input_.value())
+                                  : writer.set(address, input_.value());
       }
     });
   }
@@ -148,18 +156,20 @@ void json_set(Call& call) {
 }
 
 constexpr ArgSpec kSetConditions[] = {word_arg("nx", "NX"), word_arg("xx", "XX")};
-constexpr ArgSpec kSetArgs[] = {key_arg(), kPathArg, text_arg("value"), optional(one_of("condition", kSetConditions)), optional(text_arg("type", "FPHA"))};
+constexpr ArgSpec kSetArgs[] = {key_arg(), kPathArg, text_arg("value"),
+                                optional(one_of("condition", kSetConditions)),
+                                optional(text_arg("type", "FPHA"))};
 constexpr CommandSpec kSet{
-.name = "JSON.SET",
-.summary = "Creates a document, replaces the values at a path, or adds a member.",
-.complexity = kPerByte,
-.since = "1.0.0",
-.group = Group::kModule,
-.arity = at_least(4),
-.flags = flag::kWrite | flag::kDenyOom,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
-.args = kSetArgs,
-.handler = json_set,
+    .name = "JSON.SET",
+    .summary = "Creates a document, replaces the values at a path, or adds a member.",
+    .complexity = kPerByte,
+    .since = "1.0.0",
+    .group = Group::kModule,
+    .arity = at_least(4),
+    .flags = flag::kWrite | flag::kDenyOom,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kSetArgs,
+    .handler = json_set,
 };
 
 void json_merge(Call& call) {
@@ -169,16 +179,16 @@ void json_merge(Call& call) {
 
 constexpr ArgSpec kAssignmentArgs[] = {key_arg(), kPathArg, text_arg("value")};
 constexpr CommandSpec kMerge{
-.name = "JSON.MERGE",
-.summary = "Applies a merge patch (RFC 7396) to the values at a path.",
-.complexity = kPerByte,
-.since = "2.6.0",
-.group = Group::kModule,
-.arity = at_least(4),
-.flags = flag::kWrite | flag::kDenyOom,
-.keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
-.args = kAssignmentArgs,
-.handler = json_merge,
+    .name = "JSON.MERGE",
+    .summary = "Applies a merge patch (RFC 7396) to the values at a path.",
+    .complexity = kPerByte,
+    .since = "2.6.0",
+    .group = Group::kModule,
+    .arity = at_least(4),
+    .flags = flag::kWrite | flag::kDenyOom,
+    .keys = {key_at(1, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kAssignmentArgs,
+    .handler = json_merge,
 };
 
 // All paths are resolved before the first write. A write is skipped if an earlier one has removed its parent.
@@ -196,7 +206,9 @@ void json_mset(Call& call) {
   std::size_t bytes = 0;
   for (std::size_t i = 1; i < call.size(); i += 3) {
     KeyWrites& writes = keys[call.arg(i)];
-    if (!assignments.emplace_back(i, SetOptions{}).prepare(query, writes.count > 1 ? &writes.added_text : nullptr)) return;
+    if (!assignments.emplace_back(i, SetOptions{})
+             .prepare(query, writes.count > 1 ? &writes.added_text : nullptr))
+      return;
     bytes += assignments.back().repeated_bytes();
   }
   if (!has_room_for_copies(call, bytes)) return;
@@ -207,16 +219,16 @@ void json_mset(Call& call) {
 
 constexpr ArgSpec kMsetArgs[] = {multiple(block_arg("triplet", kAssignmentArgs))};
 constexpr CommandSpec kMset{
-.name = "JSON.MSET",
-.summary = "Sets values in several documents atomically.",
-.complexity = kPerByte,
-.since = "2.6.0",
-.group = Group::kModule,
-.arity = at_least(4),
-.flags = flag::kWrite | flag::kDenyOom,
-.keys = {keys_from(1, -1, 3, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
-.args = kMsetArgs,
-.handler = json_mset,
+    .name = "JSON.MSET",
+    .summary = "Sets values in several documents atomically.",
+    .complexity = kPerByte,
+    .since = "2.6.0",
+    .group = Group::kModule,
+    .arity = at_least(4),
+    .flags = flag::kWrite | flag::kDenyOom,
+    .keys = {keys_from(1, -1, 3, key_use::kReadWrite | key_use::kAccess | key_use::kUpdate)},
+    .args = kMsetArgs,
+    .handler = json_mset,
 };
 
 }  // namespace

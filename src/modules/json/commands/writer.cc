@@ -14,7 +14,8 @@ Layout layout_of(const Call& call) { return {call.db().value_rules().hash_seed};
 
 }  // namespace
 
-Writer::Writer(Call& call, std::string_view key, Entry* entry) : call_(call), key_(key), editor_(entry, layout_of(call)) {}
+Writer::Writer(Call& call, std::string_view key, Entry* entry)
+    : call_(call), key_(key), editor_(entry, layout_of(call)) {}
 
 void Writer::run(Call& call, std::size_t position, KeyEvent event, const std::function<void(Writer&)>& edit) {
   std::optional<Writer> writer;
@@ -46,7 +47,8 @@ void Writer::append(Address string, const Value& suffix) {
 
 void Writer::erase(Address address) {
   editor_.erase(address);
-  // Servers differ in whether JSON.DEL deletes a key whose root it empties, so that case is never propagated as JSON.DEL.
+  // Servers differ in whether JSON.DEL deletes a key whose root it empties, so that case is never propagated
+  // as JSON.DEL.
   if (editor_.root().empty()) has_emptied_root_ = sends_document_ = true;
   record("JSON.DEL", address, {});
 }
@@ -77,7 +79,8 @@ void Writer::trim(Address array, std::size_t begin, std::size_t end) {
 }
 
 void Writer::record_set(Address address, const Value& value) {
-  // Redis 8.8.0 crashes if the only number in an array is set to another type, so such an array is replaced whole.
+  // Redis 8.8.0 crashes if the only number in an array is set to another type, so such an array is replaced
+  // whole.
   if (is_recording() && !address.empty() && address.back().index == 0) {
     const Value array = at(parent_of(address));
     if (!array.child(1)) return record("JSON.SET", parent_of(address), {}, {&array, 1});
@@ -85,8 +88,10 @@ void Writer::record_set(Address address, const Value& value) {
   record("JSON.SET", address, {}, {&value, 1});
 }
 
-void Writer::record(std::string_view command, Address address, std::initializer_list<std::size_t> numbers, std::span<const Value> values) {
-  // The size of a command's name and framing. The first effect does not count it, because the alternative is a command too.
+void Writer::record(std::string_view command, Address address, std::initializer_list<std::size_t> numbers,
+                    std::span<const Value> values) {
+  // The size of a command's name and framing. The first effect does not count it, because the alternative is
+  // a command too.
   constexpr std::size_t kOverhead = 36;
   if (changes_++ > 0) effect_bytes_ += kOverhead + key_.size();
   if (!is_recording()) return;
@@ -121,9 +126,12 @@ void Writer::propagate() {
   }
 }
 
-void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document, std::string_view text) {
+void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document,
+                    std::string_view text) {
   const KeyRef key = call.key(position);
-  call.db().overwrite(key, event, [&](Entry* entry) { return store_document(key.bytes, entry, document, layout_of(call)); });
+  call.db().overwrite(key, event, [&](Entry* entry) {
+    return store_document(key.bytes, entry, document, layout_of(call));
+  });
   call.propagate({"JSON.SET", key.bytes, "$", text});
 }
 

@@ -34,7 +34,8 @@ class Writer {
 
   [[nodiscard]] bool is_recording() const { return call_.effects != nullptr && !sends_document_; }
   // Counts a change, and records `command key path numbers... values...`.
-  void record(std::string_view command, Address address, std::initializer_list<std::size_t> numbers, std::span<const Value> values = {});
+  void record(std::string_view command, Address address, std::initializer_list<std::size_t> numbers,
+              std::span<const Value> values = {});
   void record_set(Address address, const Value& value);
   void propagate();
 
@@ -48,8 +49,10 @@ class Writer {
   std::size_t effect_bytes_ = 0;
 };
 
-// Replaces or creates the whole document at an argument position, and propagates that. `text` is its JSON text.
-void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document, std::string_view text);
+// Replaces or creates the whole document at an argument position, and propagates that. `text` is its JSON
+// text.
+void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document,
+                    std::string_view text);
 void delete_document(Call& call, std::size_t position, KeyEvent event);
 
 }  // namespace skein::json
