@@ -111,7 +111,11 @@ class ScriptCallExecutor final : public ScriptCalls {
   }
 
   [[nodiscard]] std::string refuse(const Command* command, ScriptArguments words) {
-    if (command == nullptr) return "ERR Unknown Redis command called from script";
+    if (command == nullptr) {
+      const Command* const disabled = services_.commands.find_disabled(words[0]);
+      return "ERR Unknown Redis command called from script" +
+             (disabled != nullptr ? " " + disabled_module_hint(*disabled->module) : "");
+    }
     if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
     if (is_forbidden(*command)) return "ERR This Redis command is not allowed from script";
     if (const Verdict verdict = check_acl(*command, words); !verdict.allows()) {
