@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # From a fresh checkout to a running cluster: three primaries and their replicas on
 # 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses synchronous replication
-# and replies as Redis 7.4 does.
+# and replies as Redis 7.4 does, with JSON and Bloom filters enabled.
 # Each node serves the dashboard and its metrics on its port + 20000.
 #
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
@@ -11,9 +11,10 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$root/quickstart
 # These files record the settings with which the cluster was created. A cluster that an earlier
-# version of this script created may lack them, and then stays asynchronous or replies as Redis 7.0.
+# version of this script created may lack them, and then keeps the server's defaults.
 sync_marker=$folder/sync-replication
 version_file=$folder/redis-compat-version
+modules_file=$folder/builtin-modules
 server=$root/build/release/bin/skein-server
 host=127.0.0.1
 nodes=6
@@ -82,6 +83,7 @@ start_one() {
   mkdir -p "$folder/$port"
   [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
+  [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
   # The cluster starts without a dashboard if that port is out of range or in use.
   local http_port=$((port + 20000))
   if ((http_port <= 65535)) && ! (: <>"/dev/tcp/$host/$http_port") 2>/dev/null; then options+=(--metrics-port "$http_port"); fi
@@ -167,6 +169,7 @@ if [ "$existing_nodes" = 0 ]; then
   mkdir -p "$folder"
   touch "$sync_marker"
   echo 7.4 >"$version_file"
+  echo json bloom >"$modules_file"
 fi
 for port in "${ports[@]}"; do start_one "$port"; done
 for port in "${ports[@]}"; do
