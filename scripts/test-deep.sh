@@ -239,6 +239,7 @@ deep_upgrade() {
     export SKEIN_PREVIOUS=$root/build/releases/$commit/skein-server
     echo "== $commit: $("$SKEIN_PREVIOUS" --version)"
     run_unskipped replicas/newer_writes_test.py || status=1
+    run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1

@@ -53,6 +53,7 @@ constexpr std::array kTargets{
     Target{"config", fuzz_config},
     Target{"text", fuzz_text},
     Target{"rdb", fuzz_rdb},
+    Target{"bloom", fuzz_bloom},
     Target{"restore", fuzz_restore},
     Target{"psync", fuzz_psync},
     Target{"append_only", fuzz_append_only},

@@ -90,6 +90,7 @@ bool is_on_data(const Command* command) {
     case Group::kTransactions:
     case Group::kGeo:
     case Group::kStream:
+    case Group::kModule:
     case Group::kBitmap: return true;
     default: return false;
   }
@@ -160,10 +161,11 @@ void dump_and_restore(CommandBed& bed) {
   expect(digest(bed) == before, "and is what it was");
 }
 
-// A primary's offsets into strings are not held against proto-max-bulk-len, and may take gigabytes.
+// A primary's offsets into strings are not held against proto-max-bulk-len, and may take gigabytes. So may
+// its Bloom filters.
 bool is_bounded(std::span<const std::string_view> words) {
   return !equals_ignore_case(words[0], "setbit") && !equals_ignore_case(words[0], "bitfield") &&
-         !equals_ignore_case(words[0], "setrange");
+         !equals_ignore_case(words[0], "setrange") && !equals_ignore_case(words[0].substr(0, 3), "bf.");
 }
 
 // Calls `take(words)` for each line that has some.
@@ -186,6 +188,7 @@ void fuzz_calls(Input input) {
   CommandBed bed;
   for (CommandBed* each : {&bed, &follower.bed}) set_up(*each, small);
   if (rest.find("#7.4") != std::string_view::npos) (void)bed.config.set("redis-compat-version", "7.4");
+  bed.facts.lacks_room = [](std::size_t bytes, std::size_t) { return bytes > std::size_t{2} << 20; };
   bed.dispatcher.set_effects(&follower);
   Crowd crowd(bed);
   each_call(rest, [&](std::span<const std::string_view> words) {

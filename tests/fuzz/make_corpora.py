@@ -5,6 +5,7 @@ The files are committed; this is how they came about, and where to add more of t
 What a fuzzer has found is added by hand beside them, so nothing is ever deleted here.
 """
 
+import json
 import pathlib
 import struct
 
@@ -1002,7 +1003,27 @@ def sentinel():
     put("names", "resolve-hostnames yes\nannounce-hostnames yes\nmonitor shop localhost 6379 1\n\n" + primary + "\n" + hello(1, "other"))
 
 
+def modules():
+    recorded = HERE.parent / "data" / "modules"
+    for number, line in enumerate((recorded / "dumps.jsonl").read_bytes().splitlines()):
+        if number < 3 or number % 3 == 1:
+            write("restore", f"module_{number}", bytes.fromhex(json.loads(line)["steps"][0]["send"][3]["hex"]))
+    for file in recorded.glob("*.rdb"):
+        write("rdb", f"modules_{file.stem}", file.read_bytes())
+    layer = struct.pack("<QQQddIQB", 8, 64, 1, 0.1, 4.8, 4, 3, 0)
+    for layers in (1, 2, 3):
+        for flags, expansion in ((5, 1), (5, 2), (5, 32768), (13, 0)):
+            write("bloom", f"layers_{layers}_expansion_{expansion}", struct.pack("<QIII", layers, layers, flags, expansion) + layers * layer)
+    write("calls", "bloom", "\n".join([
+        "BF.RESERVE a 0.1 2 EXPANSION 3", "BF.MADD a 1 2 3 4 5", "BF.ADD b 1", "BF.INSERT c CAPACITY 2 ERROR 0.01 NONSCALING ITEMS 1 2 3",
+        "BF.SCANDUMP a 0", "BF.SCANDUMP a 9", "BF.LOADCHUNK a 5 bits", "COPY a d", "BF.MEXISTS d 1 9", "BF.INFO c", "BF.DEBUG a", "BF.CARD b"]))
+    write("calls", "json_documents", "\n".join([
+        """JSON.SET a $ '{"a":[1,2.5,{"a":true}],"s":"x","n":1}'""", "COPY a b", "JSON.NUMINCRBY a $..* 2", "JSON.TOGGLE a $..a",
+        "JSON.ARRINSERT a $.a -1 null", "JSON.ARRPOP a $.a 0", "JSON.ARRTRIM b .a 1 -1", """JSON.MERGE b $ '{"s":null}'""",
+        "JSON.MSET a $.n [] c $ 1", "JSON.DEL a $..[?(@>1)]", "JSON.CLEAR b $.*", "JSON.GET a $..a"]))
+
+
 if __name__ == "__main__":
     for corpus in (resp, keys, calls, primary_words, bus, bus_extensions, signed_link, nodes_conf, config, text, rdb, restore,
-                   newer_versions, psync, append_only, sentinel, scripts):
+                   newer_versions, modules, psync, append_only, sentinel, scripts):
         corpus()

@@ -26,6 +26,7 @@ void fuzz_nodes_conf(Input input);     // a nodes.conf
 void fuzz_config(Input input);         // a configuration file
 void fuzz_text(Input input);           // patterns, quoting, numbers
 void fuzz_rdb(Input input);            // an RDB file
+void fuzz_bloom(Input input);          // a header of BF.LOADCHUNK
 void fuzz_restore(Input input);        // a payload of RESTORE
 void fuzz_psync(Input input);          // what a primary sends to its replica
 void fuzz_append_only(Input input);    // an append-only file, or a manifest

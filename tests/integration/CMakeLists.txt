@@ -118,7 +118,10 @@ integration_test(hostile/stranger_test 120 SERIAL)
 integration_test(manual/guide_test 600)
 integration_test(manual/links_test 30 QUICK)
 
+integration_test(modules/bloom_test 60 AREA commands)
+integration_test(modules/peers_test 120 AREA replicas)
 integration_test(modules/recorded_replies_test 60 AREA commands QUICK)
+integration_test(modules/setting_test 60 AREA config)
 
 integration_test(monitoring/outage_test 120)
 integration_test(monitoring/dashboard_test 180 EXTRA_TOOLS HEAVY)

@@ -35,6 +35,8 @@ def read_dataset(server, scratch):
                     value = dict(zip(value, zip(value.values(), next(times), strict=True)))
                 elif kind == b"stream":
                     value = stream_contents(value) | group_details(value, functools.partial(claim_order, client, name, scratch))
+                elif kind == b"MBbloom--":
+                    value = value, client.ask("DEBUG", "DIGEST-VALUE", name)
                 dataset[db, name] = Item(kind, expiry, value)
     return dataset
 

@@ -47,6 +47,8 @@ VARIED = {
     "list-max-listpack-size": [4, -2],
     "list-compress-depth": [0, 1],
     "stream-node-max-entries": [3, 100],
+    "bf-initial-size": [3, 100],
+    "bf-expansion-factor": [0, 2, 4],
 }
 
 _short = reprlib.Repr()
@@ -119,6 +121,7 @@ class Trial(contextlib.ExitStack):
         return usual().directives | {"tls-replication": "yes", "tls-cluster": "yes"} if "tls" in self.features else {}
 
     def _launch(self, node):
+        node.options["builtin-modules"] = ["json", "bloom"]
         if "tls" in self.features:
             node.options |= self.tls_options() | {"port": 0, "tls-port": node.port}
             node.tls = usual().context()

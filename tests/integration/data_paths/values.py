@@ -9,6 +9,8 @@ from diffing.newer import TEXT
 from diffing.newer_writes import near_place
 from testbed.servers import REPOSITORY
 
+from .module_values import bloom_filter, document
+
 # TTLs are up to this many milliseconds long, like most of those in diffing/grammar.py.
 LONGEST_TTL = 400_000_000
 LAST_STREAM_ID = 10
@@ -30,11 +32,15 @@ ENCODINGS = {
     (b"list", b"listpack", False): "kPackedList",
     (b"list", b"quicklist", False): "kListBuffers",
     (b"stream", b"stream", False): "kStream",
+    (b"ReJSON-RL", b"raw", False): "ReJSON-RL",
+    (b"MBbloom--", b"raw", False): "MBbloom--",
 }
 
 
 def declared_encodings():
-    return set(re.findall(r"EncodingRow\{Encoding::(\w+)", (REPOSITORY / "include/skein/keyspace/encoding.h").read_text()))
+    """Returns the encodings of the core types, and the type names of the built-in modules."""
+    modules = re.findall(r'\.type_name = "(.*?)"', (REPOSITORY / "include/skein/base/builtin_modules.h").read_text())
+    return set(modules + re.findall(r"EncodingRow\{Encoding::(\w+)", (REPOSITORY / "include/skein/keyspace/encoding.h").read_text()))
 
 
 def ttl(random):
@@ -101,7 +107,8 @@ def stream(key, random):
 
 
 CREATORS = {b"@string": string, b"@bitmap": string, b"@hash": hash_value, b"@list": list_value, b"@set": set_value,
-            b"@sortedset": sorted_set, b"@geo": locations, b"@hyperloglog": hyperloglog, b"@stream": stream}
+            b"@sortedset": sorted_set, b"@geo": locations, b"@hyperloglog": hyperloglog, b"@stream": stream,
+            b"@json": document, b"@bloom": bloom_filter}
 
 
 def create_value(key, categories, random):
@@ -116,7 +123,9 @@ def create_value(key, categories, random):
 def create_large_values(prefix, random):
     """Yields commands that create one value of about 12 MB for each type."""
     parts = [random.randbytes(4000) for _ in range(3000)]
-    keys = text, fields, items, unique, ranked, log = [prefix + b"large%d" % number for number in range(6)]
+    keys = text, fields, items, unique, ranked, log, tree, bits = [prefix + b"large%d" % number for number in range(8)]
+    yield ["JSON.SET", tree, "$", "{}"]
+    yield ["BF.RESERVE", bits, 0.01, 9_000_000]
     yield ["SET", text, b"".join(parts)]
     for number, part in enumerate(parts, 1):
         yield ["HSETEX", fields, *(["PX", ttl(random)] if number % 2 else []), "FIELDS", 1, number, part]
@@ -124,6 +133,8 @@ def create_large_values(prefix, random):
         yield ["SADD", unique, part]
         yield ["ZADD", ranked, random.random(), part]
         yield ["XADD", log, number, "f", part]
+        yield ["JSON.SET", tree, f"$.m{number}", f'["{part[:2000].hex()}"]']
+        yield ["BF.ADD", bits, number]
     yield ["XGROUP", "CREATE", log, "g1", 0]
     yield ["XREADGROUP", "GROUP", "g1", "c1", "COUNT", 20, "STREAMS", log, ">"]
     yield ["XNACK", log, "g1", "FAIL", "IDS", 2, 15, 12]

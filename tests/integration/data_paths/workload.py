@@ -18,6 +18,7 @@ from diffing.newer_writes import LIBRARIES, NEWER_WRITES, VERSION_DEPENDENT_ROWS
 from diffing.redis8 import DATA_ROWS
 from diffing.streams import new_id, stream
 
+from .module_values import MODULE_ROWS
 from .values import LAST_STREAM_ID, create_value
 
 TAGS = [b"%d" % number for number in range(6)]
@@ -56,7 +57,8 @@ def write_commands(client):
     table = ask_all(client, [["COMMAND"]])[0]
     rows = [row for top in table for row in (top, *top[9]) if b"write" in row[2] or row[0] in INDIRECT_WRITES]
     docs = pairs(ask_all(client, [["COMMAND", "DOCS", *(row[0] for row in rows)]])[0])
-    return {row[0]: Command(pairs(docs[row[0]])[b"group"], bool(row[8]), row[6]) for row in sorted(rows)}
+    groups = {name: pairs(each).get(b"module") or pairs(each)[b"group"] for name, each in docs.items()}
+    return {row[0]: Command(groups[row[0]], bool(row[8]), row[6]) for row in sorted(rows)}
 
 
 def names_of(command):
@@ -67,7 +69,7 @@ def names_of(command):
 def rows_by_name():
     """Returns the generator's rows for each command. One row can generate several commands."""
     random, found = Random(0), collections.defaultdict(list)
-    tables = (GROUPS, NEWER_WRITES, DATA_ROWS, VERSION_DEPENDENT_ROWS, {"": FIELD_ROWS + EXTRA_ROWS})
+    tables = (GROUPS, NEWER_WRITES, DATA_ROWS, VERSION_DEPENDENT_ROWS, {"": FIELD_ROWS + EXTRA_ROWS + MODULE_ROWS})
     for row in (row for table in tables for rows in table.values() for row in rows):
         for name in {name for _ in range(40) for name in names_of(expand(row[1:3], random))}:
             found[name].append(row)

@@ -43,6 +43,8 @@ READERS = {
     b"string": ("GET", [], lambda reply: reply),
     b"list": ("LRANGE", [0, -1], list),
     b"set": ("SMEMBERS", [], sorted),
+    b"ReJSON-RL": ("JSON.GET", [], bytes),
+    b"MBbloom--": ("BF.DEBUG", [], list),
     b"hash": ("HGETALL", [], pairs),
     b"zset": ("ZRANGE", [0, -1, "WITHSCORES"], lambda reply: {member: float(score) for member, score in pairs(reply).items()}),
 }

@@ -11,8 +11,8 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
-from testbed.resp import parse_reply, texts
-from testbed.servers import REPOSITORY, Server
+from testbed.resp import parse_reply, texts  # noqa: E402
+from testbed.servers import REPOSITORY, Server  # noqa: E402
 
 DATA = REPOSITORY / "tests" / "data" / "modules"
 

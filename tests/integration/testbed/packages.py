@@ -13,6 +13,7 @@ from .servers import REPOSITORY
 BUILD = REPOSITORY / "build"
 # Debian's way to keep a package from starting its service; see scripts/install-deps.sh.
 POLICY = "/usr/sbin/policy-rc.d"
+APT_HAS_NO_NETWORK = r"Temporary failure resolving|Could not resolve|Could not connect|Unable to connect"
 
 
 @contextlib.contextmanager
@@ -73,9 +74,27 @@ def debian_packages(*packages):
                 policy.write("#!/bin/sh\nexit 101\n")
             os.chmod(POLICY, 0o755)
         apt = ["env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "apt-get", "-qq", "-o", "DPkg::Lock::Timeout=120"]
-        no_network = r"Temporary failure resolving|Could not resolve|Could not connect|Unable to connect"
-        _install([*apt, "--error-on=any", "update"], no_network, 300)
-        _install([*apt, "-y", "--no-install-recommends", "install", *missing], no_network, 900)
+        _install([*apt, "--error-on=any", "update"], APT_HAS_NO_NETWORK, 300)
+        _install([*apt, "-y", "--no-install-recommends", "install", *missing], APT_HAS_NO_NETWORK, 900)
+
+
+def debian_source(package, suite):
+    """Returns the folder of a source package from the system's Debian mirror. It uses a private apt state, so it needs no root."""
+    folder = BUILD / "debian-sources" / f"{package}-{suite}"
+    debian_packages("dpkg-dev")
+    with _locked(folder):
+        if not (folder / "source").exists():
+            mirrors = subprocess.check_output(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"], text=True).split()
+            if not mirrors:
+                raise unittest.SkipTest(f"apt has no Debian mirror to download {package} from")
+            (folder / "lists" / "partial").mkdir(parents=True, exist_ok=True)
+            (folder / "sources.list").write_text(f"deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {mirrors[0]} {suite} main\n")
+            apt = ["env", "-C", folder, "LC_ALL=C", "apt-get", "-qq", "-o", f"Dir::Etc::sourcelist={folder}/sources.list",
+                   "-o", "Dir::Etc::sourceparts=-", "-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
+            _install([*apt, "update"], APT_HAS_NO_NETWORK, 300)
+            _install([*apt, "source", package], APT_HAS_NO_NETWORK, 300)
+            next(folder.glob(f"{package}-*")).rename(folder / "source")
+    return folder / "source"
 
 
 def conda_package(name, version):
