@@ -121,7 +121,7 @@ bool is_up(const Node& node) { return !node.flags.has_any(NodeFlag::kFail | Node
 
 std::size_t ClusterSpec::shards_for(std::size_t nodes) const {
   if (shards != 0) return shards;
-  return std::max(std::min(kMinShards, nodes), nodes / (1 + replicas));
+  return std::max(std::min(replicas_vote ? 1 : kMinShards, nodes), nodes / (1 + replicas));
 }
 
 std::optional<std::size_t> Plan::index_of(const NodeId& id) const {

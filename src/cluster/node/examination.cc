@@ -45,7 +45,9 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                                         ? &*uses_.forming.obstacle()
                                         : nullptr,
                       .started = shared_.started,
-                      .now = now});
+                      .now = now,
+                      .quorum = uses_.quorum.record(),
+                      .is_cut_off = uses_.quorum.is_cut_off()});
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {

@@ -5,6 +5,7 @@
 #include <skein/cluster/node/doctor/doctor_report.h>
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -32,6 +33,7 @@ class Examination final : public Part {
     const RemovalCheck& removal_check;
     const SpareSearch& spare_search;
     const Outages& outages;
+    const NodeQuorum& quorum;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -163,7 +163,7 @@ class Member final : private KnowledgeOwner, public Part {
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
-                           removal_check, spare_search, outages}};
+                           removal_check, spare_search, outages, quorum}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records, own_claim}};

@@ -65,6 +65,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.endpoint_type = s.cluster_preferred_endpoint_type;
   node.wish = {s.cluster_seeds, static_cast<std::size_t>(s.cluster_shards),
                static_cast<std::size_t>(s.cluster_replicas)};
+  node.wish.replicas_vote = s.cluster_quorum == ClusterQuorum::kNodes;
   return node;
 }
 

@@ -63,7 +63,7 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& 
   const Topology& topology = node().topology();
   const auto plan =
       request.is_drain
-          ? plan_drain(topology, request.is_forced)
+          ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
           : plan_rebalance(topology, request.excluded,
                            static_cast<std::size_t>(parts_.settings.cluster_replicas), node().host_names());
   if (!plan) return plan.error();

@@ -20,6 +20,8 @@ struct ClusterSpec {
   std::vector<ServerAddress> seeds;
   std::size_t shards = 0;  // If 0, the count is nodes / (1 + replicas), but at least min(3, nodes).
   std::size_t replicas = 1;
+  // With `cluster-quorum nodes`, a failover needs no three primaries, so the default can be a single shard.
+  bool replicas_vote = false;
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 
   [[nodiscard]] std::size_t shards_for(std::size_t nodes) const;

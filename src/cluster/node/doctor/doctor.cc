@@ -87,7 +87,7 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
   const std::string_view loss = offset_of(p, best) == ReplOffset{}
                                     ? "That replica reports no data, so the shard may be EMPTY afterwards"
                                     : "Writes that this replica lacks are lost";
-  if (voters_away(p).is_majority()) {
+  if (p.quorum != nullptr ? p.is_cut_off : voters_away(p).is_majority()) {
     return fmt::format(
         "start the primary or fix the network. Only after checking on its host that it is stopped for good, and "
         "that no other replica has replaced it: {} TAKEOVER. {}",
@@ -99,9 +99,9 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
                            ? ". A replica outside the in-sync set refuses FORCE and needs TAKEOVER"
                            : "");
   return fmt::format(
-      "the other primaries have not marked it FAIL and may still reach it: check the network. Only if it is "
+      "the {} have not marked it FAIL and may still reach it: check the network. Only if it is "
       "stopped for good and their CLUSTER NODES no longer lists it, so that they cannot vote: {} TAKEOVER. {}",
-      command, loss);
+      p.quorum != nullptr ? "acceptors" : "other primaries", command, loss);
 }
 
 milliseconds silence(const Patient& p, NodeIndex index) {

@@ -50,15 +50,31 @@ std::string firewall_cure(const Node& node) {
       named, node.address.bus_port, kBusPortAbove, node.address.ip);
 }
 
+// Returns how many other acceptors, or else primaries, report the node as failing.
+std::size_t count_reports(const Patient& p, NodeIndex index) {
+  const NodeHealth& health = p.health.at(index);
+  if (p.quorum == nullptr) return count_fail_reports(health, p.topology, p.now, p.settings.node_timeout);
+  return static_cast<std::size_t>(std::ranges::count_if(p.quorum->acceptors, [&](const NodeId& id) {
+    return has_fail_report(health, p.topology.find(id), p.now, p.settings.node_timeout);
+  }));
+}
+
+std::size_t reports_needed(const Patient& p) {
+  return p.quorum == nullptr ? fail_quorum(p.topology) : (p.quorum->acceptors.size() / 2) + 1;
+}
+
+bool is_reporter(const Patient& p, const Node& node) {
+  return p.quorum == nullptr ? node.is_voter() : p.quorum->has_acceptor(node.id);
+}
+
 // The other voters are enough to have called the silent node failed by now, and have not.
 bool others_hear(const Patient& p, NodeIndex silent) {
   const Nodes voters = nodes_that(p, [&](NodeIndex index, const Node& node) {
-    return index != silent && node.is_voter() && !is_unreachable(node);
+    return index != silent && is_reporter(p, node) && !is_unreachable(node);
   });
-  const std::size_t reports =
-      count_fail_reports(p.health.at(silent), p.topology, p.now, p.settings.node_timeout);
-  const std::size_t own = p.topology.self().is_voter() ? 1 : 0;
-  const std::size_t needed = fail_quorum(p.topology);
+  const std::size_t reports = count_reports(p, silent);
+  const std::size_t own = is_reporter(p, p.topology.self()) ? 1 : 0;
+  const std::size_t needed = reports_needed(p);
   return voters.size() >= needed && reports + own < needed;
 }
 
@@ -106,10 +122,10 @@ Findings closed_bus_ports(const Patient& p) {
       // Names that somebody has made up are no members.
       found.push_back(
           {Ailment::kBusPortClosed,
-           fmt::format(
-               "connecting to the bus port {}:{} of {} has failed for {}, but the other primaries do not "
-               "report the node as failing",
-               node.address.ip, node.address.bus_port, name_node(node), span_text(silent)),
+           fmt::format("connecting to the bus port {}:{} of {} has failed for {}, but the other {} do not "
+                       "report the node as failing",
+                       node.address.ip, node.address.bus_port, name_node(node), span_text(silent),
+                       p.quorum != nullptr ? "acceptors" : "primaries"),
            firewall_cure(node), index});
     }
   });
@@ -209,13 +225,13 @@ Findings suspected(const Patient& p) {
   Findings found;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_suspected() || !is_settled(node) || p.health.at(index).hearsay) return;
-    const std::size_t reports =
-        count_fail_reports(p.health.at(index), p.topology, p.now, p.settings.node_timeout);
+    const std::size_t reports = count_reports(p, index);
     found.push_back(
         {Ailment::kSuspected,
-         fmt::format("{} has not answered for {}; {} other primaries also report this, and {} must agree to "
+         fmt::format("{} has not answered for {}; {} other {} also report this, and {} must agree to "
                      "mark it FAIL",
-                     name_node(node), span_text(silence(p, index)), reports, fail_quorum(p.topology)),
+                     name_node(node), span_text(silence(p, index)), reports,
+                     p.quorum != nullptr ? "acceptors" : "primaries", reports_needed(p)),
          fmt::format(
              "check that its process is running and bus port {}:{} is open; if it has moved: CLUSTER MEET <new ip> <port>",
              node.address.ip, node.address.bus_port)});
@@ -229,6 +245,22 @@ std::set<std::string_view> hosts_of(const Patient& p, const HostNames& names) {
     if (is_settled(node) && !names.of(index).empty()) hosts.insert(names.of(index));
   });
   return hosts;
+}
+
+std::optional<Finding> acceptors_on_one_host(const Patient& p, const HostNames& names) {
+  if (p.quorum->acceptors.size() < 3) return std::nullopt;
+  for (const std::string_view host : hosts_of(p, names)) {
+    const Nodes there = nodes_that(p, [&](NodeIndex index, const Node& node) {
+      return names.of(index) == host && p.quorum->has_acceptor(node.id);
+    });
+    if (there.size() < reports_needed(p)) continue;
+    return Finding{
+        Ailment::kMajorityOnOneHost,
+        fmt::format("{} of this shard's {} acceptors are on {}; if that host fails, the shard stops: {}",
+                    there.size(), p.quorum->acceptors.size(), host, list_nodes(p, there)),
+        "spread the nodes evenly over at least three hosts, or add a node with cluster-witness yes on another host"};
+  }
+  return std::nullopt;
 }
 
 Findings shared_hosts(const Patient& p) {
@@ -254,6 +286,10 @@ Findings shared_hosts(const Patient& p) {
     found.push_back({Ailment::kSameHost,
                      fmt::format("all replicas are on their primary's host: {}", list_nodes(p, together)),
                      "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts"});
+  }
+  if (p.quorum != nullptr) {
+    if (auto crowded = acceptors_on_one_host(p, names)) found.push_back(std::move(*crowded));
+    return found;
   }
   // With two hosts one always has half of the primaries or more.
   for (const auto& [host, nodes] : primaries) {

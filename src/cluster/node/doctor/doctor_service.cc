@@ -26,7 +26,8 @@ Findings state_fail(const Patient& p) {
   const auto lost = std::count_if(voters.begin(), voters.end(),
                                   [&](NodeIndex index) { return is_unreachable(p.topology.node(index)); });
   const std::size_t unowned = kSlotCount - p.topology.assigned_slots();
-  if (voters.size() - static_cast<std::size_t>(lost) < voters.size() / 2 + 1) {
+  if (p.is_cut_off) why.push_back("this node is cut off from its acceptors");
+  if (p.quorum == nullptr && voters.size() - static_cast<std::size_t>(lost) < voters.size() / 2 + 1) {
     why.push_back("most primaries are unreachable");
   }
   if (p.settings.require_full_coverage) {
@@ -57,7 +58,7 @@ Findings state_fail(const Patient& p) {
 
 Findings minority(const Patient& p) {
   const VotersAway gone = voters_away(p);
-  if (!gone.is_majority()) return {};
+  if (p.quorum != nullptr || !gone.is_majority()) return {};
   std::string cure =
       "start them or fix the network; CLUSTER MEET <new ip> <port> for each whose address has changed";
   if (std::ranges::none_of(gone.away, [&](NodeIndex index) { return is_heard(p, index); })) {
@@ -227,7 +228,7 @@ Findings deferred_forgets(const Patient& p) {
   Findings found;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     const auto& deadline = p.health.at(index).forget_deadline;
-    if (!deadline) return;
+    if (!deadline || (p.quorum != nullptr && !node.is_voter())) return;
     found.push_back({Ailment::kForgetDeferred,
                      fmt::format("CLUSTER FORGET of {} waits for a replica to take over its {} slots",
                                  name_node(node), node.slot_count),
@@ -239,14 +240,16 @@ Findings deferred_forgets(const Patient& p) {
 
 Findings too_few_primaries(const Patient& p) {
   const std::size_t voters = p.topology.voter_count();
-  if (p.topology.node_count() == 1 || voters == 0 || voters >= kFewestPrimaries) return {};
+  if (p.quorum != nullptr || p.topology.node_count() == 1 || voters == 0 || voters >= kFewestPrimaries)
+    return {};
   return {
       {Ailment::kTooFewPrimaries,
        fmt::format("{} with slots: if one fails, no majority is left, so automatic failover is impossible",
                    voters == 1 ? "only one primary" : "only two primaries"),
-       fmt::format("redis-cli --cluster add-node <new node> {}, then redis-cli --cluster rebalance {} "
-                   "--cluster-use-empty-masters",
-                   own_address(p), own_address(p))}};
+       fmt::format(
+           "redis-cli --cluster add-node <new node> {}, then redis-cli --cluster rebalance {} "
+           "--cluster-use-empty-masters. Or let the replicas vote: set sync-replication yes and cluster-quorum nodes on every node, of which there must be at least three",
+           own_address(p), own_address(p))}};
 }
 
 Findings failed_nodes_known(const Patient& p) {

@@ -23,7 +23,7 @@ constexpr seconds kResultTtl{1};
 Result<forming::ClusterSpec> Forming::spec_of(const BootstrapRequest& order) const {
   forming::ClusterSpec wish{order.seeds.empty() ? settings_.wish.seeds : order.seeds,
                             order.shards.value_or(settings_.wish.shards),
-                            order.replicas.value_or(settings_.wish.replicas)};
+                            order.replicas.value_or(settings_.wish.replicas), settings_.wish.replicas_vote};
   if (!wish.seeds.empty()) return wish;
   return Error("ERR No seeds are configured: list all nodes, including this one, as SEEDS host:port ...");
 }

@@ -199,7 +199,7 @@ Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const N
   return plan;
 }
 
-Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced) {
+Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced, bool replicas_vote) {
   const Node& self = topology.self();
   if (!self.is_primary())
     return Error("ERR Send CLUSTER DRAIN to the primary of the shard that you want to remove");
@@ -209,7 +209,12 @@ Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced) {
     if (index != kSelf && node.is_voter()) shares.push_back({index, node.slot_count, node.slot_count});
   });
   if (shares.empty()) return Error("ERR This node is the only primary with slots");
-  if (shares.size() < 3 && self.slot_count > 0 && !is_forced) {
+  const std::size_t remaining_nodes = topology.node_count() - 1 - topology.replicas_of(kSelf).size();
+  if (replicas_vote && remaining_nodes < 3 && self.slot_count > 0 && !is_forced) {
+    return Error(
+        "ERR Fewer than three nodes would remain, which is too few for an automatic failover. Use FORCE to drain this shard anyway");
+  }
+  if (!replicas_vote && shares.size() < 3 && self.slot_count > 0 && !is_forced) {
     return Error(
         "ERR Fewer than three primaries would remain, which is too few for an automatic failover. Use FORCE to "
         "drain this shard anyway");

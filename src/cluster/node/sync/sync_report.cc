@@ -84,7 +84,8 @@ std::vector<NodeId> SyncReport::find_unready_nodes() const {
     const ShardRecords::Peer& peer = uses_.records.peer(node.id);
     const bool is_off =
         index == kSelf ? !settings_.sync_replication : peer.status && !peer.status->is_enabled;
-    if (!node.has_failed() && (is_off || peer.is_unsupported)) unready.push_back(node.id);
+    if (!node.has_failed() && ((is_off && uses_.quorum.record() == nullptr) || peer.is_unsupported))
+      unready.push_back(node.id);
   });
   return unready;
 }
@@ -116,22 +117,10 @@ SyncInfo SyncReport::info() const {
   return info;
 }
 
-QuorumInfo SyncReport::quorum_info() const {
-  const insync::Record* record = uses_.quorum.record();
-  const bool uses_nodes = record != nullptr;
-  if (!uses_nodes) record = uses_.records.record();
-  if (record == nullptr) return {};
-  const auto is_up = [&](const NodeId& id) {
-    return uses_nodes ? uses_.quorum.is_answering(id) : !uses_.records.is_unreachable(id);
-  };
-  return {uses_nodes, record->acceptors,
-          static_cast<std::size_t>(std::ranges::count_if(record->acceptors, is_up)),
-          record->is_quorum(is_up)};
-}
-
 std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   Findings found;
   if (!uses_.records.is_in_use()) return found;
+  check_cut_off(found);
   check_own_primary(found, now);
   check_other_shards(found);
   check_quorum(found, now);
@@ -141,6 +130,9 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   check_lease_support(found);
   check_seal(found);
   check_dependents(found);
+  check_acceptor_count(found);
+  check_quorum_setting(found);
+  check_older_nodes(found, now);
   return found;
 }
 
@@ -173,12 +165,13 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
   } else if (recovery != nullptr && recovery->wait == RecoveryWait::kNone) {
     add(fmt::format("{} has the newest data after a restart, but has not been promoted yet",
                     name(recovery->winner)),
-        fmt::format("Make sure that it can reach the shard's other nodes and a majority of the primaries. {}",
+        fmt::format("Make sure that it can reach the shard's other nodes and {}. {}", describe_majority(),
                     kSyncOverride));
   } else if (!up.empty()) {
     add(fmt::format("{} has every acknowledged write, but has not been promoted yet", name(up.front())),
-        "Make sure that it can reach a majority of the primaries. If it has cluster-replica-no-failover, run "
-        "CLUSTER FAILOVER FORCE there, which loses no write");
+        fmt::format(
+            "Make sure that it can reach {}. If it has cluster-replica-no-failover, run CLUSTER FAILOVER FORCE there, which loses no write",
+            describe_majority()));
   } else if (!down.empty()) {
     add(fmt::format("the newest acknowledged writes may exist only on {}, which cannot be reached",
                     names(down)),
@@ -229,8 +222,8 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
       is_intact && !records.is_unreachable(primary.node) &&
               topology_.node(topology_.find(primary.node)).is_primary()
           ? fmt::format(
-                "If they are gone for good, promote their replicas first. Then, unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
-                name(primary.node))
+                "If they are gone for good, {} unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
+                record.claim ? "and" : "promote their replicas first. Then,", name(primary.node))
           : std::string(kSyncOverride);
   return {
       "kSyncNoQuorum", Severity::kCritical,
@@ -250,6 +243,7 @@ void SyncReport::check_quorum(Findings& found, MonoTime now) const {
 std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
   const ShardRecords& records = uses_.records;
   Findings found;
+  if (self().is_voter()) check_cut_off(found);
   // A stalled proposal of the primary blocks writes only if they wait for a member that has failed.
   if (!records.leads() || uses_.in_sync.count_replicas_in_sync() + 1 < records.record()->members.size())
     check_quorum(found, now);
@@ -269,7 +263,9 @@ void SyncReport::check_read_lease(Findings& found) const {
        fmt::format(
            "Reads and writes {}, because this primary may have been replaced. These nodes have not confirmed its role: {}",
            uses_.read_lease.status().refuses ? "are refused" : "are waiting", names(overdue)),
-       "Check these nodes and the cluster bus connections to them. Service resumes when all replicas in sync, or a majority of the primaries, answer"});
+       fmt::format(
+           "Check these nodes and the cluster bus connections to them. Service resumes when all replicas in sync, or {}, answer",
+           describe_majority())});
 }
 
 void SyncReport::check_lease_support(Findings& found) const {

@@ -52,6 +52,12 @@ class SyncReport final : public Part {
   void check_activation(Findings& found) const;
   void check_seal(Findings& found) const;
   void check_dependents(Findings& found) const;
+  // These are in quorum_report.cc.
+  [[nodiscard]] std::string_view describe_majority() const;
+  void check_cut_off(Findings& found) const;
+  void check_acceptor_count(Findings& found) const;
+  void check_quorum_setting(Findings& found) const;
+  void check_older_nodes(Findings& found, MonoTime now) const;
 
   const Uses uses_;
   insync::Record logged_;

@@ -15,6 +15,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/node/rules/recovery.h>
+#include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/inputs.h>
 #include <skein/cluster/node/types/settings.h>
 #include <skein/cluster/topology/topology.h>
@@ -117,6 +118,9 @@ struct Patient {
   const forming::SurveyFinding* not_formed = nullptr;  // why the node waits for its seeds
   MonoTime started;
   MonoTime now;
+  // With `cluster-quorum nodes`, the record that lists this node's acceptors.
+  const insync::Record* quorum = nullptr;
+  bool is_cut_off = false;
 };
 
 [[nodiscard]] std::vector<Finding> examine(const Patient& patient);

@@ -40,6 +40,7 @@ struct RebalancePlan {
                                                    std::size_t replicas,
                                                    std::span<const std::string> hosts = {});
 // Plans to move this node's slots to the primaries that have the fewest slots.
-[[nodiscard]] Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced);
+[[nodiscard]] Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced,
+                                               bool replicas_vote = false);
 
 }  // namespace skein

@@ -1,0 +1,90 @@
+// The part of SyncReport that describes `cluster-quorum nodes`.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "sync/sync_report.h"
+
+namespace skein::member {
+
+QuorumInfo SyncReport::quorum_info() const {
+  const insync::Record* record = uses_.quorum.record();
+  const bool uses_nodes = record != nullptr;
+  if (!uses_nodes) record = uses_.records.record();
+  if (record == nullptr) return {};
+  const auto is_up = [&](const NodeId& id) {
+    return uses_nodes ? uses_.quorum.is_answering(id) : !uses_.records.is_unreachable(id);
+  };
+  return {uses_nodes, record->acceptors,
+          static_cast<std::size_t>(std::ranges::count_if(record->acceptors, is_up)),
+          record->is_quorum(is_up)};
+}
+
+std::string_view SyncReport::describe_majority() const {
+  return uses_.records.has_claim() ? "a majority of the acceptors" : "a majority of the primaries";
+}
+
+void SyncReport::check_cut_off(Findings& found) const {
+  const insync::Record* record = uses_.quorum.record();
+  if (record == nullptr || !uses_.quorum.is_cut_off()) return;
+  std::vector<NodeId> missing = record->acceptors;
+  std::erase_if(missing, [&](const NodeId& id) { return uses_.quorum.is_answering(id); });
+  found.push_back(
+      {"kCutOff", Severity::kCritical,
+       fmt::format(
+           "This node is cut off, because only {} of its {} acceptors answer. These are unreachable or have forgotten this node: {}",
+           record->acceptors.size() - missing.size(), record->acceptors.size(), names(missing)),
+       fmt::format(
+           "Start them or fix the network, and service resumes by itself. They may still be serving on the other side of a partition. Only after checking that they are stopped, run CLUSTER FAILOVER TAKEOVER on {}. Acknowledged writes that it lacks are then lost",
+           uses_.records.leads() ? "this node" : "the remaining node of the shard that has the most data")});
+}
+
+void SyncReport::check_acceptor_count(Findings& found) const {
+  const insync::Record* record = uses_.quorum.record();
+  if (record == nullptr || record->acceptors.size() >= 3 || topology_.node_count() == 1) return;
+  found.push_back(
+      {"kTooFewAcceptors", Severity::kWarning,
+       fmt::format(
+           "Automatic failover is impossible, because it needs three acceptors, and there are only these: {}",
+           names(record->acceptors)),
+       "Start the nodes that are down, or add a node on another host. A node with cluster-witness yes needs no memory for data"});
+}
+
+void SyncReport::check_quorum_setting(Findings& found) const {
+  const bool wants_nodes = settings_.quorum == ClusterQuorum::kNodes;
+  const bool uses_nodes = uses_.quorum.record() != nullptr;
+  if (topology_.voter_count() == 0 || (wants_nodes ? uses_nodes : !uses_.records.holds_claims())) return;
+  const std::string_view value = wants_nodes ? "nodes" : "primaries";
+  const std::vector<NodeId> others = uses_.quorum.find_nodes_without(settings_.quorum);
+  found.push_back(
+      {"kQuorumPending", wants_nodes ? Severity::kWarning : Severity::kNotice,
+       fmt::format("This node has cluster-quorum {}, but {}. {}", value,
+                   wants_nodes ? "only the primaries vote so far"
+                               : "it follows the cluster, which uses cluster-quorum nodes",
+                   others.empty() ? "Not every shard has switched yet"
+                                  : "These nodes have not reported the same value: " + names(others)),
+       others.empty()
+           ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
+           : "Give every node the same cluster-quorum with CONFIG SET and CONFIG REWRITE. Upgrade older nodes first, and start or CLUSTER FORGET those that are down"});
+}
+
+void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {
+  if (uses_.quorum.record() == nullptr) return;
+  std::vector<NodeId> older;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (health_.at(index).lacks_node_quorum) older.push_back(node.id);
+  });
+  const std::string_view refused = uses_.quorum.refused_peer(now);
+  if (older.empty() && refused.empty()) return;
+  found.push_back(
+      {"kQuorumUnsupported", Severity::kWarning,
+       refused.empty()
+           ? "These nodes cannot vote, because they are Redis or a Skein release without cluster-quorum nodes: " +
+                 names(older)
+           : fmt::format(
+                 "The node at {} was not allowed to join, because it is Redis or a Skein release without cluster-quorum nodes",
+                 refused),
+       "Run this release of Skein there, or first set cluster-quorum primaries on every node"});
+}
+
+}  // namespace skein::member
