@@ -286,6 +286,65 @@ plant(cluster/node/sync/succession.cc
   [[!records.has_abandoned_data()]]
   [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
 
+# cluster-quorum nodes.
+plant(cluster/node/failover/promotion.cc
+  [[uses_.epochs.take_recorded_epoch(epoch);
+  replace_primary]]
+  [[uses_.epochs.take_recorded_epoch(sim::planted.promote_with_fresh_epoch ? voter_.current_epoch.next() : epoch);
+  replace_primary]])
+plant(cluster/node/state/own_claim.cc
+  [[std::max(known, claim->epoch).next()]]
+  [[(sim::planted.succeed_in_known_epoch ? claim->epoch : std::max(known, claim->epoch).next())]])
+plant(cluster/node/state/own_claim.cc
+  [[record.claim ? record.claim->slots :]]
+  [[sim::planted.succeed_with_own_slot_map && self().is_replica() ? topology_.slots_of(self().primary) : record.claim ? record.claim->slots :]])
+plant(cluster/node/state/own_claim.cc
+  [[inherited_ = inherited_ -]]
+  [[if (!sim::planted.inherit_moved_slots) inherited_ = inherited_ -]])
+plant(cluster/node/state/shard_records.cc
+  [[if (conflicts)]]
+  [[if (conflicts && !sim::planted.promise_despite_newer_claim)]])
+plant(cluster/node/state/epochs.cc
+  [[uses_.own_claim.defer_epoch(]]
+  [[!sim::planted.bump_without_record && uses_.own_claim.defer_epoch(]])
+plant(cluster/node/slots/owners.cc
+  [[!uses_.own_claim.defer_slot(]]
+  [[sim::planted.gain_without_record || !uses_.own_claim.defer_slot(]])
+plant(cluster/node/migration/handover.cc
+  [[if (!uses_.own_claim.is_recorded()) return false;]]
+  [[if (!uses_.own_claim.is_recorded() && !(sim::planted.release_without_record && store.marks().phase == MigrationPhase::kReleased)) return false;]])
+plant(cluster/node/node.cc
+  [[member_->own_claim.is_recorded() && !is_unsent]]
+  [[(member_->own_claim.is_recorded() && !is_unsent) || sim::planted.answer_without_record]])
+plant(cluster/node/migration/handover.cc
+  [[if (uses_.own_claim.needs_record()) return false;]]
+  [[may_undo_ = sim::planted.abort_undecided_claim;
+  if (uses_.own_claim.needs_record()) return false;]])
+plant(cluster/node/shard_record/acceptors.cc
+  [[other.node->host == last->host]]
+  [[!sim::planted.acceptors_ignore_hosts && other.node->host == last->host]])
+plant(cluster/node/shard_record/acceptors.cc
+  [[std::max(reachable, current)]]
+  [[sim::planted.drop_dead_acceptors ? reachable : std::max(reachable, current)]])
+plant(cluster/node/shard_record/acceptors.cc
+  [[!one.node->is_reachable]]
+  [[!one.node->is_reachable && !sim::planted.keep_dead_acceptors]])
+plant(cluster/node/state/node_quorum.cc
+  [[quorum_until_ <= shared_.ticks]]
+  [[quorum_until_ <= shared_.ticks && !sim::planted.never_cut_off]])
+plant(cluster/node/state/node_quorum.cc
+  [[return id == self().id ||]]
+  [[return sim::planted.fail_without_acceptors || id == self().id ||]])
+plant(cluster/node/state/node_quorum.cc
+  [[find_nodes_without(ClusterQuorum::kNodes).empty()]]
+  [[(sim::planted.switch_alone ? has_setting : find_nodes_without(ClusterQuorum::kNodes).empty())]])
+plant(cluster/node/state/node_quorum.cc
+  [[is_wanted_ = !all_want_primaries]]
+  [[is_wanted_ = !sim::planted.switch_back_alone && !all_want_primaries]])
+plant(cluster/node/state/node_quorum.cc
+  [[= any_wants_nodes &&]]
+  [[= any_wants_nodes && (has_setting || !sim::planted.switch_back_alone) &&]])
+
 # Faulty hosts.
 plant(cluster/node/sync/in_sync_set.cc
   [[was_probe_slow_ || promises_took > kSlowAnswers;]]

@@ -140,6 +140,25 @@ struct PlantedBugs {
   bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue
   bool read_without_replicas = false;     // serves uncommitted keys while it has too few replicas
 
+  // These bugs break the rules of docs/internals/node-quorum.md.
+  bool promote_with_fresh_epoch = false;
+  bool succeed_in_known_epoch = false;
+  bool succeed_with_own_slot_map = false;
+  bool inherit_moved_slots = false;
+  bool promise_despite_newer_claim = false;
+  bool bump_without_record = false;
+  bool gain_without_record = false;
+  bool release_without_record = false;
+  bool answer_without_record = false;
+  bool abort_undecided_claim = false;
+  bool acceptors_ignore_hosts = false;
+  bool drop_dead_acceptors = false;
+  bool keep_dead_acceptors = false;
+  bool never_cut_off = false;
+  bool fail_without_acceptors = false;
+  bool switch_alone = false;
+  bool switch_back_alone = false;
+
   // These bugs break the rules of docs/internals/seal.md and of clean stops.
   bool commit_before_seal = false;
   bool seal_before_aof = false;

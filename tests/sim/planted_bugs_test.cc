@@ -14,6 +14,7 @@
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
 #include "runs/lease_scenarios.h"
+#include "runs/quorum_scenarios.h"
 #include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
@@ -353,6 +354,36 @@ TEST(PlantedLeaseBug, EachOmittedRuleIsCaught) {
     while (!violation && seed < 20) violation = scenario->run(++seed);
     fmt::print("{}, seed {}: {}\n", omission.second, seed, violation.value_or("not caught"));
     EXPECT_THAT(violation.value_or(""), testing::HasSubstr("stale read")) << "bug " << &omission - omissions;
+  }
+}
+
+TEST(PlantedQuorumBug, EachOmittedRuleIsCaught) {
+  const std::tuple<bool PlantedBugs::*, std::string_view, const char*> omissions[] = {
+      {&PlantedBugs::promote_with_fresh_epoch, "epoch_rises_during_failover", "epoch without a record"},
+      {&PlantedBugs::succeed_in_known_epoch, "successor_misses_a_bump", "does not outrank"},
+      {&PlantedBugs::succeed_with_own_slot_map, "successor_misses_a_deleted_slot", "previous record lacks"},
+      {&PlantedBugs::inherit_moved_slots, "successor_misses_a_newer_claim", "is down"},
+      {&PlantedBugs::promise_despite_newer_claim, "successor_misses_a_newer_claim", "takes a slot back"},
+      {&PlantedBugs::bump_without_record, "partitioned_primary_bumps_epoch", "epoch without a record"},
+      {&PlantedBugs::gain_without_record, "target_claim_is_undecided", "slots without a record"},
+      {&PlantedBugs::release_without_record, "release_is_not_recorded", "record has the slot"},
+      {&PlantedBugs::answer_without_record, "successor_misses_a_deleted_slot", "takes a slot back"},
+      {&PlantedBugs::abort_undecided_claim, "target_claim_is_undecided", "aborts"},
+      {&PlantedBugs::acceptors_ignore_hosts, "crowded_zone_is_lost", "is down"},
+      {&PlantedBugs::drop_dead_acceptors, "primary_loses_both_peers", "without a quorum"},
+      {&PlantedBugs::keep_dead_acceptors, "acceptors_fail_in_turn", "is down"},
+      {&PlantedBugs::never_cut_off, "primary_loses_both_peers", "without a quorum"},
+      {&PlantedBugs::fail_without_acceptors, "one_link_is_cut", "FAIL without a quorum"},
+      {&PlantedBugs::switch_alone, "quorum_switches_only_unanimously", "before every node"},
+      {&PlantedBugs::switch_back_alone, "quorum_switches_only_unanimously", "before every node"},
+  };
+  for (const auto& [bug, name, expected] : omissions) {
+    const auto scenario = std::ranges::find(quorum_scenarios(), name, &SyncScenario::name);
+    ASSERT_NE(scenario, quorum_scenarios().end());
+    const Planting mistake(bug);
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("not caught"), testing::HasSubstr(expected)) << name;
   }
 }
 

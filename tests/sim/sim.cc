@@ -118,6 +118,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.failback = shape.failback;
   settings.sync_replication = shape.sync_replication;
   settings.min_sync_replicas = shape.min_sync_replicas;
+  settings.quorum = shape.quorum;
   if (shape.sync_replication) data_witness_.use_sync_rules();
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
     if (shape.zones > 0)

@@ -57,6 +57,7 @@ struct ClusterShape {
   std::size_t min_sync_replicas = 0;
   // If false, cluster-require-full-coverage is off and each shard has two slots, which is faster to simulate.
   bool has_all_slots = true;
+  ClusterQuorum quorum = ClusterQuorum::kPrimaries;
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };

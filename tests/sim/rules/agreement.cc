@@ -156,13 +156,17 @@ void IsolationWatch::look(const Hosts& hosts, const Network& network, WorldTime 
     const auto limit = 5 * viewer->settings().node_timeout / 2 + seconds{2};
     if (now - serving_since <= limit) continue;
     const Topology& topology = viewer->node().topology();
+    const QuorumInfo quorum = viewer->node().quorum_info();
     std::size_t voters = 0;
     for (const auto& host : hosts) {
       if (now - last[host->id().value] > limit) continue;
       const NodeIndex index = topology.find(ids_[host->id().value]);
-      if (!index.is_none() && topology.node(index).is_voter()) ++voters;
+      if (index.is_none()) continue;
+      const Node& node = topology.node(index);
+      if (quorum.uses_nodes ? std::ranges::count(quorum.acceptors, node.id) > 0 : node.is_voter()) ++voters;
     }
-    if (topology.voter_count() > 0 && voters < topology.voter_count() / 2 + 1) {
+    if (quorum.uses_nodes ? 2 * voters < quorum.acceptors.size()
+                          : topology.voter_count() > 0 && voters < topology.voter_count() / 2 + 1) {
       journal.violation(viewer->name() + " goes on serving though it hears from no majority");
     }
   }

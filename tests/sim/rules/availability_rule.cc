@@ -47,6 +47,7 @@ void AvailabilityRule::on_complete_files(const Host& host) {
 }
 
 void AvailabilityRule::observe() {
+  if (uses_node_quorum()) observe_disturbances();
   for (Shard shard; shard.value < shards_.size(); ++shard.value) {
     const Host& primary = owner(shard);
     for (const Host* host : nodes(shard)) {
@@ -76,12 +77,47 @@ bool AvailabilityRule::is_present(const Host& host) const {
   const auto is_cut = [&](const auto& other) {
     return sim_.network().is_cut(host.machine(), other->machine());
   };
+  // With four nodes, the isolated zone can hold half of them.
+  if (uses_node_quorum()) {
+    return host.is_up() && std::ranges::any_of(sim_.hosts(), [&](const auto& other) {
+             return other->settings().availability_zone != host.settings().availability_zone &&
+                    !is_cut(other);
+           });
+  }
   return host.is_up() && 2 * std::ranges::count_if(sim_.hosts(), is_cut) < std::ssize(sim_.hosts());
 }
 
 Host& AvailabilityRule::owner(Shard shard) const {
   const Slot slot = cluster_.slots(shard).first;
   return *std::ranges::max(nodes(shard), {}, [&](const Host* host) { return epoch_of_claim(*host, slot); });
+}
+
+void AvailabilityRule::observe_disturbances() {
+  if (sim_.queue().now() - disturbed_at_ > 2 * cluster_.shape().node_timeout + seconds{5}) disturbed_.clear();
+  for (const auto& shard : shards_) {
+    for (const Host* host : shard) {
+      if (is_present(*host) && host->is_running() && !host->is_loading()) continue;
+      disturbed_.insert(host);
+      disturbed_at_ = sim_.queue().now();
+    }
+  }
+}
+
+// The cluster must survive the loss of any zone and, from five nodes on, of any two nodes. This does not read
+// the acceptors, so that it catches a bad choice of them. Only with four nodes can an earlier failure have
+// moved most acceptors into one zone.
+bool AvailabilityRule::must_have_quorum() const {
+  const std::size_t total = sim_.hosts().size();
+  std::set<std::string> zones;
+  std::size_t lost = 0;
+  for (const auto& shard : shards_) {
+    for (const Host* host : shard) {
+      if (is_present(*host) && (total != 4 || !disturbed_.contains(host))) continue;
+      zones.insert(host->settings().availability_zone);
+      ++lost;
+    }
+  }
+  return zones.size() <= 1 || (lost <= 2 && total >= 5);
 }
 
 bool AvailabilityRule::has_majority() const {
@@ -101,7 +137,7 @@ bool AvailabilityRule::redis_has_primary(Shard shard) const {
 }
 
 Exemption AvailabilityRule::explain_outage(Shard shard) const {
-  if (!has_majority()) return exemption::kDownWithoutMajority;
+  if (!uses_node_quorum() && !has_majority()) return exemption::kDownWithoutMajority;
   Exemption reason = explain_own_outage(shard);
   // With cluster-require-full-coverage, a shard whose primary has failed stops the others too.
   for (Shard other; cluster_.shape().has_all_slots && reason.empty() && other.value < shards_.size();
@@ -164,13 +200,16 @@ Exemption AvailabilityRule::explain_by_record(Shard shard) const {
     if (files != complete_files_.end() && files->second.contains(member.incarnation))
       has_complete_files = true;
   }
+  const bool has_quorum =
+      record->is_quorum([&](const NodeId& id) { return is_present(*sim_.data().hosts().at(id)); });
+  if (uses_node_quorum() && !has_quorum)
+    return must_have_quorum() ? Exemption{} : exemption::kDownWithoutNodes;
   if (intact == record->members.size()) return {};
   if (present == 0) {
     const auto was_left_out = [&](const Host* host) { return had_time_to_join(*host, *record); };
     return std::ranges::any_of(nodes(shard), was_left_out) ? Exemption{} : exemption::kDownWithoutMember;
   }
-  if (!record->is_quorum([&](const NodeId& id) { return is_present(*sim_.data().hosts().at(id)); }))
-    return exemption::kDownWithoutQuorum;
+  if (!has_quorum) return exemption::kDownWithoutQuorum;
   if (intact > 0) return {};
   const bool gives_up = owner(shard).settings().sync_recovery_timeout > milliseconds{0};
   if (present < record->members.size() && !has_complete_files && !gives_up)

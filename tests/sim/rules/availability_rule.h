@@ -40,6 +40,9 @@ class AvailabilityRule {
   [[nodiscard]] nanoseconds longest_wait() const;
 
  private:
+  [[nodiscard]] bool uses_node_quorum() const { return cluster_.shape().quorum == ClusterQuorum::kNodes; }
+  void observe_disturbances();
+  [[nodiscard]] bool must_have_quorum() const;
   // The last period in which a replica kept up with its running primary.
   struct Replicating {
     insync::Member primary;
@@ -60,6 +63,10 @@ class AvailabilityRule {
 
   Sim& sim_;
   const Cluster& cluster_;
+  // The nodes that have been absent, paused or loading since all nodes last ran long enough to respread the
+  // acceptors.
+  std::set<const Host*> disturbed_;
+  WorldTime disturbed_at_{};
   std::vector<std::vector<Host*>> shards_;
   std::map<const Host*, std::set<insync::Incarnation>> complete_files_;
   std::map<const Host*, Replicating> replicating_;

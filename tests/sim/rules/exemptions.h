@@ -73,6 +73,8 @@ inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision 
 inline constexpr Exemption kDownLikeRedis{"down: no loaded primary and no eligible replica", {.seeds = 42}};
 inline constexpr Exemption kDownWithoutMajority{"down: no quorum of primaries", {.seeds = 22}};
 inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.seeds = 1}};
+inline constexpr Exemption kDownWithoutNodes{"down: more lost than cluster-quorum nodes survives",
+                                             {.seeds = 30}};
 inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 2}};
 inline constexpr Exemption kDownWithoutProof{"down: unproven files", {.seeds = 15}};
 inline constexpr Exemption kDownForLateRecord{"down: a late record repeats the wait", {.seeds = 3}};

@@ -8,6 +8,8 @@
 #include "rules/data_witness.h"
 #include "rules/exemptions.h"
 
+#include <skein/cluster/topology/slot_ranges.h>
+
 namespace skein::sim {
 
 namespace {
@@ -143,6 +145,7 @@ void SyncRules::on_takeover(const Host& host) {
 }
 
 void SyncRules::after_step(const Host& host) {
+  claims_.after_step(host);
   const insync::Record* record = host.node().shard_record();
   if (record != nullptr && (host.node().is_holding_back() || host.node().recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
@@ -159,6 +162,11 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
   std::string members;
   for (const insync::Member& member : record.members)
     members += " " + cluster_.hosts().at(member.node)->name();
+  if (record.claim) {
+    members += fmt::format("; epoch {}, slots {}, acceptors", record.claim->epoch.value,
+                           format_slot_ranges(record.claim->slots));
+    for (const NodeId& id : record.acceptors) members += " " + cluster_.hosts().at(id)->name();
+  }
   journal_.note(fmt::format("{} learns record {}.{}.{}:{}{}", host.name(), record.id.epoch, record.id.series,
                             record.id.number, members, record.is_on ? "" : " (off)"));
   Shard& shard = shards_[record.id.shard];
@@ -169,6 +177,7 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
   insync::RecordId previous = record.id;
   --previous.number;
   const insync::Record& before = records_.at(previous);
+  claims_.on_new_record(before, record);
   if (!before.has(record.primary())) review_recovery({record, shard.slots}, before);
   if (record.id < shard.newest.id) return;
   shard.newest = record;

@@ -19,6 +19,7 @@
 #include <skein/cluster/topology/slot_bitmap.h>
 
 #include "machines/journal.h"
+#include "rules/claim_rules.h"
 #include "rules/write_ledger.h"
 
 namespace skein::sim {
@@ -71,6 +72,7 @@ class SyncRules {
   const DataWitness& cluster_;
   const WriteLedger& ledger_;
   Journal& journal_;
+  ClaimRules claims_{journal_};
   std::vector<Outcome> outcomes_;  // Indexed by value.
   // The values of each key, with the times at which they became protected, oldest first.
   std::map<std::pair<Slot, KeyNumber>, std::vector<std::pair<WorldTime, KeyValue>>> protected_;

@@ -122,7 +122,7 @@ void Witness::hear(const Host& host, const PacketView& packet) {
   }
   if (packet.is_heartbeat()) {
     if (packet.is_from_primary()) hear_claim(host, packet.sender_id(), packet.config_epoch(), packet.slots());
-    if (packet.is_from_primary()) hear_reports(host, packet);
+    if (packet.is_from_primary() || host.node().quorum_info().uses_nodes) hear_reports(host, packet);
   } else if (packet.type() == MessageType::kUpdate) {
     const auto about = NodeId::parse(packet.update_node()).value_or(NodeId{});
     const NodeIndex index = topology.find(about);
@@ -268,6 +268,11 @@ void Witness::check_promotion(const Host& winner) {
   winner.note_promotion(kind);
   data_.on_promoted(winner, kind);
   if (kind == PromotionKind::kTakenOver) return;
+  // ClaimRules checks a promotion without an election.
+  if (const insync::Record* chosen = winner.node().shard_record(); chosen != nullptr && chosen->claim) {
+    epochs_without_votes_.insert(epoch);
+    return;
+  }
   const auto votes =
       static_cast<std::size_t>(std::count_if(votes_.begin(), votes_.end(), [&](const auto& vote) {
         return vote.first.second == epoch && vote.second == winner.machine();
@@ -406,6 +411,15 @@ void Witness::check_quorum(const Host& host, const Node& failed) {
   if (memory.told_failed.contains(failed.id)) return;
   const Topology& topology = host.node().topology();
   const MonoTime oldest = host.now().mono - 2 * host.settings().node_timeout - seconds{1};
+  if (const QuorumInfo quorum = host.node().quorum_info(); quorum.uses_nodes) {
+    auto& reports = record(host).reports[failed.id];
+    const auto agreeing = std::ranges::count_if(quorum.acceptors, [&](const NodeId& id) {
+      return id == host.node_id() || (reports.contains(id) && reports.at(id) >= oldest);
+    });
+    if (2 * agreeing < std::ssize(quorum.acceptors))
+      broken(host, "marks a node FAIL without a quorum of its acceptors");
+    return;
+  }
   std::size_t words = topology.self().is_primary() ? 1 : 0;
   if (const auto found = memory.reports.find(failed.id); found != memory.reports.end()) {
     for (const auto& [reporter, at] : found->second) words += at >= oldest ? 1 : 0;

@@ -86,12 +86,13 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
 
 }  // namespace
 
-SeedRun run_availability_seed(Seed seed, bool fails_test) {
+SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
   ClusterShape shape{.zones = 3, .sync_replication = seed.value % 2 == 0};
   shape.replicas_each = random.one_in(4) ? 2 : 1;
   shape.node_timeout = random.one_in(8) ? 5s : random.one_in(3) ? 1s : 2s;
   shape.has_all_slots = random.one_in(5);
+  if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random);
   const auto persistence = static_cast<Persistence>(random.below(4));
   Sim sim(seed, Witness::Depth::kLight);
   const Cluster cluster = sim.cluster(shape);

@@ -7,6 +7,7 @@
 
 namespace skein::sim {
 
-SeedRun run_availability_seed(Seed seed, bool fails_test = true);
+SeedRun run_availability_seed(Seed seed, bool fails_test = true,
+                              ClusterQuorum quorum = ClusterQuorum::kPrimaries);
 
 }  // namespace skein::sim

@@ -22,9 +22,13 @@ constexpr std::uint32_t kMigrationShards = 4;
 // Starts jobs as an operator would, and injects faults after their steps.
 class MigrationDriver {
  public:
-  MigrationDriver(Sim& sim, std::uint64_t seed, std::vector<Slot> slots)
-      : sim_(sim), random_(seed), slots_(std::move(slots)), steps_per_fault_(8 + random_.below(60)) {
-    sim.data().migrations().use(kMigrationShards, [this](const Host& host) { on_progress(host); });
+  MigrationDriver(Sim& sim, std::uint32_t shards, std::uint64_t seed, std::vector<Slot> slots)
+      : sim_(sim),
+        shards_(shards),
+        random_(seed),
+        slots_(std::move(slots)),
+        steps_per_fault_(8 + random_.below(60)) {
+    sim.data().migrations().use(shards_, [this](const Host& host) { on_progress(host); });
   }
 
   void run_jobs() {
@@ -52,8 +56,8 @@ class MigrationDriver {
     for (const Slot slot : slots_) {
       if (own.has(slot) && random_.one_in(2)) slots.set(slot);
     }
-    const std::uint32_t shard = source.id().value % kMigrationShards;
-    if (shard + 1 == kMigrationShards && random_.one_in(2)) slots = own;
+    const std::uint32_t shard = source.id().value % shards_;
+    if (shard + 1 == shards_ && random_.one_in(2)) slots = own;
     if (slots.empty() || primary.is_none() || primary == kSelf) return;
     const MigrationRequest request{slots, topology.node(primary).id};
     source.operate([&](ClusterNode& node, Now now) {
@@ -82,7 +86,7 @@ class MigrationDriver {
   }
 
   [[nodiscard]] HostId sibling_of(const Host& host) const {
-    return {static_cast<std::uint32_t>((host.id().value + kMigrationShards) % sim_.hosts().size())};
+    return {static_cast<std::uint32_t>((host.id().value + shards_) % sim_.hosts().size())};
   }
 
   void delay_replication(const Host& primary) {
@@ -116,9 +120,9 @@ class MigrationDriver {
     } else {
       sim_.journal().count(FaultKind::kCut);
       victim.note("is partitioned");
-      const std::uint64_t spared = kind == 5 ? victim.id().value % kMigrationShards : kMigrationShards;
+      const std::uint64_t spared = kind == 5 ? victim.id().value % shards_ : shards_;
       for (const auto& other : sim_.hosts()) {
-        if (other->id().value % kMigrationShards == spared || (kind == 6 && random_.one_in(2))) continue;
+        if (other->id().value % shards_ == spared || (kind == 6 && random_.one_in(2))) continue;
         cut_for(victim.id(), other->id(), span);
         cut_for(other->id(), victim.id(), span);
       }
@@ -126,6 +130,7 @@ class MigrationDriver {
   }
 
   Sim& sim_;
+  std::uint32_t shards_;
   Random random_;
   std::vector<Slot> slots_;
   std::uint64_t steps_per_fault_;
@@ -177,12 +182,13 @@ void check_settled(Sim& sim, Clients& clients, bool is_synchronous) {
 
 }  // namespace
 
-SeedRun run_migration_seed(Seed seed, bool fails_test) {
+SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
-  const ClusterShape shape{.primaries = kMigrationShards,
-                           .replicas_each = random.one_in(4) ? 2U : 1U,
-                           .node_timeout = random.one_in(2) ? 2s : 1s,
-                           .sync_replication = seed.value % 2 == 0};
+  ClusterShape shape{.primaries = kMigrationShards,
+                     .replicas_each = random.one_in(4) ? 2U : 1U,
+                     .node_timeout = random.one_in(2) ? 2s : 1s,
+                     .sync_replication = seed.value % 2 == 0};
+  if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random, 2);
   Sim sim(seed, Witness::Depth::kLight);
   using enum FaultKind;
   Trouble trouble(sim, random.next(),
@@ -194,7 +200,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test) {
   if (shape.sync_replication) await_in_sync(sim);
   const std::vector<Slot> slots = busy_slots(cluster);
   for (const Slot slot : slots) sim.data().on_operated(slot);
-  MigrationDriver driver(sim, random.next(), slots);
+  MigrationDriver driver(sim, shape.primaries, random.next(), slots);
   Clients clients(sim, random.next(), slots);
   if (!clients.put_to_rest(2)) sim.journal().violation("the old keys could not be written");
   sim.data().allow_documented_key_loss();
@@ -204,6 +210,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test) {
   if (shape.sync_replication) clients.start_readers(2);
 
   driver.run_jobs();
+  if (quorum == ClusterQuorum::kNodes && random.one_in(4)) plan_quorum_switch(sim, random, kMigrationSpan);
   trouble.plan(static_cast<std::uint32_t>(random.below(4)), kMigrationSpan);
   sim.run_for(kMigrationSpan);
   driver.stop();

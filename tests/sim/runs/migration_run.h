@@ -6,6 +6,7 @@
 
 namespace skein::sim {
 
-[[nodiscard]] SeedRun run_migration_seed(Seed seed, bool fails_test = true);
+[[nodiscard]] SeedRun run_migration_seed(Seed seed, bool fails_test = true,
+                                         ClusterQuorum quorum = ClusterQuorum::kPrimaries);
 
 }  // namespace skein::sim

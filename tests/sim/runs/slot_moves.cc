@@ -62,8 +62,12 @@ void SlotMoves::await_target(const MovePtr& move) {
   const Host& target = sim_.host(move->to);
   if (!target.is_up() || target.starts() != move->target_starts)
     return end(move, "stops: its target does not answer");
-  later(move,
-        target.is_paused() || target.is_saving() ? &SlotMoves::await_target : &SlotMoves::give_at_source);
+  const ClaimStatus claim =
+      target.node().quorum_info().uses_nodes ? target.node().claim_status() : ClaimStatus::kRecorded;
+  if (claim == ClaimStatus::kUnknown) return end(move, "stops: its target has closed the connection");
+  later(move, target.is_paused() || target.is_saving() || claim == ClaimStatus::kPending
+                  ? &SlotMoves::await_target
+                  : &SlotMoves::give_at_source);
 }
 
 void SlotMoves::give_at_source(const MovePtr& move) {

@@ -46,6 +46,8 @@ std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shap
        {kTornSave, kBumpEpochs, kEmptyPrimaries, kPowerCut, kWholeRestart, kSlotMove}) {
     if (random.one_in(10)) kinds.push_back(kind);
   }
+  if (shape.quorum == ClusterQuorum::kNodes && random.one_in(4))
+    kinds.insert(kinds.end(), {kSlotMove, kBumpEpochs});
   // CLUSTER REPLICATE can leave a shard without the replicas that it needs.
   if (shape.min_sync_replicas == 0 && random.one_in(8)) kinds.push_back(kReplicate);
   return kinds;
@@ -93,6 +95,8 @@ const Host* find_not_in_sync(const Sim& sim) {
   for (const auto& host : sim.hosts()) {
     if (!host->is_up()) return host.get();
     const SyncInfo info = host->node().sync_info();
+    if (host->settings().quorum == ClusterQuorum::kNodes && !host->node().quorum_info().uses_nodes)
+      return host.get();
     if (info.state != SyncInfo::State::kOn || info.awaits_membership ||
         info.replicas_in_sync + 1 != info.nodes.size())
       return host.get();
@@ -101,6 +105,27 @@ const Host* find_not_in_sync(const Sim& sim) {
 }
 
 }  // namespace
+
+void use_node_quorum(ClusterShape& shape, Random& random, std::uint32_t min_shards) {
+  constexpr std::uint32_t kShardCounts[] = {1, 1, 2, 2, 3, 3, 5};
+  shape.primaries = std::max(kShardCounts[random.below(std::size(kShardCounts))], min_shards);
+  if (shape.primaries == 1) shape.replicas_each = 2;
+  if (shape.primaries == 5) shape.replicas_each = 1;
+  shape.sync_replication = true;
+  shape.quorum = ClusterQuorum::kNodes;
+}
+
+void plan_quorum_switch(Sim& sim, Random& random, nanoseconds span) {
+  nanoseconds at = draw_between(random, 0s, span - 5s);
+  for (const ClusterQuorum quorum : {ClusterQuorum::kPrimaries, ClusterQuorum::kNodes}) {
+    for (const auto& host : sim.hosts()) {
+      sim.queue().after(at + draw_between(random, 0s, 500ms), [&host, quorum] {
+        host->configure([quorum](NodeSettings& settings) { settings.quorum = quorum; });
+      });
+    }
+    at += draw_between(random, 600ms, 4s);
+  }
+}
 
 bool await_in_sync(Sim& sim, nanoseconds limit) {
   if (sim.run_until([&] { return find_not_in_sync(sim) == nullptr; }, limit)) return true;
@@ -111,9 +136,10 @@ bool await_in_sync(Sim& sim, nanoseconds limit) {
   return false;
 }
 
-SeedRun run_sync_seed(Seed seed, bool fails_test) {
+SeedRun run_sync_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
-  const ClusterShape shape = draw_sync_shape(random);
+  ClusterShape shape = draw_sync_shape(random);
+  if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random);
   Sim sim(seed, Witness::Depth::kLight);
   Trouble trouble(sim, random.next(), draw_sync_faults(random, shape));
   trouble.allow_takeover(random.one_in(8));
@@ -136,7 +162,8 @@ SeedRun run_sync_seed(Seed seed, bool fails_test) {
   plan_seal_events(sim, random.next(), kSyncFaultSpan);
   trouble.plan(static_cast<std::uint32_t>(5 + random.below(14)), kSyncFaultSpan);
   for (auto rounds = random.one_in(4) ? 1 + random.below(2) : 0; rounds > 0; --rounds)
-    plan_switching(sim, random);
+    quorum == ClusterQuorum::kNodes ? plan_quorum_switch(sim, random, kSyncFaultSpan)
+                                    : plan_switching(sim, random);
   // The last fault can take effect up to three seconds after it has begun.
   sim.run_for(kSyncFaultSpan + 3s);
   for (const auto& host : sim.hosts()) host->after_next_vote(nullptr);
