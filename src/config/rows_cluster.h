@@ -158,7 +158,7 @@ inline constexpr std::array kClusterRows{
     /// cluster. Skein only.
     special("cluster-seeds", "", kClusterSeedsField).trait(kManyWords | kRepeats),
     /// The number of primaries in a cluster formed from seeds; 0 derives it from the number of seeds and
-    /// `cluster-replicas`, with at least three if possible. Skein only.
+    /// `cluster-replicas`, with at least three if possible unless `cluster-quorum` is `nodes`. Skein only.
     integer<&S::cluster_shards>("cluster-shards", "0", 0, kMostSeeds),
     /// The target number of replicas per primary when nodes form or join a cluster through seeds, and for the
     /// new shards of `CLUSTER REBALANCE`. Skein only.

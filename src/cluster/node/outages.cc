@@ -141,8 +141,9 @@ Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
                   fmt::format("The shard of {} with slots {} is down", primary,
                               describe_slots(topology_.slots_of(owner))),
                   fmt::format("Start {} or fix the network. If it is gone for good, follow {}", primary,
-                              ailment_name(topology_.node(owner).has_failed() ? Ailment::kFailedPrimary
-                                                                              : Ailment::kMinority))};
+                              topology_.node(owner).has_failed() ? ailment_name(Ailment::kFailedPrimary)
+                              : uses_.quorum.is_cut_off()        ? "kCutOff"
+                                                                 : ailment_name(Ailment::kMinority))};
   if (is_absent(owner, now)) found.text += ": that primary is unreachable, and no replica has replaced it";
   std::vector<NodeIndex> nodes = topology_.replicas_of(owner);
   nodes.insert(nodes.begin(), owner);

@@ -66,6 +66,40 @@ TEST(SyncMessage, AProposalMustFollowTheRecordThatItNames) {
   EXPECT_FALSE(parse_message(encode(message)));
 }
 
+TEST(SyncMessage, AClaimAnywhereSelectsTheSecondFormat) {
+  ShardClaim claim{Epoch{7}, {}};
+  claim.slots.set(Slot{0});
+  claim.slots.set(Slot{kSlotCount - 1});
+  std::vector<Message> messages(5, sample_message());
+  EXPECT_FALSE(encode(messages[0]).starts_with("v2,"));
+  messages[0].own_record->claim = claim;
+  messages[1].your_record->claim = claim;
+  messages[2].request->claim = claim;
+  messages[3].request->value->claim = claim;
+  messages[4].vote->value->claim = claim;
+  for (const Message& message : messages) {
+    EXPECT_TRUE(encode(message).starts_with("v2,"));
+    EXPECT_EQ(parse_message(encode(message)), message);
+  }
+}
+
+TEST(SyncMessage, SavedRecordsReturnToTheOldFormatWithoutTheirClaim) {
+  const std::string a(NodeId::kSize, 'a');
+  const std::string record = "1,51,3,1,f0,4,7e,1,1," + a + ",f0,1," + a + ",";
+  const std::string rest = "2,9,0,0,0,1," + a + ",51,0,0,";
+  const auto with_ranges = [&](const char* ranges) { return "v2," + record + "1,7," + ranges + rest; };
+  auto saved = parse_saved_records(with_ranges("2,0,9,3fff,3fff,"));
+  ASSERT_TRUE(saved);
+  EXPECT_EQ(encode(*saved), with_ranges("2,0,9,3fff,3fff,"));
+  auto& claim = saved->shards.front().record.claim;
+  EXPECT_EQ(claim.value_or(ShardClaim{}).slots.count(), 11U);
+  claim.reset();
+  EXPECT_EQ(encode(*saved), record + rest);
+  EXPECT_EQ(parse_saved_records(record + rest), saved);
+  for (const char* ranges : {"1,0,4000,", "1,9,8,", "2,0,9,9,a,", "1,10000,10001,"})
+    EXPECT_FALSE(parse_saved_records(with_ranges(ranges))) << ranges;
+}
+
 TEST(SyncMessage, NodesConfKeepsRecordsAndPromises) {
   const std::string a(NodeId::kSize, 'a');
   const std::string b(NodeId::kSize, 'b');
