@@ -14,7 +14,7 @@ skein_unit(tools LEVEL -Og SOURCES tools/ config/ commands/cluster/doctor_json s
 skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replication/)
 skein_unit(modules SOURCES modules/)
 skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
-                                   commands/sentinel/ commands/server/ config/lookup doctor/ sentinel/listing)
+                                   commands/sentinel/ commands/server/ config/lookup config/shared_ acl/shared_ scripting/shared_ doctor/ sentinel/listing)
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
 skein_unit(main LEVEL -Og SOURCES main/)
 

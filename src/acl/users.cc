@@ -60,22 +60,36 @@ bool Users::remove(std::string_view name) {
   return true;
 }
 
-void Users::replace_all(DeclaredUsers declared) {
+std::vector<std::string> Users::replace_all(DeclaredUsers declared, const IsShared& is_shared) {
+  std::vector<std::string> differing;
   declared_.clear();
+  in_files_.clear();
   for (User& user : declared.users) {
     declared_.insert(user.name);
-    put(std::move(user));
+    const std::string& wanted = in_files_[user.name] = describe_user(user);
+    if (!is_shared || !is_shared(user.name)) {
+      put(std::move(user));
+    } else if (const auto current = find(user.name);
+               current == nullptr || describe_user(*current) != wanted) {
+      differing.push_back(user.name);
+    }
   }
+  changed_ = {differing.begin(), differing.end()};
   for (auto at = by_name_.begin(); at != by_name_.end();) {
     const std::string name = (at++)->first;
-    if (!declared_.contains(name)) remove(name);
+    if (declared_.contains(name)) continue;
+    if (is_shared && is_shared(name)) {
+      changed_.insert(name);
+    } else {
+      remove(name);
+    }
   }
-  note_file_written();
   default_ = find(kDefaultUserName);
   SKEIN_ASSERT(default_ != nullptr);
+  return differing;
 }
 
-Users::Reread Users::reload_changed(DeclaredUsers declared) {
+Users::Reread Users::reload_changed(DeclaredUsers declared, const IsShared& is_shared) {
   Reread reread;
   const auto before = std::exchange(in_files_, {});
   for (User& user : declared.users) {
@@ -84,6 +98,14 @@ Users::Reread Users::reload_changed(DeclaredUsers declared) {
     declared_.insert(name);
     const auto current = find(name);
     if (current != nullptr && describe_user(*current) == wanted) continue;
+    if (is_shared(name)) {
+      reread.shared.push_back(name);
+      changed_.insert(name);
+      // An edit stays pending, so that a reload applies it once the user is ignored or released.
+      in_files_.erase(name);
+      if (const auto last = before.find(name); last != before.end()) in_files_.insert(*last);
+      continue;
+    }
     if (const auto last = before.find(name); last != before.end() && last->second == wanted) {
       reread.kept.push_back(name);
       continue;
@@ -103,7 +125,7 @@ Users::Reread Users::reload_changed(DeclaredUsers declared) {
   }
   for (auto at = by_name_.begin(); at != by_name_.end();) {
     const std::string name = (at++)->first;
-    if (in_files_.contains(name)) continue;
+    if (in_files_.contains(name) || is_shared(name)) continue;
     (before.contains(name) ? reread.taken : reread.kept).push_back(name);
     if (!before.contains(name)) continue;
     declared_.erase(name);

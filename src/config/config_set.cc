@@ -1,6 +1,7 @@
 // CONFIG SET: several at once, all or none.
 #include <skein/base/text.h>
 #include <skein/config/config.h>
+#include <skein/config/shared_document.h>
 
 #include <algorithm>
 
@@ -82,6 +83,13 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
     if (item.row->is(kNamesFile) || config.text(*item.row) != before) change.add(item.row);
+  }
+  // This check comes after all values are set, so that one command can ignore a name and change it.
+  for (const auto& item : std::get<std::vector<Wanted>>(found)) {
+    const SharedEntry* const shared = enforced_entry(config.settings(), item.row->name);
+    if (shared == nullptr || shared->value == item.value || shared->value == config.text(*item.row)) continue;
+    if (std::ranges::find(change.changed(), item.row) != change.changed().end())
+      return refuse(item, describe_shared_name(item.row->name));
   }
   if (auto contradiction = find_group_contradiction(config)) {
     undo(config, change);

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/text.h>
+#include <skein/config/shared_document.h>
 
 #include "group_rules.h"
 
@@ -63,6 +64,7 @@ std::string ReloadReport::text() const {
   std::string text =
       applied.empty() ? "no changes to apply" : fmt::format("applied: {}", fmt::join(applied, ", "));
   if (!kept.empty()) text += fmt::format("; kept the values set at runtime: {}", fmt::join(kept, ", "));
+  if (!shared.empty()) text += "; kept the shared values: " + list_shared_names(shared);
   if (!need_restart.empty()) text += fmt::format("; needs a restart: {}", fmt::join(need_restart, ", "));
   if (!data_warning.empty()) text += ". " + data_warning;
   return text;
@@ -76,6 +78,11 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     const std::string wanted = now.config.text(row);
     return wanted != given.text(row) && wanted != last.config.text(row);
   };
+  // One reload can both ignore a shared name and change it.
+  Config sharing = running;
+  for (const Directive* row : {&directive("cluster-settings"), &directive("cluster-settings-ignore")}) {
+    if (is_edited(*row)) restore_value(sharing, *row, now.config.text(*row));
+  }
   // Adding or removing `group-name` needs a restart, and so do the settings that depend on it.
   const bool changes_mode = now.config->has_group_name() != running->has_group_name();
   const auto is_settable = [&](const Directive& row) {
@@ -94,6 +101,12 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     const std::string wanted = now.config.text(row);
     const std::string before = last.config.text(row);
     const std::string current = given.text(row);
+    if (enforced_entry(sharing.settings(), row.name) != nullptr) {
+      if (wanted != current) plan.report.shared.emplace_back(row.name);
+      // The edit stays pending, so that a reload applies it once the name is ignored or released.
+      restore_value(plan.next_as_read, row, before);
+      continue;
+    }
     const std::string next =
         row.name == "client-output-buffer-limit" ? merge_output_limits(before, wanted, current) : wanted;
     const bool is_to_change = next != current && wanted != before;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <skein/base/text.h>
 #include <skein/config/directives.h>
 
 namespace skein {
@@ -36,6 +37,16 @@ std::optional<std::string> canonical_shared_name(std::string_view name) {
 bool ignores_shared_name(const Settings& settings, std::string_view name) {
   return std::ranges::any_of(settings.cluster_settings_ignore,
                              [&](const std::string& ignored) { return ignored == "*" || ignored == name; });
+}
+
+std::string list_shared_names(std::span<const std::string> names) {
+  constexpr std::size_t kMaxListed = 20;
+  std::string text;
+  for (const std::string& name : names.first(std::min(names.size(), kMaxListed)))
+    text.append(text.empty() ? "" : ", ").append(quote(name.substr(0, 128)));
+  if (names.size() > kMaxListed)
+    text.append(" and ").append(std::to_string(names.size() - kMaxListed)).append(" more");
+  return text;
 }
 
 }  // namespace skein

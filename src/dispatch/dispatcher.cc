@@ -253,6 +253,10 @@ void Dispatcher::tell(int db, std::span<const std::string_view> effect, Session*
   if (session != nullptr) session->written = effects_->position();
 }
 
+void Dispatcher::propagate_unrequested(std::span<const std::string_view> effect) {
+  if (effects_ != nullptr) effects_->add_removal(0, effect);
+}
+
 void Dispatcher::conclude(const ConcludedCall& call) {
   const Ticks took = read_ticks() - call.began;
   const bool slow = took >= parts_.stats.traffic.thresholds().slow && !call.command.is(flag::kSkipSlowlog);

@@ -1,6 +1,6 @@
 # Every target's corpus, driven by GoogleTest; with SKEIN_FUZZ (clang) also one libFuzzer
 # program per target. SKEIN_FUZZ_ROUNDS=n makes a longer run of the corpora.
-set(fuzz_targets resp keys calls bus signed_link nodes_conf config text rdb restore bloom psync append_only backup_manifest sentinel script)
+set(fuzz_targets resp keys calls bus signed_link nodes_conf config text rdb restore bloom psync append_only backup_manifest shared_document sentinel script)
 list(TRANSFORM fuzz_targets REPLACE "(.+)" "fuzz_\\1.cc" OUTPUT_VARIABLE fuzz_sources)
 list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
 list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc

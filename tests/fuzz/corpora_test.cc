@@ -58,6 +58,7 @@ constexpr std::array kTargets{
     Target{"psync", fuzz_psync},
     Target{"append_only", fuzz_append_only},
     Target{"backup_manifest", fuzz_backup_manifest},
+    Target{"shared_document", fuzz_shared_document},
     Target{"sentinel", fuzz_sentinel},
     Target{"script", fuzz_script},
     Target{"script_codecs", fuzz_script_codecs},

@@ -1023,7 +1023,27 @@ def modules():
         "JSON.MSET a $.n [] c $ 1", "JSON.DEL a $..[?(@>1)]", "JSON.CLEAR b $.*", "JSON.GET a $..a"]))
 
 
+def shared_document():
+    def field(text):
+        return f"{len(text)}:{text}"
+
+    def put(name, *entries, version="1"):
+        write("shared_document", name, version + field('user "a"') + "".join(field(key) + field(body) for key, body in entries))
+
+    put("empty")
+    put("later_format", version="2")
+    put("directives", ("maxmemory", "=" + field("100")), ("save", "=" + field("")))
+    put("deleted", ("library:a", "-"), ("user:a", "-"))
+    put("library", ("library:a", "=" + field("#!lua name=a\nredis.register_function('f', function() end)")))
+    put("later_fields", ("other:a", "=" + field("x") + field("y")), ("user:a", "-" + field("y")))
+    put("unsorted", ("timeout", "-"), ("hz", "-"))
+    put("twice", ("hz", "-"), ("hz", "-"))
+    put("password", ("user:a", "=" + field("on\n#" + "ab" * 32 + "\n~app:*\n&*\n+@all\n-@dangerous\n+config|get")))
+    put("selectors", ("user:a", "=" + field('off\nnopass\n%R~a\n-@all\n+select|0\n("~b)" &c +get)\n(+@all -slowlog)')))
+    put("unknown_rule", ("user:a", "=" + field("on\n+nosuch")))
+
+
 if __name__ == "__main__":
     for corpus in (resp, keys, calls, primary_words, bus, bus_extensions, signed_link, nodes_conf, config, text, rdb, restore,
-                   newer_versions, modules, psync, append_only, sentinel, scripts):
+                   newer_versions, modules, psync, append_only, sentinel, shared_document, scripts):
         corpus()

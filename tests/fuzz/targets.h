@@ -37,6 +37,8 @@ void fuzz_libraries(Input input);      // a payload of FUNCTION RESTORE
 
 // The input is the manifest.json or nodes.json of a backup.
 void fuzz_backup_manifest(Input input);
+// The input is the document of the cluster-wide settings.
+void fuzz_shared_document(Input input);
 
 // What a target throws when something did not hold. Nothing else is thrown on purpose.
 class Finding : public std::runtime_error {

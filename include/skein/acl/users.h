@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -36,14 +37,18 @@ class Users {
   // Deletes a user, and revokes all permissions from clients still authenticated as it. Returns false if the
   // user does not exist. Must not be called for the default user.
   bool remove(std::string_view name);
-  void replace_all(DeclaredUsers declared);
+  // Selects the users that files cannot change, because CLUSTER APPLY has shared them.
+  using IsShared = std::function<bool(std::string_view name)>;
+  // Returns the shared users that `declared` defines differently.
+  std::vector<std::string> replace_all(DeclaredUsers declared, const IsShared& is_shared = {});
   // The result of reload_changed(), as lists of user names. That function reloads only the users whose
   // declarations were edited since the files were last read or written.
   struct Reread {
     std::vector<std::string> taken;
-    std::vector<std::string> kept;  // Users whose runtime changes were preserved.
+    std::vector<std::string> kept;    // Users whose runtime changes were preserved.
+    std::vector<std::string> shared;  // Shared users that the files define differently.
   };
-  Reread reload_changed(DeclaredUsers declared);
+  Reread reload_changed(DeclaredUsers declared, const IsShared& is_shared);
 
   // Returns the ACL file contents for ACL SAVE.
   [[nodiscard]] std::string file_text() const;

@@ -44,6 +44,10 @@ class Config {
   void found_primary(PrimaryAddress primary) { settings_.replicaof = std::move(primary); }
   // Records that the node has entered or left a replica group. See Settings::follows_group.
   void found_group(bool follows) { settings_.follows_group = follows; }
+  // Records which names are shared. It changes no directive.
+  void found_shared(std::shared_ptr<const SharedDocument> document) {
+    settings_.shared = std::move(document);
+  }
   // A replica has lowered oldest-peer.
   void found_oldest_peer(PeerAge age) { settings_.oldest_peer_found = age; }
 

@@ -17,6 +17,7 @@ struct ReloadReport {
   std::vector<std::string> applied;
   std::vector<std::string> kept;  // Changed at runtime but not in the file, so the runtime value stays.
   std::vector<std::string> need_restart;
+  std::vector<std::string> shared;  // The files differ from the shared value, which stays.
   std::string data_warning;  // Set if the next start would look for the data files in a different location.
 
   [[nodiscard]] std::string text() const;  // Formats the report as one log line.

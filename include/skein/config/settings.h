@@ -17,10 +17,13 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace skein {
+
+struct SharedDocument;
 
 enum class LogLevel { kDebug, kVerbose, kNotice, kWarning, kNothing };
 enum class LogFormat { kLegacy, kLogfmt, kJson };
@@ -381,6 +384,8 @@ struct ClusterSettings {
   bool cluster_bus_port_protected_mode{};
   bool cluster_settings{};
   std::vector<std::string> cluster_settings_ignore;  // Canonical names (shared_names.h), or "*".
+  // This is not a directive. It holds the values of CLUSTER APPLY (shared_document.h), and may be null.
+  std::shared_ptr<const SharedDocument> shared;
   bool cluster_witness{};
   std::string group_name;
   std::uint16_t group_discovery_port{};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -25,5 +26,8 @@ struct SharedName {
 
 // Returns whether `cluster-settings-ignore` covers this canonical name.
 [[nodiscard]] bool ignores_shared_name(const Settings& settings, std::string_view name);
+
+// Formats names for the log. A long list is truncated.
+[[nodiscard]] std::string list_shared_names(std::span<const std::string> names);
 
 }  // namespace skein

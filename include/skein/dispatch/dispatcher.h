@@ -97,6 +97,8 @@ class Dispatcher {
   [[nodiscard]] bool is_nesting() const { return depth_ > 0; }
 
   void set_effects(EffectSink* sink) { effects_ = sink; }
+  // Propagates a keyless change that no client has asked for. Like an expiry, it does not end a recovery.
+  void propagate_unrequested(std::span<const std::string_view> effect);
   // While this is on, a command that would get -REDIRECT is blocked with SuspendReason::kPaused instead.
   void hold_redirects(bool on) { holds_redirects_ = on; }
   // An effect that comes when its call is no longer under way; the session, if it is still there, has written

@@ -20,6 +20,10 @@ namespace skein {
 
 class Keyspace;
 
+// The time that a client's library may take to load.
+inline constexpr milliseconds kLibraryTimeout{500};
+inline constexpr std::string_view kLibraryTimeoutError = "FUNCTION LOAD timeout";
+
 struct Library {
   LibraryCodes::Code code;
   std::vector<RegisteredFunction> functions;

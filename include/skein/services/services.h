@@ -30,6 +30,7 @@ class ReplicationActions;
 class Scripts;
 class SentinelActions;
 class SessionRegistry;
+class SharedSettingsActions;
 class SlotMigrationActions;
 class Slowlog;
 class SnapshotActions;
@@ -67,6 +68,7 @@ class Services final : public NodeView, public ServiceParts {
   // Null outside cluster mode.
   ClusterNode* cluster = nullptr;
   ClusterActions* cluster_actions = nullptr;
+  SharedSettingsActions* shared_settings = nullptr;
   SlotMigrationActions* slot_migrations = nullptr;
   // Null in everything that is no Sentinel.
   SentinelActions* sentinel = nullptr;

@@ -33,6 +33,7 @@ constexpr CommandSpec kClusterHelp{
 constexpr const CommandSpec* kClusterSubcommands[] = {
     &kClusterAddslots,
     &kClusterAddslotsrange,
+    &kClusterApply,
     &kClusterBootstrap,
     &kClusterBumpepoch,
     &kClusterCancelslotmigrations,
@@ -64,6 +65,7 @@ constexpr const CommandSpec* kClusterSubcommands[] = {
     &kClusterSaveconfig,
     &kClusterSetConfigEpoch,
     &kClusterSetslot,
+    &kClusterSettings,
     &kClusterShards,
     &kClusterSlaves,
     &kClusterSlotStats,

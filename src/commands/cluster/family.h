@@ -123,6 +123,9 @@ extern const CommandSpec kTrimslots;
 // cluster_doctor.cc
 extern const CommandSpec kClusterDoctor;
 extern const CommandSpec kClusterSummary;
+// settings.cc
+extern const CommandSpec kClusterApply;
+extern const CommandSpec kClusterSettings;
 // slot_stats.cc
 extern const CommandSpec kClusterSlotStats;
 // cluster_views.cc

@@ -10,6 +10,7 @@
 #include <skein/pubsub/monitors.h>
 #include <skein/resp/key_errors.h>
 #include <skein/scripting/refusals.h>
+#include <skein/scripting/shared_libraries.h>
 #include <skein/services/process_actions.h>
 
 #include "family.h"
@@ -82,13 +83,37 @@ void propagate_call(Call& call) { propagate_call(call, call.arguments); }
 // Sets the timeout for loading libraries. Commands from the primary or the AOF have no timeout, because they
 // must not fail.
 void limit_loading(const Call& call, ScriptSupervisor& supervisor, std::size_t libraries) {
-  constexpr milliseconds kTimeoutPerLibrary{500};
   if (call.origin != CallOrigin::kPrimary)
-    supervisor.set_timeout(kTimeoutPerLibrary * static_cast<std::int64_t>(libraries),
-                           "FUNCTION LOAD timeout");
+    supervisor.set_timeout(kLibraryTimeout * static_cast<std::int64_t>(libraries), kLibraryTimeoutError);
+}
+
+// Replies with an error and returns false if a client's command would change a shared library. `edit` makes
+// the command's change to a copy of the libraries.
+bool keeps_shared_libraries(Call& call, const std::function<void(LibraryCodes&)>& edit) {
+  if (call.node.settings.shared == nullptr || call.origin == CallOrigin::kPrimary) return true;
+  LibraryCodes next = call.keyspace.libraries();
+  edit(next);
+  const auto checked = check_shared_libraries(call.node.settings, call.keyspace.libraries(), next);
+  if (!checked) call.reply.error("ERR " + checked.error().message());
+  return checked.has_value();
+}
+
+bool may_restore(Call& call, const std::vector<std::string>& codes, Functions::Policy policy) {
+  return keeps_shared_libraries(call, [&](LibraryCodes& next) {
+    if (policy == Functions::Policy::kFlush) next.clear();
+    next.add_texts(codes);
+    // Without REPLACE, an existing library stays, and the command fails with its usual error.
+    if (policy != Functions::Policy::kAppend) return;
+    for (const LibraryCodes::Code& code : call.keyspace.libraries().all()) next.add(code);
+  });
 }
 
 void function_delete(Call& call) {
+  const auto remove = [&](LibraryCodes& next) {
+    const LibrarySet::Map& all = functions_of(call).libraries().all();
+    if (const auto found = all.find(call.arg(2)); found != all.end()) next.remove(found->second.code);
+  };
+  if (!keeps_shared_libraries(call, remove)) return;
   functions_of(call).remove(call.arg(2)) ? call.reply.ok() : call.reply.error(errors::kNoSuchLibrary);
 }
 
@@ -122,6 +147,7 @@ constexpr CommandSpec kFunctionDump = function_subcommand({
 void function_flush(Call& call) {
   if (call.size() > 3) return refuse_subcommand(call);
   if (!has_flush_mode(call)) return call.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+  if (!may_restore(call, {}, Functions::Policy::kFlush)) return;
   functions_of(call).flush();
   call.reply.ok();
 }
@@ -226,9 +252,12 @@ void function_load(Call& call) {
       return call.reply.error(fmt::format("{}: {}", errors::kUnknownLoadOption, errors::shown(call.arg(i))));
   }
   if (!may_add_functions(call)) return;
+  std::vector<std::string> codes;
+  codes.emplace_back(call.arg(last));
+  if (!may_restore(call, codes, last > 2 ? Functions::Policy::kReplace : Functions::Policy::kAppend)) return;
   ScriptSupervisor supervisor(call, true, "FUNCTION LOAD");
   limit_loading(call, supervisor, 1);
-  const auto name = functions_of(call).load(std::string(call.arg(last)), last > 2, supervisor);
+  const auto name = functions_of(call).load(std::move(codes.front()), last > 2, supervisor);
   if (!name) return call.reply.error("ERR " + name.error().message());
   propagate_call(call);
   call.reply.bulk(*name);
@@ -262,6 +291,7 @@ void function_restore(Call& call) {
   auto codes = restore_libraries(call.arg(2));
   if (!codes) return call.reply.error("ERR " + codes.error().message());
   if (!may_add_functions(call)) return;
+  if (!may_restore(call, *codes, *policy)) return;
   // Older replicas reject a payload with a newer RDB version, so re-encode it in the Redis 7.0 format before
   // propagating it.
   std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());

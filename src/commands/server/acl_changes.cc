@@ -1,7 +1,9 @@
 // Implements ACL SETUSER, DELUSER, LOAD and SAVE.
 #include <skein/acl/rules.h>
+#include <skein/acl/shared_users.h>
 #include <skein/command/table/grammar.h>
 #include <skein/config/edited_text.h>
+#include <skein/config/shared_document.h>
 #include <skein/pubsub/channels.h>
 #include <skein/services/client_actions.h>
 #include <skein/services/config_actions.h>
@@ -28,11 +30,15 @@ namespace {
 
 constexpr std::uint32_t kChangeFlags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale;
 
+void refuse_shared_user(Call& call, std::string_view name) {
+  call.reply.error("ERR " + describe_shared_name(shared_user_name(name)));
+}
+
 // The rules are applied to a copy of the user, so an invalid rule leaves the user unchanged.
 void acl_setuser(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i) call.keep_secret(i);
   const std::string_view name = call.arg(2);
-  if (!is_one_word(name)) return call.reply.error("ERR Usernames can't contain spaces or null characters");
+  if (!is_one_word(name)) return call.reply.error(errors::kBadUserName);
   const JoinedRules joined = join_selectors(call.arguments.subspan(3));
   if (!joined.unclosed.empty()) {
     return call.reply.error(fmt::format("ERR Unmatched parenthesis in acl selector starting at '{}'.",
@@ -47,6 +53,8 @@ void acl_setuser(Call& call) {
           fmt::format("ERR Error in ACL SETUSER modifier '{}': {}", errors::shown(rule), text_of(fault)));
     }
   }
+  if (changes_shared_user(call.node.settings, users.find(name).get(), user))
+    return refuse_shared_user(call, name);
   users.put(std::move(user));
   call.reply.ok();
   // Scan the clients only if this user has connections, so that creating many users stays cheap.
@@ -56,8 +64,12 @@ void acl_setuser(Call& call) {
 void acl_deluser(Call& call) {
   const auto names = call.arguments.subspan(2);
   if (std::ranges::find(names, kDefaultUserName) != names.end())
-    return call.reply.error("ERR The 'default' user cannot be removed");
+    return call.reply.error(errors::kDefaultUserStays);
   Users& users = call.node.access.users();
+  for (const std::string_view name : names) {
+    if (is_shared_user(call.node.settings, name) && users.find(name) != nullptr)
+      return refuse_shared_user(call, name);
+  }
   bool had_sessions = false;
   std::int64_t removed = 0;
   for (const std::string_view name : names) {
@@ -92,7 +104,12 @@ void acl_load(Call& call) {
     services.process.log_warning(warning.origin.str() + ": " + warning.text);
   if (const std::string notice = requirepass_notice(*declared, services.settings); !notice.empty())
     services.process.log_warning(notice);
-  services.access.users().replace_all(std::move(*declared));
+  const auto skipped = services.access.users().replace_all(std::move(*declared), [&](std::string_view name) {
+    return is_shared_user(services.settings, name);
+  });
+  if (!skipped.empty())
+    services.process.log_warning("ACL LOAD skipped users that differ from their shared rules: " +
+                                 list_shared_names(skipped));
   call.reply.ok();
   disconnect_revoked_clients(call);
 }

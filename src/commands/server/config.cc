@@ -1,8 +1,11 @@
 // CONFIG: the running server's configuration. The config layer decides which values are valid; here a value
 // is asked for, applied through the node, and taken back when that fails.
+#include <skein/acl/shared_users.h>
+#include <skein/base/text.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
+#include <skein/config/shared_document.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/scripting/scripts.h>
 #include <skein/services/config_actions.h>
@@ -61,6 +64,13 @@ void refuse(Call& call, SetRefusal refusal) {
   }
 }
 
+bool names_requirepass(std::span<const std::string_view> names_and_values) {
+  for (std::size_t i = 0; i < names_and_values.size(); i += 2) {
+    if (equals_ignore_case(names_and_values[i], "requirepass")) return true;
+  }
+  return false;
+}
+
 void config_set(Call& call) {
   Config& config = services_of(call).config;
   const auto words = call.arguments.subspan(2);
@@ -76,6 +86,17 @@ void config_set(Call& call) {
     return;
   }
   const auto& change = std::get<SettingsChange>(outcome);
+  // After CLUSTER APPLY, an unchanged `requirepass` can be a revoked password, which must not get an OK.
+  if (names_requirepass(words) && !(config->requirepass.empty() && change.before().requirepass.empty())) {
+    const User& running = *access.users().default_user();
+    User next = running;
+    set_only_password(next, config->requirepass);
+    if (changes_shared_user(config.settings(), &running, next)) {
+      undo(config, change);
+      return refuse(call, failed_to_apply(directive("requirepass"),
+                                          describe_shared_name(shared_user_name(next.name))));
+    }
+  }
   if (auto failure = services_of(call).config_actions.apply_or_undo(config, change)) {
     refuse(call, failed_to_apply(*failure->directive, std::move(failure->reason)));
     return;
@@ -142,10 +163,11 @@ constexpr CommandSpec kConfigRewrite{
 
 void config_reload(Call& call) {
   const bool may_set_protected = call.node.access.allows(call.session, Guarded::kProtectedSettings);
-  const auto report = services_of(call).config_actions.reload_config(may_set_protected, &call.session);
+  auto report = services_of(call).config_actions.reload_config(may_set_protected, &call.session);
   if (!report)
     return call.reply.error(fmt::format("ERR CONFIG RELOAD has changed nothing: {}",
                                         errors::shown(report.error().message(), kLongestFault)));
+  report->kept.insert(report->kept.end(), report->shared.begin(), report->shared.end());
   call.reply.map(3);
   for (const auto& [title, names] : {std::pair{"applied", &report->applied},
                                      {"kept", &report->kept},

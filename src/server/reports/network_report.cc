@@ -1,4 +1,5 @@
 // Collects port, connection, traffic and TLS statistics for INFO and DOCTOR.
+#include <skein/acl/shared_users.h>
 #include <skein/base/concat.h>
 #include <skein/config/config.h>
 #include <skein/net/loop_stats.h>
@@ -90,6 +91,7 @@ void NetworkReport::fill(NodeCondition& node) const {
   if (parts_.access.is_protected_mode_active())
     node.protected_mode_refusals = parts_.acceptor.protected_refusals();
   node.is_requirepass_unused =
+      !is_shared_user(parts_.config.settings(), kDefaultUserName) &&
       overrules_requirepass(*parts_.access.users().default_user(), parts_.config.settings());
   const Settings& settings = parts_.config.settings();
   if (parts_.role.is_in_cluster()) {

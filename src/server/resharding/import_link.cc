@@ -8,6 +8,7 @@
 #include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/stream_calls.h>
 #include <skein/resp/request_text.h>
+#include <skein/scripting/shared_libraries.h>
 
 #include "import_saver.h"
 #include "keyspace/memory_limit.h"
@@ -119,6 +120,8 @@ void ImportLink::report_saved(std::string_view file) {
 // Loads a function library from the source, unless this node already has an identical one. If a different
 // library has the same name, FUNCTION LOAD fails and so does the migration.
 void ImportLink::import_library(std::string_view code) {
+  // This node loads a shared library itself, and the source may still have an earlier version of it.
+  if (enforced_library(parts_.settings, code) != nullptr) return;
   const std::vector<std::string> known = parts_.keyspace.libraries().texts();
   if (std::ranges::find(known, code) != known.end()) return;
   const std::string_view load[] = {"FUNCTION", "LOAD", code};

@@ -9,6 +9,7 @@
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/disk/writable.h>
 #include <skein/scripting/functions.h>
+#include <skein/scripting/shared_libraries.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
@@ -147,6 +148,7 @@ void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const
   check_member(report);
   check_replicas(report);
   for (const auto& [name, library] : parts_.functions.libraries().all()) {
+    if (enforced_library(parts_.settings, *library.code) != nullptr) continue;
     const std::string checksum = std::to_string(crc64(0, *library.code));
     report.names["library " + name].insert(checksum);
     for (const RegisteredFunction& function : library.functions)

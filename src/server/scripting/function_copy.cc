@@ -13,6 +13,7 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/dump_payload.h>
 #include <skein/resp/reply_errors.h>
+#include <skein/scripting/shared_libraries.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
@@ -36,8 +37,14 @@ void FunctionCopy::on_cluster_changed() {
     start_attempt();
 }
 
+bool FunctionCopy::is_shared(std::string_view code) const {
+  return enforced_library(parts_.config.settings(), code) != nullptr;
+}
+
 bool FunctionCopy::is_needed() const {
-  return !was_spare_ && !parts_.role.is_replica() && parts_.keyspace.libraries().all().empty();
+  return !was_spare_ && !parts_.role.is_replica() &&
+         std::ranges::all_of(parts_.keyspace.libraries().all(),
+                             [this](const LibraryCodes::Code& code) { return is_shared(*code); });
 }
 
 void FunctionCopy::start_attempt() {
@@ -67,9 +74,11 @@ void FunctionCopy::on_reply(const Reply& reply) {
 Result<void> FunctionCopy::install(const Reply& dump) {
   if (dump.kind == Reply::Kind::kError) return Error(std::string(errors::shown(dump.text, 256)));
   if (!is_dump_payload(dump.text)) return Error("the reply is not a FUNCTION DUMP payload");
-  const auto codes = restore_libraries(dump.text);
+  auto codes = restore_libraries(dump.text);
   if (!codes) return codes.error();
   if (codes->empty()) return Error("that node no longer has any libraries");
+  std::erase_if(*codes, [this](const std::string& code) { return is_shared(code); });
+  if (codes->empty()) return {};
   if (!holds_functions(std::max(parts_.config->oldest_peer(), parts_.facts.oldest_replica)))
     return Error("oldest-peer does not allow functions");
   // Fail this attempt during a pause, loading or a script. Installing the libraries advances the replication

@@ -41,6 +41,8 @@ class FunctionCopy {
   void on_cluster_changed();
 
  private:
+  // Libraries that CLUSTER APPLY has shared are neither copied nor counted.
+  [[nodiscard]] bool is_shared(std::string_view code) const;
   [[nodiscard]] bool is_needed() const;
   void start_attempt();
   void on_reply(const Reply& reply);

@@ -1,6 +1,7 @@
 // Implements CONFIG RELOAD, which reads the config files as startup does and applies what has changed in
 // them.
 #include <skein/acl/declarations.h>
+#include <skein/acl/shared_users.h>
 #include <skein/command/node_facts.h>
 #include <skein/server/log/log.h>
 #include <skein/session/access.h>
@@ -72,7 +73,11 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   if (loaded->config->aclfile != parts_.config->aclfile) return std::move(plan.report);
   if (const std::string notice = requirepass_notice(*users, parts_.config.settings()); !notice.empty())
     parts_.log.warning(notice);
-  const Users::Reread reread = parts_.access.users().reload_changed(std::move(*users));
+  const Users::Reread reread =
+      parts_.access.users().reload_changed(std::move(*users), [&](std::string_view name) {
+        return is_shared_user(parts_.config.settings(), name);
+      });
+  for (const std::string& name : reread.shared) plan.report.shared.push_back("user " + name);
   for (const std::string& name : reread.taken) plan.report.applied.push_back("user " + name);
   for (const std::string& name : reread.kept) plan.report.kept.push_back("user " + name);
   return std::move(plan.report);
