@@ -55,6 +55,13 @@ void IdKeeper::on_following(ReplOffset end) {
   granted_ = unversioned_ = {};
 }
 
+void IdKeeper::on_standalone(ReplOffset end) {
+  release();
+  on_following(end);
+  loaded_.reset();
+  was_deferred_ = false;
+}
+
 void IdKeeper::on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end) {
   loaded_.reset();
   if (id == history_.id) return;

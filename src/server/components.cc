@@ -124,6 +124,7 @@ Result<void> Components::add_cluster_member() {
   if (!runner) return runner.error();
   cluster = std::move(*runner);
   role.set_cluster(*cluster);
+  role_changes.follow_group_state();
   lease.set_cluster(cluster->node());
   read_lease.set_cluster(cluster->node());
   sync_commit.set_cluster(cluster->node());
@@ -178,7 +179,7 @@ void Components::stop_serving() {
   acceptor.stop_listening();
   replication.stop();
   turns.close_all();
-  if (role.is_in_cluster()) role.cluster().stop();
+  if (role.is_on_bus()) role.cluster().stop();
   loop.stop();
 }
 

@@ -193,9 +193,8 @@ struct Components final : private ClosingListener {
       {loop, config, log, role, gatekeeper, role_changes, replica_wait, stopping}};
   HandoverViaSentinel sentinel_handover{
       {config, log, process, channels, replication, sentinels, role_changes, replica_wait, stopping}};
-  ShutdownHandover& handover =
-      config->cluster_enabled ? static_cast<ShutdownHandover&>(cluster_handover) : sentinel_handover;
-  Shutdown shutdown{{loop, log, waiting, turns, turn, handover, replica_wait, final_save, stopping},
+  Shutdown shutdown{{loop, log, waiting, turns, turn, role, cluster_handover, sentinel_handover, replica_wait,
+                     final_save, stopping},
                     [this] { finish_shutdown(); }};
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};

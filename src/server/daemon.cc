@@ -58,7 +58,7 @@ Result<void> Daemon::start() {
   }
   if (started) started = node_.acceptor.listen();
   if (started) started = node_.http.listen();
-  if (started && settings.cluster_enabled) started = node_.add_cluster_member();
+  if (started && settings.is_on_bus()) started = node_.add_cluster_member();
   if (started && is_sentinel) started = node_.add_sentinel();
   if (!started) return started;
   for (const auto& missing : node_.acceptor.listeners().passed_over())

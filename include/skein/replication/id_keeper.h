@@ -33,6 +33,8 @@ class IdKeeper {
   void release();
 
   void on_following(ReplOffset end);
+  // Reports that the node has left its replica group, and gets no more grants. A held ID is replaced.
+  void on_standalone(ReplOffset end);
   // Reports a partial resync. `begins_at` is the offset at which the primary took `id`, or 0 if unknown.
   void on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end);
   // Reports that the data no longer continues its history, for example after a full sync.

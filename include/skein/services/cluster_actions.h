@@ -15,6 +15,8 @@ class ClusterActions {
   // The member decided something on a command's behalf: it is done, and what must be saved is saved, when
   // this returns.
   virtual void carry_out_command() = 0;
+  // Returns whether a replica group, or a pending adoption into one, forbids REPLICAOF and FAILOVER.
+  [[nodiscard]] virtual bool locks_role() const { return false; }
   // The same for SETSLOT, of which a move needs many: what it said survives the process at once, and the
   // machine soon.
   virtual void carry_out_slot_move() = 0;

@@ -7,6 +7,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
 #include <skein/base/host_text.h>
+#include <skein/base/text.h>
 #include <skein/cluster/bus/packet.h>
 
 #include "wire_format.h"
@@ -99,6 +100,7 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
   packet.quorum =
       (quorum_flags & wire::kWantsNodeQuorum) != 0 ? ClusterQuorum::kNodes : ClusterQuorum::kPrimaries;
   if (!packet.marked || (quorum_flags & wire::kSupportsNodeQuorum) == 0) packet.quorum.reset();
+  packet.is_witness = packet.marked && (quorum_flags & wire::kIsWitness) != 0;
   packet.forced = (flags & wire::kForceAck) != 0;
   packet.understands_extensions = (flags & wire::kExtensionData) != 0;
   packet.slots = wire::text(wire_header.slots);
@@ -215,6 +217,10 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     return packet.placement.has_value();
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kGroup)) {
+    std::string_view words = value.substr(0, value.find('\0'));
+    packet.group = take_until(' ', words);
+    packet.dissolved_by = NodeId::parse(take_until(' ', words)).value_or(NodeId{});
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kForming)) {
     packet.forming = value.substr(0, value.find('\0'));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kSync) ||

@@ -49,9 +49,9 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.forced) flags |= wire::kForceAck;
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
-  header.message_flags[2] =
-      static_cast<char>((from.quorum ? wire::kSupportsNodeQuorum : 0) |
-                        (from.quorum == ClusterQuorum::kNodes ? wire::kWantsNodeQuorum : 0));
+  header.message_flags[2] = static_cast<char>(
+      (from.quorum ? wire::kSupportsNodeQuorum : 0) | (from.is_witness ? wire::kIsWitness : 0) |
+      (from.quorum == ClusterQuorum::kNodes ? wire::kWantsNodeQuorum : 0));
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
       (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0) |
@@ -214,6 +214,12 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
   }
   if (!extensions.migration.empty()) {
     append_extension(bytes, wire::Extension::kMigration, extensions.migration);
+    ++count;
+  }
+  if (!extensions.group.empty()) {
+    const NodeId& last = extensions.dissolved_by;
+    append_extension(bytes, wire::Extension::kGroup,
+                     std::string(extensions.group) + (last.is_none() ? "" : " " + last.str()));
     ++count;
   }
   if (!extensions.outage.empty()) {

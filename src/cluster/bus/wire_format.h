@@ -75,6 +75,7 @@ static_assert(offsetof(Header, message_flags) == 2253);
 // Bits of the last byte of `message_flags`, which Redis and Valkey leave zero. Only marked packets have them.
 inline constexpr std::uint8_t kSupportsNodeQuorum = 0x80;
 inline constexpr std::uint8_t kWantsNodeQuorum = 0x40;
+inline constexpr std::uint8_t kIsWitness = 0x20;
 
 struct Gossip {
   Bytes<40> id;
@@ -217,6 +218,7 @@ enum class Extension : std::uint16_t {
   kSync = 0x5309,
   kMigration = 0x530a,
   kSyncWithClaims = 0x530b,
+  kGroup = 0x5312,
   kOutage = 0x5310
 };
 

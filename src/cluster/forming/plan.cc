@@ -146,18 +146,20 @@ SlotBitmap Plan::slots_for(const NodeId& id) const {
   return range;
 }
 
-std::string Plan::describe() const {
+std::string Plan::describe(bool is_group) const {
   std::string text;
   for (std::size_t shard = 0; shard < shards; ++shard) {
     const PlanNode& primary = nodes[shard];
-    text += fmt::format("{} is the primary of slots {}\n", primary.address.text(),
-                        format_slot_ranges(slots_for(primary.id)));
-    for (const PlanNode& replica : std::span(nodes).subspan(shards)) {
+    text += fmt::format("{} is the primary{}\n", primary.address.text(),
+                        is_group ? "" : " of slots " + format_slot_ranges(slots_for(primary.id)));
+    for (const PlanNode& replica : std::span(nodes).first(nodes.size() - witnesses).subspan(shards)) {
       if (replica.shard != shard) continue;
       text += fmt::format("  {} is its replica{}\n", replica.address.text(),
                           replica.address.host == primary.address.host ? ", on the same host" : "");
     }
   }
+  for (const PlanNode& witness : std::span(nodes).last(witnesses))
+    text += witness.address.text() + " is a witness\n";
   return text;
 }
 

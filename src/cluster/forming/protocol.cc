@@ -24,6 +24,8 @@ constexpr std::uint64_t kMaxCounter = std::uint64_t{1} << 55;
 std::string print(std::uint64_t number) { return std::to_string(number); }
 std::string print(bool flag) { return flag ? "1" : "0"; }
 std::string print(const NodeId& id) { return std::string(id.view()); }
+std::string print(const ReplicationId& id) { return std::string(id.view()); }
+std::string print(const std::string& word) { return word; }
 std::string print(Stage stage) { return std::string(kStageNames[static_cast<std::size_t>(stage)]); }
 std::string print(const Ballot& ballot) { return fmt::format("{},{}", ballot.round, ballot.proposer.view()); }
 std::string print(const std::vector<std::string>& ips) { return fmt::format("{}", fmt::join(ips, ",")); }
@@ -48,6 +50,14 @@ bool read(std::string_view text, bool& flag) {
 bool read(std::string_view text, NodeId& id) {
   id = NodeId::parse(text).value_or(NodeId{});
   return !id.is_none();
+}
+bool read(std::string_view text, ReplicationId& id) {
+  id = ReplicationId::parse(text).value_or(ReplicationId{});
+  return !id.is_none();
+}
+bool read(std::string_view text, std::string& word) {
+  word = text;
+  return !word.empty();
 }
 bool read(std::string_view text, Stage& stage) {
   const auto* const found = std::ranges::find(kStageNames, text);
@@ -104,6 +114,8 @@ constexpr auto kStateFields = [](auto& memory, auto&& field) {
   field("formPromised", memory.vote.promised);
   field("formAccepted", memory.vote.accepted);
   field("formPlan", memory.vote.value);
+  field("formWitnesses", memory.vote.value.witnesses);
+  field("formAdopted", memory.vote.value.adopted);
 };
 constexpr auto kQuestionFields = [](auto& question, auto&& field) {
   field("asker", question.asker);
@@ -112,6 +124,8 @@ constexpr auto kQuestionFields = [](auto& question, auto&& field) {
   field("news", question.has_agreed_plan);
   field("member", question.from_member);
   field("needsReplica", question.needs_replica);
+  field("witnesses", question.plan.witnesses);
+  field("adopted", question.plan.adopted);
 };
 constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   kStateFields(answer.memory, field);
@@ -129,6 +143,14 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("ips", answer.machine_ips);
   field("keySlots", answer.key_slots);
   field("zone", answer.zone);
+  field("witness", answer.is_witness);
+  field("group", answer.group);
+  field("plain", answer.is_plain);
+  field("replica", answer.is_replica);
+  field("failover", answer.is_failing_over);
+  field("noFailover", answer.avoids_promotion);
+  field("replid", answer.replication_id);
+  field("offset", answer.offset);
 };
 
 template <typename Whole, typename Fields>
@@ -155,9 +177,13 @@ std::optional<Whole> parse_fields(std::string_view text, const Fields& fields) {
   return is_valid ? std::optional(std::move(whole)) : std::nullopt;
 }
 
+bool is_consistent(const Plan& plan) {
+  return plan.witnesses <= plan.nodes.size() - plan.shards && (!plan.is_adoption() || plan.shards == 1);
+}
+
 bool has_its_plan(const FormingState& memory) {
   const bool needs_one = memory.stage == Stage::kPlanned || memory.vote.accepted != Ballot{};
-  return needs_one != memory.plan().nodes.empty();
+  return needs_one != memory.plan().nodes.empty() && is_consistent(memory.plan());
 }
 
 }  // namespace
@@ -179,7 +205,7 @@ std::optional<FormingState> parse_forming_state(std::string_view text) {
 
 std::optional<Question> parse_question(std::string_view text) {
   auto question = parse_fields<Question>(text, kQuestionFields);
-  return question && !question->asker.is_none() ? question : std::nullopt;
+  return question && !question->asker.is_none() && is_consistent(question->plan) ? question : std::nullopt;
 }
 
 std::optional<Answer> parse_answer(std::string_view text) {

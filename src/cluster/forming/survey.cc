@@ -7,8 +7,11 @@
 #include <fmt/format.h>
 
 #include <skein/base/host_text.h>
+#include <skein/cluster/forming/adoption.h>
 #include <skein/cluster/forming/seed_names.h>
 #include <skein/cluster/topology/slot_ranges.h>
+
+#include "seed_list.h"
 
 namespace skein::forming {
 
@@ -16,41 +19,14 @@ namespace {
 
 using Verdict = SurveyVerdict;
 
-std::string describe_seed(const SeedView& view) {
-  if (view.ip.empty() || view.ip == view.seed.host) return view.seed.text();
-  return fmt::format("{} ({})", view.seed.text(), view.ip);
+std::size_t count_witnesses(std::span<const SeedView> survey) {
+  return whose_answer(survey, [](const Answer& its) { return its.is_witness; }).count;
 }
 
-// Counts the seeds that match a predicate, and lists them for use in a message.
-class SeedList {
- public:
-  template <typename Wanted>
-  SeedList(std::span<const SeedView> survey, Wanted&& wanted) {
-    constexpr std::size_t kShown = 6;
-    for (std::size_t i = 0; i < survey.size(); ++i) {
-      if (!wanted(survey[i])) continue;
-      if (count == 0) first = i;
-      if (count++ < kShown) text += (text.empty() ? "" : ", ") + describe_seed(survey[i]);
-    }
-    if (count > kShown) text += fmt::format(" and {} more", count - kShown);
-  }
-  explicit operator bool() const { return count > 0; }
-
-  std::size_t count = 0;
-  std::size_t first = 0;
-  std::string text;
-};
-
-template <typename Wanted>
-SeedList whose_answer(std::span<const SeedView> survey, Wanted&& wanted) {
-  return {survey, [&](const SeedView& view) {
-            return view.reply && view.reply->answer && wanted(*view.reply->answer);
-          }};
-}
-
+// A group is complete as soon as a node has its plan, because the plan names the owner of all slots.
 bool is_forming(const Answer& answer) {
-  return answer.memory.stage == Stage::kPlanned ||
-         (answer.memory.stage == Stage::kJoining && answer.members > 1);
+  return (answer.memory.stage == Stage::kPlanned && answer.group.empty()) ||
+         answer.memory.awaits_adoption() || (answer.memory.stage == Stage::kJoining && answer.members > 1);
 }
 
 // Returns whether the seed belongs to an existing cluster. A node that has slots but knows no other node
@@ -60,7 +36,8 @@ bool is_in_cluster(const SeedView& view, std::size_t seeds) {
   if (!view.reply) return false;
   const std::optional<Answer>& answer = view.reply->answer;
   if (!answer) return view.reply->serves;
-  const bool has_formed_alone = answer->seeds == 1 && view.reply->current_epoch != Epoch{};
+  const bool has_formed_alone =
+      (answer->seeds == 1 || !answer->group.empty()) && view.reply->current_epoch != Epoch{};
   return !is_forming(*answer) && !answer->cluster.is_none() && answer->key_slots.empty() &&
          (answer->members > 1 || seeds == 1 || has_formed_alone);
 }
@@ -76,6 +53,21 @@ bool includes_seeds_of(const Answer& member, std::span<const ServerAddress> ours
       }))
     return true;
   return named > 1 && 2 * named > (member.seeds != 0 ? member.seeds : member.members);
+}
+
+std::optional<SurveyFinding> check_group_names(std::span<const SeedView> survey, const std::string& own) {
+  const SeedList others(survey, [&](const SeedView& view) {
+    return view.reply && (view.reply->answer ? view.reply->answer->group != own : !own.empty());
+  });
+  if (!others) return std::nullopt;
+  if (own.empty()) {
+    return SurveyFinding{
+        Verdict::kOtherCluster, "these seeds have a group-name: " + others.text,
+        "remove them from cluster-seeds, because a replica group cannot be part of a cluster"};
+  }
+  return SurveyFinding{Verdict::kOtherCluster,
+                       fmt::format("these seeds do not have the group-name {}: {}", own, others.text),
+                       "remove them from the seeds, or start them with the same group-name"};
 }
 
 // Decides whether to join a cluster that some seeds belong to. One such seed is not always enough, because a
@@ -98,7 +90,8 @@ std::optional<SurveyFinding> check_members(std::span<const SeedView> survey, con
   }
   const SeedList own(survey, [&](const SeedView& view) { return view.reply && view.reply->id == us.id; });
   if (names_same_seeds || 2 * members.count > survey.size() - own.count)
-    return SurveyFinding{Verdict::kJoin, "the cluster of " + members.text,
+    return SurveyFinding{Verdict::kJoin,
+                         (us.wish.group.empty() ? "the cluster of " : "the group of ") + members.text,
                          "open the bus ports between them and this node", members.first};
   return SurveyFinding{Verdict::kOtherCluster, "a cluster with different seeds includes " + members.text,
                        "remove those from cluster-seeds; or, to join that cluster, list only its nodes"};
@@ -111,8 +104,9 @@ std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
   if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return its.is_loading; }))
     return SurveyFinding{Verdict::kLoading, "the dataset is still loading at " + seeds.text,
                          "none: wait for loading to finish"};
-  if (const SeedList seeds =
-          whose_answer(survey, [](const Answer& its) { return its.has_keys && its.key_slots.empty(); })) {
+  if (const SeedList seeds = whose_answer(survey, [](const Answer& its) {
+        return its.has_keys && its.key_slots.empty() && its.group.empty();
+      })) {
     return SurveyFinding{Verdict::kHasData, "there are keys at " + seeds.text,
                          "remove those nodes from cluster-seeds; or, to keep their keys, " +
                              std::string(kRestoreAdvice)};
@@ -190,13 +184,22 @@ std::optional<SurveyFinding> check_size(std::span<const SeedView> survey, const 
         "BOOTSTRAP COMMIT to one of them"};
   }
   const std::size_t expected = us.wish.shards * (1 + us.wish.replicas);
-  if (survey.size() >= expected || (us.quorum == Quorum::kMajority && 2 * present > expected))
+  // The size of a group includes its witnesses.
+  const std::size_t extra = us.wish.group.empty() ? count_witnesses(survey) : 0;
+  if (survey.size() - extra >= expected ||
+      (us.quorum == Quorum::kMajority && 2 * (present - extra) > expected))
     return std::nullopt;
+  if (!us.wish.group.empty()) {
+    return SurveyFinding{
+        Verdict::kTooFew,
+        fmt::format("the seeds resolve to {} of the group's {} nodes", survey.size(), expected),
+        "start the other nodes and have DNS list them before they are ready, or list each node as a seed"};
+  }
   return SurveyFinding{
       Verdict::kTooFew,
       fmt::format(
           "the seeds resolve to {} of the {} nodes that cluster-shards {} and cluster-replicas {} need",
-          survey.size(), expected, us.wish.shards, us.wish.replicas),
+          survey.size() - extra, expected, us.wish.shards, us.wish.replicas),
       "start the other nodes and have DNS list them before they are ready, or lower these settings"};
 }
 
@@ -224,13 +227,21 @@ std::optional<SurveyFinding> check_quorum(std::span<const SeedView> survey, cons
                          "use the same cluster-seeds, cluster-shards and cluster-replicas on all nodes"};
   }
   if (lacks_quorum) {
-    return SurveyFinding{
-        Verdict::kSilent,
-        fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count, survey.size(),
-                    silent.text),
-        std::string("start them in cluster mode with the same secret and TLS settings, and open their bus "
-                    "ports (write host:port@bus-port if that is not the port plus 10000)") +
-            (is_majority ? "; CLUSTER BOOTSTRAP MAJORITY shows a plan without them" : "")};
+    return SurveyFinding{Verdict::kSilent,
+                         fmt::format("{} of {} seeds do not answer at their bus port: {}", silent.count,
+                                     survey.size(), silent.text),
+                         fmt::format("start them {} secret and TLS settings, and open their bus "
+                                     "ports (write host:port@bus-port if that is not the port plus 10000)",
+                                     us.wish.group.empty() ? "in cluster mode with the same"
+                                                           : "with the same group-name,") +
+                             (is_majority ? "; CLUSTER BOOTSTRAP MAJORITY shows a plan without them" : "")};
+  }
+  if (const std::size_t witnesses = count_witnesses(survey);
+      witnesses > 0 && std::max<std::size_t>(us.wish.shards, 1) > present - witnesses) {
+    return SurveyFinding{Verdict::kTooFew,
+                         fmt::format("{} of {} seeds are witnesses, which leaves too few for the data",
+                                     witnesses, present),
+                         "add seeds without cluster-witness"};
   }
   if (us.wish.shards > present) {
     return SurveyFinding{Verdict::kTooFew,
@@ -255,7 +266,7 @@ HostsById find_zones(std::span<const SeedView> survey) {
   HostsById zones;
   bool differ = false;
   for (const SeedView& view : survey) {
-    if (!view.reply) continue;
+    if (!view.reply || view.reply->answer->is_witness) continue;
     if (view.reply->answer->zone == 0) return {};
     const std::string& zone = zones[view.reply->id] = std::to_string(view.reply->answer->zone);
     differ = differ || std::ranges::any_of(zones, [&](const auto& other) { return other.second != zone; });
@@ -284,10 +295,19 @@ std::optional<SurveyFinding> check_dumps(std::span<const SeedView> survey, const
 
 }  // namespace
 
+const SeedReply* find_reply(std::span<const SeedView> survey, const NodeId& node) {
+  for (const SeedView& view : survey) {
+    if (view.reply && view.reply->answer && view.reply->id == node) return &*view.reply;
+  }
+  return nullptr;
+}
+
 SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us) {
+  if (auto finding = check_group_names(survey, us.wish.group)) return std::move(*finding);
   if (auto finding = check_members(survey, us)) return std::move(*finding);
   if (auto finding = check_eligible(survey)) return std::move(*finding);
   if (auto finding = check_quorum(survey, us)) return std::move(*finding);
+  if (auto finding = check_adoption(survey, us)) return std::move(*finding);
   if (auto finding = check_dumps(survey, us.wish)) return std::move(*finding);
   if (!SeedList(survey, [&](const SeedView& view) { return view.reply && view.reply->id == us.id; })) {
     return {Verdict::kNotASeed, "this node is not a seed, and the seeds have not formed a cluster yet",
@@ -305,19 +325,26 @@ SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us
 
 Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
   std::vector<PlanNode> nodes;
+  std::vector<PlanNode> witnesses;
   Epoch newest;
   Vote latest;
   for (const SeedView& view : survey) {
     if (!view.reply) continue;
     const SeedReply& reply = *view.reply;
-    nodes.push_back({reply.id, {reply.address.ip, reply.address.port, reply.address.bus_port}, 0});
+    (reply.answer->is_witness ? witnesses : nodes)
+        .push_back({reply.id, {reply.address.ip, reply.address.port, reply.address.bus_port}, 0});
     newest = std::max(newest, reply.current_epoch);
     latest.keep_latest(reply.answer->memory.vote);
   }
   if (latest.value != Plan{}) return latest.value;
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
-  const std::size_t shards = std::min(std::max(wish.shards_for(survey.size()), dumps.size()), nodes.size());
-  return choose_plan(std::move(nodes), shards, newest.next(), dumps, find_zones(survey));
+  const std::size_t shards =
+      std::min(std::max(wish.shards_for(survey.size() - witnesses.size()), dumps.size()), nodes.size());
+  Plan plan = choose_plan(std::move(nodes), shards, newest.next(), dumps, find_zones(survey));
+  if (!wish.group.empty()) plan = with_group_primary(std::move(plan), survey);
+  plan.witnesses = witnesses.size();
+  plan.nodes.insert(plan.nodes.end(), witnesses.begin(), witnesses.end());
+  return plan;
 }
 
 }  // namespace skein::forming

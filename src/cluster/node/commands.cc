@@ -23,7 +23,9 @@
 #include "state/epochs.h"
 #include "state/mark_store.h"
 #include "state/node_editor.h"
+#include "state/recovery_log.h"
 #include "state/shard_records.h"
+#include "state/versions.h"
 #include "state/views.h"
 #include "types/node_lines.h"
 
@@ -43,6 +45,10 @@ Result<Slot> parse_slot(std::string_view text) {
 }
 
 bool is_port(std::int64_t number) { return number > 0 && number <= 65535; }
+
+Error witness_refusal(const Node& witness) {
+  return refusal("Node {} is a witness, which holds no slots or data", witness.id.view());
+}
 
 Error bad_set_slot() {
   return refusal("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
@@ -90,6 +96,7 @@ Result<void> Commands::check_claim_can_change() const {
 }
 
 Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const {
+  if (edit == SlotEdit::kAdd && self().is_witness) return witness_refusal(self());
   // Redis lets a replica own slots in its own view, which nobody else ever sees.
   if (edit == SlotEdit::kAdd && self().is_replica() && uses_.forgetting.is_assignable(first)) {
     return refusal("Slots can only be added to masters");
@@ -206,6 +213,7 @@ Result<void> Commands::set_slot_migrating(Slot slot, std::string_view id) {
   const auto to = find_named(id, "I don't know about node");
   if (!to) return to.error();
   if (!topology_.node(*to).is_primary()) return refusal("Target node is not a master");
+  if (topology_.node(*to).is_witness) return witness_refusal(topology_.node(*to));
   uses_.unverified.mark_verified(*to);
   uses_.decisions.note_slot("kMigrating", slot, kSelf, *to);
   uses_.owners.set_migrating(slot, *to);
@@ -218,6 +226,7 @@ Result<void> Commands::set_slot_importing(Slot slot, std::string_view id) {
   const auto from = find_named(id, "I don't know about node");
   if (!from) return from.error();
   if (!topology_.node(*from).is_primary()) return refusal("Target node is not a master");
+  if (self().is_witness) return witness_refusal(self());
   uses_.unverified.mark_verified(*from);
   uses_.decisions.note_slot("kImporting", slot, *from, kSelf);
   uses_.marks.delete_leftovers(slot);
@@ -231,6 +240,7 @@ Result<void> Commands::set_slot_node(Slot slot, std::string_view id, Now now) {
   if (!named) return named.error();
   const NodeIndex to = *named;
   if (!topology_.node(to).is_primary()) return refusal("Target node is not a master");
+  if (topology_.node(to).is_witness) return witness_refusal(topology_.node(to));
   const bool was_mine = topology_.owner(slot) == kSelf;
   const bool has_keys = keys_.keys_in(slot) > 0;
   if (was_mine && to != kSelf && has_keys) {
@@ -266,6 +276,8 @@ Result<void> Commands::replicate(std::string_view id, Now now) {
   const auto named = find_named(id, "Unknown node");
   if (!named) return named.error();
   if (*named == kSelf) return refusal("Can't replicate myself");
+  if (self().is_witness) return witness_refusal(self());
+  if (topology_.node(*named).is_witness) return witness_refusal(topology_.node(*named));
   if (!topology_.node(*named).is_primary()) return refusal("I can only replicate a master, not a replica.");
   if (self().is_primary() && (self().slot_count != 0 || keys_.total_keys() != 0)) {
     return refusal("To set a master the node must be empty and without assigned slots.");
@@ -295,9 +307,19 @@ Result<void> Commands::reset(Args args, Now) {
     hard = equals_ignore_case(args[0], "hard");
     if (args.size() > 1 || (!hard && !equals_ignore_case(args[0], "soft"))) return refusal("syntax error");
   }
-  if (self().is_primary() && keys_.total_keys() != 0) {
+  if (self().is_primary() && keys_.total_keys() != 0 && (!settings_.is_group() || self().is_voter())) {
     return refusal("CLUSTER RESET can't be called with master nodes containing keys");
   }
+  const bool was_replica = self().is_replica();
+  leave_cluster(hard);
+  if (was_replica) outbox_.push(EmptyDataset{});
+  if (!hard) return {};
+  log(EventLevel::kVerbose, "configEpoch set to 0 via CLUSTER RESET HARD");
+  log(EventLevel::kNotice, fmt::format("Node hard reset, now I'm {}", self().id.view()));
+  return {};
+}
+
+void Commands::leave_cluster(bool hard) {
   save_first();
   uses_.forming.on_reset();
   uses_.records.on_reset(hard);
@@ -306,7 +328,6 @@ Result<void> Commands::reset(Args args, Now) {
   if (self().is_replica()) {
     uses_.roles.set_primary(kSelf);
     uses_.following.refresh_replication();
-    outbox_.push(EmptyDataset{});
   }
   uses_.owners.close_all_slots();
   uses_.decisions.set_slot_verdict("kReset");
@@ -316,12 +337,12 @@ Result<void> Commands::reset(Args args, Now) {
   // The shard that this node leaves may go on under this node's ID.
   shared_.shard_id = hard ? NodeId{} : *NodeId::parse(random_.hex(NodeId::kSize));
   shared_.shard_id_source = {};
-  if (!hard) return {};
-  uses_.epochs.reset();
-  uses_.rows.rename_self(*NodeId::parse(random_.hex(NodeId::kSize)));
-  log(EventLevel::kVerbose, "configEpoch set to 0 via CLUSTER RESET HARD");
-  log(EventLevel::kNotice, fmt::format("Node hard reset, now I'm {}", self().id.view()));
-  return {};
+  if (hard) {
+    uses_.epochs.reset();
+    uses_.rows.rename_self(*NodeId::parse(random_.hex(NodeId::kSize)));
+  }
+  uses_.versions.on_new_shard();
+  uses_.recovery_log.replace({});
 }
 
 Result<void> Commands::set_config_epoch(std::string_view text) {

@@ -22,6 +22,8 @@ class Removal;
 class Roles;
 class NodeEditor;
 class SlotMoves;
+class RecoveryLog;
+class Versions;
 class Views;
 class ShardRecords;
 
@@ -47,6 +49,8 @@ class Commands final : public Part {
     MarkStore& marks;
     const OwnClaim& own_claim;
     const NodeQuorum& quorum;
+    Versions& versions;
+    RecoveryLog& recovery_log;
   };
   Commands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -61,6 +65,8 @@ class Commands final : public Part {
   Result<void> replicate(std::string_view id, Now now);
   Result<void> forget(std::string_view text, Now now);
   Result<void> reset(Args args, Now now);
+  // Forgets all other nodes and slots, and keeps the data. If `hard` is set, the node also takes a new ID.
+  void leave_cluster(bool hard);
   Result<void> set_config_epoch(std::string_view epoch);
   Result<std::string> bump_epoch();
   Result<std::int64_t> count_failure_reports(std::string_view id, Now now);

@@ -51,8 +51,9 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {
+  if (shared_.group_state != GroupState::kMember) return uses_.forming.findings();
   // The other checks would mistake the effects of the removal for network faults and a lost shard.
-  if (uses_.removal_check.is_removed()) return {RemovalCheck::finding()};
+  if (uses_.removal_check.is_removed()) return {uses_.removal_check.finding()};
   std::vector<Diagnosis> all;
   for (auto& found : look_at_self(now, [](const Patient& patient) { return examine(patient); })) {
     all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),

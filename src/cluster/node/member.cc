@@ -44,6 +44,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
   }
   rows.start(now.mono);
   if (saved) resume(*saved, now.mono);
+  membership.start();
   role_checker.remember_electorate();
   own_address.start();
   failback.apply_zone();
@@ -56,6 +57,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
   shared_.shard_id = saved.shard_id;
+  shared_.group = saved.group;
   shared_.highest_generation = saved.highest_generation;
   if (!saved.shard_id.is_none() && !self().primary.is_none())
     shared_.shard_id_source = topology_.node(self().primary).id;
@@ -73,6 +75,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
 
 void Member::on_settings(NodeSettings settings, Now now) {
   const NodeSettings before = std::exchange(settings_, std::move(settings));
+  if (before.wish.seeds != settings_.wish.seeds) membership.on_seeds_changed();
   own_address.on_settings(before.announce_ip);
   failback.apply_zone();
   settle_input(now);
@@ -103,7 +106,8 @@ void Member::on_tick(Now now) {
     read_lease.on_tick(now);
     if (shared_.ticks % 10 == 0) {
       records.drop_unknown_nodes();
-      if (!removal_check.is_removed()) sync_report.log_findings(now);
+      if (!removal_check.is_removed() && shared_.group_state == GroupState::kMember)
+        sync_report.log_findings(now);
     }
   }
   settle_input(now);
@@ -187,6 +191,7 @@ void Member::follow_shard_id() {
 }
 
 void Member::settle_input(Now now) {
+  membership.update(now);
   follow_shard_id();
   forgetting.finish_deferred(now.mono);
   update_sync_replication(now);
@@ -223,6 +228,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                         records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
                         epochs.votes_to_save(), shared_.highest_generation},
                        {}};
+  unsaved.state.group = shared_.group;
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

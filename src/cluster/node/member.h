@@ -23,6 +23,7 @@
 #include "failover/state_tracker.h"
 #include "failover/sync_source.h"
 #include "failover/write_lease.h"
+#include "group_membership.h"
 #include "links/heartbeats.h"
 #include "links/links.h"
 #include "links/own_address.h"
@@ -155,7 +156,9 @@ class Member final : private KnowledgeOwner, public Part {
                    roles, rows}};
   Discovery discovery{owned,
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
-  Forming forming{owned, {decisions, epochs, discovery, owners, roles, seeds, removal_check}};
+  Forming forming{owned,
+                  {decisions, epochs, discovery, owners, roles, seeds, removal_check, bus_links, rows, guard,
+                   versions}};
   Handover handover{owned,
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease, own_claim, quorum}};
@@ -169,9 +172,11 @@ class Member final : private KnowledgeOwner, public Part {
                                   roles, mf_state, write_lease, in_sync, records, own_claim}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
-  Commands commands{owned,
-                    {bans, decisions, epochs, following, forgetting, forming, unverified, heartbeats, moves,
-                     discovery, owners, removal, roles, rows, views, records, marks, own_claim, quorum}};
+  Commands commands{owned, {bans,       decisions, epochs,    following, forgetting, forming,  unverified,
+                            heartbeats, moves,     discovery, owners,    removal,    roles,    rows,
+                            views,      records,   marks,     own_claim, quorum,     versions, recovery_log}};
+  GroupMembership membership{owned,
+                             {bus_links, commands, decisions, forming, heartbeats, mf_state, records, seeds}};
   FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease, quorum}};
   Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector, quorum}};
 

@@ -81,12 +81,7 @@ Result<void> ClusterNode::forget(std::string_view id, Now now) {
   return settled(*member_, now, member_->commands.forget(id, now));
 }
 Result<void> ClusterNode::reset(Args args, Now now) {
-  Result<void> outcome = member_->commands.reset(args, now);
-  if (outcome) {
-    member_->versions.on_new_shard();
-    member_->recovery_log.replace({});
-  }
-  return settled(*member_, now, std::move(outcome));
+  return settled(*member_, now, member_->commands.reset(args, now));
 }
 Result<void> ClusterNode::set_config_epoch(std::string_view epoch, Now now) {
   return settled(*member_, now, member_->commands.set_config_epoch(epoch));
@@ -95,8 +90,21 @@ Result<std::string> ClusterNode::bump_epoch(Now now) {
   return settled(*member_, now, member_->commands.bump_epoch());
 }
 Result<void> ClusterNode::failover(Args options, Now now) {
+  if (group_state() != GroupState::kMember) return Error("ERR This node is not in a replica group");
   return settled(*member_, now, member_->manual_failover.failover(options, now));
 }
+std::optional<Result<void>> ClusterNode::dissolve(Now now) {
+  return settled(*member_, now, member_->membership.dissolve(now));
+}
+GroupState ClusterNode::group_state() const { return member_->knowledge().group_state; }
+const std::optional<ServerAddress>& ClusterNode::last_group_primary() const {
+  return member_->knowledge().group.last_primary;
+}
+NodeId ClusterNode::adopted_primary() const {
+  const forming::Plan& plan = member_->forming.memory().plan();
+  return plan.is_adoption() ? plan.nodes.front().id : NodeId{};
+}
+void ClusterNode::forget_last_group_primary() { member_->membership.forget_last_primary(); }
 bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
 bool ClusterNode::expects_replica(MonoTime now) const { return member_->spare_search.expects_replica(now); }
 bool ClusterNode::awaits_replacement(MonoTime now) const {

@@ -31,6 +31,7 @@ void Member::register_packet_handlers() {
     if (seeds.on_packet(arrival)) forming.advance(arrival.now);
   });
 
+  packets.on(kHeartbeat, membership, &GroupMembership::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
   packets.on(kHeartbeat, records, &ShardRecords::on_heartbeat);
   packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
@@ -40,6 +41,8 @@ void Member::register_packet_handlers() {
   packets.on(kHeartbeat, spare_search, &SpareSearch::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) {
     if (!arrival.link_node.is_none()) addresses.note_answer(arrival.link_node);
+    if (!arrival.link_node.is_none() || arrival.sender_is_settled)
+      rows.set_witness(arrival.responder(), arrival.packet.is_witness);
     if (!arrival.sender_is_settled) return;
     rows.set_no_failover(arrival.sender, arrival.packet.flags.has(NodeFlag::kNoFailover));
     if (arrival.packet.type == MessageType::kPing) addresses.update_address(arrival);
@@ -94,6 +97,7 @@ void Member::register_packet_handlers() {
   packets.on(MessageType::kMfStart, manual_failover, &ManualFailover::on_mfstart);
 
   packets.on(kAfterPacket, [this](const Arrival& arrival) {
+    if (is_standalone(shared_.group_state)) return;
     if (elections.is_election_due(arrival)) elections.run_election(arrival.now);
     guard.update(arrival.now);
   });

@@ -1,4 +1,4 @@
-// Parses CLUSTER BOOTSTRAP and blocks the client until the result is available.
+// CLUSTER BOOTSTRAP and CLUSTER DISSOLVE, which block the client until the other nodes have answered.
 #include <skein/base/text.h>
 #include <skein/command/table/grammar.h>
 
@@ -59,6 +59,15 @@ void bootstrap(Call& call, ClusterNode& member) {
   call.suspend(SuspendReason::kSeeds);
 }
 
+void dissolve(Call& call, ClusterNode& member) {
+  if (call.origin != CallOrigin::kClient)
+    return call.reply.error(
+        "ERR CLUSTER DISSOLVE waits for other nodes, and cannot be part of a transaction");
+  if (const auto outcome = member.dissolve(call.now)) return conclude(call, *outcome);
+  services_of(call).cluster_actions->carry_out_command();
+  call.suspend(SuspendReason::kSeeds);
+}
+
 constexpr ArgSpec kBootstrapHow[] = {{.name = "dryrun", .type = ArgType::kPureToken, .token = "DRYRUN"},
                                      {.name = "commit", .type = ArgType::kPureToken, .token = "COMMIT"}};
 constexpr ArgSpec kBootstrapArgs[] = {
@@ -81,6 +90,17 @@ constexpr CommandSpec kClusterBootstrap{
     .args = kBootstrapArgs,
     .tips = {"nondeterministic_output"},
     .handler = on_bus<bootstrap>,
+};
+
+constexpr CommandSpec kClusterDissolve{
+    .name = "DISSOLVE",
+    .summary = "Turns the nodes of a replica group into standalone servers in their current roles.",
+    .complexity = "O(N) where N is the number of nodes",
+    .since = "7.0.0",
+    .group = Group::kCluster,
+    .arity = exactly(2),
+    .flags = kEditFlags | flag::kNoScript,
+    .handler = on_bus<dissolve>,
 };
 
 }  // namespace skein

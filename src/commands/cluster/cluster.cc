@@ -41,6 +41,7 @@ constexpr const CommandSpec* kClusterSubcommands[] = {
     &kClusterCountkeysinslot,
     &kClusterDelslots,
     &kClusterDelslotsrange,
+    &kClusterDissolve,
     &kClusterDoctor,
     &kClusterDrain,
     &kClusterFailover,

@@ -27,7 +27,7 @@ void cluster_doctor(Call& call) {
   }
   const Services& services = services_of(call);
   const NodeCondition own = services.process.condition();
-  if (services.cluster == nullptr) {
+  if (services.cluster == nullptr || services.cluster->group_state() == GroupState::kPlain) {
     answer(call, own);
     return;
   }

@@ -99,6 +99,7 @@ extern const CommandSpec kClusterKeyslot;
 extern const CommandSpec kClusterSetslot;
 // bootstrap.cc
 extern const CommandSpec kClusterBootstrap;
+extern const CommandSpec kClusterDissolve;
 // cluster_members.cc
 extern const CommandSpec kClusterBumpepoch;
 extern const CommandSpec kClusterCountFailureReports;

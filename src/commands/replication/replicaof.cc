@@ -3,6 +3,7 @@
 #include <skein/base/host_text.h>
 #include <skein/command/table/grammar.h>
 #include <skein/commands/replication/specs.h>
+#include <skein/services/cluster_actions.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -37,7 +38,9 @@ void replicaof(Call& call) {
     call.reply.error("ERR REPLICAOF not allowed in cluster mode.");
     return;
   }
-  if (call.node.settings.follows_group) return call.reply.error(errors::kRoleSetByGroup);
+  if (const ClusterActions* bus = services_of(call).cluster_actions;
+      call.node.settings.follows_group || (bus != nullptr && bus->locks_role()))
+    return call.reply.error(errors::kRoleSetByGroup);
   if (replication.is_failing_over()) {
     call.reply.error("ERR REPLICAOF not allowed while failing over.");
     return;

@@ -2,6 +2,7 @@
 #include <skein/base/wire_words.h>
 #include <skein/command/table/grammar.h>
 #include <skein/commands/replication/specs.h>
+#include <skein/services/cluster_actions.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -98,7 +99,9 @@ void failover(Call& call) {
     call.reply.error("ERR FAILOVER not allowed in cluster mode.");
     return;
   }
-  if (call.node.settings.follows_group) return call.reply.error(errors::kRoleSetByGroup);
+  if (const ClusterActions* bus = services_of(call).cluster_actions;
+      call.node.settings.follows_group || (bus != nullptr && bus->locks_role()))
+    return call.reply.error(errors::kRoleSetByGroup);
   Result<void> done;
   if (call.size() == 2 && call.is_word(1, "abort")) {
     done = services_of(call).replication.abort_failover();

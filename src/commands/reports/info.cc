@@ -99,6 +99,7 @@ void write_group(const InfoSource& from, InfoText& to) {
   from.services.cluster->topology().for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
     const ServingRole role = node.is_replica()     ? ServingRole::kReplica
+                             : node.is_witness     ? ServingRole::kWitness
                              : node.slot_count > 0 ? ServingRole::kPrimary
                                                    : ServingRole::kWaiting;
     const std::string_view health = index == kSelf        ? "myself"

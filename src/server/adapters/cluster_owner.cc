@@ -78,6 +78,10 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       node_->loaded_keys.release_all();
   }
 
+  void follow_group_state() override {
+    if (node_->role_changes.follow_group_state()) node_->refresh_gates();
+  }
+
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
 
   [[nodiscard]] DataStatus data_facts() const override {
@@ -99,6 +103,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
     facts.stamp = stamp;
+    facts.is_replicating = node_->replication.follows_primary();
+    facts.is_failing_over = node_->replication.is_failing_over();
     facts.is_stopping = node_->stopping.ending.is_under_way() || node_->stopping.is_final;
     facts.uses_granted_id = node_->replication.uses_granted_id();
     facts.has_client_writes = node_->replication.stream().has_client_writes();

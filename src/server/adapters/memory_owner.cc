@@ -18,7 +18,7 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
   // Returns the number of bytes that do not count towards maxmemory. They are in output buffers (for clients,
   // replicas and cluster nodes), cluster bus input, unexecuted requests, script engines and TLS buffers.
   [[nodiscard]] std::size_t uncounted() const override {
-    const std::size_t bus = node_->role.is_in_cluster() ? node_->role.cluster().buffered() : 0;
+    const std::size_t bus = node_->role.is_on_bus() ? node_->role.cluster().buffered() : 0;
     return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +
            bus + node_->job_link.buffered() + node_->scripts.engines_memory() + node_->tls.stats().memory;
   }

@@ -27,7 +27,7 @@ class NodeTurn final : public Adapter<Turn> {
   void begin_batch() override { node_->memory_limit.hold(); }
 
   void end() override {
-    if (node_->role.is_in_cluster()) node_->role.cluster().on_end_of_turn();
+    if (node_->role.is_on_bus()) node_->role.cluster().on_end_of_turn();
     node_->replication.on_end_of_turn();
     node_->append_only.on_end_of_turn();
     if (node_->sync_commit.is_on()) node_->sync_commit.on_end_of_turn();
@@ -35,7 +35,7 @@ class NodeTurn final : public Adapter<Turn> {
       node_->tracking.send_broadcasts();
     // If the cluster state machine is waiting for a replication offset, as in a manual failover, pass it the
     // current offset now instead of on the next cluster tick.
-    if (node_->role.is_in_cluster() && node_->role.cluster().node().wants_data())
+    if (node_->role.is_on_bus() && node_->role.cluster().node().wants_data())
       node_->role.cluster().tell_data();
     if (node_->slot_migrations.is_busy()) [[unlikely]]
       node_->slot_migrations.advance();

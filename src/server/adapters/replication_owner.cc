@@ -12,6 +12,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   void on_replication_changed() override { node_->refresh_gates(); }
 
   void on_following(const PrimaryAddress& primary) override {
+    if (node_->role.is_on_bus() && primary != node_->config->replicaof)
+      node_->role.cluster().node().forget_last_group_primary();
     if (!node_->config->cluster_enabled) node_->config.found_primary(primary);
     // Rewrite the AOF when a writable replica is promoted. Its AOF has only the primary's stream, but the
     // writes of its own clients must now be durable too.
@@ -116,6 +118,9 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   }
 
   [[nodiscard]] NodeId source_id() const override {
+    // During an adoption, a replica must not sync from a primary that has restarted without its files.
+    if (node_->role.is_on_bus() && !node_->role.is_in_cluster())
+      return node_->role.cluster().node().adopted_primary();
     if (!node_->role.is_in_cluster()) return {};
     const auto& source = node_->role.cluster().replication_source();
     return source ? source->primary : NodeId{};

@@ -61,11 +61,11 @@ void Components::on_settings_applied(const SettingsChange& change) {
     snapshots.look_at_place();
   snapshot_owner->on_save_status_changed();
   refresh_gates();
-  if (role.is_in_cluster()) role.cluster().apply_settings();
+  if (role.is_on_bus()) role.cluster().apply_settings();
   replication.apply_settings();
   // Notify the cluster state machine at once if this replica has become writable. Under synchronous
   // replication, the replica must leave the in-sync set before it accepts a client's write.
-  if (role.is_in_cluster() && replication.has_diverged()) role.cluster().tell_data();
+  if (role.is_on_bus() && replication.has_diverged()) role.cluster().tell_data();
   memory_limit.apply_settings(dispatcher.is_nesting());
   events.on_settings_changed(config.settings());
 }

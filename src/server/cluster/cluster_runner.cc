@@ -64,6 +64,7 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
   auto loaded = NodesFile::load(config->cluster_config_file);
   if (!loaded) return loaded.error();
   if (loaded->saved) {
+    if (auto fits = check_saved_role(*loaded->saved, config.settings()); !fits) return fits.error();
     const BusSettings bus = bus_settings(config.settings(), descriptor_limit(), *secrets);
     if (auto alone = check_no_twin(loop, *loaded->saved, config.settings(), bus, loaded->file->path());
         !alone)
@@ -227,6 +228,7 @@ void ClusterRunner::run_effects(bool for_operator, bool notifies_sync) {
     break;
   }
   for_operator_ = false;
+  if (!is_held && config_->has_group_name()) owner_.follow_group_state();
   if (notifies_sync) owner_.on_sync_input();
   // A script is routed to its end as it was at its beginning: half of its writes would stand otherwise.
   if (!is_held) publish_changes();
@@ -368,6 +370,7 @@ void ClusterRunner::carry_out(const StopReplicating&) {
 }
 
 void ClusterRunner::follow_source() {
+  owner_.follow_group_state();
   owner_.on_source_changed();
   changed_ = true;
 }

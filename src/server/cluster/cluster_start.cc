@@ -66,6 +66,10 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.wish = {s.cluster_seeds, static_cast<std::size_t>(s.cluster_shards),
                static_cast<std::size_t>(s.cluster_replicas)};
   node.wish.replicas_vote = s.cluster_quorum == ClusterQuorum::kNodes;
+  node.is_witness = s.cluster_witness;
+  // A seed name that stands for several nodes must resolve to at least three before a group forms.
+  if (s.has_group_name())
+    node.wish = {s.cluster_seeds, 1, std::max<std::size_t>(node.wish.replicas, 2), true, s.group_name};
   return node;
 }
 
@@ -139,6 +143,28 @@ Result<void> check_cluster_ports(const Settings& s) {
                     base_port(s), kBusPortAbove));
   }
   return {};
+}
+
+Result<void> check_saved_role(const SavedState& saved, const Settings& s) {
+  const Topology& topology = saved.topology;
+  const bool is_in_use =
+      topology.node_count() > 1 || topology.assigned_slots() > 0 || !saved.forming.plan().nodes.empty();
+  const auto describe_group = [](const std::string& name) {
+    return name.empty() ? "a cluster" : "the group " + name;
+  };
+  if (is_in_use && saved.group.name != s.group_name) {
+    return Error(fmt::format(
+        "{} belongs to a node of {}, but this server is configured for {}. Correct group-name, or remove the file to start a new node",
+        s.cluster_config_file, describe_group(saved.group.name), describe_group(s.group_name)));
+  }
+  const bool has_data_role = topology.self().is_replica() || topology.self().is_voter() ||
+                             !topology.importing().empty() || !topology.replicas_of(kSelf).empty() ||
+                             !saved.migration.slots.empty() ||
+                             !saved.forming.plan().slots_for(topology.self().id).empty();
+  if (!s.cluster_witness || topology.self().is_witness || !has_data_role) return {};
+  return Error(fmt::format(
+      "cluster-witness is set, but {} belongs to a primary or a replica. Start the witness in an empty directory",
+      s.cluster_config_file));
 }
 
 Result<void> check_no_twin(asio::io_context& loop, const SavedState& saved, const Settings& settings,

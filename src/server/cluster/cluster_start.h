@@ -37,4 +37,7 @@ struct Settings;
                                          const Settings& settings, const BusSettings& bus,
                                          const std::string& file);
 
+// Fails if nodes.conf contradicts group-name or cluster-witness.
+Result<void> check_saved_role(const SavedState& saved, const Settings& s);
+
 }  // namespace skein

@@ -29,7 +29,8 @@ Result<void> check_cluster_start(const Settings& settings) {
   text << std::ifstream(path).rdbuf();
   if (text.view().empty()) return {};
   const auto saved = parse_nodes_conf(text.view());
-  return saved ? Result<void>{} : saved.error().within("damaged cluster configuration file " + path);
+  return saved ? check_saved_role(*saved, settings)
+               : saved.error().within("damaged cluster configuration file " + path);
 }
 
 }  // namespace skein

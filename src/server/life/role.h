@@ -14,9 +14,9 @@ class Role {
   Role(const Replication& replication, bool is_sentinel)
       : replication_(replication), is_sentinel_(is_sentinel) {}
 
-  // Switches to cluster mode, in which `runner` decides the role. It is called when the cluster bus has
-  // started.
+  // Called when the cluster bus has started.
   void set_cluster(ClusterRunner& runner) { cluster_ = &runner; }
+  void set_in_cluster(bool on) { is_in_cluster_ = on; }
 
   // In a cluster, returns true as soon as this node is demoted, even before nodes.conf is saved. From that
   // moment, the node must not accept writes or expire keys.
@@ -29,12 +29,16 @@ class Role {
   // Returns the role character that appears in log lines.
   [[nodiscard]] char letter() const { return is_sentinel_ ? 'X' : is_replica() ? 'S' : 'M'; }
 
-  [[nodiscard]] bool is_in_cluster() const { return cluster_ != nullptr; }
+  // Returns whether the cluster bus decides the role. It does not for a standalone server with a group-name.
+  [[nodiscard]] bool is_in_cluster() const { return is_in_cluster_; }
+  // Returns whether cluster() exists.
+  [[nodiscard]] bool is_on_bus() const { return cluster_ != nullptr; }
   [[nodiscard]] ClusterRunner& cluster() const { return *cluster_; }
 
  private:
   const Replication& replication_;
   ClusterRunner* cluster_ = nullptr;
+  bool is_in_cluster_ = false;
   bool is_sentinel_;
 };
 

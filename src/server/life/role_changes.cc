@@ -68,6 +68,46 @@ void RoleChanges::follow_cluster() {
   }
 }
 
+bool RoleChanges::follow_group_state() {
+  if (!parts_.role.is_on_bus()) return false;
+  const GroupState state = parts_.role.cluster().node().group_state();
+  const auto before = std::exchange(group_state_, state);
+  if (before == state) return false;
+  parts_.role.set_in_cluster(!is_standalone(state));
+  if (!parts_.config->has_group_name()) return true;
+  parts_.config.found_group(!is_standalone(state));
+  if (!before && !parts_.config->replicaof.host.empty() &&
+      (!is_standalone(state) || parts_.config->cluster_witness))
+    parts_.log.notice(
+        "Ignoring 'replicaof', because the replica group chooses this node's role. CONFIG REWRITE removes the line.");
+  // A waiting node keeps the setting, because it may become a standalone server again.
+  if (parts_.config->cluster_witness ||
+      (state == GroupState::kMember && !parts_.replication.follows_primary()))
+    parts_.config.found_primary({});
+  if (!is_standalone(state)) {
+    if (parts_.sentinels.write_fence().refuses_until()) withdraw_resignation();
+    follow_cluster();
+  } else if (!before || !is_standalone(*before)) {
+    resume_standalone_role(before == GroupState::kMember);
+  }
+  return true;
+}
+
+void RoleChanges::resume_standalone_role(bool was_member) {
+  PrimaryAddress primary = was_member ? PrimaryAddress{} : parts_.config->replicaof;
+  if (const auto& last = parts_.role.cluster().node().last_group_primary();
+      last && !parts_.config->cluster_witness) {
+    primary = {last->host, last->port};
+    if (!was_member && primary != parts_.config->replicaof) {
+      parts_.log.notice(
+          "Starting in the role that this server had when its group was dissolved, which differs from 'replicaof'. "
+          "CONFIG REWRITE makes it permanent, and REPLICAOF changes it.");
+    }
+  }
+  parts_.config.found_primary(primary);
+  if (has_begun_) parts_.replication.leave_cluster(primary);
+}
+
 void RoleChanges::on_loading_changed() {
   parts_.gatekeeper.set(GateCause::kLoading, parts_.loading.shuts_gate());
   if (parts_.loading.is_loading() || !std::exchange(is_deferred_, false)) return;

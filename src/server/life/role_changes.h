@@ -2,7 +2,11 @@
 // temporarily refuses writes if a Sentinel may have replaced this primary.
 #pragma once
 
+#include <optional>
+
 #include <asio/io_context.hpp>
+
+#include <skein/cluster/node/types/group_state.h>
 
 namespace skein {
 
@@ -23,10 +27,10 @@ class RoleChanges {
  public:
   struct Parts {
     asio::io_context& loop;
-    const Config& config;
+    Config& config;
     Log& log;
     Keyspace& keyspace;
-    const Role& role;
+    Role& role;
     KeyspaceNotifier& key_notices;
     const NodeFacts& facts;
     ClientTurns& turns;
@@ -45,6 +49,9 @@ class RoleChanges {
   // Starts or stops replication to match the cluster state. During loading, the change is deferred until
   // loading ends.
   void follow_cluster();
+  // Applies ClusterNode::group_state(), and returns true if it has changed. A cluster node calls it only
+  // once.
+  bool follow_group_state();
   void on_loading_changed();
   // Configures cluster-wide keyspace notifications for the current role, so that a subscriber on a replica
   // does not get an event from both the replica and its primary.
@@ -59,8 +66,10 @@ class RoleChanges {
  private:
   void guard_against_data_loss();
   void withdraw_resignation();
+  void resume_standalone_role(bool was_member);
 
   Parts parts_;
+  std::optional<GroupState> group_state_;
   bool has_begun_ = false;
   bool is_deferred_ = false;  // The primary changed during loading, so `follow_cluster` must run again.
 };

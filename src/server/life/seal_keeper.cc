@@ -24,7 +24,7 @@ constexpr seconds kFinalSealTimeout{5};
 }  // namespace
 
 bool SealKeeper::is_in_use() const {
-  return parts_.role.is_in_cluster() && parts_.role.cluster().node().uses_sync_replication() && !is_finished_;
+  return parts_.role.is_on_bus() && parts_.role.cluster().node().uses_sync_replication() && !is_finished_;
 }
 
 std::string SealKeeper::path() const { return parts_.role.cluster().config_path() + ".seal"; }

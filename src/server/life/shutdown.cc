@@ -8,11 +8,19 @@
 #include <skein/server/process/stop_signals.h>
 
 #include "final_save.h"
+#include "role.h"
 
 namespace skein {
 
 Shutdown::Shutdown(Parts parts, std::function<void()> exit) : parts_(parts), exit_(std::move(exit)) {
-  parts_.handover.on_done = [this](const Result<void>& outcome) { on_handover_done(outcome); };
+  parts_.cluster_handover.on_done =
+      parts_.sentinel_handover.on_done = [this](const Result<void>& outcome) { on_handover_done(outcome); };
+}
+
+// A handover that has begun keeps its kind, even if the node enters or leaves a replica group.
+ShutdownHandover& Shutdown::handover() const {
+  if (begun_handover_ != nullptr) return *begun_handover_;
+  return parts_.role.is_in_cluster() ? parts_.cluster_handover : parts_.sentinel_handover;
 }
 
 Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
@@ -47,8 +55,7 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
 }
 
 Result<void> Shutdown::check_safe(const ShutdownRequest& request) {
-  if (!request.safe || request.force || parts_.stopping.handed_over || !parts_.handover.owns_slots())
-    return {};
+  if (!request.safe || request.force || parts_.stopping.handed_over || !handover().owns_slots()) return {};
   const std::string reason =
       fmt::format("this primary still owns slots. {}, or shut down with FORCE or without SAFE.",
                   parts_.wait.replicas().any_can_catch_up()
@@ -61,7 +68,7 @@ Result<void> Shutdown::check_safe(const ShutdownRequest& request) {
 }
 
 bool Shutdown::abort() {
-  if (!parts_.stopping.ending.is_under_way() || !parts_.handover.may_abort() || parts_.stopping.is_final)
+  if (!parts_.stopping.ending.is_under_way() || !handover().may_abort() || parts_.stopping.is_final)
     return false;
   cancel(errors::kShutdownFailed);
   parts_.log.notice("Shutdown manually aborted.");
@@ -70,7 +77,7 @@ bool Shutdown::abort() {
 
 EndingFacts Shutdown::ending_facts() const {
   EndingFacts facts{.replicas_lag = parts_.wait.replicas().any_lags(), .timeout = parts_.wait.timeout()};
-  parts_.handover.fill(facts, is_failover_requested_);
+  handover().fill(facts, is_failover_requested_);
   return facts;
 }
 
@@ -79,7 +86,8 @@ Result<void> Shutdown::take_step(Ending::Step step) {
     case Ending::Step::kNothing: return {};
     case Ending::Step::kHandOver:
       parts_.log.notice("Handing over the primary role to a replica before shutting down.");
-      parts_.handover.begin();
+      begun_handover_ = &handover();
+      handover().begin();
       return {};
     case Ending::Step::kWait: parts_.wait.begin(); return {};
     case Ending::Step::kEnd:
@@ -98,7 +106,7 @@ void Shutdown::take_step_later(Ending::Step step) {
   if (step == Ending::Step::kNothing) return;
   asio::post(parts_.loop, [this, step] {
     parts_.turn.begin();
-    parts_.handover.abandon();
+    handover().abandon();
     if (parts_.stopping.ending.is_under_way()) (void)take_step(step);
   });
 }
@@ -143,7 +151,7 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
     cancel(saved.error().message());
     return saved;
   }
-  parts_.handover.after_final_save();
+  handover().after_final_save();
   stop_for_good();
   parts_.stopping.is_final = true;
   // Let the current event loop iteration complete before exiting.
@@ -154,7 +162,8 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
 void Shutdown::cancel(std::string_view answer) {
   serve_on();
   parts_.stopping.ending.end();
-  parts_.handover.cancel();
+  handover().cancel();
+  begun_handover_ = nullptr;
   parts_.wait.cancel();
   parts_.waiting.each(SuspendReason::kHandover, [answer](SuspendedCall& wait) {
     WaitingRoom::answer(wait, [answer](ReplyWriter& reply) { reply.error(answer); });

@@ -23,7 +23,9 @@ class Shutdown {
     WaitingRoom& waiting;
     ClientTurns& turns;
     Turn& turn;
-    ShutdownHandover& handover;
+    const Role& role;
+    ShutdownHandover& cluster_handover;
+    ShutdownHandover& sentinel_handover;
     ReplicaWait& wait;
     FinalSave& final_save;
     ShutdownState& stopping;
@@ -40,6 +42,7 @@ class Shutdown {
   void update();
 
  private:
+  [[nodiscard]] ShutdownHandover& handover() const;
   // Returns an error if the request has SAFE without FORCE and this primary still owns slots.
   [[nodiscard]] Result<void> check_safe(const ShutdownRequest& request);
   [[nodiscard]] EndingFacts ending_facts() const;
@@ -50,6 +53,7 @@ class Shutdown {
   void cancel(std::string_view answer);
 
   Parts parts_;
+  ShutdownHandover* begun_handover_ = nullptr;
   std::function<void()> exit_;
   bool is_failover_requested_ = false;
 };

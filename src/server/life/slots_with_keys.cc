@@ -8,7 +8,7 @@
 namespace skein {
 
 Result<void> claim_slots_with_keys(ClusterRunner& cluster, const Keyspace& keyspace, Now now, Log& log) {
-  if (cluster.is_replica()) return {};
+  if (cluster.is_replica() || cluster.node().settings().is_group()) return {};
   for (int i = 1; i < keyspace.count(); ++i) {
     if (keyspace.db(i).size() > 0) {
       return Error("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.");

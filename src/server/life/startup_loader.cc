@@ -80,6 +80,10 @@ void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime beg
 // none was.
 void StartupLoader::finish(const std::string& dump, bool can_be_base) {
   if (parts_.keyspace.total_keys() == 0) warn_unloaded_data(dump);
+  if (parts_.keyspace.total_keys() > 0 && parts_.config->cluster_witness) {
+    return done_(Error(
+        "cluster-witness is set, but the data files have keys. Start the witness in an empty directory. Exiting."));
+  }
   Result<void> outcome =
       parts_.role.is_in_cluster()
           ? claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log)
@@ -89,7 +93,7 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
       outcome = Error(
           fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
-  if (outcome && parts_.role.is_in_cluster()) parts_.loaded_keys.on_loaded(dump);
+  if (outcome && parts_.config->cluster_enabled) parts_.loaded_keys.on_loaded(dump);
   done_(outcome);
 }
 
@@ -121,7 +125,7 @@ bool StartupLoader::starts_as_replica() const {
 // A replica keeps expired keys. It resumes replication at the RDB file's offset, and its primary may have
 // extended their TTL since then. So does a cluster primary with replicas, because recovery may demote it.
 bool StartupLoader::keeps_expired_keys() const {
-  return starts_as_replica() ||
+  return starts_as_replica() || parts_.config->follows_group ||
          (parts_.role.is_in_cluster() && !parts_.role.cluster().node().topology().replicas_of(kSelf).empty());
 }
 

@@ -165,6 +165,7 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
         {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
         {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
         {"is_replica", node.is_replica()},
+        {"is_witness", node.is_witness},
         {"primary_id",
          node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : ""},
         {"slots", std::move(ranges[index.value])},
@@ -180,7 +181,7 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
 std::string Dashboard::status() {
   const Services& services = parts_.services;
   const Now now = read_clocks();
-  const ClusterNode* const cluster = services.cluster;
+  const ClusterNode* const cluster = services.settings.bus_decides_role() ? services.cluster : nullptr;
   const milliseconds interval =
       PeerSummaries::interval_for(cluster != nullptr ? cluster->topology().node_count() : 1);
   DashboardJson status{{"mode", mode_of(services, parts_.keyspace)},

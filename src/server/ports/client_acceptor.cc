@@ -67,7 +67,7 @@ ClientAcceptor::ClientAcceptor(Parts parts)
           }) {}
 
 std::size_t ClientAcceptor::bus_links() const {
-  return parts_.role.is_in_cluster() ? parts_.role.cluster().link_count() : 0;
+  return parts_.role.is_on_bus() ? parts_.role.cluster().link_count() : 0;
 }
 
 Result<void> ClientAcceptor::listen() {

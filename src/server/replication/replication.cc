@@ -103,7 +103,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
 }
 
 void Replication::follow_id_grant() {
-  if (follows_primary() || parts_.turn.is_held()) return;
+  if (follows_primary() || parts_.turn.is_held() || !is_in_cluster()) return;
   const bool is_renamed = ids_.follow_grant(owner_.id_grant(), log_.end());
   const std::pair hold(ids_.is_holding(), ids_.may_expire_keys());
   if (std::exchange(applied_hold_, hold) == hold && !is_renamed) return;
@@ -113,6 +113,17 @@ void Replication::follow_id_grant() {
   const auto decoded = VersionedId::decode(history_.id);
   if (is_renamed && decoded && decoded->generation.is_synchronous()) log_.open();
   if (is_renamed) replicas_.disconnect_all("the replication ID changed");
+  on_replicas_changed();
+}
+
+void Replication::leave_cluster(const PrimaryAddress& primary) {
+  if (primary.host.empty()) {
+    stop_following();
+  } else {
+    (void)follow(primary.host, primary.port);
+  }
+  ids_.on_standalone(log_.end());
+  applied_hold_ = {ids_.is_holding(), ids_.may_expire_keys()};
   on_replicas_changed();
 }
 

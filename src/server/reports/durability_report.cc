@@ -29,7 +29,7 @@ void DurabilityReport::fill(NodeCondition& node) const {
   node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
   node.last_snapshot_failed = !files.last_background_ok;
   node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
-  node.cluster_state_unsaved = parts_.role.is_in_cluster() && !parts_.role.cluster().is_saved();
+  node.cluster_state_unsaved = parts_.role.is_on_bus() && !parts_.role.cluster().is_saved();
   if (parts_.loading.shuts_gate()) {
     const std::uint64_t total = std::max<std::uint64_t>(files.loading_total_bytes, 1);
     node.loading_percent = static_cast<int>(std::min(100 * files.loading_loaded_bytes / total, 100UL));

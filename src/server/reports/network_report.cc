@@ -40,7 +40,7 @@ void NetworkReport::fill(InfoFacts& facts, unsigned wanted) const {
   if ((wanted & info_part::kServer) != 0) fill_listeners(facts);
   // All three sections have fields about the I/O threads.
   if ((wanted & (info_part::kServer | info_part::kStats | info_part::kCpu)) != 0) fill_traffic(facts);
-  if (parts_.role.is_in_cluster()) {
+  if (parts_.role.is_on_bus()) {
     facts.cluster_connections = parts_.role.cluster().link_count();
     if ((wanted & info_part::kMemory) != 0)
       facts.cluster_links_memory = parts_.role.cluster().figures().links_memory;
@@ -94,7 +94,7 @@ void NetworkReport::fill(NodeCondition& node) const {
       !is_shared_user(parts_.config.settings(), kDefaultUserName) &&
       overrules_requirepass(*parts_.access.users().default_user(), parts_.config.settings());
   const Settings& settings = parts_.config.settings();
-  if (parts_.role.is_in_cluster()) {
+  if (parts_.role.is_on_bus()) {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
     cluster.note_links(node);

@@ -65,7 +65,7 @@ Result<void> SettingEffects::apply_directory() {
   std::array<char, 4096> path;
   if (::getcwd(path.data(), path.size()) != nullptr) parts_.config.found_directory(path.data());
   if (auto result = parts_.log.follow_directory(); !result) return result;
-  if (parts_.role.is_in_cluster()) return parts_.role.cluster().follow_directory();
+  if (parts_.role.is_on_bus()) return parts_.role.cluster().follow_directory();
   return {};
 }
 
@@ -140,7 +140,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
         return Error(std::string(kSyncNeedsCluster));
       break;
     case SettingAction::kBusSecret:
-      if (parts_.role.is_in_cluster()) return parts_.role.cluster().read_secrets();
+      if (parts_.role.is_on_bus()) return parts_.role.cluster().read_secrets();
       break;
   }
   return {};
@@ -158,7 +158,7 @@ ConfigActions::ApplyFailure SettingEffects::refuse_certificates(const SettingsCh
 
 void SettingEffects::reload_secrets() {
   parts_.certificates.on_hangup();
-  if (!parts_.role.is_in_cluster() || parts_.config->cluster_secret_file.empty()) return;
+  if (!parts_.role.is_on_bus() || parts_.config->cluster_secret_file.empty()) return;
   if (auto read = parts_.role.cluster().read_secrets(); !read)
     return parts_.log.warning("Could not reload cluster-secret-file, so the previous secrets stay in use: " +
                               read.error().message());
@@ -272,8 +272,14 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
   const auto& lost = rewritten.lost;
   const bool moves =
       plan.to_write->dir != parts_.config->dir || std::find(lost.begin(), lost.end(), "dir") != lost.end();
-  if (parts_.role.is_in_cluster() && !moves && rewritten.refusal.empty())
+  if (parts_.role.is_on_bus() && !moves && rewritten.refusal.empty())
     parts_.role.cluster().on_config_rewritten();
+  if (parts_.role.is_on_bus() && parts_.role.cluster().node().last_group_primary() &&
+      std::ranges::count(lost, "replicaof") == 0) {
+    parts_.role.cluster().node().forget_last_group_primary();
+    parts_.role.cluster().node().save_config(parts_.facts.now);
+    parts_.role.cluster().carry_out_command();
+  }
   return result;
 }
 

@@ -142,7 +142,7 @@ def scan_reply(ours, theirs):
 
 # The administrative commands that redis-server 7.0 lacks. All of them must be in the ACL category @dangerous.
 OWN_ADMIN_COMMANDS = {
-    b"cluster|bootstrap", b"cluster|doctor", b"config|reload",
+    b"cluster|bootstrap", b"cluster|dissolve", b"cluster|doctor", b"config|reload",
     b"cluster|migrateslots", b"cluster|getslotmigrations", b"cluster|cancelslotmigrations", b"cluster|syncslots",
     b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
     b"commandlog|get", b"commandlog|len", b"commandlog|reset", b"hotkeys|get", b"hotkeys|reset", b"hotkeys|start", b"hotkeys|stop",

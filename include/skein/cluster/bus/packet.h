@@ -196,6 +196,7 @@ struct PacketHeader {
   bool disk_fails = false;   // as a primary the sender would refuse writes. Of marked packets alone
   // This PONG on the sender's own link answers a PING that came on it. Only marked packets say so.
   bool answers_ping = false;
+  bool is_witness = false;  // Only marked packets say so.
 };
 
 // A view: it lives as long as the bytes it was decoded from.
@@ -220,6 +221,8 @@ struct Packet : PacketHeader {
   std::string_view sync;       // Encoded by cluster/node/shard_record/message.h.
   std::string_view migration;  // Encoded by cluster/node/types/migration_marks.h.
   std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
+  std::string_view group;      // The sender's group-name.
+  NodeId dissolved_by;         // The last primary of a dissolved group that the sender was in.
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {
@@ -264,6 +267,8 @@ struct Extensions {
   NodeId shard{};
   PublicIdentity identity{};
   std::string_view forming{};
+  std::string_view group{};
+  NodeId dissolved_by{};
   std::optional<Placement> placement{};
   std::string_view valkey_zone{};  // Valkey 9.1 takes the zone in an extension of its own.
   std::string_view outage{};

@@ -22,6 +22,7 @@ struct ClusterSpec {
   std::size_t replicas = 1;
   // With `cluster-quorum nodes`, a failover needs no three primaries, so the default can be a single shard.
   bool replicas_vote = false;
+  std::string group{};  // The group-name of a replica group. It is empty for a cluster.
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 
   [[nodiscard]] std::size_t shards_for(std::size_t nodes) const;
@@ -45,14 +46,19 @@ struct Plan {
   Epoch first_epoch;  // The node at index i gets the config epoch first_epoch + i.
   // The slots of each shard, if some nodes started with keys. Otherwise the shards get equal ranges.
   std::vector<SlotBitmap> slots{};
+  std::uint64_t witnesses = 0;  // This many nodes at the end of `nodes` get neither slots nor data.
+  // The primary's replication ID, if the plan turns existing servers into a replica group (adoption.h).
+  ReplicationId adopted{};
   friend bool operator==(const Plan&, const Plan&) = default;
 
+  [[nodiscard]] bool is_adoption() const { return !adopted.is_none(); }
+  [[nodiscard]] bool is_witness(std::size_t index) const { return index + witnesses >= nodes.size(); }
   [[nodiscard]] std::optional<std::size_t> index_of(const NodeId& id) const;
   [[nodiscard]] std::pair<Slot, Slot> slots_of(std::size_t shard) const;
   // Returns the slots that the node is to own, which may be none.
   [[nodiscard]] SlotBitmap slots_for(const NodeId& id) const;
   // Returns a human-readable description with one line per node.
-  [[nodiscard]] std::string describe() const;
+  [[nodiscard]] std::string describe(bool is_group = false) const;
 };
 
 // Chooses a cluster layout that spreads the primaries across hosts and, where possible, puts the nodes of a

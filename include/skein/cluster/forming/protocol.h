@@ -32,6 +32,8 @@ struct FormingState {
   friend bool operator==(const FormingState&, const FormingState&) = default;
 
   [[nodiscard]] const Plan& plan() const { return vote.value; }
+  // Returns whether this node has accepted an adoption, and does not know the outcome yet.
+  [[nodiscard]] bool awaits_adoption() const { return stage == Stage::kNone && plan().is_adoption(); }
 };
 
 struct Question {
@@ -71,12 +73,21 @@ struct Answer {
   // slots to that node.
   SlotBitmap key_slots{};
   std::uint64_t zone = 0;  // A nonzero hash of the sender's availability-zone, if it has one.
+  bool is_witness = false;
+  // Only a node with a group-name sends the remaining fields.
+  std::string group{};
+  bool is_plain = false;         // The sender is in no group, and acts as a standalone server.
+  bool is_replica = false;       // The sender replicates from another server.
+  bool is_failing_over = false;  // The sender is running FAILOVER or shutting down.
+  bool avoids_promotion = false;
+  ReplicationId replication_id{};
+  std::uint64_t offset = 0;
   friend bool operator==(const Answer&, const Answer&) = default;
 
   // Returns whether the node is in no cluster and may take part in forming one.
   [[nodiscard]] bool is_free() const {
-    return members == 1 && ((cluster.is_none() && !has_keys) || !key_slots.empty()) && !is_loading &&
-           memory.stage != Stage::kPlanned;
+    return members == 1 && ((cluster.is_none() && (!has_keys || !group.empty())) || !key_slots.empty()) &&
+           !is_loading && memory.stage != Stage::kPlanned;
   }
 };
 

@@ -74,6 +74,9 @@ inline constexpr std::string_view kRestoreAdvice =
     "move the RDB files into one directory, restart these nodes without data, and load the files with "
     "skein-server --restore HOST:PORT DIRECTORY";
 
+// Returns the reply of this node, if it has answered the query. Otherwise returns null.
+[[nodiscard]] const SeedReply* find_reply(std::span<const SeedView> survey, const NodeId& node);
+
 [[nodiscard]] SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us);
 
 // Returns the cluster layout to propose for the seeds that answer. Requires that check_survey returned kPlan.

@@ -117,6 +117,17 @@ class ClusterNode {
   [[nodiscard]] Result<std::vector<std::string>> replicas(
       std::string_view id, Now now, ClientLink client = {}) const;  // lines of CLUSTER NODES
 
+  // Replica groups. Any input can change the state, and the owner must apply that before ReplicateFrom or
+  // StopReplicating. A standalone server ignores those two effects.
+  [[nodiscard]] GroupState group_state() const;
+  // Starts or polls CLUSTER DISSOLVE. Returns nullopt while it is in progress, for up to 10 s.
+  [[nodiscard]] std::optional<Result<void>> dissolve(Now now);
+  // Returns the only node from which a standalone replica may sync during an adoption, or an empty ID.
+  [[nodiscard]] NodeId adopted_primary() const;
+  // See SavedGroup::last_primary.
+  [[nodiscard]] const std::optional<ServerAddress>& last_group_primary() const;
+  void forget_last_group_primary();
+
   // For a primary that is shutting down without a replica in sync. `expects_replica` says whether one may
   // connect soon. During a search the node asks a spare to become one.
   [[nodiscard]] bool expects_replica(MonoTime now) const;

@@ -90,6 +90,7 @@ struct Node {
   NodeFlags flags;
   std::uint16_t slot_count = 0;  // kept by the topology
   PublicIdentity identity{};
+  bool is_witness = false;  // The node has `cluster-witness yes`: it never gets slots or data.
 
   // Returns the address that such a client must use to reach this node.
   [[nodiscard]] NodeAddress address_for(ClientLink client) const;

@@ -76,6 +76,9 @@ class ClusterRunner final : public ClusterActions,
   }
   // From now on no packet leaves, until told otherwise: the others keep what they think of this node.
   void fall_silent(bool silent) { silent_ = silent; }
+  [[nodiscard]] bool locks_role() const override {
+    return node_->group_state() != GroupState::kPlain || node_->settings().is_witness;
+  }
   void carry_out_command() override { carry_out_effects(true); }
   // A change that must be saved is noted where the next start finds it, and saved in the background.
   void carry_out_slot_move() override;

@@ -60,6 +60,8 @@ class Replication final : public ReplicationActions,
   // Applies the cluster's choice of this primary's replication ID. Call it once the data has been loaded, and
   // then after each input to the cluster state machine.
   void follow_id_grant();
+  // Continues as a standalone server, which replicates from `primary` unless its host is empty.
+  void leave_cluster(const PrimaryAddress& primary);
   [[nodiscard]] bool may_expire_keys() const { return ids_.may_expire_keys(); }
   [[nodiscard]] bool uses_granted_id() const { return ids_.uses_granted_id(); }
   // Returns the position by which a cluster ranks this node's data (DataStatus::stamp).

@@ -40,8 +40,9 @@ void StateTracker::refresh_state(MonoTime now) {
   if (next == shared_.state) return;
   shared_.state = next;
   shared_.has_served = shared_.has_served || next == ClusterState::kOk;
-  log(EventLevel::kWarning,
-      fmt::format("Cluster state changed: {}", next == ClusterState::kOk ? "ok" : "fail"));
+  if (!is_standalone(shared_.group_state))
+    log(EventLevel::kWarning,
+        fmt::format("Cluster state changed: {}", next == ClusterState::kOk ? "ok" : "fail"));
   outbox_.push(StateChanged{next});
 }
 

@@ -93,6 +93,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .shard = shard_id_for(to),
                                  .identity = identity_for(to),
                                  .forming = extras.forming,
+                                 .group = settings_.wish.group,
+                                 .dissolved_by = shared_.group.dissolved_by,
                                  .placement = placement,
                                  .valkey_zone = valkey_zone_for(to),
                                  .outage = placement ? health(kSelf).outage : std::string_view{},
@@ -197,6 +199,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.state_ok = shared_.state == ClusterState::kOk;
   header.has_functions = data_.has_functions;
   header.migrates_slots = true;
+  header.is_witness = settings_.is_witness;
   header.quorum = settings_.quorum;
   header.hears_key_events = hears_key_events_;
   header.disk_fails = data_.disk_fails;
@@ -256,9 +259,10 @@ void Heartbeats::broadcast_pong(Now now) {
   auto header = own_header(MessageType::kPong);
   header.understands_extensions = true;
   const std::vector<ShownSlot> open_slots = uses_.open_slots.open_slots_for_all();
-  const auto bytes = std::make_shared<const std::string>(
-      encode_heartbeat(header, {}, {.hostname = self().hostname, .forgotten = {}, .open_slots = open_slots},
-                       settings_.mark_packets));
+  const auto bytes = std::make_shared<const std::string>(encode_heartbeat(
+      header, {},
+      {.hostname = self().hostname, .forgotten = {}, .open_slots = open_slots, .group = settings_.wish.group},
+      settings_.mark_packets));
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;

@@ -33,8 +33,9 @@ std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, 
   header.other_port = ports.other_port;
   header.bus_port = ports.bus_port;
   header.flags = NodeFlag::kPrimary | NodeFlag::kMyself;
-  header.understands_extensions = !question.empty();
-  return encode_heartbeat(header, {}, {.forming = question}, settings.mark_packets);
+  header.understands_extensions = !question.empty() || settings.is_group();
+  return encode_heartbeat(header, {}, {.forming = question, .group = settings.wish.group},
+                          settings.mark_packets);
 }
 
 TwinVerdict judge_twin_answer(std::string_view bytes, const NodeId& own_id) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
+#include <skein/cluster/forming/adoption.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -72,7 +73,8 @@ std::size_t Forming::count_members() const {
 // Returns whether this node may form or join a cluster automatically. A nonzero epoch shows that it has been
 // in a cluster before, even after `redis-cli --cluster del-node` has reset it.
 bool Forming::is_automatic() const {
-  return !settings_.wish.seeds.empty() && !was_reset_ && voter_.current_epoch == Epoch{};
+  return !settings_.wish.seeds.empty() && !was_reset_ && !is_standalone(shared_.group_state) &&
+         voter_.current_epoch == Epoch{};
 }
 
 // Returns whether this node has never been in a cluster, and owns slots only because it claimed them for the
@@ -83,9 +85,14 @@ bool Forming::has_only_dump() const {
 
 // Returns whether the cluster layout assigns this node all the slots that it owns now. A layout that was
 // accepted before this node loaded its keys may assign some elsewhere, and applying that layout would delete
-// keys.
+// keys. A witness must get no slots.
 bool Forming::keeps_own_keys(const forming::Plan& plan) const {
-  return plan.nodes.empty() || (topology_.slots_of(kSelf) - plan.slots_for(self().id)).empty();
+  if (plan.nodes.empty()) return true;
+  if (state_.awaits_adoption()) return plan == state_.plan();
+  if (settings_.is_group()) return forming::fits_group_plan(own_status(), self().id, plan);
+  const SlotBitmap planned = plan.slots_for(self().id);
+  return !plan.is_adoption() &&
+         (settings_.is_witness ? planned : topology_.slots_of(kSelf) - planned).empty();
 }
 
 forming::Answer Forming::own_status() const {
@@ -95,6 +102,8 @@ forming::Answer Forming::own_status() const {
                          .has_keys = keys_.total_keys() > 0,
                          .is_loading = !data_.is_whole,
                          .would_plan = is_automatic()};
+  answer.is_witness = settings_.is_witness;
+  if (settings_.is_group()) describe_own_data(answer);
   if (!settings_.availability_zone.empty())
     answer.zone = std::uint64_t{crc32c(0, settings_.availability_zone)} + 1;
   if (has_only_dump()) answer.key_slots = topology_.slots_of(kSelf);
@@ -119,6 +128,17 @@ void Forming::save_state(forming::FormingState memory) {
   save_first();
 }
 
+void Forming::vote(const forming::Question& question, MonoTime now) {
+  forming::FormingState memory = state_;
+  if (settings_.is_group()) {
+    memory = forming::vote_on_group_plan(own_status(), self().id, question);
+  } else {
+    forming::apply_question(memory, question);
+  }
+  if (memory.awaits_adoption() && !state_.awaits_adoption()) accepted_at_ = now;
+  save_state(std::move(memory));
+}
+
 // An incoming query never changes slots or epochs. This node trusts that a cluster layout is agreed only when
 // a seed says so on a connection that this node opened.
 std::string Forming::answer_to(const Arrival& arrival) {
@@ -126,12 +146,13 @@ std::string Forming::answer_to(const Arrival& arrival) {
   const auto question = forming::parse_question(arrival.packet.forming);
   if (!question) return {};
   forming::Answer answer = own_status();
+  if (arrival.packet.group != settings_.wish.group) return forming::encode(answer);
   if (question->needs_replica) answer.is_spare = on_replica_needed(arrival);
   if (answer.is_free()) {
     answer.machine_ips = settings_.machine_ips;
     answer.machine_ips.resize(std::min(answer.machine_ips.size(), forming::kMaxMachineIps));
-    if (keeps_own_keys(question->plan) && forming::apply_question(answer.memory, *question))
-      save_state(answer.memory);
+    if (settings_.is_group() || keeps_own_keys(question->plan)) vote(*question, arrival.now.mono);
+    answer.memory = state_;
     if (question->from_member) {
       sought_ = arrival.now.mono;
       seeker_ = fmt::format("{}:{}", arrival.origin.remote_ip, arrival.packet.port);
@@ -150,19 +171,24 @@ std::string Forming::answer_to(const Arrival& arrival) {
 void Forming::on_reset() {
   was_reset_ = was_reset_ || count_members() > 1 || state_.stage == Stage::kPlanned;
   planner_.stop();
-  save_state({});
+  save_state(state_.awaits_adoption() ? forming::without_adoption(state_) : forming::FormingState{});
 }
 
 std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
+  const auto with_planned_nodes = [&](std::vector<ServerAddress> seeds) {
+    for (const forming::PlanNode& place : state_.plan().nodes) {
+      if (std::ranges::count(seeds, place.address) == 0) seeds.push_back(place.address);
+    }
+    return seeds;
+  };
+  if (state_.plan().is_adoption()) return with_planned_nodes(settings_.wish.seeds);
   if (is_manual()) return request_->wish.seeds;
+  if (!watched_.empty()) return watched_;
   const bool is_awake = plan_seen_ != MonoTime{} && now - plan_seen_ < kProposalTtl;
   const bool has_no_seeds = settings_.wish.seeds.empty();
   if (state_.stage == Stage::kJoining && request_) return request_->wish.seeds;
   if (!has_no_seeds || (state_.stage != Stage::kPlanned && !is_awake)) return settings_.wish.seeds;
-  std::vector<ServerAddress> seeds;
-  seeds.reserve(state_.plan().nodes.size());
-  for (const forming::PlanNode& place : state_.plan().nodes) seeds.push_back(place.address);
-  return seeds;
+  return with_planned_nodes({});
 }
 
 void Forming::advance(Now now) {
@@ -170,7 +196,9 @@ void Forming::advance(Now now) {
   const bool has_place = state_.plan().index_of(self().id).has_value();
   const bool seeks = is_alone && state_.stage != Stage::kPlanned &&
                      (is_manual() || is_automatic() || has_place || state_.stage == Stage::kJoining);
-  if (seeks) {
+  if (seeks && state_.awaits_adoption()) {
+    await_adoption(now);
+  } else if (seeks) {
     seek(now);
   } else if (state_.stage == Stage::kPlanned) {
     apply_plan(now);
@@ -183,8 +211,10 @@ void Forming::advance(Now now) {
     if (is_manual()) complete(std::string("This node is in a cluster now\n"), now.mono);
   }
   std::optional<forming::Question> question;
-  if (seeks || is_introducing_itself()) {
+  if (seeks || is_introducing_itself() || !watched_.empty()) {
     question = planner_.question();
+    if (state_.awaits_adoption() && state_.plan().nodes.front().id == self().id)
+      question = {.ballot = state_.vote.accepted, .plan = state_.plan()};
     question->asker = self().id;
     question->has_agreed_plan = state_.stage == Stage::kPlanned;
   }
@@ -211,7 +241,7 @@ void Forming::seek(Now now) {
         fmt::format("{} belongs to an existing cluster with these seeds, and may have its data", seeker_),
         "run CLUSTER DOCTOR there to check that cluster; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
   }
-  if (finding.verdict == SurveyVerdict::kJoin && has_only_dump()) {
+  if (finding.verdict == SurveyVerdict::kJoin && would_lose_data_by_joining()) {
     finding = {
         SurveyVerdict::kHasData, "this node has keys, so it cannot join " + finding.reason,
         "restart it without its RDB and AOF files and nodes.conf. skein-server --restore HOST:PORT FILE loads an RDB file into an empty cluster"};
@@ -229,7 +259,7 @@ void Forming::seek(Now now) {
 }
 
 bool Forming::learn_plan(Now now) {
-  if (is_manual() && !request_->given.commits) return false;
+  if (is_manual() && !request_->given.commits && !state_.awaits_adoption()) return false;
   for (const forming::SeedView& view : uses_.seeds.survey()) {
     if (!view.reply || !view.reply->answer || view.reply->answer->memory.stage != Stage::kPlanned) continue;
     const forming::Plan& plan = view.reply->answer->memory.plan();
@@ -248,11 +278,9 @@ void Forming::plan(const forming::LocalNode& us, Now now) {
   switch (planner_.on_survey(uses_.seeds.survey(), us, state_)) {
     case forming::Planner::Step::kWait: break;
     case forming::Planner::Step::kAsk: {
-      forming::FormingState memory = state_;
       // The ballot is saved before the request is sent, so that a restart cannot reuse it for a different
       // cluster layout.
-      forming::apply_question(memory, planner_.question());
-      save_state(std::move(memory));
+      vote(planner_.question(), now.mono);
       if (state_.vote.promised != planner_.question().ballot) planner_.stop();
       break;
     }
@@ -268,6 +296,7 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   planner_.stop();
   if (!keeps_own_keys(plan)) return;
   const auto place = plan.index_of(self().id);
+  const bool was_interrupted = is_adoption_interrupted();
   // Save the agreed layout even if this node is not part of it. The node then only announces the layout, and
   // joins once the others have formed the cluster.
   save_state({.stage = Stage::kPlanned, .vote = {.value = plan}});
@@ -278,12 +307,17 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
     uses_.decisions.set_slot_verdict("kPlanned");
     plan.slots_for(self().id).for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
   }
-  uses_.decisions.decide(EventLevel::kNotice, "kPlanAgreed",
-                         fmt::format("The seeds have agreed on a cluster of {} shards and {} nodes",
-                                     plan.shards, plan.nodes.size()),
-                         now);
+  if (settings_.is_group() && place) enter_planned_group(was_interrupted, now);
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kPlanAgreed",
+      settings_.is_group() ? fmt::format("The seeds have agreed on a group of {} nodes, whose primary is {}",
+                                         plan.nodes.size(), plan.nodes.front().address.text())
+                           : fmt::format("The seeds have agreed on a cluster of {} shards and {} nodes",
+                                         plan.shards, plan.nodes.size()),
+      now);
   if (is_manual())
-    complete(plan.describe() + "The nodes have agreed on this plan and are applying it\n", now.mono);
+    complete(plan.describe(settings_.is_group()) + "The nodes have agreed on this plan and are applying it\n",
+             now.mono);
 }
 
 // MEET is repeated until both nodes know each other, because the handshake can fail on either side.
@@ -348,11 +382,12 @@ std::string Forming::list_missing_primaries() const {
 void Forming::apply_plan(Now now) {
   const forming::Plan& plan = state_.plan();
   const auto place = plan.index_of(self().id);
+  if (settings_.is_group() && place) return finish_group_plan(now);
   const bool is_known =
       meet_seeds([&](const forming::SeedReply& reply) { return has_adopted_plan(reply); }, now.mono) ||
       (place && plan.nodes.size() == 1);
   const bool is_unused = self().is_primary() && self().slot_count == 0 && keys_.total_keys() == 0;
-  if (place && *place >= plan.shards && is_unused) {
+  if (place && *place >= plan.shards && is_unused && !settings_.is_witness) {
     const NodeIndex primary = topology_.find(plan.nodes[plan.nodes[*place].shard].id);
     if (!primary.is_none() && topology_.node(primary).is_voter()) follow(primary, now.mono);
   }
@@ -397,9 +432,17 @@ void Forming::finish_joining(Now now) {
   if (meet_seeds(is_member, now.mono) || seeds_to_ask(now.mono).empty()) save_state({.stage = Stage::kSpare});
 }
 
+// A node joins a group with keys only if they are a copy of the group's data.
 bool Forming::is_empty_primary() const {
   return self().is_primary() && self().slot_count == 0 && topology_.importing().empty() &&
-         !lease_.is_needed() && keys_.total_keys() == 0;
+         !lease_.is_needed() && (keys_.total_keys() == 0 || settings_.is_group());
+}
+
+// A group takes any number of replicas.
+NodeIndex Forming::choose_primary() const {
+  if (settings_.is_witness) return kNoNode;
+  return forming::choose_primary_in_need(topology_,
+                                         settings_.is_group() ? kMaxNodes : settings_.wish.replicas);
 }
 
 bool Forming::knows_cluster() const {
@@ -410,6 +453,7 @@ bool Forming::knows_cluster() const {
 // does not carry that information, so until then its shard wrongly seems to need a replica.
 NodeIndex Forming::find_awaited_replica(MonoTime now) const {
   NodeIndex awaited = kNoNode;
+  if (settings_.is_group()) return awaited;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || !node.primary.is_none() || node.has_failed()) return;
     const auto waited = now - health_.at(index).added;
@@ -424,7 +468,7 @@ bool Forming::on_replica_needed(const Arrival& arrival) {
   // shard.
   const bool is_available = (state_.stage == Stage::kJoining || state_.stage == Stage::kSpare) &&
                             is_empty_primary() && topology_.replicas_of(kSelf).empty();
-  if (!is_available) return false;
+  if (!is_available || settings_.is_witness) return false;
   if (state_.stage == Stage::kSpare && knows_cluster() && arrival.sender_is_settled &&
       topology_.node(arrival.sender).is_voter()) {
     uses_.decisions.decide(
@@ -439,14 +483,13 @@ bool Forming::on_replica_needed(const Arrival& arrival) {
 }
 
 bool Forming::has_joined() const {
-  if (state_.stage == Stage::kJoining) return false;
+  if (state_.stage == Stage::kJoining || shared_.group_state == GroupState::kWaiting) return false;
   if (state_.stage == Stage::kNone && settings_.wish.seeds.empty() && count_members() == 1) return true;
   if (is_empty_primary()) {
     // A node that is about to become a replica must not look ready before its first sync.
-    if (state_.stage == Stage::kPlanned || topology_.assigned_slots() == 0) return false;
-    if (state_.stage == Stage::kSpare &&
-        !forming::choose_primary_in_need(topology_, settings_.wish.replicas).is_none())
+    if ((state_.stage == Stage::kPlanned && !settings_.is_witness) || topology_.assigned_slots() == 0)
       return false;
+    if (state_.stage == Stage::kSpare && (settings_.is_group() || !choose_primary().is_none())) return false;
   }
   // The failure of another shard does not make this node unready.
   const Census& all = topology_.census();
@@ -460,13 +503,13 @@ void Forming::run_as_spare(Now now) {
   // If an operator or a failover has changed this node's primary, stop choosing one automatically.
   const bool has_chosen = own_primary() == chosen_ && now.mono < may_choose_until_;
   const bool is_used = self().is_replica() ? !has_chosen : !is_empty_primary();
-  if (is_used) return save_state({});
-  if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count())
+  if (is_used || settings_.is_witness) return save_state({});
+  if (std::exchange(members_seen_, topology_.node_count()) != topology_.node_count() && !settings_.is_group())
     retry_at_ = now.mono + kDiscoveryDelay;
   if (now.mono < retry_at_ || !knows_cluster() || !find_awaited_replica(now.mono).is_none()) return;
   // The random delay keeps two replicas from both leaving a primary that has only one too many.
   retry_at_ = now.mono + milliseconds(300 + random_.below(1500));
-  const NodeIndex primary = forming::choose_primary_in_need(topology_, settings_.wish.replicas);
+  const NodeIndex primary = choose_primary();
   if (primary.is_none()) return;
   uses_.decisions.decide(EventLevel::kNotice, "kFollowInNeed",
                          fmt::format("Becoming a replica of {}, which needs a replica",
@@ -486,12 +529,16 @@ std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_alone, 
   }
   if (state_.stage == Stage::kJoining)
     return {{SurveyVerdict::kInProgress, "the seeds do not know this node yet", "open its bus port to them"}};
-  if (!is_alone || settings_.wish.seeds.empty()) return std::nullopt;
+  if (!is_alone || settings_.wish.seeds.empty() || is_standalone(shared_.group_state)) return std::nullopt;
   return {{SurveyVerdict::kNotASeed, "this node has left a cluster, so automatic joining is off",
            "CLUSTER BOOTSTRAP COMMIT"}};
 }
 
 std::vector<Diagnosis> Forming::findings() const {
+  if (obstacle_ && shared_.group_state != GroupState::kMember) {
+    return {{std::string(ailment_name(Ailment::kNotFormed)), severity_of(Ailment::kNotFormed),
+             "the group is not formed yet: " + obstacle_->reason, obstacle_->cure}};
+  }
   if (!obstacle_ || !is_waiting_spare()) return {};
   return {{"kSpareWaiting", Severity::kNotice,
            "This node has not chosen a primary yet, because " + obstacle_->reason, obstacle_->cure}};
@@ -505,13 +552,14 @@ void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now n
   obstacle_ = std::move(finding);
   if (!obstacle_ || now.mono - obstacle_since_ < kLogDelay || std::exchange(is_obstacle_logged_, true))
     return;
-  for (const Diagnosis& wait : findings())
-    uses_.decisions.decide(EventLevel::kNotice, "kSpareWaiting",
-                           fmt::format("{}. Fix: {}", wait.text, wait.cure), now);
-  if (is_waiting_spare()) return;
+  if (is_waiting_spare()) {
+    const Diagnosis wait = findings().front();
+    return uses_.decisions.decide(EventLevel::kNotice, "kSpareWaiting",
+                                  fmt::format("{}. Fix: {}", wait.text, wait.cure), now);
+  }
   uses_.decisions.decide(EventLevel::kWarning, "kNotFormed",
-                         fmt::format("The cluster is not formed yet: {}. Fix: {}", obstacle_->reason,
-                                     obstacle_->cure),
+                         fmt::format("The {} is not formed yet: {}. Fix: {}", settings_.kind_name(),
+                                     obstacle_->reason, obstacle_->cure),
                          now);
 }
 

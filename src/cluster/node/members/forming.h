@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <skein/cluster/forming/agreement.h>
@@ -18,10 +19,14 @@ namespace skein::member {
 class Decisions;
 class Epochs;
 class Discovery;
+class Links;
+class NodeEditor;
 class Owners;
 class RemovalCheck;
+class RestartGuard;
 class Roles;
 class Seeds;
+class Versions;
 
 class Forming final : public Part {
  public:
@@ -33,6 +38,10 @@ class Forming final : public Part {
     Roles& roles;
     Seeds& seeds;
     const RemovalCheck& removal_check;
+    Links& bus_links;
+    NodeEditor& rows;
+    RestartGuard& guard;
+    Versions& versions;
   };
   Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -62,6 +71,11 @@ class Forming final : public Part {
   [[nodiscard]] bool is_introducing_itself() const {
     return state_.stage == forming::Stage::kPlanned || state_.stage == forming::Stage::kJoining;
   }
+  [[nodiscard]] std::size_t count_members() const;
+  // Returns whether this node has restarted after it accepted an adoption, and does not know the outcome.
+  [[nodiscard]] bool is_adoption_interrupted() const { return state_.awaits_adoption() && !accepted_at_; }
+  // Queries these nodes for their status instead of the seeds, until it is called with an empty list.
+  void watch(std::vector<ServerAddress> nodes) { watched_ = std::move(nodes); }
 
  private:
   struct Request {
@@ -73,7 +87,6 @@ class Forming final : public Part {
   };
 
   [[nodiscard]] forming::Answer own_status() const;
-  [[nodiscard]] std::size_t count_members() const;
   [[nodiscard]] bool is_automatic() const;
   [[nodiscard]] bool has_only_dump() const;
   [[nodiscard]] bool keeps_own_keys(const forming::Plan& plan) const;
@@ -81,6 +94,9 @@ class Forming final : public Part {
   [[nodiscard]] std::vector<ServerAddress> seeds_to_ask(MonoTime now) const;
   [[nodiscard]] NodeId own_primary() const;
   void save_state(forming::FormingState memory);
+  // Applies a Paxos request as an acceptor.
+  void vote(const forming::Question& question, MonoTime now);
+  [[nodiscard]] NodeIndex choose_primary() const;
   void follow(NodeIndex primary, MonoTime now);
 
   void seek(Now now);
@@ -105,6 +121,13 @@ class Forming final : public Part {
   [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_alone, MonoTime now) const;
   void note_obstacle(std::optional<forming::SurveyFinding> finding, Now now);
 
+  // These are for replica groups, and are in forming_group.cc.
+  void describe_own_data(forming::Answer& answer) const;
+  [[nodiscard]] bool would_lose_data_by_joining() const;
+  void await_adoption(Now now);
+  void enter_planned_group(bool was_interrupted, Now now);
+  void finish_group_plan(Now now);
+
   // Combines the arguments of CLUSTER BOOTSTRAP with the configured defaults.
   [[nodiscard]] Result<forming::ClusterSpec> spec_of(const BootstrapRequest& order) const;
   // Returns true if the pending CLUSTER BOOTSTRAP should now form or join a cluster. Completes dry runs and
@@ -117,6 +140,8 @@ class Forming final : public Part {
   forming::Planner planner_;
   std::optional<Request> request_;
   bool was_reset_ = false;
+  std::optional<MonoTime> accepted_at_;  // When this process accepted the pending adoption.
+  std::vector<ServerAddress> watched_;
   MonoTime plan_seen_{};  // When a peer last proposed or announced a cluster layout.
   MonoTime retry_at_{};   // The end of the backoff after losing a ballot or looking for a primary.
   MonoTime met_{};        // When this node last sent MEET.

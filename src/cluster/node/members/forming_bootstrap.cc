@@ -23,7 +23,9 @@ constexpr seconds kResultTtl{1};
 Result<forming::ClusterSpec> Forming::spec_of(const BootstrapRequest& order) const {
   forming::ClusterSpec wish{order.seeds.empty() ? settings_.wish.seeds : order.seeds,
                             order.shards.value_or(settings_.wish.shards),
-                            order.replicas.value_or(settings_.wish.replicas), settings_.wish.replicas_vote};
+                            order.replicas.value_or(settings_.wish.replicas), settings_.wish.replicas_vote,
+                            settings_.wish.group};
+  if (settings_.is_group() && wish.shards != 1) return Error("ERR A replica group has one shard");
   if (!wish.seeds.empty()) return wish;
   return Error("ERR No seeds are configured: list all nodes, including this one, as SEEDS host:port ...");
 }
@@ -32,7 +34,13 @@ BootstrapOutcome Forming::bootstrap(const BootstrapRequest& order, Now now) {
   if (is_manual()) {
     if (request_->given != order) return Error("ERR Another CLUSTER BOOTSTRAP is in progress");
     if (now.mono - request_->begun < kRequestTimeout + kResultTtl) return std::nullopt;
-    complete(Error("ERR No cluster is formed: this node now has keys or is loading data"), now.mono);
+    complete(
+        Error(
+            state_.awaits_adoption()
+                ? "ERR The group may still be formed, because its primary has not decided. See CLUSTER DOCTOR"
+                : fmt::format("ERR No {} is formed: this node now has keys or is loading data",
+                              settings_.kind_name())),
+        now.mono);
   }
   if (request_ && request_->given == order && now.mono - request_->ended < kResultTtl) {
     request_->ended = {};
@@ -41,7 +49,9 @@ BootstrapOutcome Forming::bootstrap(const BootstrapRequest& order, Now now) {
   const forming::Answer own = own_status();
   if (own.members > 1 || state_.stage == forming::Stage::kPlanned ||
       (topology_.assigned_slots() == kSlotCount && !has_only_dump()))
-    return fmt::format("This node is already in a cluster of {} nodes; nothing was changed\n", own.members);
+    return fmt::format("This node is already in a {} of {} nodes; nothing was changed\n",
+                       settings_.kind_name(), own.members);
+  if (state_.awaits_adoption()) return Error("ERR This node has already accepted a plan. See CLUSTER DOCTOR");
   if (!own.is_free())
     return Error(own.has_keys ? fmt::format("ERR This node has keys or slots. To keep the keys, {}",
                                             forming::kRestoreAdvice)
@@ -60,15 +70,21 @@ bool Forming::check_request(const forming::SurveyFinding& finding, Now now) {
   using Verdict = forming::SurveyVerdict;
   const nanoseconds waited = now.mono - request_->begun;
   if (!uses_.seeds.is_complete() && waited < kSurveyTimeout) return false;
+  // The planned primary completes an adoption.
+  if (settings_.is_group() && finding.verdict == Verdict::kInProgress && request_->given.commits &&
+      waited < kRequestTimeout)
+    return false;
   const bool can_be_done = finding.verdict == Verdict::kPlan || finding.verdict == Verdict::kJoin;
   if (can_be_done && request_->given.commits && waited < kRequestTimeout) return true;
   if (can_be_done && !request_->given.commits) {
-    const std::string what = finding.verdict == Verdict::kJoin
-                                 ? "This node would join " + finding.reason + "\n"
-                                 : forming::plan_for(uses_.seeds.survey(), request_->wish).describe();
+    const std::string what =
+        finding.verdict == Verdict::kJoin
+            ? "This node would join " + finding.reason + "\n"
+            : forming::plan_for(uses_.seeds.survey(), request_->wish).describe(settings_.is_group());
     complete(what + "Nothing was changed: repeat the command with COMMIT to apply this\n", now.mono);
   } else {
-    complete(Error(fmt::format("ERR No cluster is formed: {}. Fix: {}", finding.reason, finding.cure)),
+    complete(Error(fmt::format("ERR No {} is formed: {}. Fix: {}", settings_.kind_name(), finding.reason,
+                               finding.cure)),
              now.mono);
   }
   return false;

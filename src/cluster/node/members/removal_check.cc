@@ -16,7 +16,13 @@ constexpr std::uint64_t kTicksPerRemovalQuery = 5;
 
 }  // namespace
 
-Diagnosis RemovalCheck::finding() {
+Diagnosis RemovalCheck::finding() const {
+  if (settings_.is_group()) {
+    return {
+        "kRemovedFromCluster", Severity::kWarning,
+        "This node has been removed from its group by CLUSTER FORGET: the primary no longer knows it",
+        "Stop it. To use it again, run CLUSTER RESET HARD here, which deletes its data, and then CLUSTER BOOTSTRAP COMMIT"};
+  }
   return {
       "kRemovedFromCluster", Severity::kWarning,
       "This node has been removed from the cluster, as by CLUSTER DRAIN or CLUSTER FORGET: the primaries "
@@ -26,7 +32,7 @@ Diagnosis RemovalCheck::finding() {
 }
 
 bool RemovalCheck::may_be_removed() const {
-  const NodeIndex primary = self().is_replica() ? self().primary : kSelf;
+  const NodeIndex primary = self().is_replica() && !settings_.is_group() ? self().primary : kSelf;
   if (primary.is_none() || topology_.node(primary).is_voter()) return false;
   bool was_member = false;
   bool is_member = false;

@@ -29,7 +29,7 @@ class RemovalCheck final : public Part {
 
   // Whether most primaries say that they do not know this node, and none is connected to it.
   [[nodiscard]] bool is_removed() const { return is_removed_; }
-  [[nodiscard]] static Diagnosis finding();
+  [[nodiscard]] Diagnosis finding() const;
 
  private:
   [[nodiscard]] bool may_be_removed() const;

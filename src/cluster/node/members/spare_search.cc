@@ -47,7 +47,7 @@ NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !is_reachable(index, now) || !health_.at(index).marks_packets) return;
     if (search_ && search_->declined.contains(node.id)) return;
-    const bool is_empty_primary = node.is_primary() && node.slot_count == 0;
+    const bool is_empty_primary = node.is_primary() && node.slot_count == 0 && !node.is_witness;
     const bool was_asked = search_ && search_->asked == node.id;
     if (was_asked ? is_empty_primary || node.primary == kSelf : is_empty_primary && chosen.is_none())
       chosen = index;

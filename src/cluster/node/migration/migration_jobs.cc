@@ -105,6 +105,8 @@ std::string MigrationJobs::find_obstacle(const MigrationJob& job) const {
   if (other == kSelf) return "Target node can not be this node.";
   const Node& node = topology_.node(other);
   if (!node.is_primary()) return fmt::format("Node {} is not a primary", name_node(node));
+  if (const Node& target = job.is_export ? node : self(); target.is_witness)
+    return fmt::format("Node {} is a witness, which holds no slots or data", name_node(target));
   if (node.has_failed()) return fmt::format("Node {} has failed", name_node(node));
   if (uses_.mf_state.is_yielding()) return "A manual failover of this node is in progress";
   const SlotBitmap foreign = job.slots - topology_.slots_of(job.is_export ? kSelf : other);

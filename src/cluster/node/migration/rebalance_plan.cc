@@ -176,7 +176,7 @@ Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const N
   std::vector<forming::PlanNode> empty_nodes;
   std::size_t most_replicas = 0;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.is_primary() || (index != kSelf && !is_reachable_member(node))) return;
+    if (!node.is_primary() || node.is_witness || (index != kSelf && !is_reachable_member(node))) return;
     const std::size_t own_replicas = topology.replicas_of(index).size();
     most_replicas = std::max(most_replicas, own_replicas);
     if (std::ranges::find(excluded, node.id) != excluded.end()) return;

@@ -139,6 +139,10 @@ struct Knowledge {
   // the next generation, and says nothing about this node's data.
   Generation highest_generation;
 
+  SavedGroup group;
+  GroupState group_state = GroupState::kMember;
+  bool wants_dissolution = false;  // CLUSTER DISSOLVE asks this primary to end its series of records.
+
   ClusterState state = ClusterState::kFail;
   bool has_served = false;  // the state was ok before
   MonoTime started{};

@@ -53,6 +53,7 @@ void NodeEditor::rename_self(const NodeId& id) { edited_topology_.rename(kSelf, 
 
 void NodeEditor::announce_self(std::string_view host) {
   set_identity(kSelf, settings_.identity);
+  set_witness(kSelf, settings_.is_witness);
   Node next = self();
   const std::string ip(host.empty() ? std::string_view(next.address.ip) : host);
   next.address = settings_.announced_ports();
@@ -94,6 +95,12 @@ void NodeEditor::set_identity(NodeIndex index, const PublicIdentity& identity) {
 void NodeEditor::set_hostname(NodeIndex index, std::string_view hostname) {
   if (hostname == topology_.node(index).hostname) return;
   edited_topology_.edit(index, [&](Node& node) { node.hostname = hostname; });
+  save_lazily();
+}
+
+void NodeEditor::set_witness(NodeIndex index, bool on) {
+  if (topology_.node(index).is_witness == on) return;
+  edited_topology_.edit(index, [&](Node& node) { node.is_witness = on; });
   save_lazily();
 }
 

@@ -35,6 +35,7 @@ class NodeEditor final : public Editor {
   void clear_address(NodeIndex index);
   void set_identity(NodeIndex index, const PublicIdentity& identity);
   void set_hostname(NodeIndex index, std::string_view hostname);
+  void set_witness(NodeIndex index, bool on);
   void set_no_failover(NodeIndex index, bool on);
 
   void set_suspected(NodeIndex index, bool on);

@@ -171,7 +171,8 @@ void NodeQuorum::update_wanted() {
   if (find_record_with_claim() != nullptr) {
     is_wanted_ = any_wants_nodes && !has_older_node;
   } else {
-    is_wanted_ = are_synchronous && find_nodes_without(ClusterQuorum::kNodes).empty();
+    is_wanted_ =
+        are_synchronous && (settings_.is_group() || find_nodes_without(ClusterQuorum::kNodes).empty());
     is_retired_ = all_want_primaries && topology_.voter_count() > 0;
   }
 }

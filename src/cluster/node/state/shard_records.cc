@@ -61,6 +61,14 @@ bool ShardRecords::is_in_shard(const NodeId& node) const {
   return own_ != nullptr && shard_of(node) == own_->record.id.shard;
 }
 
+NodeIndex ShardRecords::find_dissolver() const {
+  for (const insync::ShardState& state : saved_.shards) {
+    if (!state.record.is_on && !state.record.members.empty())
+      return topology_.find(state.record.primary().node);
+  }
+  return kNoNode;
+}
+
 bool ShardRecords::follows_own_shard() const {
   return !self().primary.is_none() && is_in_shard(topology_.node(self().primary).id);
 }

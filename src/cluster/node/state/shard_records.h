@@ -85,6 +85,9 @@ class ShardRecords final : public Part {
   [[nodiscard]] bool is_fenced() const { return is_on() && self().is_primary() && !leads(); }
   // Returns whether this replica may run an election for the slots of the node that it follows.
   [[nodiscard]] bool may_claim_slots() const { return leads() && data_.is_whole && follows_own_shard(); }
+  // Returns the primary of a record that has ended its series, or kNoNode. That record dissolves a replica
+  // group.
+  [[nodiscard]] NodeIndex find_dissolver() const;
   [[nodiscard]] bool follows_own_shard() const;
   [[nodiscard]] bool is_in_shard(const NodeId& node) const;
   [[nodiscard]] bool is_supported(const NodeId& node) const;

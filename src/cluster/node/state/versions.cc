@@ -72,6 +72,8 @@ void Versions::update(RecoveryProgress progress, MonoTime now) {
     }
   }
   if (!self().is_primary()) return withdraw_grant();
+  // A node outside its group keeps its replication ID, by which formation compares its data.
+  if (settings_.is_group() && !self().is_voter()) return withdraw_grant();
   if (const insync::Record* record = uses_.records.record()) {
     if (!uses_.records.leads()) return withdraw_grant();
     // Any record of this term will do, because it is newer than all records of earlier terms.

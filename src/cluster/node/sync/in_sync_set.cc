@@ -80,12 +80,15 @@ std::size_t InSyncSet::count_replicas_in_sync() const {
 }
 
 bool InSyncSet::lacks_replicas() const {
+  if (shared_.group_state != GroupState::kMember || (shared_.wants_dissolution && !uses_.records.is_on()))
+    return false;
   return settings_.sync_replication && settings_.min_sync_replicas > 0 && self().is_primary() &&
          !uses_.records.is_fenced() && count_replicas_in_sync() < settings_.min_sync_replicas;
 }
 
 NodeIndex InSyncSet::find_unsupported_node() const {
   NodeIndex found = kNoNode;
+  if (settings_.is_group()) return found;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index != kSelf && (node.is_voter() || node.primary == kSelf) &&
         !uses_.records.is_supported(node.id) && !node.has_failed())

@@ -93,6 +93,7 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_first_record_known(MonoTime now) const;
   // A cluster with `cluster-quorum nodes` keeps all of its shards synchronous.
   [[nodiscard]] bool wants_sync() const {
+    if (settings_.is_group()) return !shared_.wants_dissolution && uses_.records.find_dissolver().is_none();
     return settings_.sync_replication || uses_.records.has_claim() || uses_.quorum.is_wanted();
   }
   void choose_acceptors();

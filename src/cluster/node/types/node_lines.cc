@@ -98,6 +98,15 @@ std::string UnsavedState::text() const {
   }
   for (const SavedVote& vote : state.last_votes)
     text += fmt::format(" lastVote {},{},{}", vote.primary.view(), vote.candidate.view(), vote.epoch.value);
+  state.topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.is_witness && line_of(index)) text += fmt::format(" witness {}", node.id.view());
+  });
+  const SavedGroup& group = state.group;
+  if (!group.name.empty()) text += " groupName " + group.name;
+  if (!group.dissolved_by.is_none()) text += fmt::format(" groupDissolvedBy {}", group.dissolved_by.view());
+  if (group.stays_plain) text += " groupLeft 1";
+  if (const auto& primary = group.last_primary)
+    text += " groupReplicaOf " + (primary->host.empty() ? "-" : primary->text());
   text += forming::encode(state.forming) + '\n';
   return text;
 }

@@ -193,6 +193,8 @@ struct Vars {
   bool is_migration_unclaimed = false;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
   std::vector<SavedVote> last_votes;
+  std::vector<NodeId> witnesses;
+  SavedGroup group;
 };
 
 std::optional<std::pair<NodeId, NodeId>> parse_id_pair(std::string_view text) {
@@ -223,6 +225,21 @@ std::vector<std::pair<NodeId, NodeId>> parse_peer_shards(std::string_view text) 
   return shards;
 }
 
+// Returns false if the variable is about witnesses or the replica group, and its value is malformed.
+bool read_membership_variable(std::string_view name, std::string_view value, Vars& vars) {
+  if (name == "groupName") vars.group.name = value;
+  if (name == "groupLeft") vars.group.stays_plain = value == "1";
+  if (name == "groupReplicaOf") {
+    const auto primary = parse_server_address(value);
+    vars.group.last_primary = primary ? *primary : ServerAddress{};
+    return primary || value == "-";
+  }
+  if (name != "witness" && name != "groupDissolvedBy") return true;
+  const auto id = NodeId::parse(value);
+  (name == "witness" ? vars.witnesses.emplace_back() : vars.group.dissolved_by) = id.value_or(NodeId{});
+  return id.has_value();
+}
+
 Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   Vars vars;
   if (fields.size() % 2 == 0) return Error("a variable without a value");
@@ -231,6 +248,8 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
   if (!forming) return Error("malformed formStage, formPromised, formAccepted or formPlan");
   vars.forming = std::move(*forming);
   for (std::size_t i = 1; i < fields.size(); i += 2) {
+    if (!read_membership_variable(fields[i], fields[i + 1], vars))
+      return Error(fmt::format("malformed {} '{}'", fields[i], fields[i + 1]));
     if (fields[i] == "openVote") {
       const auto vote = parse_id_pair(fields[i + 1]);
       if (!vote) return Error(fmt::format("malformed open vote '{}'", fields[i + 1]));
@@ -392,6 +411,11 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.last_vote_epoch = vars.last_vote_epoch;
   state.sure_epoch = vars.sure_epoch;
   state.forming = vars.forming;
+  state.group = vars.group;
+  for (const NodeId& id : vars.witnesses) {
+    if (const NodeIndex index = state.topology.find(id); !index.is_none())
+      state.topology.edit(index, [](Node& node) { node.is_witness = true; });
+  }
   state.peer_shards = vars.peer_shards;
   state.recovery_points = vars.recovery_points;
   state.highest_generation = vars.highest_generation;

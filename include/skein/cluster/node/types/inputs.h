@@ -80,6 +80,9 @@ struct DataStatus {
   bool is_stopping = false;      // A shutdown has begun.
   // Since the data was loaded, the stream has had more than pings, migration marks, expiry and eviction.
   bool has_client_writes = false;
+  // These give the role of a standalone server that may become part of a replica group.
+  bool is_replicating = false;
+  bool is_failing_over = false;  // The FAILOVER command is in progress.
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

@@ -18,6 +18,7 @@
 #include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/node/rules/recovery_points.h>
 #include <skein/cluster/node/shard_record/record.h>
+#include <skein/cluster/node/types/group_state.h>
 #include <skein/cluster/node/types/migration_marks.h>
 #include <skein/cluster/topology/topology.h>
 
@@ -56,6 +57,7 @@ struct SavedState {
   bool was_replaced = false;  // `handed_over_to` took the role without a handover.
   RecoveryPoints recovery_points{};
   std::vector<std::pair<NodeId, NodeId>> peer_shards{};  // The other primaries, each with its shard ID.
+  SavedGroup group{};
 };
 
 // What a node's line shows that the topology does not hold.

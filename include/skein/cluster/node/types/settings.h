@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <skein/base/cluster_quorum.h>
@@ -49,10 +50,13 @@ struct NodeSettings {
   seconds replica_ping_period{10};   // repl-ping-replica-period
   EndpointType endpoint_type = EndpointType::kIp;
   forming::ClusterSpec wish;
+  bool is_witness = false;
 
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;
 
+  [[nodiscard]] bool is_group() const { return !wish.group.empty(); }
+  [[nodiscard]] std::string_view kind_name() const { return is_group() ? "group" : "cluster"; }
   // Other programs take the base port for one of the kind that the bus is of.
   [[nodiscard]] bool is_base_tls() const { return tls_port != 0 && (tls_cluster || port == 0); }
   [[nodiscard]] std::uint16_t base_port() const { return is_base_tls() ? tls_port : port; }
