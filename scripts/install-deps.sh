@@ -27,6 +27,9 @@ build    libjemalloc-dev     5.3    library jemalloc jemalloc/jemalloc.h
 build    liblzf-dev          -      library liblzf liblzf/lzf.h lzf.h
 build    libssl-dev          3.0    library openssl openssl/core_names.h
 build    liburing-dev        2.3    library liburing liburing.h
+build    libsimdjson-dev     3.0    library simdjson simdjson.h
+build    libre2-dev          -      library re2 re2/re2.h
+build    libcbor-dev         0.8    library libcbor cbor.h
 build    libxxhash-dev       0.8    library libxxhash xxhash.h
 build    nlohmann-json3-dev  3.11   library nlohmann_json nlohmann/json_fwd.hpp
 build    liblua5.1-0-dev     5.1.5  lua

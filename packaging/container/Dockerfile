@@ -9,7 +9,8 @@ FROM debian:12-slim
 # The same ids as in the image of Redis, whose volumes are used as they are.
 RUN groupadd --system --gid 999 skein && useradd --system --uid 999 --gid skein --home-dir /data skein
 RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-      libfmt9 liblzf1 libspdlog1.10 libssl3 liburing2 redis-tools && rm -rf /var/lib/apt/lists/*
+      libcbor0.8 libfmt9 liblzf1 libre2-9 libsimdjson14 libspdlog1.10 libssl3 liburing2 redis-tools && \
+    rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/usr/local/bin /usr/local/bin
 COPY packaging/container/docker-entrypoint.sh packaging/container/skein-healthcheck /usr/local/bin/
 COPY LICENSE packaging/THIRD-PARTY-LICENSES /usr/local/share/doc/skein/
