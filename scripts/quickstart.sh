@@ -13,6 +13,7 @@ folder=$root/quickstart
 # These files record the settings with which the cluster was created. A cluster that an earlier
 # version of this script created may lack them, and then keeps the server's defaults.
 sync_marker=$folder/sync-replication
+quorum_file=$folder/cluster-quorum
 version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
 server=$root/build/release/bin/skein-server
@@ -82,6 +83,7 @@ start_one() {
   fi
   mkdir -p "$folder/$port"
   [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
+  [ ! -s "$quorum_file" ] || options+=(--cluster-quorum "$(cat "$quorum_file")")
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
   [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
   # The cluster starts without a dashboard if that port is out of range or in use.
@@ -110,6 +112,11 @@ replicas_in_sync() {
   [[ $info != *sync_replication_state:pending* ]] && ! grep '^sync_node' <<<"$info" | grep -qvE 'state=(primary|in-sync)'
 }
 
+# Fails if the node is set to cluster-quorum nodes, but its shard has not switched yet.
+has_its_quorum() {
+  [ "$(ask "$1" config get cluster-quorum | tail -n 1)" != nodes ] || [[ $(ask "$1" info cluster) == *sync_quorum:nodes* ]]
+}
+
 # Every node knows all six, three of them as replicas, and synchronous replicas are in sync.
 all_ok() {
   local port
@@ -117,6 +124,7 @@ all_ok() {
     info_says "$port" cluster_state:ok || return 1
     [ "$(ask "$port" cluster nodes | grep -cE ' (myself,)?slave ')" = $((${#ports[@]} / 2)) ] || return 1
     replicas_in_sync "$port" || return 1
+    has_its_quorum "$port" || return 1
   done
 }
 
@@ -168,6 +176,7 @@ NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '} cmake --build --preset release --
 if [ "$existing_nodes" = 0 ]; then
   mkdir -p "$folder"
   touch "$sync_marker"
+  echo nodes >"$quorum_file"
   echo 7.4 >"$version_file"
   echo json bloom >"$modules_file"
 fi

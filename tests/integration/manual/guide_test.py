@@ -80,6 +80,7 @@ class Guide(unittest.TestCase):
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
             redis-cli -p 7003 config get sync-replication | grep -x yes
+            redis-cli -p 7003 info cluster | grep ^sync_quorum:nodes
             redis-cli -p 7003 config get builtin-modules | grep -x 'json bloom'
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
         """)
