@@ -143,16 +143,19 @@ deep_trials() {
         exit $status'
 }
 
-# 300 kills, pauses, partitions and full disks with synchronous replication, which must lose no acknowledged write.
+# 300 kills, pauses, partitions and full disks for each synchronous layout, which must lose no acknowledged write.
 deep_faults() {
   build release skein-server
+  SKEIN_ALL_CRASHES=1 /usr/bin/python3 tests/integration/sync/quorum_failures_test.py -k two_crashes
   /usr/bin/python3 tests/integration/sync_faults/run.py
+  /usr/bin/python3 tests/integration/sync_faults/run.py --layout cluster-nodes
+  /usr/bin/python3 tests/integration/sync_faults/run.py --layout group group-witness
 }
 
 # 40 schedules of ordinary failures, in which Skein must serve wherever Redis does unless the guide gives a reason.
 deep_availability() {
   build release skein-server
-  /usr/bin/python3 tests/integration/sync_faults/availability.py
+  /usr/bin/python3 tests/integration/sync_faults/availability.py --modes skein-off skein-on skein-nodes skein-group
 }
 
 # Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.

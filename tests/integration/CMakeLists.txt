@@ -211,6 +211,7 @@ integration_test(slots/slot_chaos_test 300 ARGS --trials 5 --seed 1)
 
 integration_test(sync/quorum_operations_test 180)
 integration_test(sync/read_lease_test 120)
+integration_test(sync/quorum_failures_test 120)
 integration_test(sync/sync_basics_test 60 QUICK)
 integration_test(sync/sync_hosts_test 60 EXTRA_TOOLS)
 integration_test(sync/sync_holds_test 120)

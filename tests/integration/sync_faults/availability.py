@@ -3,6 +3,8 @@
 
   availability.py                        40 schedules with a random seed
   availability.py --seed 1 --only 7 12   repeats two schedules of a run
+  availability.py --modes skein-nodes skein-group
+                                         Redis against cluster-quorum nodes, and against three groups with witnesses
 
 The run fails if Skein is down where Redis serves without a reason from docs/guide/availability.md, loses a write that
 docs/guide/data-safety.md says it keeps, needs one reason too often, or does not recover. A failed run keeps its logs.
@@ -29,13 +31,15 @@ from typing import NamedTuple
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from events import EVENTS_PER_SCHEDULE, Schedule, schedules  # noqa: E402
+from group_trial import GroupTrial  # noqa: E402
 from hosts import Host, execute  # noqa: E402
 from testbed import reference_binary, server_binary  # noqa: E402
 from testbed.namespaces import Namespaces, run_on_hosts  # noqa: E402
 from trial import HOSTS, Trial  # noqa: E402
 from verdicts import Persistence, Reason, Stage, allowed_uses, check_schedule  # noqa: E402
 
-TITLES = {"redis": "Redis", "skein-off": "Skein", "skein-on": "Skein, synchronous"}
+TITLES = {"redis": "Redis", "skein-off": "Skein", "skein-on": "Skein, synchronous",
+          "skein-nodes": "Skein, all nodes vote", "skein-group": "Skein, groups"}
 
 
 class Result(NamedTuple):
@@ -58,7 +62,7 @@ def run_trial(folder: pathlib.Path, namespaces: Namespaces | None) -> int:
     execute("mount", "-t", "tmpfs", "tmpfs", disks)
     hosts = [Host(namespaces, host + 1, disks) for host in HOSTS]
     hosts[0].verify_power_cut()
-    trial = Trial(str(find_binary(mode)), mode, schedule.persistence, hosts, folder)
+    trial = (GroupTrial if mode == "skein-group" else Trial)(str(find_binary(mode)), mode, schedule.persistence, hosts, folder)
     error = None
     try:
         trial.create()
@@ -85,9 +89,9 @@ def spawn_trial(mode: str, schedule: Schedule, folder: pathlib.Path) -> Result:
 
 
 class Report:
-    def __init__(self) -> None:
+    def __init__(self, modes: Sequence[str]) -> None:
         self._events = 0
-        self._stages: dict[str, list[Stage]] = {mode: [] for mode in TITLES}
+        self._stages: dict[str, list[Stage]] = {mode: [] for mode in modes}
         self._uses: collections.Counter[tuple[str, Reason]] = collections.Counter()
 
     def add(self, schedule: Schedule, results: dict[str, Result]) -> bool:
@@ -106,7 +110,7 @@ class Report:
         return not failures
 
     def print_table(self) -> None:
-        titles = [f"{measure}: {title}" for measure in ("Seconds down", "Writes lost") for title in TITLES.values()]
+        titles = [f"{measure}: {TITLES[mode]}" for measure in ("Seconds down", "Writes lost") for mode in self._stages]
         print(f"\n| {'Persistence':20} | {' | '.join(titles)} |\n|{'---|' * (len(titles) + 1)}")
         for row in (*Persistence, "total"):
             columns = [[seen for stage in stages for seen in stage.shards if row in (seen.persistence, "total")]
@@ -130,11 +134,12 @@ def run_all(args: argparse.Namespace, chosen: Sequence[Schedule]) -> int:
     started = time.monotonic()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-availability-"))
     print(f"Seed {args.seed}, {len(chosen)} schedules, logs in {folder}", flush=True)
-    report = Report()
+    modes = list(dict.fromkeys(["redis", *args.modes]))
+    report = Report(modes)
     passed = True
     pool = ThreadPoolExecutor(args.clusters)
     try:
-        trials = [{mode: pool.submit(spawn_trial, mode, schedule, folder / str(schedule.number) / mode) for mode in TITLES}
+        trials = [{mode: pool.submit(spawn_trial, mode, schedule, folder / str(schedule.number) / mode) for mode in modes}
                   for schedule in chosen]
         for schedule, futures in zip(chosen, trials):
             if not report.add(schedule, {mode: future.result() for mode, future in futures.items()}):
@@ -155,6 +160,7 @@ def run_all(args: argparse.Namespace, chosen: Sequence[Schedule]) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--schedules", type=int, default=40)
+    parser.add_argument("--modes", nargs="+", choices=list(TITLES)[1:], default=["skein-off", "skein-on"], help="to compare with Redis")
     parser.add_argument("--only", type=int, nargs="+", metavar="NUMBER", help="run only these schedules")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
     parser.add_argument("--clusters", type=int, default=12, help="how many clusters run at once")

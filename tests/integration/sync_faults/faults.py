@@ -1,6 +1,6 @@
 """The kinds of fault, and the seeded schedule of them.
 
-A fault affects one shard, and starts only when its replica is in sync. At most one of the two nodes loses data, and
+A fault affects one shard, and starts only when its replicas are in sync. At most one node loses data, and
 nodes.conf is never rolled back, so the guarantee of synchronous replication applies to every fault.
 """
 
@@ -40,12 +40,9 @@ class Target(NamedTuple):
     deployment: Deployment
     shard: Shard
     server: Server
+    partner: Server  # The server's primary, or one of its replicas.
     seconds: float
     rng: random.Random
-
-    @property
-    def partner(self) -> Server:
-        return next(server for server in self.shard.servers if server is not self.server)
 
     @property
     def others(self) -> list[Server]:

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
-"""Injects real faults into six-node clusters under concurrent writers and readers, and checks what they saw.
+"""Injects real faults into six-node clusters or groups under concurrent writers and readers, and checks what they saw.
 
   run.py                                           300 faults against Skein with sync-replication yes
   run.py --clusters 3 --rate 15                    the same in less time, with fewer requests
+  run.py --layout cluster-nodes                    with cluster-quorum nodes
+  run.py --layout group group-witness              a group of three data nodes, and one of two and a witness
   run.py --mode skein-off --faults 30 --seed 1     the default, asynchronous replication
   run.py --mode redis --faults 30 --seed 1
   run.py --mode valkey-wait --faults 30 --seed 1   counts only the writes that WAIT 1 confirmed
@@ -34,7 +36,7 @@ from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
-from deployment import NODES, Deployment, Settings  # noqa: E402
+from deployment import LAYOUTS, NODES, Deployment, Settings  # noqa: E402
 from faults import KINDS as NODE_FAULTS, Fault, Target, schedule  # noqa: E402
 from history import History, Violations  # noqa: E402
 from order import Status  # noqa: E402
@@ -108,12 +110,12 @@ class Run:
     def _run_fault(self, deployment: Deployment, fault: Fault, histories: list[list[History]]) -> Outcome:
         """Adds a new key to each shard's list in `histories`, runs the fault, and checks all keys in the lists."""
         rng = random.Random(fault.seed)
-        affected = deployment.shards[fault.shard]
+        affected = deployment.shards[fault.shard % len(deployment.shards)]
         current = [History(f"{shard.tag}fault{fault.number}") for shard in deployment.shards]
         # WAIT makes no promise about order, and these clients do not send it.
         ordered = [] if deployment.settings.uses_wait else [(shard, ShardHistory(shard, str(fault.number))) for shard in deployment.shards]
         slow_interval = self._interval * UNAFFECTED_SLOWDOWN
-        with Workload(fault.seed, deployment.settings.uses_wait) as workload:
+        with Workload(fault.seed, deployment.settings.uses_wait, checks_role=deployment.settings.layout.is_group) as workload:
             for shard, history in zip(deployment.shards, current):
                 writers, interval = (2, self._interval) if shard is affected else (1, slow_interval)
                 for server in shard.servers:
@@ -123,13 +125,13 @@ class Run:
             for shard, transactions in ordered:
                 transactions.add_clients(workload, self._interval if shard is affected else slow_interval, shard is affected)
             before = deployment.wait_roles(affected)
-            server = before.primary if fault.role == "primary" else before.replica
+            server, partner = before if fault.role == "primary" else before[::-1]
             seconds = fault.node_timeouts * deployment.settings.node_timeout
             is_idle = fault.kind in IDLE_PRIMARY_KINDS and server is before.primary and rng.random() < IDLE_PRIMARY_SHARE
             with workload.without_writers(server if is_idle else None):
                 time.sleep(rng.uniform(0.2, 0.4))  # The clients build up some history before the fault.
                 self._log(f"Fault {fault.number} starts: {fault.kind} on the {'idle ' * is_idle}{fault.role} {server.host} for {seconds:.2f} s")
-                KINDS[fault.kind](Target(deployment, affected, server, seconds, rng))
+                KINDS[fault.kind](Target(deployment, affected, server, partner, seconds, rng))
             self._log(f"Fault {fault.number} has ended")
             ended = time.monotonic()
             deployment.wait_healthy()
@@ -196,14 +198,16 @@ def run_all(args: argparse.Namespace, namespaces: Namespaces | None) -> int:
         print("FAILED: cannot create network namespaces. Run this as root.", file=sys.stderr)
         return 1
     started = time.monotonic()
-    settings = Settings(args.binary, args.mode == "skein-on", args.mode == "valkey-wait", args.node_timeout / 1000)
+    synchronous = args.mode == "skein-on"
+    settings = itertools.cycle(Settings(LAYOUTS[name], args.binary, synchronous, args.mode == "valkey-wait", args.node_timeout / 1000)
+                               for name in args.layout)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-faults-"))
-    print(f"Mode {args.mode}, seed {args.seed}, {args.faults} faults on {args.clusters} clusters, "
+    print(f"Mode {args.mode}, seed {args.seed}, {args.faults} faults on {args.clusters} clusters ({', '.join(args.layout)}), "
           f"node timeout {args.node_timeout} ms, logs in {folder}", flush=True)
     faults = list(itertools.islice(schedule(args.seed, args.kinds), args.faults))
     run = Run(folder, len(faults), args.rate, args.keep_going)
     threads = [threading.Thread(target=run.run_cluster,
-                                args=(Deployment(settings, namespaces, index, folder), faults[index::args.clusters]))
+                                args=(Deployment(next(settings), namespaces, index, folder), faults[index::args.clusters]))
                for index in range(args.clusters)]
     for thread in threads:
         thread.start()
@@ -211,7 +215,7 @@ def run_all(args: argparse.Namespace, namespaces: Namespaces | None) -> int:
         thread.join()
     print_table(run.outcomes)
     print(f"\nThe run took {time.monotonic() - started:.0f} s and used {sum(os.times()[:4]):.0f} s of CPU time.")
-    if run.failed.is_set() or settings.synchronous and any(each.has_violations for each in run.outcomes):
+    if run.failed.is_set() or synchronous and any(each.has_violations for each in run.outcomes):
         print(f"FAILED with seed {args.seed}. The logs are in {folder}.")
         return 1
     if not args.keep_logs:
@@ -222,6 +226,7 @@ def run_all(args: argparse.Namespace, namespaces: Namespaces | None) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--mode", choices=BINARIES, default="skein-on")
+    parser.add_argument("--layout", nargs="+", choices=LAYOUTS, default=["cluster"], help="the clusters take these in turn")
     parser.add_argument("--binary", help="the server; by default from $SKEIN_SERVER, $SKEIN_REFERENCE or $SKEIN_FAMILIES")
     parser.add_argument("--faults", type=int, default=300)
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
@@ -234,6 +239,8 @@ def main() -> int:
     args = parser.parse_args()
     if args.faults < 1 or not args.rate >= 1 or not 1000 <= args.node_timeout <= 4000:
         parser.error("--faults and --rate must be at least 1, and --node-timeout from 1000 to 4000")
+    if args.layout != ["cluster"] and args.mode != "skein-on" or len(args.layout) > args.clusters:
+        parser.error("--layout needs the mode skein-on, and at least as many --clusters as layouts")
     binary = shutil.which(args.binary or BINARIES[args.mode] or "")
     if not binary:
         parser.error(f"cannot find the server for the mode {args.mode}: give its path with --binary")

@@ -1,4 +1,4 @@
-"""Faults that act on both nodes of a shard. Restarts use appendfsync always, without which such a crash may lose writes."""
+"""Faults that act on all data nodes of a shard. Restarts use appendfsync always, without which such a crash may lose writes."""
 
 import contextlib
 import signal
@@ -7,6 +7,11 @@ from collections.abc import Callable, Iterator
 
 from deployment import RECOVERY_SECONDS
 from faults import Target, delete_data, firewall, kill_if_in_sync, stopped
+from testbed import Server
+
+
+def target_first(target: Target) -> list[Server]:
+    return sorted(target.shard.servers, key=lambda server: server is not target.server)
 
 
 def set_appendfsync(target: Target, policy: str) -> None:
@@ -17,24 +22,25 @@ def set_appendfsync(target: Target, policy: str) -> None:
 
 @contextlib.contextmanager
 def restarted(target: Target) -> Iterator[None]:
-    """The block must end both processes. One restarts at once, and the other after the fault's duration."""
+    """The block must end all processes. The last one restarts after the fault's duration, and the others at once."""
     for server in target.shard.servers:
         server.wait_rewritten()
     set_appendfsync(target, "always")
     time.sleep(target.rng.uniform(0.2, 0.6))  # The writes of this period are acknowledged under the new policy.
     yield
-    first, second = target.rng.sample(target.shard.servers, 2)
-    first.start(RECOVERY_SECONDS)
+    *early, late = target.rng.sample(target.shard.servers, len(target.shard.servers))
+    for server in early:
+        server.start(RECOVERY_SECONDS)
     time.sleep(target.seconds)
-    second.start(RECOVERY_SECONDS)
+    late.start(RECOVERY_SECONDS)
     set_appendfsync(target, "everysec")
 
 
 def kill_shard(target: Target) -> None:
     with restarted(target), stopped(target.server):
         time.sleep(target.rng.uniform(0, 0.1))  # A primary gets uncommitted writes while its replica is stopped.
-        target.partner.kill()
-        target.server.kill()
+        for server in reversed(target_first(target)):
+            server.kill()
 
 
 def kill_shard_losing_one_copy(target: Target) -> None:
@@ -48,7 +54,7 @@ def kill_shard_losing_one_copy(target: Target) -> None:
 
 def stop_shard(target: Target) -> None:
     with restarted(target):
-        for server in (target.server, target.partner):
+        for server in target_first(target):
             server.signal(signal.SIGTERM)
         for server in target.shard.servers:
             if status := server.wait(RECOVERY_SECONDS):

@@ -21,11 +21,12 @@ from probes import Probe
 from testbed import Connection, Server, request_bytes
 from testbed.clusters import have_agreed, nodes, own_id
 from testbed.resp import Closed
-from testbed.shards import healthy_roles
+from testbed.shards import have_node_quorum, healthy_roles
 from verdicts import NODE_TIMEOUT, Cause, Downtime, Observation, Persistence, Stage, durable_until, seconds_down
 
 SHARDS = HOSTS = range(3)
 NODES = range(6)
+FIRST_PORT = 7000
 TAGS = ("{b}", "{c}", "{a}")
 STAGE_SECONDS = 8 * NODE_TIMEOUT
 REPAIR_SECONDS = 90
@@ -61,7 +62,8 @@ class Trial:
         self.stages: list[Stage] = []
         self.failback_is_due = False
         self._is_redis = mode == "redis"
-        self._synchronous = mode == "skein-on"
+        self._all_nodes_vote = mode in ("skein-nodes", "skein-group")
+        self._synchronous = mode == "skein-on" or self._all_nodes_vote
         self._persistence = persistence
         self._hosts = hosts
         self._folder = folder
@@ -74,21 +76,25 @@ class Trial:
         self._slow_loaders: set[int] = set()
         self._slow_client: Connection | None = None
         self._in_sync_at = self._stage_start = time.monotonic()
-        self._servers: list[Server] = []
-        for node in NODES:
-            host = hosts[host_of(node)]
-            server = Server(
-                binary, port=7000 + node, host=host.address, folder=folder / f"node{node}", prefix=host.prefix,
-                dir=host.disk / f"node{node}", protected_mode="no", enable_debug_command="yes", rdbcompression="no",
-                repl_diskless_sync_delay=0, loading_process_events_interval_bytes=1024, cluster_enabled="yes",
-                cluster_node_timeout=round(NODE_TIMEOUT * 1000), cluster_require_full_coverage="no",
-                sync_replication="yes" if self._synchronous else None, **PERSISTENCE_OPTIONS[persistence])
-            server.folder.mkdir()
-            data_directory(server).mkdir()
-            self._servers.append(server)
+        self._binary = binary
+        self._servers = [self._make_server(node) for node in NODES]
 
-    def create(self) -> None:
-        self.start(*NODES)
+    def _make_server(self, node: int) -> Server:
+        host = self._hosts[host_of(node)]
+        server = Server(
+            self._binary, port=FIRST_PORT + node, host=host.address, folder=self._folder / f"node{node}", prefix=host.prefix,
+            dir=host.disk / f"node{node}", protected_mode="no", enable_debug_command="yes", rdbcompression="no",
+            repl_diskless_sync_delay=0, loading_process_events_interval_bytes=1024, cluster_node_timeout=round(NODE_TIMEOUT * 1000),
+            **self._membership_options(node), **PERSISTENCE_OPTIONS[self._persistence])
+        server.folder.mkdir()
+        data_directory(server).mkdir()
+        return server
+
+    def _membership_options(self, node: int) -> dict[str, object]:
+        return {"cluster_enabled": "yes", "cluster_require_full_coverage": "no", "sync_replication": "yes" if self._synchronous else None,
+                "cluster_quorum": "nodes" if self._all_nodes_vote else None}
+
+    def _form(self) -> None:
         for node, server in enumerate(self._servers):
             server.ask("CLUSTER", "SET-CONFIG-EPOCH", node + 1)
         for shard in SHARDS:
@@ -96,7 +102,12 @@ class Trial:
         self._meet(NODES)
         for shard in SHARDS:
             self._replicate(partner(shard))
+
+    def create(self) -> None:
+        self.start(*NODES)
+        self._form()
         self._wait(self._is_healthy, "the cluster to form")
+        self._restore_roles()
         for shard, tag in enumerate(TAGS):
             filler = [word for number in range(FILLER_KEYS) for word in (f"{tag}{number}", "x" * 200)]
             self._insist(shard, "MSET", *filler)
@@ -249,9 +260,7 @@ class Trial:
 
     # The course of an event.
 
-    def begin_event(self, number: int, name: str, replicas_save_first: bool) -> None:
-        """Restores the original roles, so that the event hits the same roles on every server."""
-        self._event = (number, name)
+    def _restore_roles(self) -> None:
         for shard in SHARDS:
             def has_failed_back() -> bool:
                 if not self._is_primary(shard):
@@ -260,6 +269,11 @@ class Trial:
 
             self._wait(has_failed_back, f"node {shard} to become a primary again")
             self._wait(self._is_healthy, "the cluster to be healthy after a manual failover")
+
+    def begin_event(self, number: int, name: str, replicas_save_first: bool) -> None:
+        """Restores the original roles, so that the event hits the same roles on every server."""
+        self._event = (number, name)
+        self._restore_roles()
         if self._persistence == Persistence.SNAPSHOTS:
             for node in sorted(NODES, reverse=replicas_save_first):
                 self._insist(node, "SAVE")
@@ -301,7 +315,8 @@ class Trial:
 
     def _end_stage(self, name: str, serving: Sequence[bool]) -> None:
         now = time.monotonic()
-        owners = self._find_owners() if self._absences() else {}
+        # No stage lacks a majority of all nodes, so absent primaries explain no outage if all nodes vote.
+        owners = self._find_owners() if self._absences() and not self._all_nodes_vote else {}
         loading = [node for node in self._slow_loaders if self._servers[node].info("persistence")["loading"] == "1"]
         shards = []
         for shard, probe in enumerate(self._probes):
@@ -353,11 +368,14 @@ class Trial:
     def _is_primary(self, node: int) -> bool:
         return bool(self._servers[node].info("replication")["role"] == "master")
 
+    def _have_agreed(self) -> bool:
+        return (not any("fail" in row["flags"] for row in nodes(self._servers[0]).values()) and bool(have_agreed(self._servers))
+                and (not self._all_nodes_vote or have_node_quorum(self._servers)))
+
     def _is_healthy(self) -> bool:
         files = (server.info("persistence") for server in self._servers)
         return (all(healthy_roles(self._servers[shard::3], self._synchronous) for shard in SHARDS)
-                and not any("fail" in row["flags"] for row in nodes(self._servers[0]).values())
-                and bool(have_agreed(self._servers))
+                and self._have_agreed()
                 and all(each["aof_rewrite_in_progress"] == each["aof_rewrite_scheduled"] == "0" for each in files))
 
     def _wait_for_writes(self) -> None:

@@ -1,7 +1,8 @@
 """Rate-limited writers and readers that record what they see in a History.
 
-Each client stays with one node and ignores redirections. Both nodes of a shard have clients, so a deposed primary keeps
-getting requests while its replacement gets them too.
+Each client stays with one node and ignores redirections. All data nodes of a shard have clients, so a deposed primary keeps
+getting requests while its replacement gets them too. In a group, whose replicas answer reads, a client sends requests
+only after ROLE has named a primary on its connection, as Sentinel clients do. Every later reply must then be valid.
 """
 
 import contextlib
@@ -61,7 +62,8 @@ def make_write(kind: str, history: History) -> list[tuple[bytes, list[bytes]]]:
 class Workload:
     """Runs clients until its `with` block ends. With `uses_wait`, a write counts only if WAIT 1 confirms it."""
 
-    def __init__(self, seed: int, uses_wait: bool) -> None:
+    def __init__(self, seed: int, uses_wait: bool, checks_role: bool) -> None:
+        self._checks_role = checks_role
         self._random = random.Random(seed)
         self._uses_wait = uses_wait
         self._stop = threading.Event()
@@ -102,6 +104,9 @@ class Workload:
             try:
                 # The connection's timeout is longer than any fault, so that late acknowledgements are recorded too.
                 with server.connect() as connection:
+                    while self._checks_role and b"\r\nmaster\r\n" not in connection.request("ROLE"):
+                        if self._stop.wait(rng.uniform(0, 2 * RETRY_SECONDS)):
+                            return
                     while not self._stop.is_set():
                         served = not (writes and server is self._without_writers) and operation(connection, rng)
                         self._stop.wait(rng.uniform(0, 2 * interval) + (0 if served else RETRY_SECONDS))

@@ -1,4 +1,4 @@
-"""The state of a shard that has one primary and one replica, with or without synchronous replication."""
+"""The state of a shard that has one primary and at least one replica, with or without synchronous replication."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -33,16 +33,26 @@ def find_shards(servers: Sequence[Server]) -> list[Shard]:
 
 
 def healthy_roles(servers: Sequence[Server], synchronous: bool) -> Roles | None:
-    """Returns the roles of the two nodes if the replica is online, and otherwise None.
+    """Returns the primary and the first replica if all replicas are online, and otherwise None.
 
-    With `synchronous`, both must also report the same shard record, with the replica in the in-sync set.
+    With `synchronous`, all must also report the same shard record, with every replica in the in-sync set.
     """
     infos: dict[Server, dict[str, str]] = {server: server.info() for server in servers}
-    roles = Roles(*sorted(servers, key=lambda server: infos[server]["role"] != "master"))
-    primary, replica = infos[roles.primary], infos[roles.replica]
-    healthy = (primary["role"] == "master" and "state=online" in primary.get("slave0", "")
-               and replica.get("master_link_status") == "up")
+    ordered = sorted(servers, key=lambda server: infos[server]["role"] != "master")
+    primary, *replicas = (infos[server] for server in ordered)
+    healthy = primary["role"] == "master" and all(
+        "state=online" in primary.get(f"slave{index}", "") and replica.get("master_link_status") == "up"
+        for index, replica in enumerate(replicas))
     if synchronous:
-        healthy = (healthy and primary["sync_replication_state"] == replica["sync_replication_state"] == "on"
-                   and primary["sync_replicas_in_sync"] == "1" and primary["sync_record"] == replica["sync_record"])
-    return roles if healthy else None
+        healthy = (healthy and all(info["sync_replication_state"] == "on" for info in infos.values())
+                   and primary["sync_replicas_in_sync"] == str(len(replicas))
+                   and all(primary["sync_record"] == replica["sync_record"] for replica in replicas))
+    return Roles(*ordered[:2]) if healthy else None
+
+
+def have_node_quorum(servers: Sequence[Server]) -> bool:
+    """Returns whether these nodes use `cluster-quorum nodes`, with as many reachable acceptors as their number allows."""
+    expected = str(min(9, len(servers) - 1 | 1))
+    infos = (server.info("cluster") for server in servers)
+    return all(info.get("sync_quorum") == "nodes" and info["sync_acceptors"] == info["sync_acceptors_reachable"] == expected
+               for info in infos)
