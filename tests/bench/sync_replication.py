@@ -45,6 +45,8 @@ FAILOVER_TARGETS = {"failover": 0.4, "vanished": 2.0}
 DELAY_TARGETS = {signal.SIGKILL: 0.5, signal.SIGSTOP: 3.0}
 REPLICA_CORE = "2" if 2 in os.sched_getaffinity(0) else CLIENT_CORE
 WRITERS = 4
+# Without a buffer limit, an asynchronous replica that falls behind is not disconnected.
+NO_BUFFER_LIMIT = {"client_output_buffer_limit": ["replica", 0, 0, 0]}
 ASYNC, VALKEY = "Skein async", "Valkey async"
 
 
@@ -154,21 +156,26 @@ def measure_replica_faults(cluster: Cluster, synchronous: bool, limit: int) -> b
     return met
 
 
-class Pair:
-    """A primary that owns every slot, and its replica."""
+def start_pair(binary: str, synchronous: bool, cleanup: contextlib.ExitStack) -> list[Server]:
+    """Starts a primary that owns every slot, and its replica."""
+    options = directives(synchronous) | NO_BUFFER_LIMIT
+    primary = start("peer", cluster=True, binary=binary, **options)
+    cleanup.callback(primary.stop)
+    replica = cleanup.enter_context(Server(binary, prefix=["taskset", "-c", REPLICA_CORE], cluster_enabled="yes", **options))
+    replica.ask("CLUSTER", "MEET", primary.host, primary.port)
+    wait_until(lambda: own_id(primary) in nodes(replica) and own_id(replica) in nodes(primary), 30, "the nodes to meet")
+    replica.ask("CLUSTER", "REPLICATE", own_id(primary))
+    return [primary, replica]
 
-    def __init__(self, binary: str, synchronous: bool, cleanup: contextlib.ExitStack) -> None:
+
+class Subject:
+    """A primary and its replicas, whose throughput is measured."""
+
+    def __init__(self, servers: Sequence[Server], synchronous: bool) -> None:
+        self._servers = servers
         self._synchronous = synchronous
-        # Without a buffer limit, an asynchronous replica that falls behind is not disconnected.
-        options = directives(synchronous) | {"client_output_buffer_limit": ["replica", 0, 0, 0]}
-        primary = start("peer", cluster=True, binary=binary, **options)
-        cleanup.callback(primary.stop)
-        replica = cleanup.enter_context(Server(binary, prefix=["taskset", "-c", REPLICA_CORE], cluster_enabled="yes", **options))
-        replica.ask("CLUSTER", "MEET", primary.host, primary.port)
-        wait_until(lambda: own_id(primary) in nodes(replica) and own_id(replica) in nodes(primary), 30, "the nodes to meet")
-        replica.ask("CLUSTER", "REPLICATE", own_id(primary))
-        self._roles = wait_roles([primary, replica], synchronous)
-        load(primary, "-m", "prefill", "-r", MAIN.keys, "-c", 4, "-P", 100)
+        self._roles = wait_roles(servers, synchronous)
+        load(self._roles.primary, "-m", "prefill", "-r", MAIN.keys, "-c", 4, "-P", 100)
         self._wait_caught_up()
 
     def sample(self, case: Case, seconds: float) -> Any:
@@ -185,21 +192,22 @@ class Pair:
         """Returns values that change if the replica reconnects or leaves the in-sync set, however briefly."""
         info = self._roles.primary.info()
         state = {name: info.get(name) for name in ("sync_record", "sync_full", "sync_partial_ok")}
-        return state | {"healthy": healthy_roles(self._roles, self._synchronous) == self._roles}
+        return state | {"healthy": healthy_roles(self._servers, self._synchronous) == self._roles}
 
     def _wait_caught_up(self) -> None:
         written = offset(self._roles.primary)
-        wait_until(lambda: replica_offset(self._roles.replica) >= written, 60, "the replica to catch up")
+        replicas = [server for server in self._servers if server is not self._roles.primary]
+        wait_until(lambda: min(map(replica_offset, replicas)) >= written, 60, "the replicas to catch up")
 
 
-def compare(pairs: dict[str, Pair], cases: Sequence[Case], numbers: Iterator[int], seconds: float) -> list[dict[str, float]]:
+def compare(subjects: dict[str, Subject], cases: Sequence[Case], numbers: Iterator[int], seconds: float) -> list[dict[str, float]]:
     """Prints the results, and returns for each case each server's median operations per second."""
-    names = list(pairs)
+    names = list(subjects)
     samples: dict[Case, dict[str, list[Any]]] = {case: {name: [] for name in names} for case in cases}
     for number in numbers:
         first = number % len(names)
         for case, name in itertools.product(cases, names[first:] + names[:first]):
-            samples[case][name].append(pairs[name].sample(case, seconds))
+            samples[case][name].append(subjects[name].sample(case, seconds))
     medians = []
     for case in cases:
         rates = {name: [each["ops"] / each["seconds"] for each in samples[case][name]] for name in names}
@@ -217,18 +225,18 @@ def measure_cost(args: argparse.Namespace) -> bool:
     met = True
     subject = "Skein control" if args.control else "Skein sync"
     with contextlib.ExitStack() as cleanup:
-        pairs = {subject: Pair(skein_binary(), not args.control, cleanup), ASYNC: Pair(skein_binary(), False, cleanup),
-                 VALKEY: Pair(args.valkey, False, cleanup)}
+        kinds = ((subject, skein_binary(), not args.control), (ASYNC, skein_binary(), False), (VALKEY, args.valkey, False))
+        subjects = {name: Subject(start_pair(binary, synchronous, cleanup), synchronous) for name, binary, synchronous in kinds}
         if "throughput" in args.parts:
-            [rates] = compare(pairs, [MAIN], rounds("throughput", args.rounds), args.seconds)
+            [rates] = compare(subjects, [MAIN], rounds("throughput", args.rounds), args.seconds)
             met = report_target("at least Valkey's throughput", rates[subject] >= rates[VALKEY])
         if "latency" in args.parts:
-            [rates] = compare(pairs, [SINGLE], rounds("latency", args.rounds), args.seconds)
+            [rates] = compare(subjects, [SINGLE], rounds("latency", args.rounds), args.seconds)
             mean = {name: 1e6 / rate for name, rate in rates.items()}
             print("  Mean round trip:", ", ".join(f"{name} {value:.1f} us" for name, value in mean.items()))
             print(f"  Added latency: {mean[subject] - mean[ASYNC]:.1f} us\n", flush=True)
         if "sweep" in args.parts:
-            compare(pairs, SWEEP, rounds("sweep", args.rounds), args.seconds)
+            compare(subjects, SWEEP, rounds("sweep", args.rounds), args.seconds)
     if not args.control:
         print("The synchronous replica stayed in the in-sync set during every sample.")
     return met
