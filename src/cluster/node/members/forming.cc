@@ -453,7 +453,7 @@ bool Forming::knows_cluster() const {
 // does not carry that information, so until then its shard wrongly seems to need a replica.
 NodeIndex Forming::find_awaited_replica(MonoTime now) const {
   NodeIndex awaited = kNoNode;
-  if (settings_.is_group()) return awaited;
+  if (settings_.is_group()) return kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || !node.primary.is_none() || node.has_failed()) return;
     const auto waited = now - health_.at(index).added;
