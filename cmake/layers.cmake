@@ -22,9 +22,10 @@ skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/forming SEES base cluster/topology)
+skein_layer(cluster/settings SEES base)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
-skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming
-            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members migration)
+skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming cluster/settings
+            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members settings migration)
 skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 
@@ -90,10 +91,10 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
 skein_layer(server/migrations SEES base resp config keyspace dispatch services net server/clients)
-skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/node dispatch services net disk server/process)
+skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/settings cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
-                        server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/node
+                        server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/settings cluster/node
                         append_only
             FOLDERS adapters keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)

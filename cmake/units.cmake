@@ -6,7 +6,7 @@
 skein_unit(server LEVEL -O1 SOURCES server/ disk/ tls/context net/bus_probe net/dialer net/listeners net/name_lookup net/resp_client
                                     server/append_only/life/ server/append_only/aof_directory server/append_only/aof_lock
                                     server/append_only/read_only_replay server/append_only/unloaded_data)
-skein_unit(cluster LEVEL -O1 SOURCES cluster/forming/ cluster/gossip/ cluster/node/)
+skein_unit(cluster LEVEL -O1 SOURCES cluster/forming/ cluster/gossip/ cluster/node/ cluster/settings/)
 skein_unit(io SOURCES net/ tls/ server/clients/ server/replication/ server/append_only/)
 skein_unit(commands SOURCES commands/ command/ acl/ session/ dispatch/ pubsub/ scripting/ services/ resp/ stats/)
 skein_unit(tools LEVEL -Og SOURCES tools/ config/ commands/cluster/doctor_json server/monitoring/dashboard

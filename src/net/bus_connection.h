@@ -45,6 +45,7 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   void resume() { read_later(); }
   void end_with(BusTrouble trouble);
   void follow_settings();
+  [[nodiscard]] bool is_signed() const { return guard_.is_proven(); }
   [[nodiscard]] bool is_plain() const { return up_ && stream_.is_plain(); }
 
   [[nodiscard]] Bus::LinkFigures figures() const;

@@ -160,6 +160,11 @@ bool Bus::is_vouched_for(BusKey key) const {
   return at != links_.end() && at->second->is_vouched_for();
 }
 
+Bus::Protection Bus::protection_of(BusKey link) const {
+  const auto at = links_.find(link);
+  return at == links_.end() ? Protection{} : Protection{at->second->is_signed(), !at->second->is_plain()};
+}
+
 void Bus::send(BusKey key, std::shared_ptr<const std::string> bytes, bool urgent) {
   const auto at = links_.find(key);
   if (at != links_.end()) at->second->send(std::move(bytes), urgent);

@@ -129,6 +129,9 @@ Result<void> Components::add_cluster_member() {
   read_lease.set_cluster(cluster->node());
   sync_commit.set_cluster(cluster->node());
   seal.load();
+  if (auto attached = settings_record.attach(*cluster); !attached) return attached;
+  fingerprints.attach(*cluster);
+  fingerprints.update();
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
   services.slot_migrations = resharding.get();

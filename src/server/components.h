@@ -62,6 +62,7 @@
 #include "ports/certificates.h"
 #include "ports/client_acceptor.h"
 #include "process_info.h"
+#include "reports/fingerprints.h"
 #include "reports/reports.h"
 #include "resharding/dry_runs.h"
 #include "resharding/rebalancer.h"
@@ -70,6 +71,7 @@
 #include "scripting/function_copy.h"
 #include "scripting/long_call.h"
 #include "settings/process_tuning.h"
+#include "settings/record_keeper.h"
 #include "settings/setting_effects.h"
 
 namespace skein {
@@ -198,6 +200,9 @@ struct Components final : private ClosingListener {
                     [this] { finish_shutdown(); }};
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};
+  Fingerprints fingerprints{
+      {loop, config, keyspace, access, commands, [this] { turns.resume_later(SuspendReason::kSeeds); }}};
+  RecordKeeper settings_record{{loop, config.settings(), log, turn}};
   SettingEffects settings_effects;
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
   std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.

@@ -134,6 +134,11 @@ class Bus {
   // A member speaks by this link: it may send large packets.
   void vouch(BusKey link);
   [[nodiscard]] bool is_vouched_for(BusKey link) const;
+  struct Protection {
+    bool is_signed = false;  // The peer has proved on this link that it knows the secret.
+    bool is_tls = false;
+  };
+  [[nodiscard]] Protection protection_of(BusKey link) const;
   // Urgent packets leave before others that wait; the others are messages of clients. Waits for the link to
   // be up; dropped when there is no such link.
   void send(BusKey link, std::shared_ptr<const std::string> bytes, bool urgent);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +16,8 @@
 #include <skein/services/info_facts.h>
 
 namespace skein {
+
+struct User;
 
 struct ShutdownRequest {
   bool save = false;
@@ -56,6 +59,13 @@ class ProcessActions {
   [[nodiscard]] virtual NodeCondition condition() { return {}; }
   // Returns the reply to CLUSTER SUMMARY.
   [[nodiscard]] virtual std::string node_summary() { return "{}"; }
+  // Asks the other nodes for the hashes that drift detection lacks. If this returns true, a command can wait
+  // for them with SuspendReason::kSeeds.
+  virtual bool fetch_password_hashes() { return false; }
+  // Returns one hash of all passwords, or nullopt if `user` may not see password hashes.
+  [[nodiscard]] virtual std::optional<std::uint32_t> password_hash_for(const User& /*user*/) {
+    return std::nullopt;
+  }
   // The wall clock to the microsecond, read now and not once a turn: TIME.
   [[nodiscard]] virtual std::int64_t wall_micros() = 0;
 

@@ -97,7 +97,7 @@ enum class SuspendReason : std::uint8_t {
   kSlotHandover,  // the outcome of an atomic slot migration
   kImport,        // a migration link, while this node cannot take more data
   kHandover,      // SHUTDOWN, while a replica takes over
-  kSeeds,         // CLUSTER BOOTSTRAP, while other nodes are asked
+  kSeeds,         // CLUSTER BOOTSTRAP, DOCTOR or REBALANCE, while other nodes are asked
   kSettings,      // CLUSTER APPLY or SETTINGS, while the nodes agree on the change
   kRunsLong,      // its own next slice
   kBusy,          // the end of another client's call that runs long

@@ -215,6 +215,10 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kPlacement)) {
     packet.placement = decode_placement(value);
     return packet.placement.has_value();
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kSettings)) {
+    packet.settings = value;
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kFingerprint)) {
+    packet.fingerprint = value;
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kGroup)) {
@@ -358,7 +362,8 @@ Frame judge_frame(std::string_view received, FrameSender sender) {
   if (length < kHeaderBytes || length > (is_message ? kMaxPublish : kMaxHeartbeat)) return {Kind::kBroken, 0};
   if (sender == FrameSender::kStranger) {
     if (length > kMaxStrangersPacket) return {Kind::kTooLarge, length};
-    if (is_message) return {Kind::kSkip, length};
+    // A member that cannot connect to this node sends its MODULE packets on the link that this node opened.
+    if (is_message && type != static_cast<std::uint16_t>(MessageType::kModule)) return {Kind::kSkip, length};
   }
   if (!has_length_of_type(type, length, wire::number(count_bytes))) return {Kind::kSkip, length};
   if (received.size() < length) return {Kind::kNeedMore, length};

@@ -222,6 +222,12 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
                      std::string(extensions.group) + (last.is_none() ? "" : " " + last.str()));
     ++count;
   }
+  for (const auto& [type, value] : {std::pair{wire::Extension::kSettings, extensions.settings},
+                                    {wire::Extension::kFingerprint, extensions.fingerprint}}) {
+    if (value.empty()) continue;
+    append_extension(bytes, type, value);
+    ++count;
+  }
   if (!extensions.outage.empty()) {
     append_extension(bytes, wire::Extension::kOutage, extensions.outage);
     ++count;
@@ -304,6 +310,17 @@ std::string encode_update(const PacketHeader& header, const UpdateBody& update, 
   SKEIN_ASSERT(update.slots.size() == SlotBitmap::kBytes);
   wire::set_text(body.slots, update.slots);
   append_struct(bytes, body);
+  return finish_packet(std::move(bytes), mark);
+}
+
+std::string encode_module(const PacketHeader& header, const ModuleBody& body, bool mark) {
+  wire::ModuleHead head{};
+  wire::set_number(head.module, body.module);
+  wire::set_number(head.length, body.payload.size());
+  wire::set_number(head.type, body.type);
+  auto bytes = begin_packet(header, sizeof(head) + body.payload.size());
+  append_struct(bytes, head);
+  bytes += body.payload;
   return finish_packet(std::move(bytes), mark);
 }
 

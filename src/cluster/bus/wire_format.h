@@ -219,6 +219,8 @@ enum class Extension : std::uint16_t {
   kMigration = 0x530a,
   kSyncWithClaims = 0x530b,
   kGroup = 0x5312,
+  kSettings = 0x530c,
+  kFingerprint = 0x5313,
   kOutage = 0x5310
 };
 

@@ -97,6 +97,7 @@ Result<void> Commands::check_claim_can_change() const {
 
 Result<void> Commands::check_slot_edit(SlotEdit edit, Slot first, Slot last, SlotBitmap& seen) const {
   if (edit == SlotEdit::kAdd && self().is_witness) return witness_refusal(self());
+  if (edit == SlotEdit::kAdd && shared_.awaits_settings) return Error(kAwaitsSettings);
   // Redis lets a replica own slots in its own view, which nobody else ever sees.
   if (edit == SlotEdit::kAdd && self().is_replica() && uses_.forgetting.is_assignable(first)) {
     return refusal("Slots can only be added to masters");
@@ -176,6 +177,8 @@ Result<void> Commands::set_slot(Args args, Now now) {
   if (!slot) return slot.error();
   if (auto timeout = drop_timeout(args); !timeout) return timeout;
   const auto action = args[1];
+  if (shared_.awaits_settings && (equals_ignore_case(action, "importing") || args.back() == self().id.view()))
+    return Error(kAwaitsSettings);
   if (!equals_ignore_case(action, "node")) {
     if (auto allowed = uses_.marks.on_set_slot(*slot, kNoNode); !allowed) return allowed;
   }

@@ -6,6 +6,8 @@
 #include "migration/migration_jobs.h"
 #include "outages.h"
 #include "restart_guard/restart_guard.h"
+#include "settings/drift.h"
+#include "settings/settings_exchange.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
 #include "sync/sync_report.h"
@@ -60,8 +62,9 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
                    std::move(found.text), std::move(found.cure)});
   }
   for (const auto& more :
-       {uses_.outages.findings(now), uses_.sync_report.findings(now), uses_.handover.findings(now),
-        uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings()}) {
+       {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
+        uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.migration_jobs.findings(now),
+        uses_.spare_search.findings(now), uses_.forming.findings()}) {
     if (!more.empty()) all = join_findings(more, std::move(all));
   }
   return all;

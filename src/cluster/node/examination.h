@@ -11,12 +11,14 @@ namespace skein::member {
 
 class GuardState;
 class Decisions;
+class Drift;
 class Forming;
 class Handover;
 class MigrationJobs;
 class Outages;
 class RemovalCheck;
 class RestartGuard;
+class SettingsExchange;
 class SpareSearch;
 class SyncReport;
 
@@ -34,6 +36,8 @@ class Examination final : public Part {
     const SpareSearch& spare_search;
     const Outages& outages;
     const NodeQuorum& quorum;
+    const SettingsExchange& settings_exchange;
+    const Drift& drift;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

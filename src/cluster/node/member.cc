@@ -65,6 +65,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
+  settings_exchange.restore(saved.has_settings_file);
   failback.restore(saved);
   forming.restore(saved.forming, now);
   rows.resume(now);
@@ -99,6 +100,8 @@ void Member::on_tick(Now now) {
   examination.watch_ports(now);
   outages.on_tick([&] { return examination.findings(now.mono); }, now);
   messages.on_tick(now);
+  settings_exchange.on_tick(now.mono);
+  drift.on_tick(now);
   owners.forget_emptied_slots();
   if (records.is_in_use()) {
     update_sync_replication(now);
@@ -204,6 +207,7 @@ void Member::settle_input(Now now) {
   versions.update(data_.is_loading || is_data_unknown ? RecoveryProgress::kWaiting : guard.progress(),
                   now.mono);
   service.refresh_state(now.mono);
+  settings_exchange.update(now.mono);
   following.refresh_replication();
   if (guard_state.gives_data_to_primary() || succession.recovery() != nullptr)
     recovery_log.on_shard_recovers();
@@ -229,6 +233,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                         epochs.votes_to_save(), shared_.highest_generation},
                        {}};
   unsaved.state.group = shared_.group;
+  unsaved.state.has_settings_file = settings_exchange.has_file();
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

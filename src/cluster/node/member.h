@@ -45,6 +45,8 @@
 #include "outages.h"
 #include "packets.h"
 #include "restart_guard/restart_guard.h"
+#include "settings/drift.h"
+#include "settings/settings_exchange.h"
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
 #include "state/bans.h"
@@ -120,6 +122,8 @@ class Member final : private KnowledgeOwner, public Part {
   InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants, own_claim, quorum}};
   ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
+  SettingsExchange settings_exchange{owned, {heartbeats}};
+  Drift drift{owned, {heartbeats}};
   NameSearch name_search{owned, {addresses, bus_links}};
   Seeds seeds{owned, {addresses, bus_links}};
   SpareSearch spare_search{owned, {heartbeats}};
@@ -166,7 +170,7 @@ class Member final : private KnowledgeOwner, public Part {
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
-                           removal_check, spare_search, outages, quorum}};
+                           removal_check, spare_search, outages, quorum, settings_exchange, drift}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records, own_claim}};

@@ -250,6 +250,41 @@ std::vector<MigrationStep> ClusterNode::advance_migration(const MigrationOwnerSt
   return steps;
 }
 
+settings_record::Machine& ClusterNode::settings_machine() { return member_->settings_exchange.machine(); }
+bool ClusterNode::has_settings_file() const { return member_->settings_exchange.has_file(); }
+void ClusterNode::on_settings_loaded(const settings_record::State& state, Now now) {
+  if (state.is_empty()) return;
+  member_->settings_exchange.on_loaded(state);
+  advance_settings(now);
+}
+std::optional<settings_record::State> ClusterNode::take_settings_save() {
+  return member_->settings_exchange.take_save();
+}
+void ClusterNode::on_settings_saved(Now now) {
+  member_->settings_exchange.on_file_saved();
+  advance_settings(now);
+}
+std::uint64_t ClusterNode::submit_settings(bool is_takeover, Now now) {
+  return member_->settings_exchange.submit(is_takeover, now.mono);
+}
+void ClusterNode::advance_settings(Now now) {
+  member_->settings_exchange.on_input();
+  member_->settle_input(now);
+}
+std::uint64_t ClusterNode::settings_version() const {
+  return member_->settings_exchange.machine().store().status().applied.version;
+}
+bool ClusterNode::is_behind_in_settings() const { return member_->settings_exchange.machine().is_behind(); }
+
+void ClusterNode::set_fingerprint(const Fingerprint& own, MonoTime now) { member_->drift.set_own(own, now); }
+void ClusterNode::set_plain_passwords(const NodeId& node, std::uint32_t hash) {
+  member_->drift.set_plain_passwords(node, hash);
+}
+const KnownFingerprint& ClusterNode::fingerprint(const NodeId& node) const { return member_->drift.of(node); }
+std::string ClusterNode::describe_drift(const NodeId& target, const NodeId& source) const {
+  return member_->drift.describe(target, source);
+}
+
 DoctorReport ClusterNode::doctor_report(Now now) const {
   return member_->examination.doctor_report(now.mono);
 }

@@ -38,6 +38,8 @@ void Member::register_packet_handlers() {
   packets.on(kHeartbeat, read_lease, &ReadLease::on_heartbeat);
   packets.on(kHeartbeat, *this, &Member::answer_ping);
   packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
+  packets.on(kHeartbeat, settings_exchange, &SettingsExchange::on_heartbeat);
+  packets.on(kHeartbeat, drift, &Drift::on_heartbeat);
   packets.on(kHeartbeat, spare_search, &SpareSearch::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) {
     if (!arrival.link_node.is_none()) addresses.note_answer(arrival.link_node);
@@ -91,6 +93,7 @@ void Member::register_packet_handlers() {
   });
   packets.on(MessageType::kPublish, messages, &PubSubRelay::on_message);
   packets.on(MessageType::kPublishShard, messages, &PubSubRelay::on_message);
+  packets.on(MessageType::kModule, settings_exchange, &SettingsExchange::on_message);
   packets.on(MessageType::kAuthRequest, *this, &Member::on_vote_request);
   packets.on(MessageType::kAuthRequest, elections, &Elections::on_rival);
   packets.on(MessageType::kAuthAck, promotion, &Promotion::on_vote);

@@ -25,6 +25,7 @@ void cluster_doctor(Call& call) {
     call.reply.error(errors::wrong_arity("cluster|doctor"));
     return;
   }
+  if (waits_for_password_hashes(call)) return;
   const Services& services = services_of(call);
   const NodeCondition own = services.process.condition();
   if (services.cluster == nullptr || services.cluster->group_state() == GroupState::kPlain) {
@@ -36,12 +37,30 @@ void cluster_doctor(Call& call) {
   answer(call, report);
 }
 
-void summary(Call& call) { call.reply.bulk(services_of(call).process.node_summary()); }
+void summary(Call& call) {
+  ProcessActions& process = services_of(call).process;
+  if (call.size() == 2) return call.reply.bulk(process.node_summary());
+  if (call.size() > 3 || !call.is_word(2, "passwords"))
+    return call.reply.error(errors::wrong_arity("cluster|summary"));
+  const auto hash = call.session.user ? process.password_hash_for(*call.session.user) : std::nullopt;
+  if (!hash)
+    return call.reply.error("NOPERM CLUSTER SUMMARY PASSWORDS also needs permission to run ACL LIST");
+  call.reply.bulk(std::to_string(*hash));
+}
+
+constexpr ArgSpec kSummaryArgs[] = {
+    {.name = "passwords", .type = ArgType::kPureToken, .token = "PASSWORDS", .flags = arg_flag::kOptional}};
 
 constexpr ArgSpec kDoctorArgs[] = {
     {.name = "json", .type = ArgType::kPureToken, .token = "JSON", .flags = arg_flag::kOptional}};
 
 }  // namespace
+
+bool waits_for_password_hashes(Call& call) {
+  if (call.origin != CallOrigin::kClient || !services_of(call).process.fetch_password_hashes()) return false;
+  call.suspend(SuspendReason::kSeeds);
+  return true;
+}
 
 constexpr CommandSpec kClusterDoctor{
     .name = "DOCTOR",
@@ -65,8 +84,9 @@ constexpr CommandSpec kClusterSummary{
     .complexity = "O(N) where N is the number of slots and nodes",
     .since = "7.0.0",
     .group = Group::kCluster,
-    .arity = exactly(2),
+    .arity = at_least(2),
     .flags = flag::kAdmin | flag::kLoading | flag::kStale | flag::kAllowBusy,
+    .args = kSummaryArgs,
     .tips = {"nondeterministic_output"},
     .handler = summary,
 };

@@ -84,6 +84,9 @@ inline void hold_for_claim(Call& call) {
     services_of(call).replication.hold_for_claim(call.session);
 }
 
+// Blocks the command and returns true while the passwords of other nodes are being compared.
+[[nodiscard]] bool waits_for_password_hashes(Call& call);
+
 // More arguments than any form of the subcommand has.
 void refuse_extra_arguments(Call& call);
 

@@ -172,6 +172,7 @@ void syncslots(Call& call, ClusterNode& member) {
 }
 
 void reply_with_plan(Call& call, const RebalanceRequest& request) {
+  if (waits_for_password_hashes(call)) return;
   const auto plan = services_of(call).slot_migrations->start_rebalance(request, call.session);
   if (!plan) return call.reply.error(plan.error().message());
   if (!plan->empty()) return call.reply.verbatim("txt", *plan);

@@ -129,6 +129,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
       to.field("cluster_shutdown_awaits_replica", 1);
     if (const std::string wait = from.services.cluster->migrator().describe_wait(); !wait.empty())
       to.field("cluster_slot_migration_wait", wait);
+    to.field("cluster_settings_version", from.services.cluster->settings_version(),
+             gauge("redis_cluster_settings_version"));
     write_sync_replication(from, to);
     const ShardOutages outages = from.services.cluster->shard_outages(from.now.mono);
     to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));

@@ -70,6 +70,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   }
 
   void after_input() override {
+    node_->settings_record.on_cluster_input();
     if (node_->role_changes.has_begun()) node_->replication.follow_id_grant();
     node_->slot_migrations.advance();
     // A replica that has synced holds its primary's current keys, so the keys that it loaded at startup no

@@ -32,6 +32,10 @@ class NodeActions final : public Adapter<ProcessActions> {
   }
   NodeCondition condition() override { return collect<NodeCondition>(); }
   std::string node_summary() override { return node_->dashboard.own_summary(); }
+  bool fetch_password_hashes() override { return node_->fingerprints.fetch_passwords(); }
+  std::optional<std::uint32_t> password_hash_for(const User& user) override {
+    return node_->fingerprints.passwords_for(user);
+  }
 
   // DEBUG SLEEP also blocks the cluster bus, because other nodes are meant to see this node as failed.
   void sleep(microseconds time) override {

@@ -67,6 +67,7 @@ void Components::on_settings_applied(const SettingsChange& change) {
   // replication, the replica must leave the in-sync set before it accepts a client's write.
   if (role.is_on_bus() && replication.has_diverged()) role.cluster().tell_data();
   memory_limit.apply_settings(dispatcher.is_nesting());
+  fingerprints.on_settings_changed();
   events.on_settings_changed(config.settings());
 }
 

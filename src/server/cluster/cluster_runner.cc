@@ -285,7 +285,8 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
   const Now now = read_clocks();
   // The answer to the packet may carry this node's offset of this very moment.
   node_->on_data(owner_.data_facts(), now);
-  node_->on_packet({link_of(link), remote_ip, local_ip}, bytes, now);
+  const auto [is_signed, is_tls] = bus_.protection_of(link);
+  node_->on_packet({link_of(link), remote_ip, local_ip, is_signed, is_tls}, bytes, now);
   carry_out_effects(false);
 }
 

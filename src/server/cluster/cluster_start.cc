@@ -53,6 +53,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.require_full_coverage = s.cluster_require_full_coverage;
   node.replica_no_failover = s.cluster_replica_no_failover || (s.has_group_name() && s.replica_priority == 0);
   node.allow_replica_migration = s.cluster_allow_replica_migration;
+  node.shares_settings = s.cluster_settings;
   node.failback = s.cluster_failback;
   node.availability_zone = s.availability_zone;
   node.sync_replication = s.sync_replication;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/node/types/slot_changes.h>
+#include <skein/server/cluster/settings_file.h>
 
 namespace skein {
 
@@ -16,7 +17,9 @@ namespace {
 
 // The file was made by this node and for this run alone: found later, it would be an identity out of date.
 // The node has moved on from it, whether or not the disk lets it be removed.
-void drop(LockedFile& file) { (void)file.remove(); }
+void drop(LockedFile& file) {
+  if (file.remove()) (void)write_settings_file(file.path(), {});
+}
 
 // The file at `path`, for the node whose present one is `from` and whose text is `text`.
 Result<LockedFile> take_over(const std::string& path, const std::string& from, const std::string& text) {
@@ -39,6 +42,7 @@ Result<LockedFile> take_over(const std::string& path, const std::string& from, c
                                saved->topology.self().id.view(), from));
     }
   }
+  if (auto copied = copy_settings_file(from, path); !copied) return give_up(copied.error());
   if (auto written = (*file).replace(text); !written) return give_up(written.error());
   return std::move(*file);
 }
@@ -97,6 +101,14 @@ Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
   // A note that has been written since is newer than this text.
   if (notes_ == notes) note_->clear();
   return done;
+}
+
+Result<void> NodesFile::save_settings(std::string_view bytes) {
+  const std::lock_guard hold(mutex_);
+  if (of_start_ && (::access(of_start_->path().c_str(), F_OK) == 0 || errno != ENOENT)) {
+    if (auto kept = write_settings_file(of_start_->path(), bytes); !kept) return kept;
+  }
+  return write_settings_file(file_.path(), bytes);
 }
 
 Result<void> NodesFile::move_to(const std::string& path, const std::string& text) {

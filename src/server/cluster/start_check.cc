@@ -7,8 +7,10 @@
 
 #include <skein/cluster/node/types/saved_state.h>
 #include <skein/config/settings.h>
+#include <skein/disk/safe_file.h>
 #include <skein/disk/writable.h>
 #include <skein/net/listeners.h>
+#include <skein/server/cluster/settings_file.h>
 
 #include "cluster_start.h"
 
@@ -25,6 +27,9 @@ Result<void> check_cluster_start(const Settings& settings) {
   const std::string& path = settings.cluster_config_file;
   if (auto writable = check_writable(path); !writable)
     return writable.error().within("cluster-config-file " + path);
+  if (settings.cluster_settings) {
+    if (const auto shared = peek_settings_file(LockedFile::resolve(path)); !shared) return shared.error();
+  }
   std::ostringstream text;
   text << std::ifstream(path).rdbuf();
   if (text.view().empty()) return {};

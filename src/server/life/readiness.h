@@ -7,13 +7,14 @@
 
 namespace skein {
 
-enum class Readiness : std::uint8_t { kReady, kLoading, kJoining, kSyncing, kStopping };
+enum class Readiness : std::uint8_t { kReady, kLoading, kJoining, kSettings, kSyncing, kStopping };
 
 // The defaults describe a standalone primary or a Sentinel that is running.
 struct ReadinessState {
   bool is_stopping = false;
   bool is_loading = false;
   bool has_joined = true;
+  bool lacks_settings = false;  // The node has heard of newer cluster-wide settings than it has applied.
   // The remaining fields apply only to replicas.
   bool is_link_down = false;
   bool has_data = false;

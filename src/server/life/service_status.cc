@@ -40,6 +40,7 @@ Readiness ServiceStatus::readiness() const {
       {.is_stopping = parts_.stopping.is_final || parts_.stopping.ending.is_under_way(),
        .is_loading = parts_.loading.shuts_gate(),
        .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
+       .lacks_settings = node != nullptr && node->is_behind_in_settings(),
        .is_link_down = is_link_down,
        .has_data = is_link_down && replication.has_replica_data(),
        .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node),
@@ -51,6 +52,7 @@ std::string_view ServiceStatus::state() const {
   switch (readiness()) {
     case Readiness::kLoading: return "Waiting: data are being loaded";
     case Readiness::kJoining: return "Waiting: joining the cluster, see CLUSTER DOCTOR";
+    case Readiness::kSettings: return "Waiting: fetching the cluster-wide settings, see CLUSTER DOCTOR";
     case Readiness::kSyncing: return "Waiting: a replica, not in sync";
     case Readiness::kStopping: return "Waiting: shutting down";
     case Readiness::kReady: break;

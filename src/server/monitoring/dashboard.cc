@@ -195,6 +195,7 @@ std::string Dashboard::status() {
         {{"unix_ms", failover.at.value}, {"primary", failover.primary}, {"former", failover.former}});
   if (cluster != nullptr) {
     peers_.refresh(*cluster, now.mono);
+    services.process.fetch_password_hashes();
     return dump_with(status, "nodes", cluster_nodes(now.mono));
   }
   const DashboardJson self{

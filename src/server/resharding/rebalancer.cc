@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cmath>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -39,6 +40,21 @@ Reply failure_reply(std::string text) {
   return {.kind = Reply::Kind::kError, .text = std::move(text), .parts = {}};
 }
 
+// Adds one warning for each node that gets data from a node with other users, libraries or safety settings.
+void add_drift_warnings(const ClusterNode& node, RebalancePlan& plan) {
+  std::set<NodeId> warned;
+  const auto check = [&](const NodeId& target, const NodeId& source) {
+    std::string warning = node.describe_drift(target, source);
+    if (!warning.empty() && warned.insert(target).second) plan.warnings.push_back(std::move(warning));
+  };
+  for (const RebalancePlan::Move& move : plan.moves) {
+    check(move.target, move.source);
+    for (const auto& [replica, primary] : plan.pairings) {
+      if (primary == move.target) check(replica, move.source);
+    }
+  }
+}
+
 }  // namespace
 
 ClusterNode& Rebalancer::node() const { return parts_.role.cluster().node(); }
@@ -61,12 +77,12 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& 
   if (is_active() && !request.is_dry_run)
     return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
   const Topology& topology = node().topology();
-  const auto plan =
-      request.is_drain
-          ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
-          : plan_rebalance(topology, request.excluded,
-                           static_cast<std::size_t>(parts_.settings.cluster_replicas), node().host_names());
+  auto plan = request.is_drain ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
+                               : plan_rebalance(topology, request.excluded,
+                                                static_cast<std::size_t>(parts_.settings.cluster_replicas),
+                                                node().host_names());
   if (!plan) return plan.error();
+  add_drift_warnings(node(), *plan);
   const std::string text = plan->describe(topology);
   if (plan->moves.empty() && !request.is_drain)
     return text + "The slots are balanced, so nothing was changed\n";

@@ -97,6 +97,8 @@ class LinkGuard {
   // does not sign them.
   void on_skipped() { taken_ += is_dropping_ ? 0 : 1; }
 
+  // Returns whether the peer has signed a packet correctly. From then on, only such packets are accepted.
+  [[nodiscard]] bool is_proven() const { return is_proven_; }
   [[nodiscard]] bool peer_signs() const { return peers_nonce_.has_value(); }
   // Returns whether either side has started authentication, and so expects the other to have a secret.
   [[nodiscard]] bool is_engaged() const { return peer_signs() || challenge_ != Challenge::kNone; }

@@ -217,12 +217,14 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
-  std::string_view outage;     // Why the sender's shard is down, and on a second line the fix.
-  std::string_view sync;       // Encoded by cluster/node/shard_record/message.h.
-  std::string_view migration;  // Encoded by cluster/node/types/migration_marks.h.
-  std::string_view forming;    // a question or its answer: cluster/forming/protocol.h
-  std::string_view group;      // The sender's group-name.
-  NodeId dissolved_by;         // The last primary of a dissolved group that the sender was in.
+  std::string_view outage;       // Why the sender's shard is down, and on a second line the fix.
+  std::string_view sync;         // Encoded by cluster/node/shard_record/message.h.
+  std::string_view migration;    // Encoded by cluster/node/types/migration_marks.h.
+  std::string_view forming;      // a question or its answer: cluster/forming/protocol.h
+  std::string_view group;        // The sender's group-name.
+  NodeId dissolved_by;           // The last primary of a dissolved group that the sender was in.
+  std::string_view settings;     // A settings_record::Status.
+  std::string_view fingerprint;  // Encoded by cluster/node/types/fingerprint.h.
   // Calls `visit(ForgottenNode)` for each node the sender wants forgotten.
   template <typename Visit>
   void for_each_forgotten(Visit&& visit) const {
@@ -275,6 +277,8 @@ struct Extensions {
   std::string_view sync{};
   bool sync_has_claims = false;  // `sync` then goes into an extension that older releases ignore.
   std::string_view migration{};
+  std::string_view settings{};
+  std::string_view fingerprint{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,
@@ -287,6 +291,7 @@ struct Extensions {
 // `header.type` is PUBLISH or PUBLISHSHARD.
 [[nodiscard]] std::string encode_publish(const PacketHeader& header, const PublishBody& publish,
                                          bool mark = true);
+[[nodiscard]] std::string encode_module(const PacketHeader& header, const ModuleBody& body, bool mark = true);
 
 // A hostname for cluster-announce-hostname: letters, digits, hyphens and dots, at most kMaxHostname.
 [[nodiscard]] bool is_hostname(std::string_view text);

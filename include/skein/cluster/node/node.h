@@ -43,6 +43,13 @@ namespace member {
 class Member;
 }
 
+namespace settings_record {
+class Machine;
+struct State;
+}  // namespace settings_record
+struct Fingerprint;
+struct KnownFingerprint;
+
 class ClusterNode {
  public:
   // Goes on from `saved`, or begins as a cluster of one with a random id when there is none.
@@ -235,6 +242,26 @@ class ClusterNode {
   [[nodiscard]] SlotMigrator& migrator();
   [[nodiscard]] const SlotMigrator& migrator() const;
   [[nodiscard]] std::vector<MigrationStep> advance_migration(const MigrationOwnerStatus& status, Now now);
+
+  // The settings record; see cluster/settings/machine.h. Report its file before the first tick. Call
+  // advance_settings() after a direct input to the machine.
+  [[nodiscard]] settings_record::Machine& settings_machine();
+  [[nodiscard]] bool has_settings_file() const;
+  void on_settings_loaded(const settings_record::State& state, Now now);
+  [[nodiscard]] std::optional<settings_record::State> take_settings_save();
+  void on_settings_saved(Now now);
+  std::uint64_t submit_settings(bool is_takeover, Now now);
+  void advance_settings(Now now);
+  [[nodiscard]] std::uint64_t settings_version() const;
+  [[nodiscard]] bool is_behind_in_settings() const;
+
+  // Drift detection; see types/fingerprint.h.
+  void set_fingerprint(const Fingerprint& own, MonoTime now);
+  void set_plain_passwords(const NodeId& node, std::uint32_t hash);
+  [[nodiscard]] const KnownFingerprint& fingerprint(const NodeId& node) const;
+  // Returns a warning if `target`, which is to get data from `source`, differs from it, or else an empty
+  // string.
+  [[nodiscard]] std::string describe_drift(const NodeId& target, const NodeId& source) const;
 
   // CLUSTER DOCTOR: findings, each with its cure, and the last decisions; as data and for people.
   [[nodiscard]] DoctorReport doctor_report(Now now) const;

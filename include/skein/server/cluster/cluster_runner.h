@@ -104,6 +104,11 @@ class ClusterRunner final : public ClusterActions,
   // The configuration file on disk says so too.
   void on_config_rewritten() { file_->leave_first_place(); }
   [[nodiscard]] const std::string& config_path() const { return file_->path(); }
+  [[nodiscard]] const std::shared_ptr<NodesFile>& file() const { return file_; }
+  // Returns the secret that signs this node's packets, or an empty string if the bus does not require one.
+  [[nodiscard]] std::string_view required_secret() const {
+    return bus_.secrets().info().is_required && !secrets_.empty() ? secrets_.front() : std::string_view();
+  }
   // The bus is closed and the last state saved; nothing happens after it.
   void stop();
 

@@ -26,6 +26,8 @@ class NodesFile {
   // Waits for a save that is under way on the other thread. `notes` is how many there were when the text's
   // state was taken.
   Result<void> save(const std::string& text, std::uint64_t notes);
+  // Writes the settings file (settings_file.h) beside each nodes.conf that is in use. Any thread may call it.
+  Result<void> save_settings(std::string_view bytes);
   // Another path is meant from now on: makes and locks the file there with this text, the newest. Refused
   // when it is in use, or holds the identity of another node. The file of the start, which the configuration
   // on disk still names, is saved with it: the next start may come before that is rewritten, and must not

@@ -35,7 +35,7 @@ void SyncSource::refresh_replication() {
     outbox_.push(StopReplicating{});
     return;
   }
-  if (source.is_none()) return;
+  if (source.is_none() || (shared_.awaits_settings && !replicating_)) return;
   const Node& primary = topology_.node(source);
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;

@@ -100,7 +100,9 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
                                  .outage = placement ? health(kSelf).outage : std::string_view{},
                                  .sync = sync,
                                  .sync_has_claims = sync.starts_with(insync::kClaimsPrefix),
-                                 .migration = migration},
+                                 .migration = migration,
+                                 .settings = shared_.settings_status,
+                                 .fingerprint = placement ? shared_.fingerprint : std::string_view{}},
                                 settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
@@ -259,10 +261,14 @@ void Heartbeats::broadcast_pong(Now now) {
   auto header = own_header(MessageType::kPong);
   header.understands_extensions = true;
   const std::vector<ShownSlot> open_slots = uses_.open_slots.open_slots_for_all();
-  const auto bytes = std::make_shared<const std::string>(encode_heartbeat(
-      header, {},
-      {.hostname = self().hostname, .forgotten = {}, .open_slots = open_slots, .group = settings_.wish.group},
-      settings_.mark_packets));
+  const auto bytes =
+      std::make_shared<const std::string>(encode_heartbeat(header, {},
+                                                           {.hostname = self().hostname,
+                                                            .forgotten = {},
+                                                            .open_slots = open_slots,
+                                                            .group = settings_.wish.group,
+                                                            .settings = shared_.settings_status},
+                                                           settings_.mark_packets));
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;

@@ -129,6 +129,8 @@ std::vector<std::string> MigrationJobs::check_job(const MigrationJob& job) const
     obstacles.emplace_back("Another slot migration is running. See CLUSTER GETSLOTMIGRATIONS");
   if (const auto slot = find_slot_with_keys(job.slots - marks().leftovers); slot && !job.is_export)
     obstacles.push_back(describe_stray_keys(*slot));
+  if (shared_.awaits_settings)
+    obstacles.emplace_back("This node has not received the cluster-wide settings yet");
   std::erase(obstacles, "");
   return obstacles;
 }
@@ -202,6 +204,7 @@ Result<void> MigrationJobs::start_import(const NodeId& source, const JobId& job,
   const bool yields = job_ && job_->state == State::kConnecting && source < self().id;
   if ((job_ && !yields) || (self().is_primary() && uses_.store.has_job()))
     return Error("TRYAGAIN The target is running another slot migration");
+  if (shared_.awaits_settings) return Error(kAwaitsSettings);
   if (job == marks().job) return Error("ERR A slot migration with this name has already run");
   if (const std::string obstacle = find_obstacle(import); !obstacle.empty()) return Error("ERR " + obstacle);
   if (const auto slot = find_slot_with_keys(slots)) {

@@ -28,6 +28,9 @@ namespace skein::member {
 
 using Args = std::span<const std::string_view>;
 
+inline constexpr const char* kAwaitsSettings =
+    "TRYAGAIN The target has not received the cluster-wide settings yet. See CLUSTER DOCTOR there";
+
 // A member's bus connections, and what its headers last claimed.
 struct NodeLinks {
   LinkId out;
@@ -46,6 +49,13 @@ struct NodeLinks {
   // The last links in each direction by which a packet with Skein's checksum came.
   LinkId marked_in;
   LinkId marked_out;
+  // The last links in each direction on which a signed heartbeat came.
+  struct Signed {
+    LinkId link;
+    bool is_tls = false;
+  };
+  Signed signed_in;
+  Signed signed_out;
   // The claim that changed nothing when it was last compared, with what it was compared to.
   SlotRuns claim;
   Epoch claim_epoch;
@@ -138,6 +148,10 @@ struct Knowledge {
   // The highest generation of its shard that this node has chosen, held or heard of. It is a lower bound for
   // the next generation, and says nothing about this node's data.
   Generation highest_generation;
+  // The heartbeat extensions of SettingsExchange and Drift.
+  std::string settings_status;
+  std::string fingerprint;
+  bool awaits_settings = false;  // This node must get no data, because it lacks the settings record.
 
   SavedGroup group;
   GroupState group_state = GroupState::kMember;

@@ -34,6 +34,8 @@ struct PacketOrigin {
   LinkId link;
   std::string_view remote_ip;  // The sender's IP address.
   std::string_view local_ip;   // The IP address of this node's end of the connection.
+  bool is_signed = false;      // The packet was signed with the cluster secret.
+  bool is_tls = false;
 };
 
 // The result of a ResolveName effect.

@@ -58,6 +58,7 @@ struct SavedState {
   RecoveryPoints recovery_points{};
   std::vector<std::pair<NodeId, NodeId>> peer_shards{};  // The other primaries, each with its shard ID.
   SavedGroup group{};
+  bool has_settings_file = false;
 };
 
 // What a node's line shows that the topology does not hold.

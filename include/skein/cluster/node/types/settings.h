@@ -54,11 +54,13 @@ struct NodeSettings {
 
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;
+  bool shares_settings = false;  // cluster-settings
 
   [[nodiscard]] bool is_group() const { return !wish.group.empty(); }
   [[nodiscard]] std::string_view kind_name() const { return is_group() ? "group" : "cluster"; }
   // Other programs take the base port for one of the kind that the bus is of.
   [[nodiscard]] bool is_base_tls() const { return tls_port != 0 && (tls_cluster || port == 0); }
+  [[nodiscard]] bool has_tls() const { return tls_port != 0 || tls_replication || tls_cluster; }
   [[nodiscard]] std::uint16_t base_port() const { return is_base_tls() ? tls_port : port; }
   [[nodiscard]] PortKind replication_port_kind() const { return port_kind(tls_replication); }
   // The port that is announced as the base one, the one of the other kind, and the bus's.

@@ -1,0 +1,171 @@
+#include "drift.h"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "doctor/doctor_parts.h"
+#include "links/heartbeats.h"
+
+namespace skein::member {
+
+namespace {
+
+// A node is left out for this long after a change, because the operator may be changing one node after
+// another.
+constexpr seconds kDriftGrace{1};
+// Limits the extra heartbeats of a node whose users change all the time.
+constexpr int kDriftAnnouncementsPerTick = 20;
+
+// Returns a hash of the passwords of `node` that is comparable with that of `reference`, or 0.
+Fingerprint::Hash comparable_passwords(const KnownFingerprint& node, const Fingerprint& reference) {
+  if (node.announced.users != reference.users || node.announced.secret != reference.secret) return 0;
+  return reference.secret != 0 ? node.announced.passwords : node.plain_passwords;
+}
+
+}  // namespace
+
+bool Drift::Entry::update(const Fingerprint& fingerprint, MonoTime now) {
+  if (fingerprint == announced) return false;
+  if (fingerprint.passwords != announced.passwords) plain_passwords = 0;
+  announced = fingerprint;
+  changed_at = now;
+  return true;
+}
+
+const Drift::Entry& Drift::entry(const NodeId& id) const {
+  static const Entry unknown;
+  const auto found = peers_.find(id);
+  return id == self().id ? own_ : found == peers_.end() ? unknown : found->second;
+}
+
+void Drift::set_own(const Fingerprint& fingerprint, MonoTime now) {
+  if (!own_.update(fingerprint, now)) return;
+  shared_.fingerprint = fingerprint.encode();
+  ++revision_;
+  has_untold_peers_ = true;
+}
+
+void Drift::set_plain_passwords(const NodeId& id, Fingerprint::Hash hash) {
+  (id == self().id ? own_ : peers_[id]).plain_passwords = hash;
+}
+
+// Skein's broadcasts carry neither a placement nor a fingerprint. Any other heartbeat without a fingerprint
+// is from a server that has none.
+void Drift::on_heartbeat(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  if (revision_ == 0 || arrival.responder().is_none() || arrival.responder() == kSelf) return;
+  if (!packet.marked) {
+    peers_.erase(packet.sender);
+    return;
+  }
+  Entry& peer = peers_[packet.sender];
+  if (packet.placement) peer.update(Fingerprint::parse(packet.fingerprint), arrival.now.mono);
+  has_untold_peers_ = has_untold_peers_ || peer.told_revision != revision_;
+}
+
+// Announces a change now, because the next regular heartbeat may be half a node timeout away.
+void Drift::on_tick(Now now) {
+  if (shared_.ticks % 100 == 0)
+    std::erase_if(peers_, [&](const auto& peer) { return topology_.find(peer.first).is_none(); });
+  if (!std::exchange(has_untold_peers_, false)) return;
+  int sent = 0;
+  for (auto& [id, peer] : peers_) {
+    const NodeIndex index = topology_.find(id);
+    if (peer.told_revision == revision_ || index.is_none() || !links(index).can_send()) continue;
+    has_untold_peers_ = ++sent > kDriftAnnouncementsPerTick;
+    if (has_untold_peers_) return;
+    peer.told_revision = revision_;
+    uses_.heartbeats.send_gossip(MessageType::kPong, index, {}, now);
+  }
+}
+
+// Returns "A, compared with B, C", or an empty string if all nodes agree. The largest group is the reference.
+// `nodes` is sorted by ID and ties go to the first group, so that all nodes report the same text.
+std::string Drift::name_outliers(std::span<const Sample> nodes,
+                                 const std::function<Fingerprint::Hash(const Sample&)>& hash_of) const {
+  std::map<Fingerprint::Hash, std::pair<int, int>> weights;  // The numbers of nodes and of slot owners.
+  for (const Sample& node : nodes) {
+    if (hash_of(node) == 0) continue;
+    auto& [count, owners] = weights[hash_of(node)];
+    ++count;
+    owners += topology_.node(node.first).is_voter() ? 1 : 0;
+  }
+  if (weights.size() < 2) return {};
+  const Fingerprint::Hash usual = hash_of(
+      *std::ranges::max_element(nodes, {}, [&](const Sample& node) { return weights[hash_of(node)]; }));
+  std::vector<std::string> outliers;
+  std::vector<std::string> others;
+  for (const Sample& node : nodes) {
+    if (hash_of(node) != 0)
+      (hash_of(node) == usual ? others : outliers).push_back(name_node(topology_.node(node.first)));
+  }
+  return fmt::format("{}, compared with {}{}", doctor::list(outliers, std::identity{}), others.front(),
+                     others.size() > 1 ? fmt::format(" and {} more", others.size() - 1) : "");
+}
+
+std::vector<Diagnosis> Drift::findings(MonoTime now) const {
+  if (std::ranges::all_of(peers_, [&](const auto& peer) {
+        return peer.second.announced == own_.announced && peer.second.plain_passwords == 0;
+      }))
+    return {};
+  std::vector<Sample> nodes;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const Entry& known = entry(node.id);
+    if (!doctor::is_unreachable(node) && now - known.changed_at >= kDriftGrace)
+      nodes.emplace_back(index, &known);
+  });
+  std::ranges::sort(nodes, {}, [&](const Sample& node) { return topology_.node(node.first).id; });
+
+  std::vector<Diagnosis> found;
+  const auto check = [&](const char* name, std::string_view subject, std::string_view show,
+                         std::string_view change,
+                         const std::function<Fingerprint::Hash(const Sample&)>& hash_of) {
+    const std::string outliers = name_outliers(nodes, hash_of);
+    if (outliers.empty()) return;
+    found.push_back(
+        {name, Severity::kNotice, fmt::format("{} on {}", subject, outliers),
+         fmt::format("compare {0} on these nodes. Unless the difference is intended, correct it with {1}, or "
+                     "for all nodes with CLUSTER APPLY {1}{2}",
+                     show, change, settings_.shares_settings ? "" : ", which needs cluster-settings yes")});
+  };
+  check("kUsersDiffer", "the ACL users differ", "ACL LIST", "ACL SETUSER",
+        [](const Sample& node) { return node.second->announced.users; });
+  check("kUsersDiffer", "the passwords of ACL users differ", "ACL LIST", "ACL SETUSER",
+        [&](const Sample& node) { return comparable_passwords(*node.second, own_.announced); });
+  // Replicas and new primaries get their libraries with their data.
+  check("kFunctionsDiffer", "the function libraries differ", "FUNCTION LIST WITHCODE",
+        "FUNCTION LOAD REPLACE", [&](const Sample& node) {
+          return topology_.node(node.first).is_voter() ? node.second->announced.libraries : 0;
+        });
+  for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i) {
+    const std::string name(kSafetyDirectives[i].name);
+    check("kSettingsDiffer", "the setting " + name + " differs", "CONFIG GET " + name, "CONFIG SET",
+          [i](const Sample& node) { return node.second->announced.directives[i]; });
+  }
+  return found;
+}
+
+std::string Drift::describe(const NodeId& target, const NodeId& source) const {
+  const NodeIndex index = topology_.find(target);
+  if (index.is_none() || topology_.find(source).is_none()) return {};
+  const Fingerprint& to = of(target).announced;
+  const Fingerprint& from = of(source).announced;
+  std::vector<std::string_view> differences;
+  const auto compare = [&](std::string_view subject, Fingerprint::Hash a, Fingerprint::Hash b) {
+    if (a != 0 && b != 0 && a != b) differences.push_back(subject);
+  };
+  compare("ACL users", to.users, from.users);
+  compare("passwords of ACL users", comparable_passwords(of(target), from),
+          comparable_passwords(of(source), from));
+  if (index == kSelf ? data_.has_functions : health_.at(index).has_functions)
+    compare("function libraries", to.libraries, from.libraries);
+  for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i)
+    compare(kSafetyDirectives[i].name, to.directives[i], from.directives[i]);
+  if (differences.empty()) return {};
+  return fmt::format("{} will get data from {}, but differs from it in: {}. See CLUSTER DOCTOR",
+                     name_node(topology_.node(index)), name_node(topology_.node(topology_.find(source))),
+                     fmt::join(differences, ", "));
+}
+
+}  // namespace skein::member

@@ -1,0 +1,52 @@
+// Exchanges fingerprints with the other nodes, and reports the nodes whose users, libraries or safety
+// settings differ.
+#pragma once
+
+#include <map>
+
+#include <skein/cluster/node/types/fingerprint.h>
+#include <skein/doctor/finding.h>
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class Heartbeats;
+
+class Drift final : public Part {
+ public:
+  struct Uses {
+    Heartbeats& heartbeats;
+  };
+  Drift(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  void set_own(const Fingerprint& fingerprint, MonoTime now);
+  void set_plain_passwords(const NodeId& id, Fingerprint::Hash hash);
+  [[nodiscard]] const KnownFingerprint& of(const NodeId& id) const { return entry(id); }
+  void on_heartbeat(const Arrival& arrival);
+  void on_tick(Now now);
+
+  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  // Returns a warning if `target`, which is to get the data of `source`, differs from it.
+  [[nodiscard]] std::string describe(const NodeId& target, const NodeId& source) const;
+
+ private:
+  struct Entry : KnownFingerprint {
+    MonoTime changed_at{};
+    std::uint64_t told_revision = 0;  // The last of this node's fingerprints that was announced to it.
+
+    bool update(const Fingerprint& fingerprint, MonoTime now);
+  };
+  using Sample = std::pair<NodeIndex, const Entry*>;
+  [[nodiscard]] const Entry& entry(const NodeId& id) const;
+  [[nodiscard]] std::string name_outliers(
+      std::span<const Sample> nodes, const std::function<Fingerprint::Hash(const Sample&)>& hash_of) const;
+
+  const Uses uses_;
+  Entry own_;
+  std::map<NodeId, Entry> peers_;
+  std::uint64_t revision_ = 0;
+  bool has_untold_peers_ = false;
+};
+
+}  // namespace skein::member

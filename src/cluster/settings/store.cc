@@ -1,0 +1,107 @@
+#include <skein/cluster/settings/store.h>
+
+#include <algorithm>
+
+namespace skein::settings_record {
+
+namespace {
+
+// Shortens a list of names, because it is sent in every heartbeat.
+std::vector<std::string> abbreviate(std::vector<std::string> names) {
+  constexpr std::size_t kMaxNames = 8;
+  if (names.size() > kMaxNames) {
+    names.resize(kMaxNames);
+    names.emplace_back("...");
+  }
+  for (std::string& name : names) name.resize(std::min(name.size(), kMaxNameBytes));
+  return names;
+}
+
+}  // namespace
+
+template <typename T>
+void Store::set_status(T& field, T value) {
+  if (field != value) ++status_.revision;
+  field = std::move(value);
+}
+
+// Every node must accept the first record, so a lost vote on it does no harm: the other nodes have theirs.
+void Store::report_saved() {
+  set_status(status_.saved, id_of(saved_.record));
+  set_status(status_.can_vote, status_.takes_part && !(saved_.has_lost_votes && saved_.record));
+}
+
+void Store::restore(const State& loaded) {
+  state_ = saved_ = loaded;
+  is_file_outdated_ = loaded.has_lost_votes;
+  report_saved();
+}
+
+void Store::reset(const NodeId& self) {
+  is_file_outdated_ = is_file_outdated_ || !state_.is_empty();
+  state_ = saved_ = State{self};
+  late_ = {};
+  received_at_.clear();
+  report_saved();
+}
+
+void Store::set_takes_part(bool takes_part) {
+  set_status(status_.takes_part, takes_part);
+  report_saved();
+}
+
+void Store::adopt(RecordPtr record, bool is_late, MonoTime now) {
+  const RecordId before = id_of(state_.record);
+  if (record->id.has_newer_document_than(before)) {
+    if (is_late) late_ = record->id;
+    if (is_late || !record->id.is_in_series_of(before)) received_at_.clear();
+    const std::uint64_t added = record->id.is_in_series_of(before) ? record->id.version - before.version : 1;
+    if (!is_late)
+      received_at_.insert(received_at_.begin(), std::min<std::uint64_t>(added, kMaxListItems), now);
+    received_at_.resize(std::min(received_at_.size(), kMaxListItems));
+  }
+  state_.record = std::move(record);
+  state_.vote = {};
+}
+
+bool Store::vote(const RecordId& base, const Ballot& ballot, const RecordPtr& value) {
+  if (!status_.can_vote || base != id_of(state_.record) || base != status_.saved) return false;
+  state_.vote.apply(ballot, value);
+  return true;
+}
+
+std::optional<MonoTime> Store::received_after(const RecordId& id) const {
+  const RecordId own = id_of(state_.record);
+  if (!id.is_none() && !id.is_in_series_of(own)) return std::nullopt;
+  if (own.version <= id.version || own.version - id.version > received_at_.size()) return std::nullopt;
+  return received_at_[own.version - id.version - 1];
+}
+
+std::optional<State> Store::take_save() {
+  if (saving_ || (!is_file_outdated_ && state_ == saved_)) return std::nullopt;
+  if (!status_.takes_part && !state_.is_empty()) return std::nullopt;
+  is_file_outdated_ = false;
+  return saving_ = state_;
+}
+
+void Store::on_saved() {
+  if (saving_ && saving_->node == state_.node) saved_ = *saving_;
+  saving_.reset();
+  report_saved();
+}
+
+RecordPtr Store::to_apply() const { return status_.takes_part ? saved_.record : nullptr; }
+
+bool Store::needs_apply() const {
+  const RecordId wanted = id_of(to_apply());
+  return !wanted.is_in_series_of(status_.applied) || wanted.version != status_.applied.version;
+}
+
+void Store::on_applied(const RecordId& id) { set_status(status_.applied, id); }
+
+void Store::report(std::vector<std::string> ignored, std::vector<std::string> failed) {
+  set_status(status_.ignored, abbreviate(std::move(ignored)));
+  set_status(status_.failed, abbreviate(std::move(failed)));
+}
+
+}  // namespace skein::settings_record
