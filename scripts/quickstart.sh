@@ -6,6 +6,7 @@
 #
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
+#   scripts/quickstart.sh --cluster-settings   also enables CLUSTER APPLY, with a generated cluster-secret
 #   scripts/quickstart.sh stop         stops the six servers and removes ./quickstart
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -16,6 +17,7 @@ sync_marker=$folder/sync-replication
 quorum_file=$folder/cluster-quorum
 version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
+secret_file=$folder/cluster-secret
 server=$root/build/release/bin/skein-server
 host=127.0.0.1
 nodes=6
@@ -24,7 +26,7 @@ nodes=6
 mapfile -t ports < <(cd "$folder" 2>/dev/null && ls -d [0-9]* 2>/dev/null | sort -n)
 
 usage() {
-  echo "usage: $0 [--port <first of six ports>] [stop]" >&2
+  echo "usage: $0 [--port <first of six ports>] [--cluster-settings] [stop]" >&2
   exit 2
 }
 
@@ -86,6 +88,7 @@ start_one() {
   [ ! -s "$quorum_file" ] || options+=(--cluster-quorum "$(cat "$quorum_file")")
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
   [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
+  [ ! -s "$secret_file" ] || options+=(--cluster-settings yes --cluster-secret-file "$secret_file")
   # The cluster starts without a dashboard if that port is out of range or in use.
   local http_port=$((port + 20000))
   if ((http_port <= 65535)) && ! (: <>"/dev/tcp/$host/$http_port") 2>/dev/null; then options+=(--metrics-port "$http_port"); fi
@@ -152,16 +155,22 @@ EOT
 }
 
 first=
+shares_settings=
 while [ $# -gt 0 ]; do
   case $1 in
     --port) first=${2:-}; [ -n "$first" ] || usage; shift 2 ;;
     --port=*) first=${1#*=}; shift ;;
+    --cluster-settings) shares_settings=yes; shift ;;
     start) shift ;;
     stop) stop_all; exit ;;
     *) usage ;;
   esac
 done
 existing_nodes=${#ports[@]}
+if [ -n "$shares_settings" ] && [ "$existing_nodes" != 0 ] && [ ! -s "$secret_file" ]; then
+  echo "The nodes in $folder were created without --cluster-settings. Run scripts/quickstart.sh stop first, which deletes their data." >&2
+  exit 1
+fi
 choose_ports "${first:-${ports[0]:-7000}}"
 for port in "${ports[@]}"; do check_password "$port"; done
 
@@ -179,6 +188,7 @@ if [ "$existing_nodes" = 0 ]; then
   echo nodes >"$quorum_file"
   echo 7.4 >"$version_file"
   echo json bloom >"$modules_file"
+  [ -z "$shares_settings" ] || (umask 077 && od -An -N32 -vtx1 /dev/urandom | tr -d ' \n' >"$secret_file")
 fi
 for port in "${ports[@]}"; do start_one "$port"; done
 for port in "${ports[@]}"; do

@@ -200,6 +200,10 @@ integration_test(sentinel/sentinel_stop_test 240 SHARDS 2)
 integration_test(sentinel/sentinel_test 240 EXTRA_TOOLS SHARDS 3)
 integration_test(sentinel/sentinel_tutorial_test 300)
 
+integration_test(shared_settings/apply_test 180 AREA config)
+integration_test(shared_settings/lifecycle_test 180 NAME shared_lifecycle_test AREA config)
+integration_test(shared_settings/rotation_test 180 AREA config EXTRA_TOOLS)
+
 integration_test(slots/atomic_migration_test 180 SHARDS 3)
 integration_test(slots/migrate_test 180 HEAVY)
 integration_test(slots/migration_durability_test 180)

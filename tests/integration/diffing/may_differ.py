@@ -144,7 +144,7 @@ def scan_reply(ours, theirs):
 OWN_ADMIN_COMMANDS = {
     b"cluster|bootstrap", b"cluster|dissolve", b"cluster|doctor", b"config|reload",
     b"cluster|migrateslots", b"cluster|getslotmigrations", b"cluster|cancelslotmigrations", b"cluster|syncslots",
-    b"cluster|rebalance", b"cluster|drain", b"cluster|summary",
+    b"cluster|rebalance", b"cluster|drain", b"cluster|summary", b"cluster|apply", b"cluster|settings",
     b"commandlog|get", b"commandlog|len", b"commandlog|reset", b"hotkeys|get", b"hotkeys|reset", b"hotkeys|start", b"hotkeys|stop",
 }
 # These only hold subcommands, so ACL CAT does not list them.

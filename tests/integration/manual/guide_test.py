@@ -85,9 +85,18 @@ class Guide(unittest.TestCase):
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
         """)
 
+    def test_quickstart_with_cluster_settings(self):
+        self.walk("""
+            scripts/quickstart.sh --cluster-settings
+            stat -c %a:%s quickstart/cluster-secret | grep -x 600:64
+            redis-cli -p 7000 cluster apply acl setuser app | grep version
+            until redis-cli -p 7005 acl users | grep -x app; do sleep 0.1; done
+        """)
+
     def test_quickstart_does_not_change_the_settings_of_an_existing_cluster(self):
         self.walk("""
             mkdir -p quickstart/{7000..7005}
+            scripts/quickstart.sh --cluster-settings 2>&1 | grep 'created without'
             scripts/quickstart.sh
             for port in {7000..7005}; do redis-cli -p $port info cluster | grep sync_replication_state:off; done
             redis-cli -p 7000 json.get k | grep -c builtin-modules
