@@ -1,6 +1,7 @@
 #include <skein/commands/table.h>
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 
 #include <skein/base/builtin_modules.h>
@@ -62,6 +63,39 @@ std::span<const CommandSpec* const> all_sentinel_specs() {
                  [](const CommandSpec* spec) { return spec->traits.in_sentinel; });
     return specs;
   }();
+  return all;
+}
+
+namespace {
+
+// Owns copies of the specs that discovery_commands() names.
+class DiscoverySpecs {
+ public:
+  // If several specs have the same name, the first one is selected.
+  SpecList select(SpecList from, const std::string& prefix) {
+    std::vector<const CommandSpec*>& selected = lists_.emplace_back();
+    for (const DiscoveryCommand& wanted : discovery_commands()) {
+      if (!wanted.name.starts_with(prefix)) continue;
+      const auto found = std::ranges::find(from, wanted.name.substr(prefix.size()), &CommandSpec::name);
+      if (found == from.end()) continue;
+      CommandSpec& copy = specs_.emplace_back(**found);
+      if (wanted.handler != nullptr) copy.handler = wanted.handler;
+      copy.subcommands = select(copy.subcommands, std::string(wanted.name) + " ");
+      selected.push_back(&copy);
+    }
+    return selected;
+  }
+
+ private:
+  std::deque<CommandSpec> specs_;
+  std::deque<std::vector<const CommandSpec*>> lists_;
+};
+
+}  // namespace
+
+std::span<const CommandSpec* const> all_discovery_specs() {
+  static DiscoverySpecs storage;
+  static const SpecList all = storage.select(joined({sentinel_commands(), all_command_specs()}), "");
   return all;
 }
 

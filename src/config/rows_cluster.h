@@ -227,7 +227,9 @@ inline constexpr std::array kClusterRows{
     /// master name. Skein only.
     text<&S::group_name>("group-name", "").checked(check_group_name).at_start().trait(kAcceptsCurrentValue),
     /// The port on which a node of a replica group answers Sentinel clients; 0 disables it. Skein only.
-    integer<&S::group_discovery_port>("group-discovery-port", "0", 0, kPortMax).local(),
+    integer<&S::group_discovery_port>("group-discovery-port", "0", 0, kPortMax)
+        .acts(SettingAction::kListen)
+        .local(),
     /// The discovery port that this node advertises; 0 means the port that it listens on. Skein only.
     integer<&S::group_announce_discovery_port>("group-announce-discovery-port", "0", 0, kPortMax).local(),
     /// The password for the discovery port, which is open to all clients without one. Skein only.

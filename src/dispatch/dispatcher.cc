@@ -68,6 +68,10 @@ Dispatched Dispatcher::dispatch(Session& session, const Prepared& request) {
   const Command* command = request.command;
   session.last_command = command;
   if (command == nullptr || !command->takes(request.arguments.size())) [[unlikely]] {
+    if (divert_to_discovery(session, request)) {
+      ticks_ = read_ticks();
+      return Dispatched::kDone;
+    }
     if (session.shuts(gate::kImport))
       return parts_.facts.run_import(session, request.arguments) ? Dispatched::kDone : Dispatched::kSuspended;
     if (command == nullptr && session.is_replica()) {

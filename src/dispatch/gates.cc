@@ -60,11 +60,20 @@ Dispatcher::Passed Dispatcher::refuse_in_group(Session& session, const Command& 
   return Passed::kAnswered;
 }
 
+bool Dispatcher::divert_to_discovery(Session& session, const Prepared& request) const {
+  if (!session.is_discovery() || !parts_.facts.run_discovery) return false;
+  parts_.facts.run_discovery(session, request.arguments);
+  return true;
+}
+
 Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& request, std::uint32_t shut) {
   const Command& command = *request.command;
   shut = judged_by_calls(session, command, shut);
-  if ((shut & gate::kImport) != 0)
-    return parts_.facts.run_import(session, request.arguments) ? Passed::kAnswered : Passed::kSuspended;
+  if ((shut & (gate::kImport | gate::kDiscovery)) != 0) [[unlikely]] {
+    if (divert_to_discovery(session, request)) return Passed::kAnswered;
+    if ((shut & gate::kImport) != 0)
+      return parts_.facts.run_import(session, request.arguments) ? Passed::kAnswered : Passed::kSuspended;
+  }
   // A call that waited for a key takes data that another client was allowed to write.
   if (request.ready_key != nullptr) shut &= ~(gate::kMemory | gate::kFewReplicas);
   const auto refuse = [&](std::string_view error) {

@@ -101,7 +101,17 @@ std::vector<Sentinel::Script> Sentinel::scripts(MonoTime now) const {
   return all;
 }
 
-Sentinel::Fields Sentinel::fields_of(const Instance& instance, MonoTime now) const {
+std::string_view status_name(const Shard& shard) {
+  return shard.is_objectively_down ? "odown" : shard.primary->is_down ? "sdown" : "ok";
+}
+
+std::string Listing::info_line(const Shard& shard) const {
+  const Address& address = shard.primary->address;
+  return concat({"name=", shard.name, ",status=", status_name(shard), ",address=", shown(address), ":",
+                 address.port, ",slaves=", shard.replicas.size(), ",sentinels=", shard.voters()});
+}
+
+Listing::Fields Listing::fields_of(const Instance& instance, MonoTime now) const {
   const Link& link = *instance.link;
   const Shard& shard = instance.shard;
   const ShardSettings& settings = shard.settings;

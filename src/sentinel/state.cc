@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/wire_words.h>
+#include <skein/sentinel/listing.h>
 
 namespace skein::sentinel {
 
@@ -28,11 +29,16 @@ std::string local_time(UnixMillis moment) {
 }
 
 std::string State::describe(const Instance& instance) const {
+  return describe_instance(instance, shown(instance.address), shown(instance.shard.primary->address));
+}
+
+std::string describe_instance(const Instance& instance, std::string_view host,
+                              std::string_view primary_host) {
   const Instance& primary = *instance.shard.primary;
-  std::string text = fmt::format("{} {} {} {}", kind_name(instance.kind), instance.name,
-                                 shown(instance.address), instance.address.port);
+  std::string text =
+      fmt::format("{} {} {} {}", kind_name(instance.kind), instance.name, host, instance.address.port);
   if (instance.kind != Instance::Kind::kPrimary)
-    text += fmt::format(" @ {} {} {}", primary.name, shown(primary.address), primary.address.port);
+    text += fmt::format(" @ {} {} {}", primary.name, primary_host, primary.address.port);
   return text;
 }
 

@@ -94,6 +94,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
     return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);
   };
   facts.admit_command = std::bind_front(&ReadLeaseGate::admit, &read_lease);
+  facts.run_discovery = std::bind_front(&DiscoveryPort::run, &discovery);
   facts.run_import = std::bind_front(&JobLink::run_import, &job_link);
   process.run_id = Random::from_system().hex(40);
   const bool renamed = rename_commands(commands, loaded.renamed_commands).has_value();
@@ -112,7 +113,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
 Components::~Components() = default;
 
 void Components::on_closed(Session& session) {
-  channels.forget(session);
+  session.is_discovery() ? discovery.on_closed(session) : channels.forget(session);
   tracking.stop(session);
   monitors.forget(session);
   dry_runs.on_closed(session);

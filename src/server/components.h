@@ -61,6 +61,7 @@
 #include "monitoring/node_history.h"
 #include "ports/certificates.h"
 #include "ports/client_acceptor.h"
+#include "ports/discovery_port.h"
 #include "process_info.h"
 #include "reports/fingerprints.h"
 #include "reports/reports.h"
@@ -156,7 +157,7 @@ struct Components final : private ClosingListener {
   LeaseWatch lease{{gates, turns, waiting}};
   SyncCommit sync_commit;
   SealKeeper seal{{loop, config.settings(), log, role, turn, loading, replication, append_only}};
-  ClientAcceptor acceptor{{loop, config, log, role, access, turns, tls}};
+  ClientAcceptor acceptor{{loop, config, log, role, facts, access, turns, tls}};
   HttpServer http{{loop, config.settings(), log, tls},
                   [this](const HttpRequest& request, const HttpPeer& peer) {
                     return endpoints.answer(request, peer);
@@ -210,6 +211,7 @@ struct Components final : private ClosingListener {
                     {config, commands, stats, slowlog, sessions, channels, tracking, monitors, dispatcher,
                      gatekeeper, settings_effects, *actions, replication, snapshots, append_only, migrations,
                      scripts}};
+  DiscoveryPort discovery{{log, role, facts, turns, services}};
   ForkedDebugging debug_forks{{loop, log, sessions}};
   // `long_call` must be destroyed before the members above, because its destructor aborts a running script
   // that still uses them.

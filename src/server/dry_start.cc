@@ -25,6 +25,7 @@ Result<void> check_client_listeners(const Settings& settings) {
   auto checked = check_listen_settings(settings);
   if (checked) checked = Listeners::check_tcp(settings.bind, settings.port);
   if (checked) checked = Listeners::check_tcp(settings.bind, settings.tls_port);
+  if (checked) checked = Listeners::check_tcp(settings.bind, settings.group_discovery_port);
   if (checked) checked = Listeners::check_tcp(settings.metrics_bind, settings.metrics_port);
   if (!checked || settings.unixsocket.empty()) return checked;
   if (auto usable = Listeners::check_unix(settings.unixsocket); !usable) return usable;

@@ -45,7 +45,23 @@ std::string quoted_briefly(std::string_view text) {
 }  // namespace
 
 Access::Access(const Settings& settings, const CommandTable& commands, Audit audit)
-    : settings_(settings), audit_(std::move(audit)), users_(default_user_alone(settings, commands)) {}
+    : settings_(settings),
+      audit_(std::move(audit)),
+      users_(default_user_alone(settings, commands)),
+      guest_(std::make_shared<User>(
+          User{.selectors = {Selector{}}, .name = std::string(kDefaultUserName), .digests = {}})) {}
+
+bool Access::is_open_to(const Session& session) const {
+  return session.is_discovery() ? settings_.group_discovery_pass.empty() : is_open();
+}
+
+bool Access::asks_for_password(const Session& session) const {
+  return asks_for_password() || (session.is_discovery() && !is_open_to(session));
+}
+
+const User& Access::effective_user(const Session& session) const {
+  return session.user == guest_ && is_open() ? *users_.default_user() : *session.user;
+}
 
 void Access::apply_requirepass() {
   User user = *users_.default_user();
@@ -54,8 +70,9 @@ void Access::apply_requirepass() {
 }
 
 void Access::set_gates(Session& session) const {
-  session.shut(gate::kAuth, !session.has_logged_in && !is_open());
-  session.shut(gate::kRights, !session.user->may_do_everything());
+  session.shut(gate::kAuth, !session.has_logged_in && !is_open_to(session));
+  // ACL rules refer to the commands and channels of the data port.
+  session.shut(gate::kRights, !session.is_discovery() && !session.user->may_do_everything());
 }
 
 std::vector<Session*> Access::refresh_sessions(const SessionRegistry& sessions) const {
@@ -63,6 +80,9 @@ std::vector<Session*> Access::refresh_sessions(const SessionRegistry& sessions) 
   for (Session* session : sessions.all()) {
     if (session->user == nullptr) continue;
     set_gates(*session);
+    if (session->is_discovery() && session->user != guest_ && !users_.has(*session->user) &&
+        !session->is_gone())
+      to_close.push_back(session);
     if (!session->shuts(gate::kRights) || session->is_gone()) continue;
     if (!users_.has(*session->user) || has_lost_a_channel(*session)) to_close.push_back(session);
   }
@@ -70,15 +90,19 @@ std::vector<Session*> Access::refresh_sessions(const SessionRegistry& sessions) 
 }
 
 void Access::admit(Session& session) const {
-  session.user = users_.default_user();
-  session.has_logged_in = is_open();
+  session.user = session.is_discovery() ? guest_ : users_.default_user();
+  session.has_logged_in = is_open_to(session);
   set_gates(session);
 }
 
 bool Access::log_in(Session& session, std::string_view name, std::string_view password, Now now) {
   auto user = users_.find(name);
-  if (accepts_password(user.get(), password) && user->is_on) {
-    session.user = std::move(user);
+  const bool is_guarded = session.is_discovery() && !is_open_to(session) && name == kDefaultUserName;
+  // A default user with `nopass` must not make `group-discovery-pass` optional.
+  const bool is_user = accepts_password(user.get(), password) && user->is_on && !(is_guarded && is_open());
+  if (is_user ||
+      (is_guarded && is_same_secret(sha256_hex(settings_.group_discovery_pass), sha256_hex(password)))) {
+    session.user = is_user ? user : guest_;
     session.has_logged_in = true;
     set_gates(session);
     return true;

@@ -26,4 +26,12 @@ enum class ServingRole : std::uint8_t {
   return "primary";
 }
 
+// The state of `group-discovery-port`. Unless it is kOpen, the node closes every connection to that port.
+enum class DiscoveryState : std::uint8_t { kOff, kNoGroup, kCutOff, kOpen };
+
+[[nodiscard]] constexpr std::string_view discovery_state_name(DiscoveryState state) {
+  constexpr std::string_view kNames[] = {"off", "no-group", "cut-off", "open"};
+  return kNames[static_cast<std::uint8_t>(state)];
+}
+
 }  // namespace skein

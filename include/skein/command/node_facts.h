@@ -95,6 +95,9 @@ struct NodeFacts {
   }
   // It changes only on a node with `group-name`.
   ServingRole group_role = ServingRole::kPrimary;
+  DiscoveryState discovery = DiscoveryState::kOff;
+  // Runs a request from the discovery port. It is empty for that port's own dispatcher.
+  std::function<void(Session& session, std::span<const std::string_view> arguments)> run_discovery;
 };
 
 }  // namespace skein

@@ -11,5 +11,7 @@ struct CommandSpec;  // skein/command/table/spec.h
 [[nodiscard]] std::span<const CommandSpec* const> all_command_specs();
 // Those of a Sentinel: its own, and of a server's those that it takes, too.
 [[nodiscard]] std::span<const CommandSpec* const> all_sentinel_specs();
+// Returns the commands of the discovery port of a replica group.
+[[nodiscard]] std::span<const CommandSpec* const> all_discovery_specs();
 
 }  // namespace skein

@@ -142,6 +142,8 @@ class Dispatcher {
   }
 
   Passed refuse_in_group(Session& session, const Command& command, ServingRole role);
+  // Returns true if the request came through the discovery port, and has been handled there.
+  [[gnu::cold]] bool divert_to_discovery(Session& session, const Prepared& request) const;
   Passed pass_gates(Session& session, const Prepared& request, std::uint32_t shut);
   // The bytes that the keyspace may grow by, as far as arguments tell.
   [[nodiscard]] static std::size_t bytes_to_take(const Session& session, const Prepared& request) {

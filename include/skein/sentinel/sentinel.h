@@ -19,6 +19,7 @@
 #include <skein/resp/reply.h>
 #include <skein/sentinel/doctor.h>
 #include <skein/sentinel/effects.h>
+#include <skein/sentinel/listing.h>
 #include <skein/sentinel/settings.h>
 #include <skein/sentinel/shard.h>
 
@@ -26,10 +27,10 @@ namespace skein::sentinel {
 
 struct State;
 
-class Sentinel {
+class Sentinel final : public Listing {
  public:
   Sentinel(Random random, Now now);
-  ~Sentinel();
+  ~Sentinel() override;
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;
 
@@ -85,16 +86,12 @@ class Sentinel {
   void reconnect_sentinels(Effects& effects);
   void simulate_crash(bool when_elected, bool after_promotion);
 
-  [[nodiscard]] const std::string& run_id() const;
-  [[nodiscard]] const std::vector<std::unique_ptr<Shard>>& shards() const;
-  [[nodiscard]] Shard* find(std::string_view name);
+  [[nodiscard]] const std::string& run_id() const override;
+  [[nodiscard]] const std::vector<std::unique_ptr<Shard>>& shards() const override;
+  [[nodiscard]] Shard* find(std::string_view name) override;
   [[nodiscard]] Settings& settings();
   [[nodiscard]] Periods& periods();
-  // Returns the hostname or IP address to announce to clients and other instances.
-  [[nodiscard]] const std::string& shown(const Address& address) const;
-  // An instance's fields in SENTINEL MASTERS, REPLICAS and SENTINELS, with redis-sentinel's names and order.
-  using Fields = std::vector<std::pair<std::string_view, std::string>>;
-  [[nodiscard]] Fields fields_of(const Instance& instance, MonoTime now) const;
+  [[nodiscard]] const std::string& shown(const Address& address) const override;
   // Returns when this Sentinel entered TILT mode, or nullopt if it is not in TILT.
   [[nodiscard]] std::optional<MonoTime> tilt_since() const;
   struct Script {

@@ -8,6 +8,8 @@
 
 namespace skein {
 
+class Session;
+
 class SentinelActions {
  public:
   virtual ~SentinelActions() = default;
@@ -20,6 +22,17 @@ class SentinelActions {
   virtual Result<void> save_state() = 0;
   // Returns whether `path` is an executable file.
   [[nodiscard]] virtual bool can_run(const std::string& path) = 0;
+};
+
+// Takes the place of SentinelActions on the discovery port of a replica group.
+class DiscoveryActions {
+ public:
+  virtual ~DiscoveryActions() = default;
+
+  [[nodiscard]] virtual sentinel::Listing& listing() = 0;
+  [[nodiscard]] virtual std::size_t reachable_voters() const = 0;
+  // Checks the client's permissions and starts a manual failover. An error is a complete reply.
+  virtual Result<void> fail_over(const Session& session) = 0;
 };
 
 }  // namespace skein

@@ -21,6 +21,7 @@ class CommandStats;
 class Config;
 class ConfigActions;
 class DebugForks;
+class DiscoveryActions;
 class Dispatcher;
 class LongCalls;
 class MigrationActions;
@@ -72,6 +73,8 @@ class Services final : public NodeView, public ServiceParts {
   SlotMigrationActions* slot_migrations = nullptr;
   // Null in everything that is no Sentinel.
   SentinelActions* sentinel = nullptr;
+  // Null unless the command came through the discovery port of a replica group.
+  DiscoveryActions* discovery = nullptr;
 
   // The rows of COMMAND INFO, by Command::index. They never change.
   std::vector<CachedReply> command_rows;
@@ -101,7 +104,7 @@ inline constexpr std::string_view kWitnessRole = "witness";
 
 // The kind of process that answers, as clients are told.
 [[nodiscard]] inline std::string_view mode_of(const Services& services, const Keyspace& keyspace) {
-  if (services.sentinel != nullptr) return "sentinel";
+  if (services.sentinel != nullptr || services.discovery != nullptr) return "sentinel";
   return keyspace.context().rules.cluster_mode ? "cluster" : "standalone";
 }
 [[nodiscard]] inline std::string_view mode_of(const Call& call) {

@@ -43,6 +43,11 @@ class Access {
 
   // Returns whether the default user requires a password.
   [[nodiscard]] bool asks_for_password() const { return !users_.default_user()->takes_any_password; }
+  // Like the above, but on the discovery port `group-discovery-pass` counts too.
+  [[nodiscard]] bool asks_for_password(const Session& session) const;
+  // Returns the user whose permissions a client has. On the discovery port, a client without an ACL login has
+  // those that it would have on the data port.
+  [[nodiscard]] const User& effective_user(const Session& session) const;
   // Returns whether protected mode currently rejects clients from other hosts.
   [[nodiscard]] bool is_protected_mode_active() const {
     return settings_.protected_mode && !asks_for_password();
@@ -75,12 +80,15 @@ class Access {
  private:
   [[nodiscard]] Permit permit(Guarded what) const;
   [[nodiscard]] bool is_open() const { return users_.default_user()->is_on && !asks_for_password(); }
+  [[nodiscard]] bool is_open_to(const Session& session) const;
   void set_gates(Session& session) const;
   void add_refusal(const Session& session, AclLog::Refusal refusal, Now now);
 
   const Settings& settings_;
   Audit audit_;
   Users users_;
+  // The user of discovery clients that have no ACL login. It has no permissions.
+  std::shared_ptr<const User> guest_;
   AclLog refusals_;
 };
 

@@ -158,6 +158,9 @@ class Session {
   [[nodiscard]] bool shuts(std::uint32_t which) const { return (gates_ & which) != 0; }
   void shut(std::uint32_t which, bool on) { gates_ = on ? gates_ | which : gates_ & ~which; }
   [[nodiscard]] bool authenticated() const { return !shuts(gate::kAuth); }
+  [[nodiscard]] bool is_discovery() const { return shuts(gate::kDiscovery); }
+  // Returns whether the client may be anonymous, so that its requests and replies have small limits.
+  [[nodiscard]] bool is_untrusted() const { return shuts(gate::kAuth | gate::kDiscovery); }
   [[nodiscard]] bool uses_ipv6() const { return !unix_socket && address.find(':') != address.rfind(':'); }
   // The session's connection carries the replication stream, or is about to.
   [[nodiscard]] bool is_replica() const { return replica != nullptr && replica->is_replica(); }

@@ -219,6 +219,11 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.settings = value;
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kFingerprint)) {
     packet.fingerprint = value;
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kDiscovery)) {
+    if (value.size() < sizeof(wire::Discovery)) return false;
+    const auto& discovery = wire::view<wire::Discovery>(value);
+    packet.identity.discovery_port = static_cast<std::uint16_t>(wire::number(discovery.port));
+    packet.identity.is_unlisted = wire::number(discovery.is_unlisted) != 0;
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kGroup)) {

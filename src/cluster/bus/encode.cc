@@ -180,6 +180,13 @@ std::size_t append_identity(std::string& bytes, const PublicIdentity& identity) 
     append_extension_of(bytes, type, value);
     ++count;
   }
+  if (identity.discovery_port != 0 || identity.is_unlisted) {
+    wire::Discovery value{};
+    wire::set_number(value.port, identity.discovery_port);
+    wire::set_number(value.is_unlisted, identity.is_unlisted ? 1 : 0);
+    append_extension_of(bytes, kDiscovery, value);
+    ++count;
+  }
   return count;
 }
 

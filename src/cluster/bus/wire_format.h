@@ -77,6 +77,11 @@ inline constexpr std::uint8_t kSupportsNodeQuorum = 0x80;
 inline constexpr std::uint8_t kWantsNodeQuorum = 0x40;
 inline constexpr std::uint8_t kIsWitness = 0x20;
 
+struct Discovery {
+  Bytes<2> port;
+  Bytes<1> is_unlisted;
+};
+
 struct Gossip {
   Bytes<40> id;
   Bytes<4> ping_sent;
@@ -221,7 +226,8 @@ enum class Extension : std::uint16_t {
   kGroup = 0x5312,
   kSettings = 0x530c,
   kFingerprint = 0x5313,
-  kOutage = 0x5310
+  kOutage = 0x5310,
+  kDiscovery = 0x5311
 };
 
 // Bits of the first message flag byte.

@@ -16,6 +16,7 @@
 #include "examination.h"
 #include "failover/claims.h"
 #include "failover/failback.h"
+#include "failover/group_discovery.h"
 #include "failover/manual_failover.h"
 #include "failover/promotion.h"
 #include "failover/replica_migration.h"
@@ -181,6 +182,7 @@ class Member final : private KnowledgeOwner, public Part {
                             views,      records,   marks,     own_claim, quorum,     versions, recovery_log}};
   GroupMembership membership{owned,
                              {bus_links, commands, decisions, forming, heartbeats, mf_state, records, seeds}};
+  GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease, quorum}};
   Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector, quorum}};
 

@@ -241,6 +241,22 @@ const insync::Record* ClusterNode::shard_record(const NodeId& node) const {
 
 insync::Member ClusterNode::sync_identity() const { return member_->records.me(); }
 
+DiscoveryState ClusterNode::discovery_state() const {
+  const NodeIndex primary = topology().owner(Slot{0});
+  if (primary.is_none() || !topology().node(primary).address.is_known()) return DiscoveryState::kNoGroup;
+  return is_cut_off() ? DiscoveryState::kCutOff : DiscoveryState::kOpen;
+}
+
+GroupView ClusterNode::group_view(ClientLink client, MonoTime now) const {
+  return member_->group_discovery.view(client, now);
+}
+
+Result<void> ClusterNode::request_group_failover(Now now) {
+  auto requested = member_->group_discovery.request_failover(now);
+  member_->settle_input(now);
+  return requested;
+}
+
 SlotMigrator& ClusterNode::migrator() { return member_->migration_jobs; }
 const SlotMigrator& ClusterNode::migrator() const { return member_->migration_jobs; }
 

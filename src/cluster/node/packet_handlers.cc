@@ -97,7 +97,10 @@ void Member::register_packet_handlers() {
   packets.on(MessageType::kAuthRequest, *this, &Member::on_vote_request);
   packets.on(MessageType::kAuthRequest, elections, &Elections::on_rival);
   packets.on(MessageType::kAuthAck, promotion, &Promotion::on_vote);
-  packets.on(MessageType::kMfStart, manual_failover, &ManualFailover::on_mfstart);
+  packets.on(MessageType::kMfStart, [this](const Arrival& arrival) {
+    arrival.packet.marked&& arrival.packet.forced ? group_discovery.on_request(arrival)
+                                                  : manual_failover.on_mfstart(arrival);
+  });
 
   packets.on(kAfterPacket, [this](const Arrival& arrival) {
     if (is_standalone(shared_.group_state)) return;

@@ -57,7 +57,8 @@ std::uint64_t mix(const Folded& f, std::size_t size) {
 
 // Which gates a command has to pass.
 std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
-  std::uint32_t gates = gate::kReplyMode | gate::kOneShot | gate::kReceivesPushes | gate::kImport;
+  std::uint32_t gates =
+      gate::kReplyMode | gate::kOneShot | gate::kReceivesPushes | gate::kImport | gate::kDiscovery;
   const auto has = [&](std::uint32_t f) { return (flags & f) != 0; };
   if (!has(flag::kNoAuth)) gates |= gate::kAuth | gate::kRights;
   if (!spec.traits.runs_in_multi) gates |= gate::kMulti;

@@ -32,7 +32,7 @@ void auth(Call& call) {
   for (std::size_t i = 1; i < call.size(); ++i) call.keep_secret(i);
   if (call.size() > 3) {
     call.reply.error(errors::kSyntax);
-  } else if (call.size() == 2 && !call.node.access.asks_for_password()) {
+  } else if (call.size() == 2 && !call.node.access.asks_for_password(call.session)) {
     call.reply.error(kNoPasswordSet);
   } else if (call.size() == 2 ? log_in(call, kDefaultUserName, call.arg(1))
                               : log_in(call, call.arg(1), call.arg(2))) {
@@ -139,7 +139,7 @@ void describe_server(Call& call) {
                                                                  : wire_words::kPrimary);
   }
   reply.bulk("modules");
-  reply_module_list(call);
+  has_role ? reply_module_list(call) : reply.array(0);
   if (zone.empty()) return;
   reply.bulk("availability_zone");
   reply.bulk(zone);

@@ -1,4 +1,6 @@
 // Implements SUBSCRIBE, UNSUBSCRIBE, PUBLISH and their pattern and shard variants.
+#include <algorithm>
+
 #include <skein/base/wire_words.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
@@ -37,7 +39,19 @@ class Confirmations {
   bool was_muted_;
 };
 
+// The discovery port may be open to anonymous clients, and it has only five channels.
+bool exceeds_discovery_limit(const Call& call) {
+  constexpr std::size_t kMaxCount = 64;
+  constexpr std::size_t kMaxNameBytes = 128;
+  const auto names = call.arguments.subspan(1);
+  const Subscriptions* const held = call.session.subscriptions.get();
+  return names.size() + (held != nullptr ? held->count_with(ChannelKind::kPlain) : 0) > kMaxCount ||
+         std::ranges::any_of(names, [](std::string_view name) { return name.size() > kMaxNameBytes; });
+}
+
 void add_subscriptions(Call& call, std::string_view type, ChannelKind kind) {
+  if (call.session.is_discovery() && exceeds_discovery_limit(call))
+    return call.reply.error("ERR The discovery port allows 64 subscriptions, with names of up to 128 bytes");
   Confirmations confirmations(call, type, kind);
   for (std::size_t i = 1; i < call.size(); ++i) {
     const std::string_view name = call.arg(i);

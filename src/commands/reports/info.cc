@@ -90,6 +90,8 @@ void write_group(const InfoSource& from, InfoText& to) {
   const std::string_view own_role = serving_role_name(from.services.facts.group_role);
   to.field("group_name", name);
   to.field("group_role", own_role);
+  to.state("group_discovery", discovery_state_name(from.services.facts.discovery),
+           gauge("skein_group_discovery"));
   if (to.metrics() != nullptr) {
     to.metrics()->add(gauge("skein_group_role"), "The node's replica group and its role there", 1,
                       format_labels({{"group", name}, {"role", own_role}}));

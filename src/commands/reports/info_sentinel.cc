@@ -33,11 +33,8 @@ void write_sentinel_section(const InfoSource& from, InfoText& to) {
   std::size_t number = 0;
   for (const auto& shard : sentinel.shards()) {
     const sentinel::Instance& primary = *shard->primary;
-    const std::string_view status = shard->is_objectively_down ? "odown" : primary.is_down ? "sdown" : "ok";
-    to.field(concat({"master", number++}),
-             concat({"name=", shard->name, ",status=", status, ",address=", sentinel.shown(primary.address),
-                     ":", primary.address.port, ",slaves=", shard->replicas.size(),
-                     ",sentinels=", shard->voters()}));
+    const std::string_view status = status_name(*shard);
+    to.field(concat({"master", number++}), sentinel.info_line(*shard));
     if (to.metrics() == nullptr) continue;
     const std::string labels = format_labels(
         {{"master_name", shard->name},

@@ -12,11 +12,18 @@ namespace skein {
 
 [[nodiscard]] inline SentinelActions& actions_of(Call& call) { return *services_of(call).sentinel; }
 [[nodiscard]] inline sentinel::Sentinel& sentinel_of(Call& call) { return actions_of(call).sentinel(); }
+[[nodiscard]] inline sentinel::Listing& listing_of(Call& call) {
+  DiscoveryActions* const discovery = services_of(call).discovery;
+  return discovery != nullptr ? discovery->listing() : sentinel_of(call);
+}
+
+// Writes the positive reply of CKQUORUM.
+void reply_has_quorum(Call& call, std::size_t usable);
 
 // Looks up the monitored primary named by argument 2. Replies with an error and returns null if it is
 // unknown.
 [[nodiscard]] inline sentinel::Shard* find_shard(Call& call) {
-  sentinel::Shard* const shard = sentinel_of(call).find(call.arg(2));
+  sentinel::Shard* const shard = listing_of(call).find(call.arg(2));
   if (shard == nullptr) call.reply.error("ERR No such master with that name");
   return shard;
 }

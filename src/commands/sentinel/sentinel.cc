@@ -55,7 +55,7 @@ constexpr CommandSpec kSentinelPublish{
 };
 
 void sentinel_role(Call& call) {
-  const auto& shards = sentinel_of(call).shards();
+  const auto& shards = listing_of(call).shards();
   call.reply.array(2);
   call.reply.bulk("sentinel");
   call.reply.array(shards.size());

@@ -17,7 +17,7 @@ using sentinel::Instance;
 using sentinel::Sentinel;
 
 void reply_instance(Call& call, const Instance& instance) {
-  const Sentinel::Fields fields = sentinel_of(call).fields_of(instance, call.now.mono);
+  const Sentinel::Fields fields = listing_of(call).fields_of(instance, call.now.mono);
   call.reply.map(fields.size());
   for (const auto& [name, value] : fields) {
     call.reply.bulk(name);
@@ -37,7 +37,7 @@ void reply_instances(Call& call, const sentinel::Shard::Members& members) {
 }
 
 void masters(Call& call) {
-  const auto& shards = sentinel_of(call).shards();
+  const auto& shards = listing_of(call).shards();
   call.reply.array(shards.size());
   for (const auto& shard : shards) reply_instance(call, *shard->primary);
 }
@@ -52,15 +52,15 @@ void sentinels(Call& call) {
 }
 
 void get_master_addr_by_name(Call& call) {
-  const sentinel::Shard* const shard = sentinel_of(call).find(call.arg(2));
+  const sentinel::Shard* const shard = listing_of(call).find(call.arg(2));
   if (shard == nullptr) return call.reply.null_array();
   const sentinel::Address& address = shard->current_address();
   call.reply.array(2);
-  call.reply.bulk(sentinel_of(call).shown(address));
+  call.reply.bulk(listing_of(call).shown(address));
   call.reply.bulk(concat({address.port}));
 }
 
-void sentinel_myid(Call& call) { call.reply.bulk(sentinel_of(call).run_id()); }
+void sentinel_myid(Call& call) { call.reply.bulk(listing_of(call).run_id()); }
 
 // Replies with the age and the text of a server's cached INFO output.
 void reply_cached(Call& call, const Instance& server) {
@@ -72,7 +72,7 @@ void reply_cached(Call& call, const Instance& server) {
 
 void info_cache(Call& call) {
   std::vector<const sentinel::Shard*> selected;
-  for (const auto& shard : sentinel_of(call).shards()) {
+  for (const auto& shard : listing_of(call).shards()) {
     const auto names = call.arguments.subspan(2);
     if (names.empty() || std::find(names.begin(), names.end(), shard->name) != names.end())
       selected.push_back(shard.get());
@@ -101,8 +101,7 @@ void ckquorum(Call& call) {
   }
   if (!missing.empty())
     return call.reply.error(fmt::format("NOQUORUM {} usable Sentinels. {}", usable, missing));
-  call.reply.status(
-      fmt::format("OK {} usable Sentinels. Quorum and failover authorization can be reached", usable));
+  reply_has_quorum(call, usable);
 }
 
 // Tells another Sentinel whether this one considers the primary down, and votes for a failover leader if a
@@ -194,6 +193,11 @@ constexpr CommandSpec kGetPrimaryAddrByName = valkey_alias("GET-PRIMARY-ADDR-BY-
 constexpr CommandSpec kIsPrimaryDownByAddr = valkey_alias("IS-PRIMARY-DOWN-BY-ADDR", kIsMasterDownByAddr);
 
 }  // namespace
+
+void reply_has_quorum(Call& call, std::size_t usable) {
+  call.reply.status(
+      fmt::format("OK {} usable Sentinels. Quorum and failover authorization can be reached", usable));
+}
 
 SpecList sentinel_views() {
   static constexpr const CommandSpec* kSpecs[] = {&kCkquorum,

@@ -59,6 +59,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     }
     node_->lease.update_clients();
     node_->read_lease.on_cluster_changed();
+    node_->discovery.update();
     node_->role_changes.route_key_notices();
   }
 

@@ -9,6 +9,7 @@ void Components::add_periodic_tasks() {
   using enum Cron::When;
   cron.add(kAlways, [this](MonoTime) { tuning.feed_watchdog(); });
   cron.add(kAlways, [this](MonoTime) { status.publish_readiness(); });
+  cron.add(kAlways, [this](MonoTime) { discovery.update(); });
   cron.add(kAlways, [this](MonoTime now) {
     history.sample(now);
     if (cluster != nullptr && config->metrics_port != 0) history.watch_roles(cluster->node().topology());

@@ -62,7 +62,7 @@ std::size_t Batches::serve(std::span<ClientConnection* const> ready) {
 bool Batches::gather(Client& client) {
   Session& session = client.session;
   if (!may_execute(client)) return false;
-  const bool unauthenticated = !session.authenticated();
+  const bool unauthenticated = session.is_untrusted();
   const OutputRoom room = parts_.outputs.room_of(session);
   session.output().set_bound(room.bound);
   if (session.output().size() >= room.take_below && !client.connection.waits_to_send()) return false;

@@ -70,7 +70,9 @@ void ClientOutputs::flush_early(Client& client, bool is_served) {
 OutputRoom ClientOutputs::room_of(const Session& session) const {
   if (session.is_replica()) [[unlikely]]
     return kReplicaReplies;
-  return output_room(session.authenticated(), limit_of(session), kThrottleAbove);
+  if (session.is_untrusted() && session.authenticated()) [[unlikely]]
+    return kDiscoveryReplies;
+  return output_room(!session.is_untrusted(), limit_of(session), kThrottleAbove);
 }
 
 const OutputLimit& ClientOutputs::limit_of(const Session& session) const {

@@ -152,7 +152,7 @@ void ClientTurns::finish(Client& client) {
   // Bytes that the client sends while nothing of it may be executed stay in its socket, and push back on it.
   client.connection.set_reading(may_execute(client) || (client.is_stalled && may_buffer_more(client)));
   // Unauthenticated clients stay on this thread, so that their stricter limits apply to the socket itself.
-  if (io_threads_ != nullptr && !client.connection.is_remote() && client.session.authenticated() &&
+  if (io_threads_ != nullptr && !client.connection.is_remote() && !client.session.is_untrusted() &&
       !client.session.closing)
     io_threads_->offload(client.connection);
 }
@@ -331,7 +331,7 @@ void ClientTurns::check_limits(MonoTime now) {
       outputs_.cut_if_over_limit(client);
       // A client that waits and sends on is read a little at a time: behind what it sends may come its end.
       if (session->suspended != nullptr) client.connection.set_reading(true);
-      if (client.is_throttled && !client.is_stalled && !client.holds.is_held() && session->authenticated() &&
+      if (client.is_throttled && !client.is_stalled && !client.holds.is_held() && !session->is_untrusted() &&
           now - session->last_active >= kStalledAfter) {
         client.is_stalled = true;
         client.connection.set_reading(may_buffer_more(client));

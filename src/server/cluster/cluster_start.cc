@@ -48,7 +48,11 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
                    .ipv6 = s.cluster_announce_client_ipv6,
                    .port = s.cluster_announce_client_port,
                    .tls_port = s.cluster_announce_client_tls_port,
-                   .name = s.cluster_announce_human_nodename.substr(0, PublicIdentity::kMaxName)};
+                   .name = s.cluster_announce_human_nodename.substr(0, PublicIdentity::kMaxName),
+                   .discovery_port = s.group_discovery_port != 0 && s.group_announce_discovery_port != 0
+                                         ? s.group_announce_discovery_port
+                                         : s.group_discovery_port,
+                   .is_unlisted = s.has_group_name() && !s.replica_announced};
   node.node_timeout = capped(s.cluster_node_timeout);
   node.require_full_coverage = s.cluster_require_full_coverage;
   node.replica_no_failover = s.cluster_replica_no_failover || (s.has_group_name() && s.replica_priority == 0);

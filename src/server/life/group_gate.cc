@@ -20,7 +20,7 @@ namespace {
 // Replication links follow their own rules. An operator whose SHUTDOWN or CLUSTER command changes the role
 // must still get its reply.
 bool is_application_client(const Session& session) {
-  if (session.replica != nullptr || session.is_monitor) return false;
+  if (session.replica != nullptr || session.is_monitor || session.is_discovery()) return false;
   const Command* const last = session.last_command;
   return last == nullptr || !last->is(flag::kAdmin) ||
          (session.suspended == nullptr && last->spec->group != Group::kCluster);

@@ -78,7 +78,9 @@ Result<void> ClientAcceptor::listen() {
     parts_.log.warning("Warning: " + result.error().message());
     const std::uint16_t port = listeners_.failed_port();
     return Error(fmt::format("Failed listening on port {} ({}), aborting.", port,
-                             port == settings.port ? "TCP" : "TLS"));
+                             port == settings.port       ? "TCP"
+                             : port == settings.tls_port ? "TLS"
+                                                         : "discovery"));
   }
   if (settings.unixsocket.empty()) return {};
   return listeners_.listen_unix(settings.unixsocket, settings.unixsocketperm, settings.tcp_backlog);
@@ -86,7 +88,9 @@ Result<void> ClientAcceptor::listen() {
 
 Result<void> ClientAcceptor::listen_as(const Settings& settings) {
   if (auto apart = check_distinct_ports(settings); !apart) return apart;
-  return listeners_.listen_tcp(settings.bind, {settings.port, settings.tls_port}, settings.tcp_backlog);
+  return listeners_.listen_tcp(settings.bind,
+                               {settings.port, settings.tls_port, settings.group_discovery_port},
+                               settings.tcp_backlog);
 }
 
 void ClientAcceptor::stop_listening() {
@@ -104,8 +108,13 @@ Result<void> ClientAcceptor::reopen_ports(const Settings& before) {
 
 void ClientAcceptor::accept(Accepted accepted) {
   const Settings& settings = parts_.config.settings();
-  if (accepted.unix_socket || accepted.port != settings.tls_port) [[likely]]
-    return admit(std::move(accepted));
+  // A connection to a discovery port that has just been closed must not become a client of the data port.
+  const bool is_discovery = settings.has_group_name() && !accepted.unix_socket &&
+                            accepted.port != settings.port && accepted.port != settings.tls_port;
+  const bool uses_tls =
+      is_discovery ? settings.tls_replication : !accepted.unix_socket && accepted.port == settings.tls_port;
+  if (!uses_tls) [[likely]]
+    return admit(std::move(accepted), is_discovery);
   // A full server also completes the handshake, so that `admit` can tell the client why it is refused.
   const std::size_t places =
       settings.maxclients - std::min<std::size_t>(settings.maxclients, parts_.turns.count() + bus_links());
@@ -113,10 +122,10 @@ void ClientAcceptor::accept(Accepted accepted) {
   parts_.tls.shake_hands(
       Tls::Lane::kClients, std::move(caller->stream),
       {.proof = proof_of(settings.tls_auth_clients),
-       .may_be_plain = settings.port == settings.tls_port,
+       .may_be_plain = !is_discovery && settings.port == settings.tls_port,
        .most_waiting = std::clamp(places, kMinHandshakes, kMaxHandshakes),
        .name_field = field_of(settings.tls_auth_clients_user)},
-      [this, caller](HandshakeResult shaken) {
+      [this, caller, is_discovery](HandshakeResult shaken) {
         if (!shaken.why.empty()) {
           parts_.log.rate_limited("failed TLS handshakes", LogLevel::kWarning,
                                   fmt::format("Error accepting a client connection: {} (addr={} laddr={})",
@@ -126,11 +135,13 @@ void ClientAcceptor::accept(Accepted accepted) {
         const bool is_wanted = !shaken.stream.is_plain() || caller->port == parts_.config->port;
         if (!shaken.stream.is_open() || !is_wanted || has_stopped_) return;
         caller->stream = std::move(shaken.stream);
-        admit(std::move(*caller), shaken.peer_names);
+        admit(std::move(*caller), is_discovery, shaken.peer_names);
       });
 }
 
-void ClientAcceptor::admit(Accepted accepted, std::span<const std::string> certificate_names) {
+void ClientAcceptor::admit(Accepted accepted, bool is_discovery,
+                           std::span<const std::string> certificate_names) {
+  if (is_discovery && parts_.facts.discovery != DiscoveryState::kOpen) return;
   const Settings& settings = parts_.config.settings();
   if (judge_room(parts_.turns.count(), bus_links(), settings.maxclients, accepted.local) !=
       RoomVerdict::kRoom) {
@@ -154,6 +165,7 @@ void ClientAcceptor::admit(Accepted accepted, std::span<const std::string> certi
   session.uses_tls = !client.connection.is_plain();
   session.descriptor = client.connection.shown_number();
   session.created = session.last_active = read_boot_clock();
+  session.shut(gate::kDiscovery, is_discovery);
   parts_.access.admit(session);
   if (!certificate_names.empty())
     parts_.access.log_in_by_certificate(session, certificate_names, read_clocks());

@@ -16,6 +16,7 @@ class Log;
 class Role;
 class Tls;
 struct InfoFacts;
+struct NodeFacts;
 struct Settings;
 
 class ClientAcceptor {
@@ -25,6 +26,7 @@ class ClientAcceptor {
     const Config& config;
     Log& log;
     const Role& role;
+    const NodeFacts& facts;
     Access& access;
     ClientTurns& turns;
     Tls& tls;
@@ -50,7 +52,7 @@ class ClientAcceptor {
  private:
   [[nodiscard]] Result<void> listen_as(const Settings& settings);
   void accept(Accepted accepted);
-  void admit(Accepted accepted, std::span<const std::string> certificate_names = {});
+  void admit(Accepted accepted, bool is_discovery, std::span<const std::string> certificate_names = {});
   // Returns the number of cluster bus connections, which also count towards maxclients.
   [[nodiscard]] std::size_t bus_links() const;
 

@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/group_view.h>
 #include <skein/base/ids.h>
 #include <skein/base/random.h>
 #include <skein/base/result.h>
@@ -237,6 +238,11 @@ class ClusterNode {
   // Returns the seal to write at a clean stop. The node must not acknowledge anything beyond `data`
   // afterwards.
   [[nodiscard]] std::optional<insync::Seal> final_seal(const DataStamp& data) const;
+
+  // These serve the discovery port of a replica group. `group_view` requires the state kOpen.
+  [[nodiscard]] DiscoveryState discovery_state() const;
+  [[nodiscard]] GroupView group_view(ClientLink client, MonoTime now) const;
+  Result<void> request_group_failover(Now now);
 
   // Atomic slot migration; see migration/migrator.h. `advance_migration` can also produce effects.
   [[nodiscard]] SlotMigrator& migrator();

@@ -78,6 +78,9 @@ struct PublicIdentity {
   std::uint16_t port = 0;
   std::uint16_t tls_port = 0;
   std::string name;  // cluster-announce-human-nodename
+  // These two are set only in a replica group.
+  std::uint16_t discovery_port = 0;
+  bool is_unlisted = false;  // replica-announced no
   friend bool operator==(const PublicIdentity&, const PublicIdentity&) = default;
 };
 

@@ -19,6 +19,7 @@ enum : std::uint32_t {
   kRights = 1U << 5,          // its user may not do everything
   kImport = 1U << 6,          // it is the link of an atomic slot migration
   kRedirect = 1U << 7,        // CLIENT CAPA redirect: a standalone replica sends the client to its primary
+  kDiscovery = 1U << 24,      // The client is connected to the discovery port of a replica group.
   // Shut by the node.
   kCluster = 1U << 8,  // keys must be routed
   kPauseWrite = 1U << 9,

@@ -29,6 +29,10 @@ constexpr std::size_t kStrangerMayLeave = 4 * 1024;
 constexpr std::size_t kLeastBound = 16 * 1024;
 // A replica that draws a reply is cut for it, whatever its size.
 constexpr OutputRoom kReplicaReplies{.bound = kLeastBound, .take_below = kLeastBound, .left_over = 0};
+// The largest reply of the discovery port lists the nodes of a group, at about 700 bytes each.
+constexpr OutputRoom kDiscoveryReplies{.bound = 256 * 1024,
+                                       .take_below = kLeastBound,
+                                       .left_over = 128 * 1024};
 
 [[nodiscard]] constexpr OutputRoom output_room(bool authenticated, const OutputLimit& limit,
                                                std::size_t throttle_above) {
