@@ -15,8 +15,8 @@ from testbed.modules import BOTH, ModuleTest  # noqa: E402
 from testbed.packages import debian_packages, debian_source, node_packages  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
-# These tests use the types of RedisBloom that Skein lacks.
-OTHER_TYPES = "test_create or test_cf_ or test_cms or test_topk or test_tdigest"
+# These tests use the types of RedisBloom that Skein lacks. The first two create a key of every type.
+OTHER_TYPES = "test_create or test_bf_reserve or test_cf_ or test_cms or test_topk or test_tdigest"
 
 
 class RedisPy(ModuleTest):
@@ -25,11 +25,11 @@ class RedisPy(ModuleTest):
         source = debian_source("python-redis", "trixie")
         url = f"redis://{self.server(redis_compat_version='7.4').address}/0"
         for protocol in ("2", "3"):
-            done = subprocess.run([sys.executable, "-m", "pytest", "-q", "-rs", "--tb=short", "tests/test_json.py", "tests/test_bloom.py",
+            done = subprocess.run([sys.executable, "-m", "pytest", "-q", "-rs", "-o", "filterwarnings=", "tests/test_json.py", "tests/test_bloom.py",
                                    "-k", f"not ({OTHER_TYPES})", "--redis-url", url, "--redis-mod-url", url, "--protocol", protocol],
                                   cwd=source, capture_output=True, text=True, timeout=patience(120))
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-            print(done.stdout[-900:])
+            self.assertIn("51 passed, 2 skipped", done.stdout, "Redis 8.8 skips the same two")
 
 
 class NodeClients(MigrationTest):
