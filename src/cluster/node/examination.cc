@@ -95,7 +95,9 @@ DoctorReport Examination::doctor_report(MonoTime now) const {
                       .primaries_with_slots = topology_.voter_count(),
                       .current_epoch = voter_.current_epoch,
                       .findings = findings(now),
-                      .decisions = {}};
+                      .decisions = {},
+                      .group = settings_.wish.group,
+                      .is_witness = node.is_witness};
   for (const Decisions::Decision& decision : uses_.decisions.last())
     report.decisions.push_back({decision.at, decision.verdict, decision.text});
   return report;

@@ -138,8 +138,9 @@ ShardOutages Outages::shards(MonoTime now) const {
 Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
   const std::string primary = name_node(topology_.node(owner));
   Diagnosis found{"kShardDown", Severity::kCritical,
-                  fmt::format("The shard of {} with slots {} is down", primary,
-                              describe_slots(topology_.slots_of(owner))),
+                  settings_.is_group() ? fmt::format("The group of {} is down", primary)
+                                       : fmt::format("The shard of {} with slots {} is down", primary,
+                                                     describe_slots(topology_.slots_of(owner))),
                   fmt::format("Start {} or fix the network. If it is gone for good, follow {}", primary,
                               topology_.node(owner).has_failed() ? ailment_name(Ailment::kFailedPrimary)
                               : uses_.quorum.is_cut_off()        ? "kCutOff"

@@ -43,7 +43,7 @@ std::string to_json(const DoctorReport& report) {
   return dump_json({{"id", report.id.view()},
                     {"ip", report.ip},
                     {"port", report.port},
-                    {"role", report.is_primary ? "primary" : "replica"},
+                    {"role", report.role_name()},
                     {"slots", report.slots},
                     {"state", report.state == ClusterState::kOk ? "ok" : "fail"},
                     {"known_nodes", report.nodes},

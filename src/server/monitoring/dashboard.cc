@@ -7,6 +7,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/shard_record/record.h>
 #include <skein/config/config.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/process_actions.h>
@@ -154,24 +155,29 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
     if (node.in_handshake()) return;
     const PeerSummaries::Peer* const peer = peers_.find(node.id);
     const bool has_summary = peer != nullptr && !peer->summary.empty();
-    const DashboardJson row{
-        {"id", node.id.view()},
-        {"address", shown_address(node)},
-        {"hostname", node.hostname},
-        {"host", hosts[index.value]},
-        {"health", node.has_failed()     ? "down"
-                   : node.is_suspected() ? "suspected"
-                                         : "up"},
-        {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
-        {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
-        {"is_replica", node.is_replica()},
-        {"is_witness", node.is_witness},
-        {"primary_id",
-         node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : ""},
-        {"slots", std::move(ranges[index.value])},
-        {"age_ms",
-         has_summary ? std::chrono::duration_cast<milliseconds>(now - peer->received_at).count() : 0},
-        {"problem", peer != nullptr ? peer->problem : ""}};
+    DashboardJson row{{"id", node.id.view()},
+                      {"address", shown_address(node)},
+                      {"hostname", node.hostname},
+                      {"host", hosts[index.value]},
+                      {"health", node.has_failed()     ? "down"
+                                 : node.is_suspected() ? "suspected"
+                                                       : "up"},
+                      {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
+                      {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
+                      {"is_replica", node.is_replica()},
+                      {"is_witness", node.is_witness},
+                      {"primary_id", node.is_replica() && !node.primary.is_none()
+                                         ? topology.node(node.primary).id.view()
+                                         : ""},
+                      {"slots", std::move(ranges[index.value])},
+                      {"age_ms",
+                       has_summary ? std::chrono::duration_cast<milliseconds>(now - peer->received_at).count()
+                                   : 0},
+                      {"problem", peer != nullptr ? peer->problem : ""}};
+    const insync::Record* const record = node.is_voter() ? cluster.shard_record(node.id) : nullptr;
+    if (record != nullptr && record->claim) {
+      for (const NodeId& acceptor : record->acceptors) row["acceptors"].push_back(acceptor.view());
+    }
     list += list.empty() ? '[' : ',';
     list += dump_with(row, "summary", index == kSelf ? own_summary() : has_summary ? peer->summary : "");
   });
@@ -184,7 +190,9 @@ std::string Dashboard::status() {
   const ClusterNode* const cluster = services.settings.bus_decides_role() ? services.cluster : nullptr;
   const milliseconds interval =
       PeerSummaries::interval_for(cluster != nullptr ? cluster->topology().node_count() : 1);
-  DashboardJson status{{"mode", mode_of(services, parts_.keyspace)},
+  DashboardJson status{{"mode",
+                        services.settings.follows_group ? "group" : mode_of(services, parts_.keyspace)},
+                       {"group_name", services.settings.group_name},
                        {"version", SKEIN_VERSION},
                        {"self_id", cluster != nullptr ? cluster->id().view() : ""},
                        {"serves", cluster == nullptr || cluster->state() == ClusterState::kOk},

@@ -21,6 +21,7 @@ std::string cli_at(const Node& node) {
 }
 
 std::string forget_everywhere(const Patient& p, const Node& node) {
+  if (p.settings.is_group()) return fmt::format("CLUSTER FORGET {} on every node", node.id.view());
   return fmt::format("redis-cli --cluster call {} CLUSTER FORGET {}", own_address(p), node.id.view());
 }
 
@@ -75,6 +76,8 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
   if (is_heard(p, primary))
     return "the primary is running: wait for the other nodes to reach it, or fix the network between them";
   const Nodes replicas = replicas_by_offset(p, primary);
+  if (replicas.empty() && p.settings.is_group())
+    return "start it again, or one of its replicas. If the files of all of them are lost, form a new group from empty nodes and restore a backup";
   if (replicas.empty()) {
     return fmt::format(
         "start it again, or one of its replicas. Only if the files of all of them are lost: redis-cli --cluster "
@@ -100,8 +103,9 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
                            : "");
   return fmt::format(
       "the {} have not marked it FAIL and may still reach it: check the network. Only if it is "
-      "stopped for good and their CLUSTER NODES no longer lists it, so that they cannot vote: {} TAKEOVER. {}",
-      p.quorum != nullptr ? "acceptors" : "other primaries", command, loss);
+      "stopped for good and their {} no longer lists it, so that they cannot vote: {} TAKEOVER. {}",
+      p.quorum != nullptr ? "acceptors" : "other primaries",
+      p.settings.is_group() ? "INFO cluster" : "CLUSTER NODES", command, loss);
 }
 
 milliseconds silence(const Patient& p, NodeIndex index) {
@@ -152,6 +156,7 @@ std::string_view ailment_name(Ailment ailment) {
     case Ailment::kTooFewPrimaries: return "kTooFewPrimaries";
     case Ailment::kFailedNodeKnown: return "kFailedNodeKnown";
     case Ailment::kNoFunctions: return "kNoFunctions";
+    case Ailment::kGroupNeedsEveryReplica: return "kGroupNeedsEveryReplica";
     case Ailment::kNodeTimeoutLow: return "kNodeTimeoutLow";
   }
   return "";
@@ -171,6 +176,7 @@ Severity severity_of(Ailment ailment) {
     case Ailment::kTooFewPrimaries:
     case Ailment::kFailedNodeKnown:
     case Ailment::kNoFunctions:
+    case Ailment::kGroupNeedsEveryReplica:
     case Ailment::kNodeTimeoutLow: return Severity::kNotice;
     default: return Severity::kWarning;
   }
@@ -218,6 +224,7 @@ std::vector<Finding> examine(const Patient& patient) {
   for (auto* part : {doctor::examine_data, doctor::examine_reach}) {
     for (Finding& finding : part(patient)) all.push_back(std::move(finding));
   }
+  if (patient.settings.is_group()) doctor::adapt_to_group(patient, all);
   if (patient.topology.self().address.port_is_tls) {
     for (Finding& finding : all) ask_for_tls(finding.cure);
   }

@@ -29,7 +29,9 @@ Findings own_primary_link(const Patient& p) {
   if (self.primary.is_none()) {
     return {
         {Ailment::kPrimaryLinkDown, "this replica does not know its primary",
-         "CLUSTER REPLICATE <id of a primary>, which replaces the keys here: back them up first if no other node has them"}};
+         p.settings.is_group()
+             ? "start the other nodes. If they have a primary, run CLUSTER RESET HARD here, which deletes the keys, and then CLUSTER BOOTSTRAP COMMIT"
+             : "CLUSTER REPLICATE <id of a primary>, which replaces the keys here: back them up first if no other node has them"}};
   }
   if (p.data.primary_link_up) return {};
   // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.

@@ -23,6 +23,8 @@ using Nodes = std::vector<NodeIndex>;
 [[nodiscard]] Findings examine_data(const Patient& patient);
 [[nodiscard]] Findings examine_reach(const Patient& patient);
 [[nodiscard]] Findings examine_ports(const Patient& patient);
+// doctor_group.cc: rewords, removes and adds findings for a replica group.
+void adapt_to_group(const Patient& p, Findings& findings);
 
 using Examination = Findings (*)(const Patient&);
 [[nodiscard]] Findings collect(std::span<const Examination> examinations, const Patient& patient);

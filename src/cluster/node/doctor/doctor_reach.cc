@@ -32,9 +32,10 @@ Findings duplicate_ids(const Patient& p) {
              "node ID {} answers at both {} and {} (last seen {} ago): either nodes.conf was copied, or one "
              "node has two addresses",
              twin.id.view(), twin.one, twin.other, span_text(p.now - twin.at)),
-         "compare run_id in INFO server at both addresses. If it is the same, set cluster-announce-ip on that "
-         "node. If it differs, stop the copy and keep its files, which may hold writes; start it with a new, empty dir "
-         "and add it with redis-cli --cluster add-node"});
+         std::string(
+             "compare run_id in INFO server at both addresses. If it is the same, set cluster-announce-ip on that "
+             "node. If it differs, stop the copy and keep its files, which may hold writes; start it with a new, empty dir") +
+             (p.settings.is_group() ? "" : " and add it with redis-cli --cluster add-node")});
   }
   return found;
 }
@@ -182,7 +183,8 @@ Findings unknown_addresses(const Patient& p) {
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !node.flags.has(NodeFlag::kNoAddress)) return;
     std::string cure =
-        "if it runs: CLUSTER MEET <its ip> <its port>, and set its cluster-announce-ip to the address at which others reach it";
+        fmt::format("if it runs: {}, and set its cluster-announce-ip to the address at which others reach it",
+                    p.settings.is_group() ? "list it in cluster-seeds" : "CLUSTER MEET <its ip> <its port>");
     // Forgetting a node leaves its slots without an owner.
     if (node.slot_count == 0 && !is_heard(p, index)) cure += "; if it is gone: " + forget_everywhere(p, node);
     found.push_back({Ailment::kAddressUnknown,
@@ -232,9 +234,10 @@ Findings suspected(const Patient& p) {
                      "mark it FAIL",
                      name_node(node), span_text(silence(p, index)), reports,
                      p.quorum != nullptr ? "acceptors" : "primaries", reports_needed(p)),
-         fmt::format(
-             "check that its process is running and bus port {}:{} is open; if it has moved: CLUSTER MEET <new ip> <port>",
-             node.address.ip, node.address.bus_port)});
+         fmt::format("check that its process is running and bus port {}:{} is open; if it has moved: {}",
+                     node.address.ip, node.address.bus_port,
+                     p.settings.is_group() ? "list its new address in cluster-seeds"
+                                           : "CLUSTER MEET <new ip> <port>")});
   });
   return found;
 }

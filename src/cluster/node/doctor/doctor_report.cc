@@ -11,13 +11,25 @@
 
 namespace skein {
 
+std::string_view DoctorReport::role_name() const {
+  if (is_witness) return "witness";
+  if (!is_primary) return "replica";
+  return slots == 0 && !group.empty() ? "waiting" : "primary";
+}
+
 std::string format_report(const DoctorReport& report) {
-  std::string text = fmt::format(
-      "The cluster as {}:{} sees it ({}, {}): state {}, {} nodes, {} primaries with slots, epoch {}\n",
-      report.ip, report.port, report.id.view(),
-      report.is_primary ? fmt::format("primary of {} slots", report.slots) : "replica",
-      report.state == ClusterState::kOk ? "ok" : "fail", report.nodes, report.primaries_with_slots,
-      report.current_epoch.value);
+  const std::string_view state = report.state == ClusterState::kOk ? "ok" : "fail";
+  const std::string_view role = report.role_name();
+  std::string text =
+      !report.group.empty()
+          ? fmt::format("The group {} as {}:{} sees it ({}, {}): state {}, {} nodes, epoch {}\n",
+                        report.group, report.ip, report.port, report.id.view(), role, state, report.nodes,
+                        report.current_epoch.value)
+          : fmt::format(
+                "The cluster as {}:{} sees it ({}, {}): state {}, {} nodes, {} primaries with slots, epoch {}\n",
+                report.ip, report.port, report.id.view(),
+                role == "primary" ? fmt::format("primary of {} slots", report.slots) : std::string(role),
+                state, report.nodes, report.primaries_with_slots, report.current_epoch.value);
   text += format_findings(report.findings);
   if (report.decisions.empty()) return text;
   text += "\nLast decisions (UTC), the newest at the end:\n";

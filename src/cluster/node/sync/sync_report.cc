@@ -301,7 +301,9 @@ void SyncReport::check_replicas(Findings& found) const {
          fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
                      in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
                                   : " Another replica can take over"),
-         is_forgotten
+         is_forgotten && settings_.is_group()
+             ? "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER RESET HARD and CLUSTER BOOTSTRAP COMMIT here. To retire it, stop it"
+         : is_forgotten
              ? fmt::format(
                    "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER MEET {} {} on {}. To retire it, stop it",
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
@@ -326,7 +328,9 @@ void SyncReport::check_activation(Findings& found) const {
     found.push_back(
         {"kSyncNotActive", Severity::kWarning,
          "Synchronous replication does not protect this shard yet, so a failover can lose acknowledged writes",
-         "It starts by itself once the cluster state is ok and the primary can reach its replicas and the other primaries"});
+         settings_.is_group()
+             ? "It starts by itself once the primary can reach its replicas"
+             : "It starts by itself once the cluster state is ok and the primary can reach its replicas and the other primaries"});
   }
 }
 

@@ -60,6 +60,7 @@ enum class Ailment {
   kTooFewPrimaries,
   kFailedNodeKnown,
   kNoFunctions,
+  kGroupNeedsEveryReplica,
   kNodeTimeoutLow  // the last one
 };
 [[nodiscard]] std::string_view ailment_name(Ailment ailment);

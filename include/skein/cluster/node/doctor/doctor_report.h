@@ -29,6 +29,10 @@ struct DoctorReport {
   Epoch current_epoch;
   std::vector<Diagnosis> findings;  // what stops service first
   std::vector<Decision> decisions;  // the last ones, oldest first
+  std::string group{};              // The name of the replica group. It is empty in a cluster.
+  bool is_witness = false;
+
+  [[nodiscard]] std::string_view role_name() const;
 };
 
 // The shards that need an operator's attention, each identified by the owner of its slots.
