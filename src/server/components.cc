@@ -117,6 +117,7 @@ void Components::on_closed(Session& session) {
   tracking.stop(session);
   monitors.forget(session);
   dry_runs.on_closed(session);
+  shared_requests.on_closed(session);
   slot_migrations.on_closed(session);
 }
 
@@ -135,6 +136,7 @@ Result<void> Components::add_cluster_member() {
   fingerprints.update();
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
+  services.shared_settings = &shared_requests;
   services.slot_migrations = resharding.get();
   facts.router = &cluster->router();
   facts.served_slots = cluster->router().served_slots();

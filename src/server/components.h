@@ -74,6 +74,8 @@
 #include "settings/process_tuning.h"
 #include "settings/record_keeper.h"
 #include "settings/setting_effects.h"
+#include "settings/shared_applier.h"
+#include "settings/shared_requests.h"
 
 namespace skein {
 
@@ -205,6 +207,11 @@ struct Components final : private ClosingListener {
       {loop, config, keyspace, access, commands, [this] { turns.resume_later(SuspendReason::kSeeds); }}};
   RecordKeeper settings_record{{loop, config.settings(), log, turn}};
   SettingEffects settings_effects;
+  LibraryLoader library_loader{{config.settings(), keyspace, scripts.functions, role, facts, dispatcher}};
+  SharedApplier shared_applier{{config, log, commands, facts, turn, sessions, access, settings_effects,
+                                library_loader, settings_record}};
+  SharedRequests shared_requests{
+      {config, log, keyspace, commands, facts, access, dispatcher, settings_record}};
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.
   std::unique_ptr<SentinelRunner> sentinel;  // This is null unless the node runs as a Sentinel.
   Services services{{config.settings(), access, facts, watch, waiting},

@@ -57,6 +57,7 @@ Result<void> Daemon::start() {
     if (!started) return started.error().within("Failed to configure TLS");
   }
   if (started) started = node_.settings_record.apply_file();
+  if (started) started = node_.shared_applier.status();
   if (started) started = node_.acceptor.listen();
   if (started) started = node_.http.listen();
   if (started && settings.is_on_bus()) started = node_.add_cluster_member();

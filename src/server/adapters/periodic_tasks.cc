@@ -49,6 +49,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime) { replication.on_cron(facts.now); });
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { fingerprints.update(); });
+  cron.add(kEveryTick, [this](MonoTime) { shared_applier.update(); });
   cron.add(kEveryTick, [this](MonoTime) { shutdown.update(); });
   cron.add(kEveryTick, [this](MonoTime) { role_changes.update_write_fence(); });
   cron.add(kEveryTick, [this](MonoTime) {

@@ -69,6 +69,7 @@ void Components::on_settings_applied(const SettingsChange& change) {
   if (role.is_on_bus() && replication.has_diverged()) role.cluster().tell_data();
   memory_limit.apply_settings(dispatcher.is_nesting());
   fingerprints.on_settings_changed();
+  shared_applier.on_settings_changed(change);
   events.on_settings_changed(config.settings());
 }
 

@@ -9,6 +9,7 @@
 #include <skein/base/text.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/gates.h>
+#include <skein/server/clients/turn.h>
 #include <skein/server/log/log.h>
 #include <skein/services/config_actions.h>
 #include <skein/session/access.h>
@@ -47,7 +48,11 @@ std::string describe_shared_change(const SharedDocument* before, const SharedDoc
 }  // namespace
 
 SharedApplier::SharedApplier(Parts parts) : parts_(parts) {
-  parts_.record.on_document([this](const SettingsRecord::Document& received) { on_document(received); });
+  parts_.record.on_document([this](const SettingsRecord::Document& received) {
+    parts_.turn.begin();
+    on_document(received);
+    if (!received.is_at_startup) parts_.turn.end();
+  });
 }
 
 void SharedApplier::on_document(const SettingsRecord::Document& received) {

@@ -18,6 +18,7 @@ class CommandTable;
 class ConfigActions;
 class Log;
 class SessionRegistry;
+class Turn;
 struct User;
 
 class SharedApplier {
@@ -27,6 +28,7 @@ class SharedApplier {
     Log& log;
     const CommandTable& commands;
     const NodeFacts& facts;
+    Turn& turn;
     SessionRegistry& sessions;
     Access& access;
     ConfigActions& effects;
