@@ -36,6 +36,54 @@ plant(cluster/node/state/versions.cc
   [[if (heard &&]]
   [[if (!sim::planted.ignore_rival_generation && heard &&]])
 
+plant(cluster/forming/adoption.cc
+  [[return place && !is_plain_primary(own) && has_only_data_of(own, plan.adopted);]]
+  [[if (sim::planted.adopt_changed_role) return true;
+  return place && !is_plain_primary(own) && has_only_data_of(own, plan.adopted);]])
+plant(cluster/node/group_membership.cc
+  [[uses_.forming.memory().awaits_adoption()]]
+  [[!sim::planted.replicaof_while_adopting && uses_.forming.memory().awaits_adoption()]])
+plant(cluster/forming/adoption.cc
+  [[|| is_early ||]]
+  [[|| (is_early && !sim::planted.replica_accepts_first) ||]])
+plant(cluster/forming/adoption.cc
+  [[all_accepted && its.vote.accepted == own.vote.accepted]]
+  [[all_accepted && (sim::planted.adopt_without_all || its.vote.accepted == own.vote.accepted)]])
+plant(cluster/node/members/forming_group.cc
+  [[is_primary && accepted_at_]]
+  [[(is_primary || sim::planted.replica_times_out) && accepted_at_]])
+plant(cluster/node/members/forming_group.cc
+  [[(!was_interrupted)]]
+  [[(!was_interrupted || sim::planted.resume_after_interruption)]])
+plant(cluster/node/sync/succession.cc
+  [[|| is_adopted)]]
+  [[|| (is_adopted && !sim::planted.recover_without_adopted))]])
+plant(cluster/forming/adoption.cc
+  [[node.has_keys ? node.offset]]
+  [[!sim::planted.ignore_seed_offsets && node.has_keys ? node.offset]])
+plant(cluster/forming/survey.cc
+  [[if (!others) return std::nullopt;]]
+  [[if (!others || sim::planted.ignore_group_name) return std::nullopt;]])
+plant(cluster/node/group_membership.cc
+  [[packet.group == settings_.wish.group]]
+  [[sim::planted.ignore_group_name || packet.group == settings_.wish.group]])
+plant(cluster/node/members/forming_group.cc
+  [[if (!settings_.is_witness)]]
+  [[if (!settings_.is_witness || sim::planted.witness_replicates)]])
+plant(cluster/node/group_membership.cc
+  [[= uses_.records.find_dissolver()]]
+  [[= sim::planted.dissolve_without_record && shared_.wants_dissolution ? kSelf : uses_.records.find_dissolver()]])
+plant(cluster/node/group_membership.cc
+  [[shared_.group.name = settings_.wish.group;]]
+  [[shared_.group.name = settings_.wish.group;
+  if (sim::planted.forget_dissolved_role) shared_.group.last_primary.reset();]])
+plant(cluster/node/group_membership.cc
+  [[|| reports_dissolution]]
+  [[|| (reports_dissolution && !sim::planted.hide_dissolution)]])
+plant(cluster/node/group_membership.cc
+  [[primary.id, true, follows]]
+  [[primary.id, !sim::planted.rejoin_after_dissolving, follows]])
+
 plant(cluster/gossip/judgement.cc
   [[words < fail_quorum(topology)]]
   [[words < fail_quorum(topology) && !sim::planted.no_quorum_for_fail]])

@@ -172,6 +172,22 @@ struct PlantedBugs {
   bool remove_members_at_shutdown = false;
   bool exit_while_acceptor = false;
 
+  // These leave out the rules of docs/internals/group-membership.md.
+  bool adopt_changed_role = false;
+  bool replicaof_while_adopting = false;
+  bool replica_accepts_first = false;
+  bool adopt_without_all = false;
+  bool replica_times_out = false;
+  bool resume_after_interruption = false;
+  bool recover_without_adopted = false;
+  bool ignore_seed_offsets = false;
+  bool ignore_group_name = false;
+  bool witness_replicates = false;
+  bool dissolve_without_record = false;
+  bool forget_dissolved_role = false;
+  bool hide_dissolution = false;
+  bool rejoin_after_dissolving = false;
+
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;
 };

@@ -11,6 +11,7 @@
 #include "planted_bugs.h"
 #include "runs/availability_run.h"
 #include "runs/forming_stage.h"
+#include "runs/group_run.h"
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
 #include "runs/lease_scenarios.h"
@@ -396,6 +397,31 @@ TEST(PlantedLeaseBug, RulesThatClientsRarelyDependOnAreChecked) {
   EXPECT_THAT(run_with_bug(&PlantedBugs::confirm_despite_successor, lease_scenarios(),
                            "successor_is_accepted_slowly"),
               testing::HasSubstr("still confirm"));
+}
+
+TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
+  const std::tuple<bool PlantedBugs::*, std::string_view, const char*> omissions[] = {
+      {&PlantedBugs::adopt_changed_role, "promoted_before_accepting", "not aborted"},
+      {&PlantedBugs::replicaof_while_adopting, "promoted_after_accepting", "second primary"},
+      {&PlantedBugs::replica_accepts_first, "promoted_before_accepting", "before its primary"},
+      {&PlantedBugs::adopt_without_all, "promoted_before_accepting", "second primary"},
+      {&PlantedBugs::replica_times_out, "promoted_after_accepting", "second primary"},
+      {&PlantedBugs::resume_after_interruption, "primary_restarts_empty_before_deciding", "lost|emptied"},
+      {&PlantedBugs::recover_without_adopted, "primary_restarts_empty_after_deciding", "lost|emptied"},
+      {&PlantedBugs::ignore_seed_offsets, "seeds_have_files", "lost"},
+      {&PlantedBugs::ignore_group_name, "seed_has_another_name", "another group"},
+      {&PlantedBugs::witness_replicates, "witness_is_replaced", "is a witness"},
+      {&PlantedBugs::dissolve_without_record, "primary_is_cut_off_while_dissolving", "second primary"},
+      {&PlantedBugs::forget_dissolved_role, "all_restart_after_dissolving", "second primary"},
+      {&PlantedBugs::hide_dissolution, "node_misses_the_dissolution", "does not change"},
+      {&PlantedBugs::rejoin_after_dissolving, "all_restart_after_dissolving", "formed again"},
+  };
+  for (const auto& [bug, name, expected] : omissions) {
+    const auto scenario = std::ranges::find(group_scenarios(), name, &GroupScenario::name);
+    ASSERT_NE(scenario, group_scenarios().end());
+    const Planting mistake(bug);
+    EXPECT_THAT(scenario->run(1).value_or("not caught"), testing::ContainsRegex(expected)) << name;
+  }
 }
 
 // A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.

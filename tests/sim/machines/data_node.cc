@@ -66,7 +66,21 @@ void DataNode::start(Dataset saved) {
   ids_->on_loaded(id, data_.offset(), true);
 }
 
+// A group does not count its keys by slot.
+std::uint64_t DataNode::keys_in(Slot slot) const {
+  return host_.settings().is_group() ? 0 : data_.keys(slot).size();
+}
+
+void DataNode::run_standalone(bool as_primary) {
+  if (as_primary && source_) {
+    stop_replicating();
+    data_.ids().branch(random_, data_.offset());
+  }
+  ids_->on_standalone(data_.offset());
+}
+
 void DataNode::follow_id_grant() {
+  if (host_.is_standalone()) return;
   if (!source_ && !host_.is_loading() && ids_->follow_grant(host_.node().id_grant(), data_.offset()))
     drop_replicas();
 }
@@ -96,6 +110,7 @@ void DataNode::end() {
 DataStatus DataNode::facts() const {
   DataStatus facts;
   if (!host_.is_loading() || host_.loads_snapshot()) facts.stamp = stamp();
+  facts.is_replicating = source_.has_value();
   facts.is_stopping = host_.is_shutting_down();
   facts.uses_granted_id = ids_->uses_granted_id();
   facts.has_client_writes = has_client_writes_;
@@ -133,6 +148,8 @@ bool DataNode::is_in_flight(Slot slot, KeyNumber key) const {
 DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   const ClusterNode& node = host_.node();
   const Topology& topology = node.topology();
+  if (host_.is_standalone())
+    return {source_ || host_.settings().is_witness ? Verdict::kRefused : Verdict::kServe, {}};
   if (node.is_holding_back() || node.state() != ClusterState::kOk) return {Verdict::kRefused, {}};
   const NodeIndex owner = topology.owner(request.slot);
   if (owner.is_none() || host_.is_loading()) return {Verdict::kRefused, {}};
@@ -190,8 +207,8 @@ void DataNode::execute(WriteRequest request) {
 void DataNode::acknowledge(const std::shared_ptr<Reply>& reply) {
   const WriteRequest& request = reply->request;
   const Topology& topology = host_.node().topology();
-  const bool is_ours =
-      topology.owner(request.slot) == kSelf || (request.asking && topology.self().is_primary());
+  const bool is_ours = host_.is_standalone() || topology.owner(request.slot) == kSelf ||
+                       (request.asking && topology.self().is_primary());
   if (!is_ours) return;  // whether the new owner has it is not known, so nothing is said
   held_.check_lease(reply, [&] { return host_.now().mono < host_.node().write_lease_end(); });
   if (reply->holds.is_held()) return;
@@ -292,7 +309,7 @@ void DataNode::stop_replicating() {
 }
 
 void DataNode::lose_slots(const std::vector<Slot>& slots) {
-  if (host_.is_loading()) return;
+  if (host_.is_loading() || host_.settings().is_group()) return;
   for (const Slot slot : slots) {
     end_flights([&](const Flight& flight) { return flight.slot == slot; });
     const auto keys = data_.keys(slot);
@@ -380,6 +397,7 @@ void DataNode::link_up(LinkId link) {
     if (link == takeover_link_) return send(link, {MessageKind::kTakeOver, {}, 0});
     if (link == link_ && source_) {
       link_is_up_ = true;
+      if (host_.is_standalone()) source_->primary = host_.node().adopted_primary();
       send(link,
            {MessageKind::kSync, data_.history(), data_.offset().value, source_->primary, source_->token});
       return;
@@ -466,8 +484,11 @@ void DataNode::on_sync(LinkId replica, const Message& message) {
   if (message.source == node.id() && !host_.is_loading())
     host_.on_sync_request({message.history, ReplOffset{message.offset}});
   const bool gives_alone = source_ && node.gives_data_to_primary();
+  const bool is_meant = message.source.is_none() || (message.source == node.id() && !host_.is_standalone());
+  const bool is_outside_group =
+      host_.settings().is_group() && !host_.is_standalone() && !source_ && !node.topology().self().is_voter();
   // -NOMASTERLINK or -LOADING: asked again later.
-  if (host_.is_loading() || message.source != node.id() || (source_ && !gives_alone) ||
+  if (host_.is_loading() || !is_meant || is_outside_group || (source_ && !gives_alone) ||
       (message.token.empty() ? node.refuses_replicas() : !node.accepts_replica(message.token))) {
     network_.close(machine_, replica);
     return;

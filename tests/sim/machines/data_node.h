@@ -64,6 +64,8 @@ class DataNode final : public Peer, public SlotKeys {
   void replicate_from(const ReplicateFrom& source);
   void stop_replicating();
   void follow_id_grant();
+  // Takes no more replication IDs from the cluster state machine.
+  void run_standalone(bool as_primary);
   void lose_slots(const std::vector<Slot>& slots);
   void empty();
   void pause_writers(MonoTime until) { writers_paused_until_ = until; }
@@ -87,7 +89,7 @@ class DataNode final : public Peer, public SlotKeys {
   [[nodiscard]] std::size_t replicas_in_sync() const { return replicas_.size(); }
   [[nodiscard]] MachineId machine() const { return machine_; }
 
-  [[nodiscard]] std::uint64_t keys_in(Slot slot) const override { return data_.keys(slot).size(); }
+  [[nodiscard]] std::uint64_t keys_in(Slot slot) const override;
   [[nodiscard]] std::uint64_t total_keys() const override { return data_.total_keys(); }
   [[nodiscard]] bool is_ahead_of(const DataPosition& place) const override;
 

@@ -100,6 +100,9 @@ void Host::start() {
   world_.network.process_starts(data_.machine(), data_);
   world_.witness.on_started(*this);
   followed_ = {};
+  group_state_ = GroupState::kWaiting;
+  bus_source_.reset();
+  replicaof_ = replicaof_line_;
   world_.data_witness.on_started(*this);
   settle();
   tick_later();
@@ -422,6 +425,7 @@ void Host::receive(const Arrival& arrival) {
   if (node_->is_holding_back())
     world_.data_witness.on_heard_holding_back(*this, PacketView{*arrival.bytes}.sender_id());
   node_->on_packet({arrival.link, arrival.remote_ip, arrival.local_ip}, *arrival.bytes, now());
+  note_new_id();
   world_.witness.after_packet(*this, arrival);
   settle();
 }
@@ -429,12 +433,14 @@ void Host::receive(const Arrival& arrival) {
 void Host::settle() {
   const auto life = starts_;
   const auto carry_out_effects = [&] {
+    note_new_id();
     for (Effects effects = node_->take_effects(); !effects.empty(); effects = node_->take_effects()) {
       for (const auto& effect : effects) {
         std::visit([this](const auto& what) { carry_out(what); }, effect);
         if (life != starts_ || !is_up()) return false;
       }
     }
+    follow_group_state();
     data_.follow_id_grant();
     world_.witness.after_step(*this);
     return true;

@@ -160,6 +160,13 @@ class Host final : public Peer {
   [[nodiscard]] PromotionKind promotion_kind() const;
   void note_promotion(PromotionKind kind) const;
 
+  // Whether the process has a group-name but acts as a standalone server. These functions are in
+  // host_group.cc.
+  [[nodiscard]] bool is_standalone() const { return skein::is_standalone(group_state_); }
+  // REPLICAOF and CONFIG REWRITE, as a Sentinel sends them. An empty `ip` means NO ONE.
+  bool replica_of(const std::string& ip);
+  void rewrite_config();
+
   // Sets what this machine's resolver answers for a name. Other machines may get other answers.
   void set_dns(const std::string& name, std::vector<std::string> ips) { dns_[name] = std::move(ips); }
 
@@ -214,6 +221,10 @@ class Host final : public Peer {
   [[nodiscard]] bool has_migration() const;
   void disk_step(void (Host::*next)());
   void settle();
+  void follow_source(const std::optional<ReplicateFrom>& source);
+  void follow_group_state();
+  void take_standalone_role(const std::string& primary_ip);
+  void note_new_id();
 
   void carry_out(const OpenLink& effect);
   void carry_out(const ResolveName& effect);
@@ -226,8 +237,8 @@ class Host final : public Peer {
   void carry_out(const StateChanged& effect);
   void carry_out(const LogEvent& effect);
   void carry_out(const SlotsLost& effect) { data_.lose_slots(effect.slots); }
-  void carry_out(const ReplicateFrom& effect) { data_.replicate_from(effect); }
-  void carry_out(const StopReplicating&) { data_.stop_replicating(); }
+  void carry_out(const ReplicateFrom& effect) { follow_source(effect); }
+  void carry_out(const StopReplicating&) { follow_source(std::nullopt); }
   void carry_out(const EmptyDataset&) { data_.empty(); }
   void carry_out(const PauseWriters& effect) { data_.pause_writers(effect.until); }
   void carry_out(const ResumeWriters&) { data_.resume_writers(); }
@@ -261,6 +272,10 @@ class Host final : public Peer {
   WorldTime started_at_{};
   NodeId node_id_;
   NodeId followed_;
+  GroupState group_state_ = GroupState::kMember;
+  std::optional<ReplicateFrom> bus_source_;
+  std::string replicaof_;       // The IP address that a standalone server follows.
+  std::string replicaof_line_;  // The same in its configuration file.
   std::vector<std::function<void()>> when_resumed_;
   std::map<LinkId, NodeId> targets_;  // of outbound links, up or not
   // Data on disk: what the process wrote, and what of it a power loss leaves.

@@ -60,6 +60,14 @@ void Witness::on_started(const Host& host) {
   }
 }
 
+void Witness::on_new_id(const Host& host, const NodeId& former) {
+  ids_.insert(host.node_id());
+  forget(host);
+  record(host).former_id = former;
+  on_durable(host);
+  before_.reset();
+}
+
 void Witness::before_packet(const Host& host, const Peer::Arrival& arrival) {
   const ClusterNode& node = host.node();
   before_.reset();
@@ -180,6 +188,7 @@ void Witness::hear_reports(const Host& host, const PacketView& packet) {
 void Witness::on_sent(const Host& host, const SendPacket& effect) {
   Record& memory = record(host);
   const PacketView packet{*effect.bytes};
+  if (packet.sender_id() == memory.former_id) return;  // It was queued before the node took its new ID.
   if (memory.last_checked_packet != effect.bytes.get()) check_promises(host, packet);
   memory.last_checked_packet = effect.bytes.get();
   memory.shown_epoch = std::max(memory.shown_epoch, packet.current_epoch());
@@ -304,7 +313,7 @@ std::optional<ConfFacts> Witness::on_save(const Host& host, const UnsavedState& 
     broken(host, "saves a nodes.conf without itself or its epochs");
     return facts;
   }
-  if (const auto& disk = host.durable()) {
+  if (const auto& disk = host.durable(); disk && disk->id == facts->id) {
     if (facts->current_epoch < disk->current_epoch) broken(host, "saves an older current epoch");
     if (facts->last_vote_epoch < disk->last_vote_epoch) broken(host, "saves an older vote");
   }
@@ -346,6 +355,9 @@ void Witness::after_step(const Host& host) {
   memory.current_epoch = node.current_epoch();
   memory.last_vote_epoch = node.last_vote_epoch();
   const Node& self = node.topology().self();
+  if (host.settings().is_witness &&
+      (self.is_replica() || self.slot_count > 0 || host.data().total_keys() > 0))
+    broken(host, "is a witness, but has slots or data");
   const bool grew = self.is_primary() && memory.own_epoch != Epoch{} && self.config_epoch > memory.own_epoch;
   const bool is_promoted =
       memory.was_replica && (self.is_voter() || (self.is_primary() && node.migrator().is_busy()));

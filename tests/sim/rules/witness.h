@@ -51,6 +51,8 @@ class Witness {
   void learn_id(const NodeId& id) { ids_.insert(id); }
 
   void on_started(const Host& host);
+  // The running process has become a new node, whose epochs start again.
+  void on_new_id(const Host& host, const NodeId& former);
   // The host's next process is a new node.
   void forget(const Host& host) { record(host) = Record(); }
   void before_packet(const Host& host, const Peer::Arrival& arrival);
@@ -88,6 +90,7 @@ class Witness {
     const void* last_checked_packet = nullptr;
     MonoTime started{};
     bool was_replica = false;
+    NodeId former_id;
     Epoch own_epoch;
     std::map<NodeId, MonoTime> last_ping;  // of each other member
     // What its disk has held as a primary's with one config epoch: packets that waited for a save may leave

@@ -97,6 +97,7 @@ const Host* find_not_in_sync(const Sim& sim) {
     const SyncInfo info = host->node().sync_info();
     if (host->settings().quorum == ClusterQuorum::kNodes && !host->node().quorum_info().uses_nodes)
       return host.get();
+    if (host->settings().is_witness) continue;
     if (info.state != SyncInfo::State::kOn || info.awaits_membership ||
         info.replicas_in_sync + 1 != info.nodes.size())
       return host.get();

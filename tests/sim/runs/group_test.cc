@@ -1,0 +1,40 @@
+#include <gtest/gtest.h>
+
+#include "runs/group_run.h"
+
+namespace skein::sim {
+
+namespace {
+
+#ifdef SKEIN_SANITIZED
+constexpr std::uint64_t kGroupSeedsInCi = 10;
+#else
+constexpr std::uint64_t kGroupSeedsInCi = 80;
+#endif
+
+TEST(GroupSeeds, FormingAdoptingAndDissolvingLoseNothing) {
+  const auto sum = run_seeds(kGroupSeedsInCi, run_group_seed);
+  if (!sum) return;
+  EXPECT_GE(sum->count(EventKind::kWrite), sum->seeds * 50);
+}
+
+TEST(WitnessSeeds, AWitnessVotesAndHoldsNothing) {
+  const auto sum = run_seeds(kGroupSeedsInCi / 4, run_witness_seed);
+  if (!sum) return;
+  EXPECT_GE(sum->count(EventKind::kProtectedWrite), sum->seeds * 50);
+}
+
+class GroupMembership : public testing::TestWithParam<GroupScenario> {};
+
+TEST_P(GroupMembership, Passes) {
+  for (std::uint64_t seed = 1; seed <= seeds_up_to(3); ++seed)
+    EXPECT_EQ(GetParam().run(seed), std::nullopt) << "seed " << seed;
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, GroupMembership,
+                         testing::ValuesIn(group_scenarios().begin(), group_scenarios().end()),
+                         [](const auto& scenario) { return std::string(scenario.param.name); });
+
+}  // namespace
+
+}  // namespace skein::sim
