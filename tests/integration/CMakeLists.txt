@@ -106,6 +106,8 @@ integration_test(failover/rolling_restart_test 180 QUICK)
 integration_test(families/takeover_test 180 NAME valkey_takeover AREA cluster EXTRA_TOOLS ARGS DebianValkey)
 set_property(TEST integration_valkey_takeover APPEND PROPERTY ENVIRONMENT SKEIN_FAMILIES=${CMAKE_SOURCE_DIR}/build/valkey)
 
+integration_test(groups/adoption_test 180 AREA sync)
+integration_test(groups/membership_test 120 NAME group_membership_test AREA sync)
 integration_test(groups/data_port_test 120 AREA sync)
 integration_test(groups/operations_test 180 NAME group_operations_test AREA sync)
 
