@@ -116,6 +116,12 @@ deep_sim() {
   return $status
 }
 
+# The settings record under concurrent changes, crashes, partitions and replaced nodes.
+deep_settings() {
+  build release sim_tests
+  SKEIN_SIM_SEEDS=3000 build/release/bin/sim_tests --gtest_filter='SettingsSeeds.*'
+}
+
 deep_differential() {
   build release skein-server
   scripts/get-families.sh
@@ -262,7 +268,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 
 deep_arm64() { scripts/test-arm64.sh; }
 
-computing=(tidy batches sim fuzz)
+computing=(tidy batches sim settings fuzz)
 serving=(fresh asan tsan threads trials faults availability migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.

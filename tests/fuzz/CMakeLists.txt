@@ -3,6 +3,8 @@
 set(fuzz_targets resp keys calls bus signed_link nodes_conf config text rdb restore bloom psync append_only backup_manifest shared_document sentinel script)
 list(TRANSFORM fuzz_targets REPLACE "(.+)" "fuzz_\\1.cc" OUTPUT_VARIABLE fuzz_sources)
 list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
+list(APPEND fuzz_sources fuzz_settings_record.cc)
+list(APPEND fuzz_targets settings_messages settings_file)
 list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
 
 # `fixture.cc` is the node without sockets that the command tests run on.

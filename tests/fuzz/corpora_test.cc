@@ -50,6 +50,8 @@ constexpr std::array kTargets{
     Target{"bus", fuzz_bus},
     Target{"signed_link", fuzz_signed_link},
     Target{"nodes_conf", fuzz_nodes_conf},
+    Target{"settings_messages", fuzz_settings_messages},
+    Target{"settings_file", fuzz_settings_file},
     Target{"config", fuzz_config},
     Target{"text", fuzz_text},
     Target{"rdb", fuzz_rdb},

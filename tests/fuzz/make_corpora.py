@@ -527,6 +527,7 @@ def bus_extensions() -> None:
         "role_check": {0x5302: struct.pack(">QQ", 1, 2), 0x5303: struct.pack(">QB", 1, 3),
                        0x5306: struct.pack(">B3xI", 1, 1) + OWN.encode()},
         "lost_data": {0x5304: struct.pack(">B7xQ", 1, 10), 0x5305: job.encode() + struct.pack(">QQ", 100, 5000)},
+        "settings": {0x530c: struct.pack("<QQ??12Q", 1, 1, True, True, *[0] * 12), 0x5313: bytes(range(72))},
         "placement": {0x5308: b"\2\6zone-a"},
         "sync_prepare": {0x5309: f"{status}1,64,1,0,1,1,0,1,{job},32,{records}1,1,7,0,1,0,".encode()},
         "sync_accept": {0x5309: f"{status}0,{records}1,0,7,1,{sync_record(5, 1, KNOWN)}0,1,1,7,1,7,1,{sync_record(6, 1, OWN)}".encode()},
@@ -1043,7 +1044,44 @@ def shared_document():
     put("unknown_rule", ("user:a", "=" + field("on\n+nosuch")))
 
 
+def settings_record():
+    def numbers(*values):
+        return struct.pack(f"<{len(values)}Q", *values)
+
+    def record_id(number, cluster=7, takeovers=0):
+        return numbers(cluster, takeovers, takeovers, number, number) if number else bytes(40)
+
+    def record(number, acceptors=(OWN, KNOWN), **series):
+        if not number:
+            return b"\0"
+        return b"\1" + record_id(number, **series) + numbers(len(acceptors)) + "".join(acceptors).encode() + numbers(1, 9, 3) + b"doc"
+
+    def status(saved, **series):
+        return numbers(5, saved) + b"\1\1" + record_id(saved, **series) * 2 + numbers(1, 2) + b"hz" + numbers(0)
+
+    def message(kind, saved, carried=0, **series):
+        return bytes([kind]) + numbers(1, 1, 9, 9, 9, 9, 8, 8) + b"\0" + record(carried, **series) + status(saved, **series)
+
+    def file(own, accepted=0, node=OWN, lost=0):
+        return b"skein-settings-1\n" + node.encode() + own + numbers(2, 2, accepted, accepted) + record(accepted) + bytes([lost])
+
+    first, last = message(3, 1, 1), 2**64 - 1
+    for name, data in {
+        "heartbeat": status(1), "status": message(0, 3), "query": message(1, 0), "fetch": first + message(2, 0),
+        "first_round": message(4, 0) + message(4, 0, 1), "later_round": first + message(4, 1) + message(4, 1, 2),
+        "vote": first + message(5, 1, 2), "takeover": message(3, 5, 5) + message(3, 2, 2, takeovers=1),
+        "other_cluster": first + message(3, 2, 2, cluster=8), "last_number": message(3, last, last),
+    }.items():
+        write("settings_messages", name, data)
+    for name, data in {
+        "promise": file(record(0)), "first_vote": file(record(0), 1), "record": file(record(1)), "vote": file(record(1), 2),
+        "only_acceptor": file(record(1, [OWN]), 2), "copied": file(record(1), 2, KNOWN), "lost_votes": file(record(1), lost=1),
+        "wrong_successor": file(record(1), 3), "unsorted": file(record(1, [KNOWN, OWN])), "last_number": file(record(last, [OWN])),
+    }.items():
+        write("settings_file", name, data)
+
+
 if __name__ == "__main__":
     for corpus in (resp, keys, calls, primary_words, bus, bus_extensions, signed_link, nodes_conf, config, text, rdb, restore,
-                   newer_versions, modules, psync, append_only, sentinel, shared_document, scripts):
+                   newer_versions, modules, psync, append_only, sentinel, shared_document, settings_record, scripts):
         corpus()

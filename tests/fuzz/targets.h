@@ -39,6 +39,9 @@ void fuzz_libraries(Input input);      // a payload of FUNCTION RESTORE
 void fuzz_backup_manifest(Input input);
 // The input is the document of the cluster-wide settings.
 void fuzz_shared_document(Input input);
+// The input is a sequence of messages about the settings record, or its file without the checksum.
+void fuzz_settings_messages(Input input);
+void fuzz_settings_file(Input input);
 
 // What a target throws when something did not hold. Nothing else is thrown on purpose.
 class Finding : public std::runtime_error {

@@ -90,7 +90,7 @@ function(skein_plant program list)
 endfunction()
 
 skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc)
-skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node replication_commit)
+skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node cluster_settings replication_commit)
 
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc)
 target_link_libraries(sentinel_bugs_tests PRIVATE skein_sentinel_sim)

@@ -618,4 +618,64 @@ plant(cluster/node/migration/handover.cc
   [[if (has_slots && self().config_epoch <= reports.epoch]]
   [[if (has_slots && self().config_epoch <= reports.epoch && sim::planted.skipped_handover_rule != 10]])
 
+plant(cluster/settings/requests.cc
+  [[std::exchange(request.document, std::nullopt)]]
+  [[std::exchange(request.document, sim::has_settings_bug("skip_revalidation") ? request.document : std::nullopt)]])
+plant(cluster/settings/proposing.cc
+  [[request->is_sent = true;]]
+  [[request->is_sent = !sim::has_settings_bug("never_uncertain");]])
+plant(cluster/settings/round.cc
+  [[all.needed = all.nodes.size();]]
+  [[all.needed = sim::has_settings_bug("first_by_majority") ? all.nodes.size() / 2 + 1 : all.nodes.size();]])
+plant(cluster/settings/round.cc
+  [[record->acceptors.size() / 2 + 1]]
+  [[(record->acceptors.size() + (sim::has_settings_bug("half_is_enough") ? 1 : 2)) / 2]])
+plant(cluster/settings/proposing.cc
+  [[wanted == current ||]]
+  [[wanted == current || sim::has_settings_bug("keep_acceptors") ||]])
+plant(cluster/settings/proposing.cc
+  [[now >= attempts_.finish_at]]
+  [[now >= attempts_.finish_at && !sim::has_settings_bug("leave_round_open")]])
+plant(cluster/settings/proposing.cc
+  [[return vote != Vote{}]]
+  [[return (vote.value || !sim::has_settings_bug("leave_promise_open")) && vote != Vote{}]])
+plant(cluster/settings/peers.cc
+  [[peer.record_serial != 0]]
+  [[(peer.record_serial != 0 && !sim::has_settings_bug("no_flow_control"))]])
+plant(cluster/settings/machine.cc
+  [[vote != store_.saved().vote]]
+  [[vote != store_.saved().vote && !sim::has_settings_bug("vote_before_saving")]])
+plant(cluster/settings/store.cc
+  [[? saved_.record : nullptr]]
+  [[? (sim::has_settings_bug("apply_before_saving") ? state_ : saved_).record : nullptr]])
+plant(cluster/settings/record.cc
+  [[!file && is_expected]]
+  [[!file && is_expected && !sim::has_settings_bug("start_without_file")]])
+plant(cluster/settings/record.cc
+  [[.has_lost_votes = true]]
+  [[.has_lost_votes = !sim::has_settings_bug("vote_after_losing_file")]])
+plant(cluster/settings/machine.cc
+  [[if (!own.takes_part)]]
+  [[if (!own.takes_part || sim::has_settings_bug("ready_while_behind"))]])
+plant(cluster/node/settings/settings_exchange.cc
+  [[= awaits_first_record();]]
+  [[= awaits_first_record() && !sim::has_settings_bug("sync_before_record");]])
+plant(cluster/settings/store.cc
+  [[if (is_late) late_]]
+  [[if (is_late && !sim::has_settings_bug("never_late")) late_]])
+plant(cluster/settings/record.cc
+  [[if (is_foreign_to(other))]]
+  [[if (is_foreign_to(other) && !sim::has_settings_bug("merge_clusters"))]])
+plant(cluster/node/member.cc
+  [[packets.on_packet(origin, bytes, now);]]
+  [[PacketOrigin trusted = origin;
+  trusted.is_signed = origin.is_signed || sim::has_settings_bug("trust_unsigned");
+  packets.on_packet(trusted, bytes, now);]])
+plant(cluster/node/settings/settings_exchange.cc
+  [[&& !proof.is_tls]]
+  [[&& !proof.is_tls && !sim::has_settings_bug("send_without_tls")]])
+plant(cluster/settings/machine.cc
+  [[is_promise ? vote.value]]
+  [[is_promise && !sim::has_settings_bug("hide_accepted_record") ? vote.value]])
+
 write_planted()

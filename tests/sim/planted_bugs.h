@@ -6,6 +6,8 @@
 // all members of the running simulation.
 #pragma once
 
+#include <string_view>
+
 namespace skein::sim {
 
 struct PlantedBugs {
@@ -190,9 +192,13 @@ struct PlantedBugs {
 
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;
+
+  // The name of a bug in the settings record.
+  std::string_view settings_bug;
 };
 
 inline PlantedBugs planted;
+[[nodiscard]] inline bool has_settings_bug(std::string_view name) { return planted.settings_bug == name; }
 // While `claim_before_saving` shows its claim.
 inline bool waits_for_nothing = false;
 

@@ -19,6 +19,7 @@
 #include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
+#include "runs/settings_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
 #include "runs/twice_told.h"
@@ -422,6 +423,53 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
     const Planting mistake(bug);
     EXPECT_THAT(scenario->run(1).value_or("not caught"), testing::ContainsRegex(expected)) << name;
   }
+}
+
+TEST(PlantedSettingsBug, EachOmittedRuleIsCaught) {
+  const std::tuple<const char*, std::string_view, const char*> omissions[] = {
+      {"skip_revalidation", "concurrent_changes", "revoked password"},
+      {"never_uncertain", "proposer_is_cut_off", "not UNCERTAIN"},
+      {"first_by_majority", "first_change_needs_all", "wrong reply"},
+      {"half_is_enough", "half_is_no_quorum", "wrong reply"},
+      {"keep_acceptors", "acceptors_are_replaced", "wrong reply"},
+      {"leave_round_open", "proposer_dies_after_accept", "not finished"},
+      {"leave_promise_open", "only_holder_is_down", "surfaced later"},
+      {"no_flow_control", "link_stalls", "pile up"},
+      {"vote_before_saving", "disk_is_full", "not saved"},
+      {"apply_before_saving", "disk_is_full", "revoked password"},
+      {"start_without_file", "file_is_lost", "without its file"},
+      {"vote_after_losing_file", "file_is_lost", "two values"},
+      {"ready_while_behind", "disk_is_full", "is ready"},
+      {"sync_before_record", "new_node_gets_no_data", "before the record"},
+      {"never_late", "node_catches_up", "disconnect clients"},
+      {"merge_clusters", "two_clusters_meet", "merged|two values"},
+      {"trust_unsigned", "peer_does_not_sign", "wrong reply"},
+      {"send_without_tls", "bus_lacks_tls", "without TLS"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(settings_scenarios(), name, &SettingsScenario::name);
+    ASSERT_NE(scenario, settings_scenarios().end());
+    planted.settings_bug = bug;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 3 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or(""), testing::ContainsRegex(symptom)) << bug;
+  }
+  planted = {};
+}
+
+TEST(PlantedSettingsBug, RandomSeedsCatchLostChanges) {
+  for (const char* bug :
+       {"skip_revalidation", "hide_accepted_record", "half_is_enough", "apply_before_saving"}) {
+    planted.settings_bug = bug;
+    SettingsTotals totals;
+    std::optional<std::string> violation;
+    std::uint64_t seed = 0;
+    while (!violation && seed < 100) violation = run_settings_seed(Seed{++seed}, totals, false).broken;
+    fmt::print("{}, seed {}: {}\n", bug, seed, violation.value_or("not caught"));
+    EXPECT_THAT(violation.value_or(""),
+                testing::ContainsRegex("revoked password|two values|is lost|lacks change"))
+        << bug;
+  }
+  planted = {};
 }
 
 // A closed connection may or may not deliver its last packets, so a scenario can need a few seeds.

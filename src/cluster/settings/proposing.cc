@@ -17,7 +17,7 @@ bool Machine::is_up_to_date() const {
 }
 
 bool Machine::can_start_round(MonoTime now) const {
-  return !round_ && now >= attempts_.not_before && is_up_to_date() &&
+  return !round_ && !store_.status().saved.is_last() && now >= attempts_.not_before && is_up_to_date() &&
          Electorate::of(store_, peers_).has_quorum(peers_);
 }
 
@@ -54,7 +54,8 @@ Record Machine::successor_for(const Request& request) const {
 // Waits briefly for a newer record that a reachable node has, so that no change is lost needlessly.
 void Machine::take_over(const Request& request, MonoTime now) {
   if (!is_up_to_date() && now - request.since < kSpreadTimeout) return;
-  if (!store_.state().record) return requests_.refuse(request.id, Verdict::kNoRecord);
+  if (!store_.state().record || store_.state().record->id.is_last())
+    return requests_.refuse(request.id, Verdict::kNoRecord);
   Record next = successor_for(request);
   for (const auto& [id, peer] : peers_.all()) {
     if (peer.saved().replaces(next.id)) next.id.takeovers = peer.saved().takeovers;

@@ -9,6 +9,7 @@
 #include "rules/sync_rules.h"
 #include "rules/witness.h"
 #include "rules/write_rules.h"
+#include "settings_store.h"
 
 namespace skein::sim {
 
@@ -88,6 +89,7 @@ void Host::start() {
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
   node_id_ = node_->id();
   seal_.on_start();
+  if (settings_store_) settings_store_->on_start();
   journal_().detail(fmt::format("{} has the ID {}", name(), node_id_.view()));
   if (is_loading_) {
     world_.queue.after(load_time_, [this, life = starts_] {
@@ -327,6 +329,11 @@ void Host::configure(const std::function<void(NodeSettings&)>& change) {
   });
 }
 
+void Host::share_settings(SettingsRules& rules) {
+  settings_store_ = std::make_shared<SettingsStore>(*this, rules);
+  configure([](NodeSettings& settings) { settings.shares_settings = true; });
+}
+
 void Host::pause() {
   if (!is_running()) return;
   note("is paused");
@@ -424,7 +431,8 @@ void Host::receive(const Arrival& arrival) {
   give_data_facts();
   if (node_->is_holding_back())
     world_.data_witness.on_heard_holding_back(*this, PacketView{*arrival.bytes}.sender_id());
-  node_->on_packet({arrival.link, arrival.remote_ip, arrival.local_ip}, *arrival.bytes, now());
+  const bool is_signed = settings_store_ && settings_store_->is_bus_signed;
+  node_->on_packet({arrival.link, arrival.remote_ip, arrival.local_ip, is_signed}, *arrival.bytes, now());
   note_new_id();
   world_.witness.after_packet(*this, arrival);
   settle();
@@ -446,6 +454,9 @@ void Host::settle() {
     return true;
   };
   if (!carry_out_effects()) return;
+  while (settings_store_ && settings_store_->advance()) {
+    if (!carry_out_effects()) return;
+  }
   if (has_migration()) {
     data_.migration().advance();
     if (!carry_out_effects()) return;
@@ -493,6 +504,7 @@ void Host::carry_out(const WakeAt& effect) {
 
 void Host::carry_out(const SendPacket& effect) {
   world_.witness.on_sent(*this, effect);
+  if (effect.type == MessageType::kModule) settings_store_->on_sent(*effect.bytes);
   world_.network.send(machine_, effect.link, effect.bytes);
   if (effect.type == MessageType::kAuthRequest) is_manual_election_ = PacketView{*effect.bytes}.is_forced();
   if (effect.type != MessageType::kAuthAck) return;

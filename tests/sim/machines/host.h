@@ -27,6 +27,8 @@
 
 namespace skein::sim {
 
+class SettingsRules;
+class SettingsStore;
 class Witness;
 
 // The number of a machine of the cluster, from 0 in the order they were set up.
@@ -74,6 +76,9 @@ class Host final : public Peer {
   void shut_down();
   // SHUTDOWN NOW: saves the data, writes the seal and exits.
   void stop_cleanly();
+  // Sets a cluster secret and `cluster-settings yes`. settings_store() exists only afterwards.
+  void share_settings(SettingsRules& rules);
+  [[nodiscard]] SettingsStore& settings_store() const { return *settings_store_; }
   [[nodiscard]] SealStore& seal() { return seal_; }
   [[nodiscard]] const SealStore& seal() const { return seal_; }
   // Its keys are not on disk any more; its nodes.conf is. Only while it is down.
@@ -201,6 +206,7 @@ class Host final : public Peer {
 
  private:
   friend class SealStore;
+  friend class SettingsStore;
   struct Save {
     SaveTicket ticket;
     Content content;
@@ -263,6 +269,7 @@ class Host final : public Peer {
   Disk disk_;
   DataNode data_;
   SealStore seal_{*this};
+  std::shared_ptr<SettingsStore> settings_store_;
 
   std::unique_ptr<ClusterNode> node_;
   bool is_paused_ = false;

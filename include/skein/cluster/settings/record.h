@@ -36,6 +36,8 @@ struct RecordId {
   friend bool operator==(const RecordId&, const RecordId&) = default;
 
   [[nodiscard]] bool is_none() const { return number == 0; }
+  // Only a forged record can be this far along. It gets no successor, because the counters would wrap around.
+  [[nodiscard]] bool is_last() const { return number == UINT64_MAX || version == UINT64_MAX; }
   [[nodiscard]] bool is_foreign_to(const RecordId& other) const {
     return !is_none() && !other.is_none() && cluster != other.cluster;
   }

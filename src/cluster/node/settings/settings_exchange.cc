@@ -69,6 +69,7 @@ settings_record::Reach SettingsExchange::reach_of(NodeIndex index) const {
 
 // Nodes in a handshake count only for the first record, because they may be about to bring one.
 void SettingsExchange::refresh_peers(MonoTime now) {
+  refreshed_revision_ = topology_.revision();
   const auto counts = [&](NodeIndex index) {
     return !index.is_none() && !(topology_.node(index).in_handshake() && machine_.store().state().record);
   };
@@ -157,6 +158,7 @@ void SettingsExchange::update(MonoTime now) {
     on_input();
   }
   if (std::exchange(has_input_, false)) {
+    if (is_in_use() && refreshed_revision_ != topology_.revision()) refresh_peers(now);
     machine_.advance(now);
     send_messages(now);
     shared_.settings_status = settings_.shares_settings ? encode(store.status()) : "";

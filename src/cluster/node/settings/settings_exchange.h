@@ -51,6 +51,7 @@ class SettingsExchange final : public Part {
   const Uses uses_;
   settings_record::Machine machine_;
   bool has_input_ = true;
+  std::uint64_t refreshed_revision_ = 0;  // The topology from which the machine has its peers.
   bool has_file_ = false;
   std::uint64_t note_barrier_ = 0;  // The Outbox barrier that saves `has_file_`.
   bool is_file_saved_ = false;      // The machine is told once `note_barrier_` is saved too.
