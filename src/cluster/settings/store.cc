@@ -60,6 +60,9 @@ void Store::adopt(RecordPtr record, bool is_late, MonoTime now) {
       received_at_.insert(received_at_.begin(), std::min<std::uint64_t>(added, kMaxListItems), now);
     received_at_.resize(std::min(received_at_.size(), kMaxListItems));
   }
+  // If this node has accepted the first record since it lost its file, it has lost no vote on this series.
+  if (before.is_none() && state_.vote.value && state_.vote.value->id.cluster == record->id.cluster)
+    resume_voting();
   state_.record = std::move(record);
   state_.vote = {};
 }

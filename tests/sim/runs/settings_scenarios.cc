@@ -131,6 +131,17 @@ void file_is_lost(SettingsStage& s) {
   s.apply(0, kNoQuorum);
 }
 
+void all_files_are_lost(SettingsStage& s) {
+  for (const auto& host : s.sim.hosts()) {
+    host->kill();
+    host->settings_store().file =
+        settings_record::encode_file({.node = host->node_id(), .has_lost_votes = true});
+    host->start();
+  }
+  s.sim.run_for(10s);
+  s.apply(1);
+}
+
 void new_node_gets_no_data(SettingsStage& s) {
   s.apply(0);
   s.replace(2);
@@ -200,6 +211,7 @@ constexpr SettingsScenario kAll[] = {{"concurrent_changes", 5, concurrent_change
                                      {"link_stalls", 2, link_stalls},
                                      {"disk_is_full", 3, disk_is_full},
                                      {"file_is_lost", 3, file_is_lost},
+                                     {"all_files_are_lost", 3, all_files_are_lost},
                                      {"new_node_gets_no_data", 3, new_node_gets_no_data},
                                      {"node_catches_up", 3, node_catches_up},
                                      {"two_clusters_meet", 3, two_clusters_meet},
