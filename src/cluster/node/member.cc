@@ -100,7 +100,7 @@ void Member::on_tick(Now now) {
   examination.watch_ports(now);
   outages.on_tick([&] { return examination.findings(now.mono); }, now);
   messages.on_tick(now);
-  settings_exchange.on_tick(now.mono);
+  settings_exchange.on_tick(now);
   drift.on_tick(now);
   owners.forget_emptied_slots();
   if (records.is_in_use()) {

@@ -10,9 +10,10 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, wait_until  # noqa: E402
-from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.clusters import Cluster, nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
-from testbed.shared_settings import SHARING, SharingTest, accepts, apply, sharing_cluster, wait_enabled  # noqa: E402
+from testbed.ports import free_port  # noqa: E402
+from testbed.shared_settings import BUS_SECRET, SHARING, SharingTest, accepts, apply, sharing_cluster, wait_enabled  # noqa: E402
 from testbed.sync import request, wait_info  # noqa: E402
 from testbed.tls import usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
@@ -123,6 +124,22 @@ class ThreeNodes(SharingTest):
         self.assertTrue(accepts(new, "app", "app-password"))
 
 
+class AtRuntime(SharingTest):
+    def test_the_first_change_can_follow_the_secret_at_once(self):
+        cluster = self.enterContext(Cluster(count=2, cluster_secret_mode="offer"))
+        first, second = self.servers = cluster.servers
+        second.ask("CLUSTER", "MEET", first.host, first.port)
+        wait_until(lambda: own_id(second) in nodes(first) and own_id(first) in nodes(second))
+        for change in ("cluster-secret", BUS_SECRET), ("cluster-secret-mode", "require"):
+            for server in self.servers:
+                server.ask("CONFIG", "SET", *change)
+        first.ask("CONFIG", "SET", "cluster-settings", "yes")
+        self.assert_refused(f"cluster-settings yes on every node.*{second.address}", *ADD_USER)
+        second.ask("CONFIG", "SET", "cluster-settings", "yes")
+        self.change(*ADD_USER)
+        self.assertTrue(accepts(second, "app", "app-password"))
+
+
 class WithTls(SharingTest):
     def test_a_node_with_tls_sends_the_record_only_over_tls(self):
         self.servers = [self.enterContext(Server(cluster_enabled="yes", **SHARING, **usual().directives)) for _ in range(2)]
@@ -136,7 +153,7 @@ class WithTls(SharingTest):
         self.assertIn("tls-cluster", findings(first)["kSettingsBehind"]["cure"])
         self.assertFalse((new.folder / FILE).exists())
         for server in self.servers:
-            server.ask("CONFIG", "SET", "tls-port", server.port, "tls-cluster", "yes")
+            server.ask("CONFIG", "SET", "tls-port", free_port((server.host,)), "tls-cluster", "yes")
         wait_info(new, cluster_settings_version=1)
         self.change("ACL", "DELUSER", "app", at=1)
 

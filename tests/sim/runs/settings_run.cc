@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 SettingsStage::SettingsStage(Seed seed, ClusterShape shape)
     : sim(seed, Witness::Depth::kLight), cluster(sim.cluster(std::move(shape))) {
   for (const auto& one : sim.hosts()) one->share_settings(rules);
-  sim.run_for(cluster.shape().node_timeout);
+  sim.run_for(300ms);
 }
 
 void SettingsStage::expect(bool condition, const char* otherwise) {

@@ -124,12 +124,23 @@ void SettingsExchange::on_message(const Arrival& arrival) {
   on_input();
 }
 
-void SettingsExchange::on_tick(MonoTime now) {
+// A link that is older than the secret would otherwise be unusable for up to half the node timeout.
+void SettingsExchange::ping_unproven_links(Now now) {
+  each_other([&](NodeIndex index) {
+    const NodeLinks& link = links(index);
+    if (link.accepts_connections() && link.signed_out.link != link.out && !health(index).ping_pending() &&
+        !topology_.node(index).in_handshake())
+      uses_.heartbeats.ping(index, now);
+  });
+}
+
+void SettingsExchange::on_tick(Now now) {
+  if (settings_.shares_settings) ping_unproven_links(now);
   if (is_in_use()) {
-    refresh_peers(now);
-    machine_.on_tick(settings_.node_timeout, now);
+    refresh_peers(now.mono);
+    machine_.on_tick(settings_.node_timeout, now.mono);
   }
-  if (shared_.ticks % 20 == 0) log_changes(now);
+  if (shared_.ticks % 20 == 0) log_changes(now.mono);
   on_input();
 }
 

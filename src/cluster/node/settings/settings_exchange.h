@@ -29,7 +29,7 @@ class SettingsExchange final : public Part {
   settings_record::RequestId submit(bool is_takeover, MonoTime now);
   void on_heartbeat(const Arrival& arrival);
   void on_message(const Arrival& arrival);
-  void on_tick(MonoTime now);
+  void on_tick(Now now);
   void on_input() { has_input_ = true; }
   // Runs after every input of the node.
   void update(MonoTime now);
@@ -44,6 +44,7 @@ class SettingsExchange final : public Part {
   [[nodiscard]] std::vector<NodeId> choose_acceptors(const std::vector<NodeId>& current) const;
   [[nodiscard]] bool awaits_first_record() const;
   void refresh_peers(MonoTime now);
+  void ping_unproven_links(Now now);
   void set_has_file(bool has_file);
   void send_messages(MonoTime now);
   void log_changes(MonoTime now);
