@@ -161,7 +161,7 @@ class Rewriter {
   [[nodiscard]] std::vector<FileLine> wanted_lines(const Directive& row) const {
     if (row.kind == ValueKind::kSpecial) return row.special.lines(config_.settings());
     const std::string value = config_.text(row);
-    const bool add = value != row.default_text;
+    const bool add = !config_.is_default(row);
     if (row.kind == ValueKind::kString) {
       if (value.empty() && !row.is(kEmptyIsValue)) return {};
       return {{quote(value), add}};
