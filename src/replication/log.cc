@@ -92,6 +92,11 @@ void ReplicationLog::set_backlog(std::size_t bytes) {
   trim();
 }
 
+void ReplicationLog::set_reserve(std::size_t bytes) {
+  reserve_ = bytes;
+  trim();
+}
+
 ReplOffset ReplicationLog::backlog_start() const {
   if (!open_ || blocks_.empty()) return end_;
   return std::max(blocks_.front().start, opened_at_);
@@ -139,7 +144,7 @@ std::size_t ReplicationLog::block_of(ReplOffset at) const {
 void ReplicationLog::trim() {
   ReplOffset needed = end_;
   for (const Reader* reader : readers_) needed = std::min(needed, reader->at_);
-  if (open_) needed = std::min(needed, end_ + -static_cast<std::int64_t>(backlog_));
+  if (open_) needed = std::min(needed, end_ + -static_cast<std::int64_t>(std::max(backlog_, reserve_)));
   while (!blocks_.empty() && blocks_.front().size == kBlock && blocks_.front().start + kBlock <= needed) {
     blocks_.pop_front();
   }

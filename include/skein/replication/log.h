@@ -59,6 +59,8 @@ class ReplicationLog {
   // The data comes from elsewhere and stands at `at`: an empty backlog. There must be no readers.
   void restart(ReplOffset at);
   void set_backlog(std::size_t bytes);
+  // Keeps this many bytes if the backlog is smaller. The excess counts as memory beyond the backlog.
+  void set_reserve(std::size_t bytes);
 
   [[nodiscard]] ReplOffset end() const { return end_; }
   // The first byte kept for those who come back, as an offset before it; `end` when there is none.
@@ -120,6 +122,7 @@ class ReplicationLog {
   void trim();
 
   std::size_t backlog_;
+  std::size_t reserve_ = 0;
   bool open_ = false;
   ReplOffset end_;
   ReplOffset opened_at_;  // nothing before it is in the backlog

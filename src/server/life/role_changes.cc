@@ -76,6 +76,7 @@ bool RoleChanges::follow_group_state() {
   parts_.role.set_in_cluster(!is_standalone(state));
   if (!parts_.config->has_group_name()) return true;
   parts_.config.found_group(!is_standalone(state));
+  parts_.replication.expect_reconnects();
   if (!before && !parts_.config->replicaof.host.empty() &&
       (!is_standalone(state) || parts_.config->cluster_witness))
     parts_.log.notice(

@@ -116,6 +116,14 @@ void Replication::follow_id_grant() {
   on_replicas_changed();
 }
 
+void Replication::expect_reconnects() {
+  constexpr std::size_t kReserveBytes = std::size_t{64} << 20;
+  constexpr seconds kReserveTime{10};
+  if (replicas_.count() == 0) return;
+  log_.set_reserve(kReserveBytes);
+  reserve_until_ = read_boot_clock() + kReserveTime;
+}
+
 void Replication::leave_cluster(const PrimaryAddress& primary) {
   if (primary.host.empty()) {
     stop_following();
@@ -315,6 +323,10 @@ void Replication::on_end_of_turn() {
 }
 
 void Replication::on_cron(Now now) {
+  if (reserve_until_ && now.mono >= *reserve_until_) {
+    reserve_until_.reset();
+    log_.set_reserve(0);
+  }
   link_->on_cron(now);
   replicas_.on_cron(now);
   if (handover_.is_under_way()) judge_failover(now.mono);

@@ -21,6 +21,18 @@ std::string read_all(const ReplicationLog::Reader& reader) {
   return all;
 }
 
+TEST(ReplicationLog, AReserveKeepsMoreThanTheBacklogUpToItsLimit) {
+  ReplicationLog log(1000);
+  log.open();
+  log.set_reserve(100'000);
+  log.append(std::string(200'000, 'x'));
+  EXPECT_TRUE(log.holds(ReplOffset{100'000}));
+  EXPECT_FALSE(log.holds(ReplOffset{50'000}));
+  EXPECT_GT(log.memory_beyond_backlog(), 80'000U);
+  log.set_reserve(0);
+  EXPECT_FALSE(log.holds(ReplOffset{150'000}));
+}
+
 TEST(ReplicationLog, ReaderSeesWhatIsAppendedAfterIt) {
   ReplicationLog log(1024);
   log.append("before");

@@ -60,6 +60,8 @@ class Replication final : public ReplicationActions,
   // Applies the cluster's choice of this primary's replication ID. Call it once the data has been loaded, and
   // then after each input to the cluster state machine.
   void follow_id_grant();
+  // Keeps more of the stream for a while, so that replicas that reconnect under load need no full sync.
+  void expect_reconnects();
   // Continues as a standalone server, which replicates from `primary` unless its host is empty.
   void leave_cluster(const PrimaryAddress& primary);
   [[nodiscard]] bool may_expire_keys() const { return ids_.may_expire_keys(); }
@@ -202,6 +204,7 @@ class Replication final : public ReplicationActions,
   Random random_;
   History history_;
   IdKeeper ids_{history_, random_};
+  std::optional<MonoTime> reserve_until_;
   // This ID replaces the primary's in the files and reports of a synchronous replica that has diverged.
   const ReplicationId diverged_id_ = make_unversioned_id(random_);
   // Whether the ID was held and keys could expire, as of the last follow_id_grant().
