@@ -163,7 +163,7 @@ class Member final : private KnowledgeOwner, public Part {
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
   Forming forming{owned,
                   {decisions, epochs, discovery, owners, roles, seeds, removal_check, bus_links, rows, guard,
-                   versions}};
+                   versions, quorum}};
   Handover handover{owned,
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease, own_claim, quorum}};
@@ -183,7 +183,8 @@ class Member final : private KnowledgeOwner, public Part {
   GroupMembership membership{owned,
                              {bus_links, commands, decisions, forming, heartbeats, mf_state, records, seeds}};
   GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
-  FailureDetector detector{owned, {bus_links, heartbeats, discovery, news, rows, write_lease, quorum}};
+  FailureDetector detector{owned,
+                           {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records}};
   Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector, quorum}};
 
  private:

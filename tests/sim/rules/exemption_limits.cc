@@ -26,7 +26,8 @@ bool is_mean_above(double percent, double sum, double samples) {
 void ExemptionRates::add_seed(const Tally& seed) {
   ++seeds_;
   for (const auto& [exemption, times] : seed.exemptions) {
-    Use& use = uses_[exemption];
+    const auto own = std::ranges::find(own_limits_, exemption);
+    Use& use = uses_[own == own_limits_.end() ? exemption : *own];
     use.times += times;
     ++use.seeds;
     use.write_shares +=

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "machines/journal.h"
 #include "rules/exemptions.h"
@@ -16,6 +18,10 @@ namespace skein::sim {
 
 class ExemptionRates {
  public:
+  // `own_limits` replaces the limits of some exemptions, for a test whose seeds meet their conditions more
+  // often.
+  explicit ExemptionRates(std::vector<Exemption> own_limits = {}) : own_limits_(std::move(own_limits)) {}
+
   void add_seed(const Tally& seed);
   // Returns a line with the rates and limits of each exemption that has applied.
   [[nodiscard]] std::string report() const;
@@ -31,6 +37,7 @@ class ExemptionRates {
 
   [[nodiscard]] std::string describe(const Exemption& exemption, const Use& use) const;
 
+  std::vector<Exemption> own_limits_;
   double seeds_ = 0;
   std::map<Exemption, Use> uses_;
 };

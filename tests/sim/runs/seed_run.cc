@@ -140,12 +140,12 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
   return run;
 }
 
-std::optional<SeedTotals> run_seeds(std::uint64_t default_count,
-                                    const std::function<SeedRun(Seed)>& run_one) {
+std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::function<SeedRun(Seed)>& run_one,
+                                    std::vector<Exemption> own_limits) {
   constexpr int kMostFailures = 10;
   const std::uint64_t first = first_seed(1);
   SeedTotals sum;
-  ExemptionRates rates;
+  ExemptionRates rates(std::move(own_limits));
   int failures = 0;
   for (; sum.seeds < seeds_wanted(default_count) && failures < kMostFailures; ++sum.seeds) {
     SeedRun run = run_one(Seed{first + sum.seeds});

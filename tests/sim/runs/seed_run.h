@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "machines/journal.h"
 #include "sim.h"
@@ -34,7 +35,8 @@ struct SeedRun {
 struct SeedTotals : Tally {
   std::uint64_t seeds = 0;
 };
-std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::function<SeedRun(Seed)>& run_one);
+std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::function<SeedRun(Seed)>& run_one,
+                                    std::vector<Exemption> own_limits = {});
 
 // SKEIN_SIM_SEEDS and SKEIN_SIM_FIRST_SEED, or what the test would have.
 [[nodiscard]] std::uint64_t seeds_wanted(std::uint64_t otherwise);

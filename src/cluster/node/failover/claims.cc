@@ -194,6 +194,10 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   const bool has_successor = !uses_.roles.find_successor().is_none();
   const bool is_of_own_shard = (!claim.former.is_none() && claim.former == own_primary) ||
                                claim.claimant == uses_.roles.find_successor();
+  // `redis-cli --cluster fix` gives a slot a new owner before it moves the former owner's keys there. It
+  // relies on the claim not spreading in between, but a claim that needs a record spreads at once.
+  const bool keeps_keys = uses_.records.has_claim() && uses_.records.leads() &&
+                          !uses_.records.is_in_shard(topology_.node(claim.claimant).id);
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     ++claimed;
     const NodeIndex owner = topology_.owner(slot);
@@ -207,7 +211,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
     }
     if (owner == kSelf && keys_.keys_in(slot) > 0) {
       const bool is_open = topology_.migrating_to(slot) == claim.claimant ||
-                           uses_.owners.is_from_former_owner(claim, slot) || was_importing(claim, slot);
+                           uses_.owners.is_from_former_owner(claim, slot) || keeps_keys;
       (is_open ? open_with_keys : lost_with_keys).push_back(slot);
     }
     if (owner == kSelf && claim.epoch < self().config_epoch) {
@@ -230,14 +234,6 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   uses_.moves.keep_keys(open_with_keys, claim.claimant);
   if (!follow_above(claim, is_successor) && !lost_with_keys.empty())
     outbox_.push(SlotsLost{std::move(lost_with_keys)});
-}
-
-// `redis-cli --cluster fix` gives a slot to its importer, and only then moves the former owner's keys. It
-// relies on the new claim not spreading in between, but a claim that needs a record spreads at once.
-bool Claims::was_importing(const Claim& claim, Slot slot) const {
-  return uses_.records.has_claim() &&
-         std::ranges::any_of(links(claim.claimant).open_slots,
-                             [&](const ShownSlot& open) { return open.slot == slot && open.arrives; });
 }
 
 // Called when this shard has lost its last slot. Returns true if this node becomes a replica of the new owner

@@ -58,7 +58,6 @@ class Claims final : public Part {
   [[nodiscard]] bool is_newer(const Claim& claim, Slot slot) const;
   [[nodiscard]] bool beats_former_primary(const Claim& claim) const;
   [[nodiscard]] bool is_disowned(const Claim& claim, Slot slot) const;
-  [[nodiscard]] bool was_importing(const Claim& claim, Slot slot) const;
   void release_all_slots();
   [[nodiscard]] NodeIndex find_newer_owner(const Arrival& arrival) const;
   [[nodiscard]] bool may_have_been_replaced(MonoTime now) const;

@@ -247,7 +247,13 @@ void FailureDetector::mark_failed_if_agreed(NodeIndex index, MonoTime now) {
 
 void FailureDetector::clear_fail_if_due(NodeIndex index, MonoTime now) {
   const Node& node = topology_.node(index);
-  if (!may_clear_fail(node, health(index), now, settings_.node_timeout)) return;
+  // FAIL stays on a primary to give an election time, which a shard with `cluster-quorum nodes` does not
+  // hold.
+  const insync::Record* record = uses_.records.record_of(node.id);
+  const auto& status = uses_.records.peer(node.id).status;
+  const bool serves_again = record != nullptr && record->claim && status &&
+                            record->primary() == insync::Member{node.id, status->incarnation};
+  if (!may_clear_fail(node, health(index), now, settings_.node_timeout) && !serves_again) return;
   log(EventLevel::kNotice,
       node.is_voter()
           ? fmt::format("Clear FAIL state for node {}: is reachable again and nobody is serving its "

@@ -4,6 +4,7 @@
 
 #include "state/member_part.h"
 #include "state/node_quorum.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 
@@ -24,6 +25,7 @@ class FailureDetector final : public Part {
     NodeEditor& rows;
     WriteLease& write_lease;
     const NodeQuorum& quorum;
+    const ShardRecords& records;
   };
   FailureDetector(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -493,7 +493,7 @@ bool Forming::has_joined() const {
   }
   // The failure of another shard does not make this node unready.
   const Census& all = topology_.census();
-  return shared_.has_served || (all.failed_owners > 0 && all.reachable_voters > all.voters / 2);
+  return shared_.has_served || (all.failed_owners > 0 && uses_.quorum.reaches_quorum());
 }
 
 void Forming::run_as_spare(Now now) {

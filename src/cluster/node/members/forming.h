@@ -13,6 +13,7 @@
 #include <skein/cluster/node/types/bootstrap.h>
 
 #include "state/member_part.h"
+#include "state/node_quorum.h"
 
 namespace skein::member {
 
@@ -42,6 +43,7 @@ class Forming final : public Part {
     NodeEditor& rows;
     RestartGuard& guard;
     Versions& versions;
+    const NodeQuorum& quorum;
   };
   Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -73,6 +73,10 @@ void NodeQuorum::update() {
     if (answers_.size() > topology_.node_count())
       std::erase_if(answers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });
   }
+  // An earlier answer must not outlast a node timeout that has been lowered.
+  if (const std::uint64_t timeout = timeout_ticks(); std::exchange(seen_timeout_, timeout) > timeout) {
+    for (auto& entry : answers_) entry.second = std::min(entry.second, shared_.ticks + timeout);
+  }
   if (has_changed || (has_new_answer_ && is_cut_off_)) update_cut_off();
 }
 

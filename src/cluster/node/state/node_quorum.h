@@ -72,6 +72,7 @@ class NodeQuorum final : public Part {
   std::uint64_t quorum_until_ = 0;
   bool has_new_answer_ = false;
   std::uint64_t seen_stamp_ = 0;
+  std::uint64_t seen_timeout_ = 0;
   bool holds_claims_ = false;
   bool is_cut_off_ = false;
   bool is_wanted_ = false;

@@ -199,6 +199,10 @@ void ShardRecords::on_heartbeat(const Arrival& arrival) {
   if (message->own_record) learn(*message->own_record);
   if (status.own.shard == 0 || find(status.own.shard) != nullptr) learn_shard(arrival, status.own.shard);
   Peer& sender = peer(id);
+  const auto as_acceptor = [](const insync::PeerStatus& one) {
+    return std::tie(one.incarnation, one.yours.shard, one.is_leaving);
+  };
+  if (!sender.status || as_acceptor(*sender.status) != as_acceptor(status)) ++peers_revision_;
   sender.status = status;
   sender.lease = message->lease;
   sender.vote = std::move(message->vote);

@@ -51,6 +51,8 @@ class ShardRecords final : public Part {
   [[nodiscard]] bool is_in_use() const { return incarnation_ != 0; }
   // Returns a counter that increases whenever this node learns a newer record of any shard.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  // Returns a counter that increases when a peer restarts, learns of this shard or begins to shut down.
+  [[nodiscard]] std::uint64_t peers_revision() const { return peers_revision_; }
 
   // Returns the synchronous replication extension for a heartbeat to a Skein node, or an empty string. `to`
   // may be kNoNode.
@@ -203,6 +205,7 @@ class ShardRecords final : public Part {
   SyncToken synced_token_;
   std::uint64_t barrier_ = 0;
   std::uint64_t revision_ = 0;
+  std::uint64_t peers_revision_ = 0;
   bool has_diverged_ = false;
   bool has_foreign_data_ = false;
 };

@@ -136,7 +136,8 @@ void InSyncSet::update(Now now) {
 
   // Choose the Paxos acceptors again when the topology or a shard record has changed. Also do so once a
   // second, because a change in reachability does not show in either revision.
-  const std::uint64_t stamp = topology_.revision() + records.revision() + shared_.ticks / 10;
+  const std::uint64_t stamp = topology_.revision() + records.revision() + (shared_.ticks / 10) +
+                              (records.has_claim() ? records.peers_revision() : 0);
   const bool is_switching =
       uses_.quorum.is_wanted() != records.has_claim() || lists_nodes_ != records.has_claim();
   if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_ || is_switching) choose_acceptors();

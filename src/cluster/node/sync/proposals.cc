@@ -121,7 +121,10 @@ bool Proposals::needs_record(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const ShardRecords& records = uses_.records;
   if (records.knows_record(node.id) || records.peer(node.id).is_unsupported) return false;
-  if (has_switched_ && records.leads()) return true;
+  // While the list is short, any node may become an acceptor, but only once it has reported this shard.
+  const bool seeks_acceptors =
+      records.has_claim() && records.newest()->acceptors.size() < insync::kMaxAcceptors;
+  if ((has_switched_ || seeks_acceptors) && records.leads()) return true;
   if (records.has_claim() && records.newest()->has_acceptor(node.id)) return true;
   return node.is_voter() || node.primary == kSelf || records.is_in_shard(node.id) ||
          records.newest()->find(node.id) != nullptr;
