@@ -33,6 +33,8 @@ Result<void> check_client_listeners(const Settings& settings) {
   return checked ? checked : checked.error().within("unixsocket " + settings.unixsocket);
 }
 
+}  // namespace
+
 Result<void> check_aof_directory(const Settings& settings) {
   std::error_code unseen;
   if (!settings.appendonly || std::filesystem::is_directory(settings.appenddirname, unseen)) return {};
@@ -41,8 +43,6 @@ Result<void> check_aof_directory(const Settings& settings) {
                         : check_creatable(settings.appenddirname);
   return made ? made : made.error().within("appenddirname " + settings.appenddirname);
 }
-
-}  // namespace
 
 std::span<const CommandSpec* const> commands_of(const CommandLine& command_line) {
   return command_line.sentinel ? all_sentinel_specs() : all_command_specs();

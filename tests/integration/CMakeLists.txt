@@ -205,7 +205,7 @@ integration_test(sentinel/sentinel_tutorial_test 300)
 integration_test(shared_settings/apply_test 180 AREA config)
 integration_test(shared_settings/drift_test 90 AREA config)
 integration_test(shared_settings/record_test 120 AREA config)
-integration_test(shared_settings/lifecycle_test 180 NAME shared_lifecycle_test AREA config)
+integration_test(shared_settings/lifecycle_test 180 NAME shared_lifecycle_test AREA config ARGS InCluster InGroup)
 integration_test(shared_settings/rotation_test 180 AREA config EXTRA_TOOLS)
 
 integration_test(slots/atomic_migration_test 180 SHARDS 3)

@@ -29,6 +29,9 @@ struct Settings;
 [[nodiscard]] Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                                      const std::string& start_directory);
 
+// Fails if `appendonly` is on and its directory neither exists nor can be created.
+[[nodiscard]] Result<void> check_aof_directory(const Settings& settings);
+
 // Loads the configured TLS files. The caller must first change the working directory to the configured `dir`.
 [[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings);
 

@@ -10,6 +10,7 @@
 #include <skein/command/node_facts.h>
 #include <skein/command/table/gates.h>
 #include <skein/server/clients/turn.h>
+#include <skein/server/dry_start.h>
 #include <skein/server/log/log.h>
 #include <skein/services/config_actions.h>
 #include <skein/session/access.h>
@@ -111,6 +112,13 @@ std::optional<SetRefusal> SharedApplier::set_directives(const std::vector<std::s
                                {.loading = !is_at_startup && (parts_.facts.gates & gate::kLoading) != 0});
   if (const auto* refusal = std::get_if<SetRefusal>(&outcome)) return *refusal;
   const auto& all = std::get<SettingsChange>(outcome);
+  // A node that could not turn its AOF on must still be able to restart.
+  if (is_at_startup && !all.before().appendonly) {
+    if (const auto usable = check_aof_directory(parts_.config.settings()); !usable) {
+      undo(parts_.config, all);
+      return failed_to_apply(directive("appendonly"), usable.error().message());
+    }
+  }
   SettingsChange change(all.before());
   for (const Directive* row : all.changed()) {
     // At startup, the data files must not be touched before they are loaded.

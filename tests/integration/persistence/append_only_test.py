@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
 from testbed import Connection, Server, beyond_redis, reference_binary, wait_until  # noqa: E402
+from testbed.checksums import crc64  # noqa: E402
 from testbed.clusters import info  # noqa: E402
 from testbed.replication import contents, difference, link_is_up, syncs, wait_same_data  # noqa: E402
 from testbed.resp import Closed, request_bytes  # noqa: E402
@@ -42,16 +43,6 @@ def work(server, count, seed):
                 client.request("EXEC")
             else:
                 client.request(*words)
-
-
-def crc64(text):
-    """As redis sums up its files: the reflected polynomial of Jones."""
-    total = 0
-    for byte in text:
-        total ^= byte
-        for _ in range(8):
-            total = total >> 1 ^ (0x95AC9329AC4BC9B5 if total & 1 else 0)
-    return total
 
 
 def answer(server, *words):

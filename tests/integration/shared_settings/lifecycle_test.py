@@ -8,6 +8,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
+from testbed.checksums import crc64  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.resp import texts  # noqa: E402
@@ -60,6 +61,23 @@ class InCluster(SharingTest):
         self.c.options["cluster-settings"] = None
         self.restart_with_file(self.c, file.read_text().replace("cluster-settings yes", ""))
         self.assertEqual(("900", True, False), (setting(self.c, "timeout"), accepts(self.c, "app", "shared"), accepts(self.c, "gone", "file")))
+
+    def test_a_node_starts_with_entries_that_it_cannot_apply_and_passes_them_on(self):
+        (self.c.folder / "appendonlydir").write_text("not a directory")
+        self.change("ACL", "SETUSER", "app", "on", ">shared", "+getdel")
+        self.change("CONFIG", "SET", "timeout", 900, "hz", 20, "appendonly", "yes")
+        self.c.kill()
+        # The edits imitate a later release's directive and command.
+        file = self.c.folder / "nodes.conf.settings"
+        body = file.read_bytes()[:-8].replace(b"timeout", b"timenew").replace(b"+getdel", b"+getnew")
+        file.write_bytes(body + crc64(body).to_bytes(8, "little"))
+        self.restart_with_file(self.c, "user app on >shared\n")
+        self.assertEqual(["appendonly", "timenew", "user:app"], listing(self.c)["nodes"][self.c.address]["failed"])
+        self.assertEqual(("20", False), (setting(self.c, "hz"), accepts(self.c, "app", "shared")))
+        self.assert_error(request(self.c, "CLUSTER", "APPLY", "ACL", "SETUSER", "app", "on"), "cannot parse")
+        self.change("ACL", "SETUSER", "app", "reset", "on", ">again", at=2)
+        self.assertTrue(accepts(self.c, "app", "again"))
+        self.assertIn("timenew", listing(self.a)["names"])
 
     def test_reloads_skip_shared_names(self):
         self.change("CONFIG", "SET", "timeout", 900)
@@ -153,6 +171,25 @@ class InCluster(SharingTest):
         self.assertNotIn("kRequirepassIdle", findings(self.a))
 
 
+class Recovery(SharingTest):
+    def test_reloading_a_library_does_not_discard_the_data_of_a_late_replica(self):
+        self.servers = self.enterContext(sharing_cluster(6, 1)).servers
+        replica = self.servers[-1]
+        primary = next(server for server in self.servers if str(server.port) == replica.info()["master_port"])
+        self.change("FUNCTION", "LOAD", library("lib", 1))
+        next(key for key in range(100) if request(primary, "SET", key, 1) == b"+OK\r\n")
+        wait_until(lambda: replica.ask("DBSIZE") == 1)
+        replica.ask("SAVE")
+        replica.kill()
+        primary.kill()
+        primary.start()
+        wait_until(lambda: request(primary, "FCALL_RO", "lib", 0) == b":1\r\n", 60, "the primary to serve without its data")
+        self.assertEqual(0, primary.ask("DBSIZE"))
+        replica.start()
+        wait_info(primary, master_link_status="up")
+        self.assertEqual(1, primary.ask("DBSIZE"))
+
+
 class InGroup(SharingTest):
     def test_changes_reach_all_roles_and_survive_a_failover(self):
         group = self.enterContext(Group(data=2, witnesses=1, **SHARING))
@@ -170,9 +207,10 @@ class InGroup(SharingTest):
         self.assertLessEqual({primary.address, replica.address}, set(self.change("FUNCTION", "LOAD", "REPLACE", library("lib", 2))))
         self.assertEqual(1, replica.ask("FCALL_RO", "lib", 0))
         primary.kill()
-        wait_info(replica, group_role="primary")
+        self.assertIs(replica, group.wait_healthy())
         wait_function([replica], "lib", 2)
         new = group.add().start()
+        group.wait_healthy()
         wait_function([new], "lib", 2)
         self.assertTrue(accepts(new, "app", "shared"))
 
