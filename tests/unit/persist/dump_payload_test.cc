@@ -77,7 +77,7 @@ TEST(DumpPayload, ASumSaysNothingOfTheValueWhichIsCheckedByItself) {
     return entry ? "" : entry.error().message();
   };
   EXPECT_EQ(refused(""), "the payload holds no value");
-  EXPECT_EQ(refused("\x07\1x"), "type 7 (module value) is not supported");
+  EXPECT_EQ(refused("\x07\1\0"s), "a value of type 7 (module value \"AAAAAAAAA\") is not supported");
   EXPECT_EQ(refused("\xfc\1x"), "unknown value type 252");
   EXPECT_EQ(refused("\0"s), "key \"k\" of type 0 (string): a string is truncated");
   EXPECT_EQ(refused("\0\2v"s), "key \"k\" of type 0 (string): a string is truncated");
