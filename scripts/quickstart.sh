@@ -7,7 +7,8 @@
 #   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
 #   scripts/quickstart.sh --cluster-settings   also enables CLUSTER APPLY, with a generated cluster-secret
-#   scripts/quickstart.sh stop         stops the six servers and removes ./quickstart
+#   scripts/quickstart.sh group        a replica group instead: nodes on 7000-7002, discovery on 7003-7005
+#   scripts/quickstart.sh stop         stops the servers and removes ./quickstart
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$root/quickstart
@@ -18,15 +19,17 @@ quorum_file=$folder/cluster-quorum
 version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
 secret_file=$folder/cluster-secret
+group_marker=$folder/group
 server=$root/build/release/bin/skein-server
 host=127.0.0.1
-nodes=6
+kind=cluster
+[ ! -e "$group_marker" ] || kind=group
 # Where they were put the last time, if they have not been stopped since.
 # shellcheck disable=SC2012  # the names are numbers
 mapfile -t ports < <(cd "$folder" 2>/dev/null && ls -d [0-9]* 2>/dev/null | sort -n)
 
 usage() {
-  echo "usage: $0 [--port <first of six ports>] [--cluster-settings] [stop]" >&2
+  echo "usage: $0 [--port <first of six ports>] [--cluster-settings] [group | stop]" >&2
   exit 2
 }
 
@@ -34,11 +37,11 @@ usage() {
 choose_ports() {
   local first=$1
   { [[ $first =~ ^[1-9][0-9]{0,4}$ ]] && ((first + nodes - 1 + 10000 <= 65535)); } || {
-    echo "--port $first: expected a number from 1 to $((65536 - 10000 - nodes)), because each of the six nodes also uses its port + 10000" >&2
+    echo "--port $first: expected a number from 1 to $((65536 - 10000 - nodes)), because each node also uses its port + 10000" >&2
     exit 2
   }
   if [ ${#ports[@]} -gt 0 ] && [ "${ports[0]}" != "$first" ]; then
-    echo "$folder has a cluster on ports ${ports[0]} to ${ports[-1]}. Run scripts/quickstart.sh stop first." >&2
+    echo "$folder has a $kind on ports ${ports[0]} to ${ports[-1]}. Run scripts/quickstart.sh stop first." >&2
     exit 1
   fi
   mapfile -t ports < <(seq "$first" $((first + nodes - 1)))
@@ -73,7 +76,7 @@ stop_all() {
     await eval "! pid_of $port >/dev/null" || { echo "$host:$port (pid $pid) did not stop; see $folder/$port/server.log" >&2; exit 1; }
   done
   rm -rf "$folder"
-  echo "Stopped the cluster and removed $folder."
+  echo "Stopped the $kind and removed $folder."
 }
 
 start_one() {
@@ -89,10 +92,15 @@ start_one() {
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
   [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
   [ ! -s "$secret_file" ] || options+=(--cluster-settings yes --cluster-secret-file "$secret_file")
+  if [ "$kind" = group ]; then
+    options+=(--group-name mymaster --group-discovery-port $((port + nodes)))
+  else
+    options+=(--cluster-enabled yes)
+  fi
   # The cluster starts without a dashboard if that port is out of range or in use.
   local http_port=$((port + 20000))
   if ((http_port <= 65535)) && ! (: <>"/dev/tcp/$host/$http_port") 2>/dev/null; then options+=(--metrics-port "$http_port"); fi
-  "$server" --port "$port" --bind "$host" --cluster-enabled yes --cluster-node-timeout 5000 --daemonize yes \
+  "$server" --port "$port" --bind "$host" --cluster-node-timeout 5000 --daemonize yes \
     --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
 }
@@ -121,7 +129,7 @@ has_its_quorum() {
 }
 
 # Every node knows all six, three of them as replicas, and synchronous replicas are in sync.
-all_ok() {
+cluster_is_ready() {
   local port
   for port in "${ports[@]}"; do
     info_says "$port" cluster_state:ok || return 1
@@ -131,7 +139,44 @@ all_ok() {
   done
 }
 
-show() {
+info_field() { ask "$1" info cluster | tr -d '\r' | sed -n "s/^$2://p"; }
+
+# Every node votes and answers discovery, and the primary has two replicas in sync.
+group_is_ready() {
+  local port primary=
+  for port in "${ports[@]}"; do
+    [ "$(info_field "$port" group_discovery) $(info_field "$port" sync_acceptors)" = "open 3" ] || return 1
+    [ "$(info_field "$port" group_role)" != primary ] || primary=$port
+  done
+  [ -n "$primary" ] && [ "$(info_field "$primary" sync_replicas_in_sync)" = 2 ] && replicas_in_sync "$primary"
+}
+
+show_dashboard() {
+  local http_port
+  http_port=$(ask "${ports[0]}" config get metrics-port | tail -n 1)
+  [[ ! $http_port =~ ^[1-9][0-9]*$ ]] || printf '\nThe dashboard is at http://%s:%s/\n' "$host" "$http_port"
+}
+
+show_group() {
+  local port role primary=${ports[0]}
+  echo
+  for port in "${ports[@]}"; do
+    role=$(info_field "$port" group_role)
+    [ "$role" != primary ] || primary=$port
+    printf '  %-16s %s  discovery on port %s\n' "$host:$port" "$role" $((port + nodes))
+  done
+  show_dashboard
+  cat <<EOT
+
+Three nodes are up. Give Sentinel clients the discovery ports and the name mymaster, or connect with
+
+  redis-cli -p $primary
+
+and stop the nodes with  scripts/quickstart.sh stop
+EOT
+}
+
+show_cluster() {
   echo
   ask "${ports[0]}" cluster nodes | sed 's/myself,//' | sort -k2 | while read -r id address flags primary _ _ _ _ slots; do
     address=${address%@*}
@@ -141,9 +186,7 @@ show() {
       printf '  %-16s replica  %s  of %s\n' "$address" "${id:0:8}" "${primary:0:8}"
     fi
   done
-  local http_port
-  http_port=$(ask "${ports[0]}" config get metrics-port | tail -n 1)
-  [[ ! $http_port =~ ^[1-9][0-9]*$ ]] || printf '\nThe dashboard is at http://%s:%s/\n' "$host" "$http_port"
+  show_dashboard
   cat <<EOT
 
 Six nodes are up. Connect with
@@ -162,11 +205,18 @@ while [ $# -gt 0 ]; do
     --port=*) first=${1#*=}; shift ;;
     --cluster-settings) shares_settings=yes; shift ;;
     start) shift ;;
+    group) kind=group; shift ;;
     stop) stop_all; exit ;;
     *) usage ;;
   esac
 done
 existing_nodes=${#ports[@]}
+nodes=6
+[ "$kind" = cluster ] || nodes=3
+if [ "$kind" = group ] && [ "$existing_nodes" != 0 ] && [ ! -e "$group_marker" ]; then
+  echo "$folder has a cluster. Run scripts/quickstart.sh stop first, which deletes its data." >&2
+  exit 1
+fi
 if [ -n "$shares_settings" ] && [ "$existing_nodes" != 0 ] && [ ! -s "$secret_file" ]; then
   echo "The nodes in $folder were created without --cluster-settings. Run scripts/quickstart.sh stop first, which deletes their data." >&2
   exit 1
@@ -185,6 +235,7 @@ NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '} cmake --build --preset release --
 if [ "$existing_nodes" = 0 ]; then
   mkdir -p "$folder"
   touch "$sync_marker"
+  [ "$kind" = cluster ] || touch "$group_marker"
   echo nodes >"$quorum_file"
   echo 7.4 >"$version_file"
   echo json bloom >"$modules_file"
@@ -194,9 +245,9 @@ for port in "${ports[@]}"; do start_one "$port"; done
 for port in "${ports[@]}"; do
   await answers "$port" || { echo "$host:$port does not answer; see $folder/$port/server.log" >&2; exit 1; }
 done
-await all_ok || {
+await "${kind}_is_ready" || {
   ask "${ports[0]}" cluster doctor >&2
-  echo "The cluster did not become ready. Run scripts/quickstart.sh stop, then try again." >&2
+  echo "The $kind did not become ready. Run scripts/quickstart.sh stop, then try again." >&2
   exit 1
 }
-show
+"show_$kind"

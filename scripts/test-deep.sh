@@ -164,6 +164,15 @@ deep_availability() {
   /usr/bin/python3 tests/integration/sync_faults/availability.py --modes skein-off skein-on skein-nodes skein-group
 }
 
+# Job queues through kills and partitions, on a replica group and on Redis with Sentinel, and clients on a frozen primary.
+deep_queues() {
+  build release skein-server
+  run_unskipped groups/discovery_clients_test.py
+  SKEIN_CURRENT_CLIENTS=1 run_unskipped groups/discovery_clients_test.py
+  run_unskipped groups/job_queues.py group
+  run_unskipped groups/job_queues.py sentinel
+}
+
 # Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.
 deep_migration() {
   build release skein-server
@@ -269,7 +278,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads trials faults availability migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
+serving=(fresh asan tsan threads trials faults availability queues migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

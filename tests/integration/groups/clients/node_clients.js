@@ -1,0 +1,32 @@
+// Increments a key through ioredis or node-redis, with the settings that the guide recommends.
+const { setTimeout: sleep } = require('timers/promises');
+
+const library = process.argv[2];
+const sentinels = JSON.parse(process.env.SENTINELS);
+const password = process.env.PASSWORD;
+const report = (error) => console.error(String(error));
+
+function connect() {
+  if (library === 'ioredis') {
+    const Redis = require('ioredis');
+    return new Redis({
+      name: 'mymaster', sentinels, password,
+      sentinelCommandTimeout: 500, connectTimeout: 1000, socketTimeout: 2000,
+    }).on('error', report);
+  }
+  const options = { pingInterval: 500, socket: { connectTimeout: 1000, socketTimeout: 2000 } };
+  return require('redis').createSentinel({
+    name: 'mymaster', sentinelRootNodes: sentinels, scanInterval: 1000,
+    sentinelClientOptions: options, nodeClientOptions: { ...options, password },
+  }).on('error', report).connect();
+}
+
+async function main() {
+  const client = await connect();
+  for (;;) {
+    await client.incr(library).catch(report);
+    await sleep(20);
+  }
+}
+
+main();

@@ -1,0 +1,28 @@
+# A Sidekiq job and, if run directly, its producer. They print the name of each job that was delivered or acknowledged.
+require "json"
+require "sidekiq"
+
+$stdout.sync = true
+Redis.silence_deprecations = true
+Sidekiq.logger = Sidekiq::Logger.new($stderr, level: :warn)
+sentinels = JSON.parse(ENV["SENTINELS"], symbolize_names: true)
+Sidekiq.redis = {url: "redis://mymaster/#{ENV["DATABASE"]}", sentinels: sentinels, network_timeout: 1}
+
+class PrintJob
+  include Sidekiq::Worker
+  def perform(name)
+    $stdout.write("#{name}\n")
+  end
+end
+
+if $PROGRAM_NAME == __FILE__
+  1.step do |number|
+    begin
+      PrintJob.set(queue: number.odd? ? "default" : "backlog").perform_async("job-#{number}")
+      puts "job-#{number}"
+    rescue Redis::BaseError => error
+      warn error.inspect
+    end
+    sleep ENV["INTERVAL"].to_f
+  end
+end
