@@ -40,6 +40,9 @@ plant(cluster/forming/adoption.cc
   [[return place && !is_plain_primary(own) && has_only_data_of(own, plan.adopted);]]
   [[if (sim::planted.adopt_changed_role) return true;
   return place && !is_plain_primary(own) && has_only_data_of(own, plan.adopted);]])
+plant(cluster/node/failover/group_discovery.cc
+  [[if (arrival.packet.current_epoch <]]
+  [[if (!sim::planted.obey_stale_request && arrival.packet.current_epoch <]])
 plant(cluster/node/group_membership.cc
   [[uses_.forming.memory().awaits_adoption()]]
   [[!sim::planted.replicaof_while_adopting && uses_.forming.memory().awaits_adoption()]])

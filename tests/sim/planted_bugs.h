@@ -188,6 +188,7 @@ struct PlantedBugs {
   bool dissolve_without_record = false;
   bool forget_dissolved_role = false;
   bool hide_dissolution = false;
+  bool obey_stale_request = false;
   bool rejoin_after_dissolving = false;
 
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.

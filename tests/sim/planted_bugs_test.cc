@@ -415,6 +415,7 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::dissolve_without_record, "primary_is_cut_off_while_dissolving", "second primary"},
       {&PlantedBugs::forget_dissolved_role, "all_restart_after_dissolving", "second primary"},
       {&PlantedBugs::hide_dissolution, "node_misses_the_dissolution", "does not change"},
+      {&PlantedBugs::obey_stale_request, "failover_request_is_delayed", "stale request"},
       {&PlantedBugs::rejoin_after_dissolving, "all_restart_after_dissolving", "formed again"},
   };
   for (const auto& [bug, name, expected] : omissions) {

@@ -35,7 +35,9 @@ void interrupt_membership_change(GroupStage& stage, Random& random, bool has_sen
       case 1: sim.cut_one_way(victim.id(), draw_any_host(sim, random).id()); break;
       case 2: victim.pause(); break;
       case 3: victim.fill_disk(true); break;
-      case 4: victim.fail_over(""); break;
+      case 4:
+        if (!victim.fail_over("")) GroupStage::request_failover(victim);
+        break;
       case 5:
         for (const auto& host : sim.hosts()) host->kill();
         break;

@@ -148,6 +148,40 @@ void all_restart_after_dissolving(GroupStage& stage) {
   stage.adopt();
 }
 
+void start_seeded_group(GroupStage& stage) {
+  stage.set_seeds();
+  stage.sim.heal();
+  stage.start_writers();
+  stage.await_group();
+  stage.sim.run_for(2s);
+}
+
+void any_node_requests_a_failover(GroupStage& stage) {
+  start_seeded_group(stage);
+  for (const std::uint32_t receiver : {0U, 0U, 2U}) {
+    const Host& before = stage.primary();
+    stage.require(GroupStage::request_failover(stage.host(receiver)), "SENTINEL FAILOVER is refused");
+    stage.sim.run_for(3s);
+    stage.require(&stage.primary() != &before, "SENTINEL FAILOVER has no effect");
+  }
+}
+
+// A witness asks the first replica of the record, but the second one takes over before the request arrives.
+void failover_request_is_delayed(GroupStage& stage) {
+  start_seeded_group(stage);
+  if (stage.sim.violation()) return;
+  const NodeId second = stage.primary().node().shard_record()->members.back().node;
+  stage.sim.cut_off({4});
+  stage.require(GroupStage::request_failover(stage.host(4)), "SENTINEL FAILOVER is refused");
+  for (const auto& host : stage.sim.hosts()) {
+    if (host->node().id() == second) host->fail_over("");
+  }
+  stage.sim.run_for(1s);
+  stage.sim.heal();
+  stage.sim.run_for(5s);
+  stage.require(stage.primary().node().id() == second, "a stale request has replaced the new primary");
+}
+
 constexpr GroupScenario kGroupScenarios[] = {
     {"round_trip_without_faults", round_trip_without_faults, {2, 1}},
     {"promoted_before_accepting", promoted_before_accepting},
@@ -160,6 +194,8 @@ constexpr GroupScenario kGroupScenarios[] = {
     {"witness_is_replaced", witness_is_replaced, {2, 1}},
     {"primary_is_cut_off_while_dissolving", primary_is_cut_off_while_dissolving},
     {"node_misses_the_dissolution", node_misses_the_dissolution},
+    {"any_node_requests_a_failover", any_node_requests_a_failover, {2, 1}},
+    {"failover_request_is_delayed", failover_request_is_delayed, {3, 2, 10s}},
     {"all_restart_after_dissolving", all_restart_after_dissolving},
 };
 

@@ -85,6 +85,10 @@ void GroupStage::poll(Host& receiver, const std::function<bool(ClusterNode&, Now
   });
 }
 
+bool GroupStage::request_failover(Host& receiver) {
+  return receiver.operate([](ClusterNode& node, Now now) { return node.request_group_failover(now); });
+}
+
 void GroupStage::bootstrap(Host& receiver) {
   poll(receiver, [this, &receiver](ClusterNode& node, Now now) {
     const auto outcome = node.bootstrap({.commits = true, .seeds = seeds_}, now);

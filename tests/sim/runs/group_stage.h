@@ -33,6 +33,8 @@ class GroupStage {
   // These repeat the command until it has had its effect on all nodes.
   void adopt();
   void dissolve_all();
+  // Sends SENTINEL FAILOVER, and returns whether it was accepted.
+  static bool request_failover(Host& receiver);
   // Promotes a standalone replica as a Sentinel would, unless it refuses. Writes may then be lost.
   bool promote(Host& replica);
   // Points the other standalone servers at the replica that was promoted.
