@@ -50,7 +50,7 @@ void discovery_info(Call& call) {
         "master0:{}\r\n",
         text.empty() ? "" : "\r\n", listing.info_line(*listing.shards().front()));
   }
-  call.reply.verbatim("txt", text);
+  call.reply.bulk(text);
 }
 
 }  // namespace

@@ -228,17 +228,16 @@ class Failovers(DiscoveryTest):
             self.assertIs(new, group.wait_healthy())
 
     def test_a_node_that_is_cut_off_closes_connections_until_it_is_back(self):
-        group = self.start(data=2, witnesses=1)
+        group = self.start(data=2, witnesses=1, cluster_node_timeout=2000)
         for server in group.servers:
+            wait_open(group)
             others = [each for each in group.servers if each is not server]
             subscriber = self.subscribe(server)
             pause(*others)
-            server.ask("CONFIG", "SET", "cluster-node-timeout", 500)
             subscriber.read_until_closed()
             self.assertTrue(is_closed(server))
             self.assertEqual("cut-off", server.info()["group_discovery"])
             wait_log(server, "until this node reaches a majority")
-            server.ask("CONFIG", "SET", "cluster-node-timeout", 600_000)
             resume(*others)
             wait_until(lambda: not is_closed(server))
             group.wait_healthy()
