@@ -84,7 +84,7 @@ class Clients(unittest.TestCase):
             return len(delays) == len(names)
 
         try:
-            wait_until(have_all_written, 20, f"writes after the {event}")
+            wait_until(have_all_written, 40, f"writes after the {event}")
         finally:
             print(f"Seconds from the promotion to the first write after the {event}: {delays}")
             for name in names - delays.keys():

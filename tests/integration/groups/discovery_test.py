@@ -3,7 +3,7 @@
 
 import contextlib
 import os
-import socket
+import subprocess
 import sys
 import unittest
 
@@ -11,10 +11,12 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Connection, Server, free_port, parse_reply, reference_binary, request_bytes, wait_until  # noqa: E402
 from testbed.groups import NAME, Group  # noqa: E402
+from testbed.mounts import is_permitted  # noqa: E402
 from testbed.resp import Closed, texts  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
 from testbed.sync import pause, resume, wait_info, wait_log  # noqa: E402
 from testbed.tls import usual  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
 
 ADDRESS = f"SENTINEL get-master-addr-by-name {NAME}"
 MASTER, REPLICAS, SLAVES, SENTINELS = (f"SENTINEL {name} {NAME}" for name in ("master", "replicas", "slaves", "sentinels"))
@@ -189,10 +191,6 @@ class StableGroup(DiscoveryTest):
             admin.ask("CONFIG", "SET", "maxclients", limit)
         self.assertIn(b"max number of clients", refusal)
 
-    def test_protected_mode_applies(self):
-        with socket.create_connection(self.group.sentinels[0], 60, source_address=("127.0.0.9", 0)) as remote:
-            self.assertIn(b"-DENIED", remote.recv(100))
-
 
 class Failovers(DiscoveryTest):
     def test_events_of_a_crash_and_a_restart(self):
@@ -300,6 +298,22 @@ class Settings(DiscoveryTest):
         wait_until(lambda: ask(node, ADDRESS) == ["127.0.0.5", "4321"])
         primary.ask("CONFIG", "SET", "cluster-announce-hostname", "localhost")
         wait_until(lambda: ask(node, ADDRESS) == ["localhost", "4321"])
+
+    @unittest.skipUnless(is_permitted("--net"), "namespaces are not permitted here")
+    def test_protected_mode_applies(self):
+        """The test runs itself again in a private network, which has an address that does not count as loopback."""
+        address = "10.9.9.9"
+        if "SKEIN_PRIVATE_NETWORK" not in os.environ:
+            setup = f'ip link set lo up && ip addr add {address}/32 dev lo && SKEIN_PRIVATE_NETWORK=1 exec "$@"'
+            subprocess.run(["unshare", "--net", "sh", "-c", setup, "-", sys.executable, __file__, "-k", "protected_mode"],
+                           check=True, timeout=patience(120))
+            return
+        node = self.start().primary
+        node.ask("CONFIG", "SET", "bind", f"{node.host} {address}")
+        with connect(node, host=address) as client:
+            self.assertRegex(client.read_until_closed(), b"^-DENIED")
+        node.ask("CONFIG", "SET", "requirepass", "data")
+        self.assertEqual(str(node.port), ask(node, ADDRESS, host=address)[1])
 
     def test_tls_follows_tls_replication(self):
         group = Group(tls_replication="yes", **usual().directives)

@@ -128,8 +128,10 @@ class JobQueue:
         return job_numbers(self.records[0].read_bytes())
 
     def delivered(self) -> list[int]:
-        """Also restarts a worker that has exited, as a service manager would."""
-        if self.processes[1].poll() is not None and self.processes[0].poll() is None:
+        """Also restarts a Celery worker that has given up after an error reply. Such a worker exits or hangs."""
+        if self.records[1].with_suffix(".log").read_bytes().count(b"Unrecoverable error") > self.restarts:
+            self.processes[1].kill()
+            self.processes[1].wait()
             self.restarts += 1
             self.processes[1] = self.spawn(1, "a")
         return job_numbers(self.records[1].read_bytes())

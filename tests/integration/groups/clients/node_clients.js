@@ -16,7 +16,7 @@ function connect() {
   }
   const options = { pingInterval: 500, socket: { connectTimeout: 1000, socketTimeout: 2000 } };
   return require('redis').createSentinel({
-    name: 'mymaster', sentinelRootNodes: sentinels, scanInterval: 1000,
+    name: 'mymaster', sentinelRootNodes: sentinels,
     sentinelClientOptions: options, nodeClientOptions: { ...options, password },
   }).on('error', report).connect();
 }
