@@ -56,18 +56,12 @@ step() {
   return "$status"
 }
 
-# Simulations that only count or measure run in the release build alone.
-sanitized_tests() {
-  SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-5} GTEST_FILTER='-FailoverBounds.*:SlotMoves.*:Large.*' \
-    run_in_process asan -L '^(quick|area_fuzz)$'
-}
-
 computing_steps() {
   step "build of the tests" build "$preset" "${label}_test_programs" &&
     step "in-process tests" run_in_process "$preset" -L "^$label\$"
   [ "$label" = all ] || return 0
-  step "build with ASan and UBSan" build asan quick_test_programs area_fuzz_test_programs &&
-    step "tests with ASan and UBSan" sanitized_tests
+  step "build with ASan and UBSan" build asan sanitized_test_programs &&
+    step "tests with ASan and UBSan" run_in_process asan -L '^sanitized$'
   step clang-tidy scripts/tidy.sh
 }
 
