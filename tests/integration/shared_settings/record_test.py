@@ -126,7 +126,7 @@ class ThreeNodes(SharingTest):
 
 class AtRuntime(SharingTest):
     def test_the_first_change_can_follow_the_secret_at_once(self):
-        cluster = self.enterContext(Cluster(count=2, cluster_secret_mode="offer"))
+        cluster = self.enterContext(Cluster(count=2, cluster_secret_mode="accept"))
         first, second = self.servers = cluster.servers
         second.ask("CLUSTER", "MEET", first.host, first.port)
         wait_until(lambda: own_id(second) in nodes(first) and own_id(first) in nodes(second))
