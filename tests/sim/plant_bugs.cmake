@@ -81,8 +81,8 @@ plant(cluster/node/group_membership.cc
   [[shared_.group.name = settings_.wish.group;
   if (sim::planted.forget_dissolved_role) shared_.group.last_primary.reset();]])
 plant(cluster/node/group_membership.cc
-  [[|| reports_dissolution]]
-  [[|| (reports_dissolution && !sim::planted.hide_dissolution)]])
+  [[!arrival.link_node.is_none() && !last_primary.is_none()]]
+  [[!arrival.link_node.is_none() && !last_primary.is_none() && !sim::planted.hide_dissolution]])
 plant(cluster/node/group_membership.cc
   [[primary.id, true, follows]]
   [[primary.id, !sim::planted.rejoin_after_dissolving, follows]])

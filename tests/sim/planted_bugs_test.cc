@@ -402,7 +402,7 @@ TEST(PlantedLeaseBug, RulesThatClientsRarelyDependOnAreChecked) {
 
 TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
   const std::tuple<bool PlantedBugs::*, std::string_view, const char*> omissions[] = {
-      {&PlantedBugs::adopt_changed_role, "promoted_before_accepting", "not aborted"},
+      {&PlantedBugs::adopt_changed_role, "promoted_before_accepting", "second primary"},
       {&PlantedBugs::replicaof_while_adopting, "promoted_after_accepting", "second primary"},
       {&PlantedBugs::replica_accepts_first, "promoted_before_accepting", "before its primary"},
       {&PlantedBugs::adopt_without_all, "promoted_before_accepting", "second primary"},

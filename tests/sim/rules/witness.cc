@@ -43,6 +43,8 @@ void Witness::on_started(const Host& host) {
   if (!host.durable()) return;
   const ConfFacts& saved = *host.durable();
   const Node& self = node.topology().self();
+  // A node that has saved the record that dissolves its group leaves the group as it starts.
+  if (node.id() != saved.id && node.last_group_primary()) return on_new_id(host, saved.id);
   if (node.id() != saved.id) broken(host, "starts with another id than it saved");
   if (node.current_epoch() < saved.current_epoch || node.current_epoch() < record(host).shown_epoch) {
     broken(host, fmt::format("starts with current epoch {} after it has shown {}", node.current_epoch().value,

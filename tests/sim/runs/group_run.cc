@@ -83,6 +83,14 @@ SeedRun run_group_seed(Seed seed) {
     sim.run_for(2400ms);
     interrupt_membership_change(stage, random, false);
     stage.await_group();
+  } else if (random.one_in(5)) {
+    stage.start_standalone();
+    stage.bootstrap(draw_any_host(sim, random));
+    stage.await_state(stage.host(0), GroupState::kAdopting);
+    stage.await_saved(stage.host(0));
+    run_to_random_step(sim, random);
+    stage.restart_empty(stage.host(0));
+    stage.await_group();
   } else {
     stage.start_standalone();
     stage.bootstrap(draw_any_host(sim, random));

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "runs/sync_run.h"
-
 namespace skein::sim {
 
 using namespace std::chrono_literals;
@@ -74,6 +72,7 @@ void GroupStage::start_writers() {
 }
 
 void GroupStage::poll(Host& receiver, const std::function<bool(ClusterNode&, Now)>& is_done) {
+  if (sim.violation()) return;
   bool has_ended = false;
   receiver.operate([&](ClusterNode& node, Now now) {
     has_ended = is_done(node, now);
@@ -173,8 +172,18 @@ void GroupStage::await_saved(Host& awaited) {
 
 void GroupStage::await_group() {
   require(sim.run_until([&] { return all_are(GroupState::kMember); }, 30s), "the group does not form");
-  if (!sim.violation() && await_in_sync(sim))
-    require(sim.run_until([&] { return clients.write_to_each_slot(); }, 30s), "the group accepts no writes");
+  // A node that was replaced stays listed, so await_in_sync() would wait for it.
+  const auto is_behind = [](const auto& one) {
+    const QuorumInfo quorum = one->node().quorum_info();
+    const insync::Record* record = one->node().shard_record();
+    return !quorum.uses_nodes || !one->node().has_joined() || one->node().state() != ClusterState::kOk ||
+           (!one->settings().is_witness && (record == nullptr || !record->has(one->node().sync_identity())));
+  };
+  if (!sim.run_until([&] { return std::ranges::none_of(sim.hosts(), is_behind); }, 60s) && !sim.violation()) {
+    const Host& behind = **std::ranges::find_if(sim.hosts(), is_behind);
+    require(false, behind.name() + " is not in sync: " + behind.node().doctor_text(behind.now()));
+  }
+  require(sim.run_until([&] { return clients.write_to_each_slot(); }, 30s), "the group accepts no writes");
 }
 
 void GroupStage::check_data() {

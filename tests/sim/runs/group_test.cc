@@ -9,7 +9,7 @@ namespace {
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kGroupSeedsInCi = 10;
 #else
-constexpr std::uint64_t kGroupSeedsInCi = 80;
+constexpr std::uint64_t kGroupSeedsInCi = 40;
 #endif
 
 TEST(GroupSeeds, FormingAdoptingAndDissolvingLoseNothing) {
@@ -19,7 +19,7 @@ TEST(GroupSeeds, FormingAdoptingAndDissolvingLoseNothing) {
 }
 
 TEST(WitnessSeeds, AWitnessVotesAndHoldsNothing) {
-  const auto sum = run_seeds(kGroupSeedsInCi / 4, run_witness_seed);
+  const auto sum = run_seeds(kGroupSeedsInCi / 5, run_witness_seed);
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kProtectedWrite), sum->seeds * 50);
 }

@@ -100,6 +100,8 @@ NodeIndex InSyncSet::find_unsupported_node() const {
 // Returns whether this primary should turn synchronous replication on. It must hold the write lease, which
 // proves that no replica has been elected in its place.
 bool InSyncSet::should_start(MonoTime now) const {
+  // An adopted server takes no versioned replication ID until its plan is saved.
+  if (shared_.group_state != GroupState::kMember) return false;
   return wants_sync() && settings_.mark_packets && self().is_primary() && data_.is_whole &&
          shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
          (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
