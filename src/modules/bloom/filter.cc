@@ -163,12 +163,19 @@ bool Filter::defragment_step(DefragCursor& cursor, Relocator& relocator) {
 }
 
 bool Filter::fetch_part(std::span<const std::string_view> items, int /*step*/) const {
-  if (exceeds_cache()) layers_.back().prefetch(ItemHash(items[0]), 2 * kBitsPerBranch);
+  if (!exceeds_cache()) return false;
+  const ItemHash hash(items[0]);
+  layers_.back().prefetch(hash, 2 * kBitsPerBranch);
+  // A lookup in an earlier layer usually ends at its first branch.
+  constexpr std::size_t kEarlierLayers = 3;
+  const auto earlier = layers().first(layers_.size() - 1);
+  for (const Layer& layer : earlier.last(std::min(earlier.size(), kEarlierLayers)))
+    layer.prefetch(hash, kBitsPerBranch);
   return false;
 }
 
 bool Filter::exceeds_cache() const {
-  constexpr std::uint64_t kCachedBytes = std::uint64_t{2} << 20;
+  constexpr std::uint64_t kCachedBytes = std::uint64_t{1} << 20;
   return layers_.back().info().bytes > kCachedBytes;
 }
 
