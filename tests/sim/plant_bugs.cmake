@@ -205,7 +205,8 @@ plant(cluster/node/elections/votes.cc
 
 plant(cluster/node/members/failure_detector.cc
   [[if (!may_clear_fail(]]
-  [[if (sim::planted.fail_is_forever || !may_clear_fail(]])
+  [[if (sim::planted.fail_is_forever) return;
+  if (!may_clear_fail(]])
 
 plant(cluster/node/failover/write_lease.cc
   [[MonoTime{} : lease_.end();]]
