@@ -124,6 +124,9 @@ TEST_F(NextStarts, EveryDirectiveCanBeSetBackToItsDefault) {
       if (!changed.set(row, other) || changed.is_default(row)) continue;
       files_["inc.conf"] = std::string(row.name) + " " + std::string(other) + "\n";
       if (row.name == "sync-replication") files_["inc.conf"] += "cluster-enabled yes\n";
+      if (row.name.starts_with("group-")) files_["inc.conf"] += "group-name g\n";
+      if (row.name == "cluster-settings")
+        files_["inc.conf"] += "cluster-enabled yes\ncluster-secret " + std::string(32, 's') + "\n";
       start("include inc.conf\n");
       ASSERT_TRUE(config_.set(row, row.default_text)) << row.name;
       expect_the_same_after_a_restart();
