@@ -70,6 +70,19 @@ class Guide(unittest.TestCase):
         self.assertIn("The dashboard is at http://127.0.0.1:27000/", output)
         self.assertRegex(output, r"redis-cli -p 7002 role\nslave\n")
 
+    def test_quickstart_keeps_a_group_and_does_not_replace_a_cluster(self):
+        self.walk("""
+            mkdir -p quickstart/7000
+            scripts/quickstart.sh group 2>&1 | grep 'has a cluster'
+            scripts/quickstart.sh stop
+            scripts/quickstart.sh group --port 7300
+            pid=$(cat quickstart/7300/server.pid)
+            kill -9 $pid
+            tail --pid $pid -f /dev/null
+            scripts/quickstart.sh | grep 'Three nodes are up'
+            redis-cli -p "$(redis-cli -p 7303 sentinel get-master-addr-by-name mymaster | tail -n 1)" -n 3 mset a 1 b 2 | grep -x OK
+        """)
+
     def test_quickstart_waits_for_synchronous_replicas_and_keeps_its_settings(self):
         self.walk("""
             scripts/quickstart.sh
