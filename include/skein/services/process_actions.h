@@ -17,7 +17,7 @@
 
 namespace skein {
 
-struct User;
+class Session;
 
 struct ShutdownRequest {
   bool save = false;
@@ -62,8 +62,8 @@ class ProcessActions {
   // Asks the other nodes for the hashes that drift detection lacks. If this returns true, a command can wait
   // for them with SuspendReason::kSeeds.
   virtual bool fetch_password_hashes() { return false; }
-  // Returns one hash of all passwords, or nullopt if `user` may not see password hashes.
-  [[nodiscard]] virtual std::optional<std::uint32_t> password_hash_for(const User& /*user*/) {
+  // Returns one hash of all passwords, or nullopt if `client` may not see password hashes.
+  [[nodiscard]] virtual std::optional<std::uint32_t> password_hash_for(const Session& /*client*/) {
     return std::nullopt;
   }
   // The wall clock to the microsecond, read now and not once a turn: TIME.

@@ -42,7 +42,7 @@ void summary(Call& call) {
   if (call.size() == 2) return call.reply.bulk(process.node_summary());
   if (call.size() > 3 || !call.is_word(2, "passwords"))
     return call.reply.error(errors::wrong_arity("cluster|summary"));
-  const auto hash = call.session.user ? process.password_hash_for(*call.session.user) : std::nullopt;
+  const auto hash = process.password_hash_for(call.session);
   if (!hash)
     return call.reply.error("NOPERM CLUSTER SUMMARY PASSWORDS also needs permission to run ACL LIST");
   call.reply.bulk(std::to_string(*hash));

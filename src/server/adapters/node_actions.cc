@@ -33,8 +33,8 @@ class NodeActions final : public Adapter<ProcessActions> {
   NodeCondition condition() override { return collect<NodeCondition>(); }
   std::string node_summary() override { return node_->dashboard.own_summary(); }
   bool fetch_password_hashes() override { return node_->fingerprints.fetch_passwords(); }
-  std::optional<std::uint32_t> password_hash_for(const User& user) override {
-    return node_->fingerprints.passwords_for(user);
+  std::optional<std::uint32_t> password_hash_for(const Session& client) override {
+    return client.user ? node_->fingerprints.passwords_for(*client.user) : std::nullopt;
   }
 
   // DEBUG SLEEP also blocks the cluster bus, because other nodes are meant to see this node as failed.
