@@ -106,10 +106,11 @@ void Machine::send_votes() {
   }
 }
 
+// Two nodes that hear of each other through gossip may not exchange a heartbeat for a long time.
 void Machine::announce() {
-  const std::uint64_t revision = store_.status().revision;
-  if (std::exchange(announced_revision_, revision) == revision) return;
-  for (const auto& [id, peer] : peers_.all()) peers_.send(id, {});
+  for (const auto& [id, peer] : peers_.all()) {
+    if (peer.told_revision != store_.status().revision) peers_.send(id, {});
+  }
 }
 
 }  // namespace skein::settings_record

@@ -65,6 +65,7 @@ void Peers::send(const NodeId& to, Message message) {
   if (message.record && (peer.record_serial != 0 || bytes_in_flight() >= kMaxBytesInFlight))
     message = {.kind = Message::Kind::kQuery};
   message.status = store_.status();
+  peer.told_revision = message.status.revision;
   message.serial = ++peer.last_sent;
   message.echo = peer.last_received;
   if (message.record) {

@@ -66,7 +66,6 @@ class Machine {
   Store store_;
   Peers peers_{store_};
   Requests requests_{store_, peers_};
-  std::uint64_t announced_revision_ = 0;
 
   // The state of the work on the next record. It starts afresh with each record.
   struct Attempts {

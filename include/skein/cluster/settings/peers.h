@@ -22,6 +22,7 @@ struct Peer {
   std::optional<Status> status;     // Unset until this process has heard from the node.
   std::optional<Ballot> owed_vote;  // Its request, which is answered once the vote is saved.
   MonoTime queried_at{};
+  std::uint64_t told_revision = 0;  // The last of this node's statuses that was sent to it.
 
   std::uint64_t last_sent = 0;
   std::uint64_t last_received = 0;

@@ -124,7 +124,7 @@ void SettingsExchange::on_message(const Arrival& arrival) {
   on_input();
 }
 
-// A link that is older than the secret would otherwise be unusable for up to half the node timeout.
+// A link that is older than the secret would otherwise be unusable until its next regular ping.
 void SettingsExchange::ping_unproven_links(Now now) {
   each_other([&](NodeIndex index) {
     const NodeLinks& link = links(index);
