@@ -36,7 +36,7 @@ bool may_repeat_names(const Value& object) {
   std::array<const char*, 32> members;
   std::size_t count = 0;
   std::uint64_t seen = 0;
-  for (const char* at = object.data; at != object.end(); at = end_of_member(at)) {
+  for (const char* at = object.data; at != object.end();) {
     if (count == members.size()) return true;
     const std::string_view name = Value::unpack(at).bytes();
     const std::uint64_t bit =
@@ -45,7 +45,7 @@ bool may_repeat_names(const Value& object) {
       if (Value::unpack(members[i]).bytes() == name) return true;
     }
     seen |= bit;
-    members[count++] = at;
+    members[count++] = std::exchange(at, Value::unpack(name.data() + name.size()).end());
   }
   return false;
 }
@@ -86,6 +86,10 @@ std::optional<Buffer> without_repeated_names(const Value& object) {
 }
 
 }  // namespace
+
+void Builder::add(const Value& value) {
+  value.form == Form::kNode ? add_node(value) : add(value.form, value.bytes());
+}
 
 void Builder::add(const Child& child) {
   if (child.is_member()) add(child.name);

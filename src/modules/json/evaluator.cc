@@ -79,6 +79,10 @@ Targets Evaluator::find_targets(Selectors selectors) {
   Targets targets;
   AddressBook addresses(targets, selectors);
   walk(selectors, {{.value = root_}}, [&](const Visit& at) {
+    // Editing a target looks up every name in its address again.
+    std::size_t name_bytes = 0;
+    for (const Visit* step = &at; step != nullptr; step = step->parent) name_bytes += step->child.name.size;
+    budget.spend(name_bytes / Budget::kBytesPerStep);
     const std::size_t before = targets.memory();
     targets.list.push_back(
         {at.child.value, addresses.id_of(at), static_cast<std::uint32_t>(targets.list.size())});

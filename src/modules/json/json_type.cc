@@ -21,6 +21,8 @@ class DocumentLoader final : public ModuleLoader {
     if (position >= expected_ ||
         item.kind != (position == 1 ? ModuleItem::Kind::kNumber : ModuleItem::Kind::kString))
       return "unexpected item in a JSON document";
+    if (position == 0 && !can_allocate(kParserMemoryFactor * item.string.size()))
+      return "not enough memory to parse a JSON document";
     if (position == 0)
       return (is_cbor_ ? parse_cbor(item.string, document_)
                        : parse_text(item.string, kMaxLoadedDepth, document_))

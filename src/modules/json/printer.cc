@@ -63,7 +63,7 @@ void Printer::put(std::string_view text) {
   discarded_ += text.size();
 }
 
-inline void Printer::put_string(const Value& string) {
+[[gnu::always_inline]] inline void Printer::put_string(const Value& string) {
   const std::string_view text = string.bytes();
   if (string.form != Form::kPlainString || text.size() + 2 > kShortText) return put_long_string(string);
   char* const at = spare();
@@ -98,7 +98,7 @@ void Printer::open(char bracket) {
   is_first_ = true;
 }
 
-void Printer::next(const Value& name) {
+[[gnu::always_inline]] inline void Printer::put_prefix(const Value& name) {
   if (!std::exchange(is_first_, false)) put(',');
   if (has_lines_) start_line();
   if (name.form == Form::kNull) return;
@@ -106,6 +106,8 @@ void Printer::next(const Value& name) {
   put(':');
   if (!style_.space.empty()) put(style_.space);
 }
+
+void Printer::next(const Value& name) { put_prefix(name); }
 
 void Printer::close(char bracket) {
   --depth_;
@@ -117,8 +119,9 @@ void Printer::put_container(const Value& container) {
   const bool is_object = container.is_object();
   open(is_object ? '{' : '[');
   for (Children at = container.children(); at != Children::end() && !exceeds_limit(); ++at) {
-    next((*at).name);
-    print((*at).value);
+    const Child& child = *at;
+    put_prefix(child.name);
+    child.value.form == Form::kPlainString ? put_string(child.value) : print(child.value);
   }
   close(is_object ? '}' : ']');
 }

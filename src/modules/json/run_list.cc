@@ -76,12 +76,14 @@ std::size_t RunList::find(std::size_t position) const {
   return run;
 }
 
-void RunList::splice(std::size_t position, std::size_t removed, const Value& added, std::size_t run_bytes) {
+void RunList::splice(std::size_t position, std::size_t removed, const Value& added, std::size_t run_bytes,
+                     Run moved) {
   // A replacement may overfill its run. Otherwise, the first edit of each full run would split it.
   RunWriter writer{removed == 0 ? run_bytes : 2 * run_bytes};
-  const std::size_t children = children_ - removed + added.count();
+  const std::size_t children = children_ - removed + added.count() + moved.count;
   if (runs_.empty()) {
     writer.add_children(added);
+    writer.add(std::move(moved));
     return replace(0, 0, std::move(writer.runs), children);
   }
   // An insertion between two runs goes to the earlier one.
@@ -102,10 +104,20 @@ void RunList::splice(std::size_t position, std::size_t removed, const Value& add
   if (merges && begin > 0 && is_small(runs_[begin - 1])) writer.add(take(--begin));
   writer.add(std::move(head));
   writer.add_children(added);
+  writer.add(std::move(moved));
   writer.add(std::move(tail));
   if (end < runs_.size() && is_small(runs_[end]) && !writer.runs.empty() && is_small(writer.runs.back()))
     writer.add(take(end++));
   replace(begin, end, std::move(writer.runs), children);
+}
+
+Run RunList::pop_back() {
+  std::vector<Run> rest;
+  Run run = take(runs_.size() - 1);
+  Run child = split_off(run, run.count - 1U);
+  if (run.count > 0) rest.push_back(std::move(run));
+  replace(runs_.size() - 1, runs_.size(), std::move(rest), children_ - 1);
+  return child;
 }
 
 char* RunList::extend(std::size_t run, std::size_t bytes) {

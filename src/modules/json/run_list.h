@@ -42,7 +42,11 @@ class RunList {
 
   // Replaces `removed` children from `position` on with those of a packed container, which must not point
   // into this list.
-  void splice(std::size_t position, std::size_t removed, const Value& added, std::size_t run_bytes);
+  // The children of `moved` follow them, and a large one is not copied.
+  void splice(std::size_t position, std::size_t removed, const Value& added, std::size_t run_bytes,
+              Run moved = {});
+  // Removes the last child, and returns it.
+  [[nodiscard]] Run pop_back();
   // Adds uninitialized bytes to the end of a run, and returns the run's new address.
   char* extend(std::size_t run, std::size_t bytes);
   void defragment(std::size_t run, Relocator& relocator);

@@ -22,20 +22,30 @@ const char* add_number(std::string_view token, Builder& out) {
   const bool is_negative = token.front() == '-';
   const char* const digits = token.data() + (is_negative ? 1 : 0);
   const char* at = digits;
-  const auto skip_digits = [&] {
+  std::uint64_t magnitude = 0;  // It may wrap around from 20 digits on.
+  const auto read_digits = [&] {
     const char* const from = at;
-    while (at != end && *at >= '0' && *at <= '9') ++at;
-    return at != from;
+    for (; at != end && *at >= '0' && *at <= '9'; ++at) magnitude = magnitude * 10 + (*at - '0');
+    return static_cast<std::size_t>(at - from);
   };
-  if (!skip_digits() || (*digits == '0' && at - digits > 1)) return kInvalid;
+  const std::size_t whole = read_digits();
+  if (whole == 0 || (*digits == '0' && whole > 1)) return kInvalid;
   if (at == end) {
-    std::uint64_t magnitude = 0;
-    if (std::from_chars(digits, end, magnitude).ec == std::errc{} && !(is_negative && magnitude == 0)) {
+    const bool fits = whole < 20 || std::from_chars(digits, end, magnitude).ec == std::errc{};
+    if (fits && !(is_negative && magnitude == 0)) {
       out.add_integer(is_negative ? -Integer{magnitude} : Integer{magnitude});
       return nullptr;
     }
-  } else if (*at++ == '.' && !skip_digits()) {
-    return kInvalid;
+  } else if (*at++ == '.') {
+    const std::size_t decimals = read_digits();
+    if (decimals == 0) return kInvalid;
+    // With up to 15 digits, both operands are exact doubles, so the quotient is correctly rounded.
+    static constexpr double kPowers[] = {1,   1e1, 1e2,  1e3,  1e4,  1e5,  1e6, 1e7,
+                                         1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14};
+    if (at == end && whole + decimals <= std::size(kPowers)) {
+      out.add_real(static_cast<double>(magnitude) / (is_negative ? -kPowers[decimals] : kPowers[decimals]));
+      return nullptr;
+    }
   }
   double value = 0;
   const auto result = std::from_chars(token.data(), end, value);
@@ -87,7 +97,7 @@ class TextReader {
     return code == simdjson::SUCCESS || ok(simdjson::error_message(code));
   }
 
-  bool read_value(ondemand::value& value, std::size_t depth) {
+  [[gnu::always_inline]] bool read_value(ondemand::value& value, std::size_t depth) {
     ondemand::json_type type{};
     if (value.type().get(type) != simdjson::SUCCESS) return ok(kExpectedValue);
     switch (type) {
@@ -113,15 +123,19 @@ class TextReader {
     return token;
   }
 
+  [[nodiscard]] bool is_plain(std::string_view raw) const {
+    return !has_escapes_ || raw.find('\\') == std::string_view::npos;
+  }
+
   bool read_word(std::string_view word) {
     if (word != "true" && word != "false" && word != "null") return ok(kExpectedValue);
     out_.add(word[0] == 't' ? Form::kTrue : word[0] == 'f' ? Form::kFalse : Form::kNull);
     return true;
   }
 
-  bool read_string(ondemand::value& value) {
+  [[gnu::always_inline]] bool read_string(ondemand::value& value) {
     const std::string_view token = token_of(value);
-    if (has_escapes_ && token.find('\\') != std::string_view::npos) return add_unescaped(value.get_string());
+    if (!is_plain(token)) return add_unescaped(value.get_string());
     out_.add(Form::kPlainString, {token.data() + 1, token.size() - 2});
     // If the string were not consumed, simdjson would skip it together with a colon after it.
     return ok(value.get_raw_json_string().error());
@@ -134,7 +148,7 @@ class TextReader {
     return true;
   }
 
-  bool read_array(ondemand::value& value, std::size_t depth) {
+  [[gnu::noinline]] bool read_array(ondemand::value& value, std::size_t depth) {
     ondemand::array array;
     if (!ok(value.get_array().get(array))) return false;
     const std::size_t start = out_.open();
@@ -145,7 +159,7 @@ class TextReader {
     return true;
   }
 
-  bool read_object(ondemand::value& value, std::size_t depth) {
+  [[gnu::noinline]] bool read_object(ondemand::value& value, std::size_t depth) {
     ondemand::object object;
     if (!ok(value.get_object().get(object))) return false;
     const std::size_t start = out_.open();
@@ -153,9 +167,10 @@ class TextReader {
       if (!ok(member.error())) return false;
       ondemand::field& field = member.value_unsafe();
       const char* const name = field.key().raw();
-      const char* end = name;
-      while (*end != '"' && *end != '\\') ++end;
-      if (*end == '"') {
+      // Only a colon and white space are between the closing quote and the value.
+      const char* end = field.value().raw_json_token().data() - 2;
+      while (*end != '"') --end;
+      if (is_plain({name, end})) {
         out_.add(Form::kPlainString, {name, end});
       } else if (!add_unescaped(member.unescaped_key())) {
         return false;

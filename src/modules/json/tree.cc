@@ -99,16 +99,11 @@ void Tree::splice(NodeId id, std::size_t position, std::size_t removed, const Va
 void Tree::erase_member(NodeId id, std::size_t position) {
   forget_children(id, position, 1);
   change_node(id, [&](Node& node) {
-    const std::size_t last = node.runs.children() - 1;
-    if (position != last) {
-      const Run& run = node.runs[node.runs.size() - 1];
-      const Buffer moved(drop_children(run.view(), run.count - 1U).bytes());
-      const std::string_view name = Value::unpack(moved.view().data()).bytes();
-      node.names.erase(name, last);
-      node.names.insert(name, position);
-      node.runs.splice(position, 1, Value::of(Form::kObject, moved.view()), run_bytes_);
-    }
-    node.runs.splice(last, 1, Value::of(Form::kObject), run_bytes_);
+    Run last = node.runs.pop_back();
+    const std::string_view name = Value::unpack(last.bytes.data()).bytes();
+    node.names.erase(name, node.runs.children());
+    node.names.insert(name, position);
+    node.runs.splice(position, 1, Value::of(Form::kObject), run_bytes_, std::move(last));
   });
 }
 

@@ -26,7 +26,7 @@ class Tree final : public ValueObject {
   // Replaces `removed` children from `position` on with those of a packed container. In an object, the
   // positions of the other members must not change.
   void splice(NodeId id, std::size_t position, std::size_t removed, const Value& added);
-  // Removes a member, and moves the last one into its position.
+  // Removes a member other than the last, and moves the last one into its position.
   void erase_member(NodeId id, std::size_t position);
   // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise
   // returns null.

@@ -78,7 +78,14 @@ void Children::seek(const Value& container, std::size_t position) {
   if (position >= runs.children()) return;
   node_ = &container.node();
   run_ = runs.find(position);
-  enter(drop_children(runs[run_].view(), position - runs.first_of(run_)));
+  const Value run = runs[run_].view();
+  const std::size_t skipped = position - runs.first_of(run_);
+  // Each header's address depends on the previous header, so without this the cache misses would not overlap.
+  if (skipped > 0 && element_size(run.form) == 0) {
+    const std::size_t estimate = run.size * (skipped + 1) / runs[run_].count;
+    for (std::size_t at = 0; at < estimate; at += kCacheLine) __builtin_prefetch(run.data + at);
+  }
+  enter(drop_children(run, skipped));
 }
 
 bool Children::enter_next_run() {

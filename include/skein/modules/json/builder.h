@@ -14,12 +14,8 @@ class Builder {
   void reserve(std::size_t bytes) { out_.spare(bytes); }
 
   // Adds a copy of a value in either form. The name of a member is added as a string, before its value.
-  void add(const Value& value) {
-    if (value.form == Form::kNode) [[unlikely]]
-      return add_node(value);
-    add(value.form, value.bytes());
-  }
-  void add(Form form, std::string_view payload = "") {
+  void add(const Value& value);
+  [[gnu::always_inline]] void add(Form form, std::string_view payload = "") {
     char* const at = write_header(out_.spare(kMaxHeader + payload.size()), form, payload.size());
     copy_short(at, payload);
     out_.end_at(at + payload.size());

@@ -10,7 +10,7 @@ namespace skein::json {
 // simdjson cannot parse 4 GiB, so no document may grow that far.
 inline constexpr std::size_t kMaxTextSize = UINT32_MAX - 1024;
 // Parsing temporarily allocates about this many bytes for each byte of text.
-inline constexpr std::size_t kParserMemoryFactor = 10;
+inline constexpr std::size_t kParserMemoryFactor = 8;
 
 inline constexpr char kNestedTooDeeply[] = "recursion limit exceeded";
 

@@ -48,6 +48,7 @@ class Printer {
   void put(std::string_view text);
   void put_string(const Value& string);
   void put_long_string(const Value& string);
+  void put_prefix(const Value& name);
   void put_container(const Value& container);
   void start_line();
 

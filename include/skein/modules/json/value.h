@@ -88,7 +88,7 @@ class Children {
   [[nodiscard]] static std::default_sentinel_t end() { return {}; }
   bool operator==(std::default_sentinel_t) const { return is_done_; }
   const Child& operator*() const { return child_; }
-  void operator++() {
+  [[gnu::always_inline]] void operator++() {
     ++child_.position;
     read();
   }
@@ -99,7 +99,7 @@ class Children {
     end_ = packed.end();
     form_ = packed.form;
   }
-  void read() {
+  [[gnu::always_inline]] void read() {
     is_done_ = at_ == end_ && (node_ == nullptr || !enter_next_run());
     if (is_done_) return;
     if (form_ == Form::kObject) {

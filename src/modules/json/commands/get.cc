@@ -8,13 +8,23 @@ namespace skein::json {
 
 namespace {
 
-// Replies with the text that `print` produces from a document. A text that is much larger than the document
-// is first only measured, so that refusing it takes no memory.
+std::size_t packed_size(std::span<const Value> matches) {
+  std::size_t size = 0;
+  for (const Value& value : matches) size += value.size;
+  return size;
+}
+
+// Replies with the text that `print` produces from `packed` bytes of matches. A text that is much larger than
+// those or than their document is first only measured, so that refusing it takes no memory.
 template <typename Print>
-void reply_text(Call& call, const Value& root, const TextStyle& style, const Print& print) {
+void reply_text(Call& call, const Value& root, std::size_t packed, const TextStyle& style,
+                const Print& print) {
   constexpr std::size_t kAlwaysKept = 1024 * 1024;
   const std::size_t limit = call.node.settings.proto_max_bulk_len;
-  Printer printer(kAlwaysKept + 2 * std::min(root.size, 4 * kAlwaysKept), limit, style);
+  if (min_text_size({.size = packed}) > limit) return call.reply.error(kReplyTooLong);
+  const std::size_t expected = 3 * std::min(packed, root.size);
+  Printer printer(expected > kAlwaysKept && can_allocate(3 * expected) ? expected : kAlwaysKept, limit,
+                  style);
   for (print(printer); !printer.has_text(); print(printer)) {
     const std::size_t size = printer.size();
     if (size > limit) return call.reply.error(kReplyTooLong);
@@ -39,14 +49,8 @@ bool reply_matches(Query& query, const Value& root, const TextStyle& style) {
     matches = *found;
   }
   if (query.path.is_legacy && matches.empty()) return false;
-  std::size_t least = 0;
-  for (const Value& value : matches) least += min_text_size(value);
-  if (least > query.call.node.settings.proto_max_bulk_len) {
-    query.call.reply.error(kReplyTooLong);
-  } else {
-    reply_text(query.call, root, style,
-               [&](Printer& printer) { print_matches(printer, matches, query.path.is_legacy); });
-  }
+  reply_text(query.call, root, packed_size(matches), style,
+             [&](Printer& printer) { print_matches(printer, matches, query.path.is_legacy); });
   return true;
 }
 
@@ -56,6 +60,7 @@ void reply_paths(Query& query, std::span<const std::string_view> paths, const Te
   const bool is_legacy =
       std::ranges::none_of(paths, [](std::string_view path) { return path.starts_with('$'); });
   std::set<std::string_view> seen;
+  std::size_t packed = 0;
   std::vector<std::pair<std::string_view, std::vector<Value>>> results;
   for (const std::string_view path : paths) {
     if (!seen.insert(path).second) continue;
@@ -64,9 +69,10 @@ void reply_paths(Query& query, std::span<const std::string_view> paths, const Te
     auto matches = query.find_values();
     if (!matches) return;
     if (is_legacy && matches->empty()) return query.call.reply.error(errors::kJsonNoPath);
+    packed += packed_size(*matches);
     results.emplace_back(path, std::move(*matches));
   }
-  reply_text(query.call, root_of(*query.entry), style, [&](Printer& printer) {
+  reply_text(query.call, root_of(*query.entry), packed, style, [&](Printer& printer) {
     printer.open('{');
     for (const auto& [path, matches] : results) {
       printer.next(Value::of_string(path));
