@@ -30,7 +30,7 @@ set(optimized_tests unit_keyspace unit_keyspace_values unit_persist unit_layers 
 
 # Most of the compile time goes into the GoogleMock templates that the sources share. With large units, the tests in
 # each of these lists are therefore one program, and their own names are links to it.
-set(joined_data unit_keyspace unit_keyspace_packed unit_keyspace_values unit_persist)
+set(joined_data unit_keyspace unit_keyspace_packed unit_keyspace_values unit_modules_json unit_persist)
 set(joined_requests unit_base unit_command unit_command_table unit_config unit_dispatch unit_doctor unit_pubsub unit_resp
                     unit_scripting_engine unit_session unit_stats)
 set(joined_protocols unit_append_only unit_disk unit_replication unit_sentinel)
@@ -92,7 +92,7 @@ function(skein_unit_tests area)
     skein_test(unit_${flat} AREA ${area} SOURCES ${sources} LIBS skein_${flat} INCLUDES ${CMAKE_SOURCE_DIR}/src/${layer})
   endforeach()
 endfunction()
-skein_unit_tests(keyspace base keyspace/packed keyspace/values keyspace)
+skein_unit_tests(keyspace base keyspace/packed keyspace/values keyspace modules/json)
 skein_unit_tests(commands command/table session command dispatch stats)
 skein_unit_tests(clients resp pubsub net)
 skein_unit_tests(config config)

@@ -6,6 +6,8 @@ list(APPEND fuzz_targets script_codecs libraries)  # in fuzz_script.cc
 list(APPEND fuzz_sources fuzz_settings_record.cc)
 list(APPEND fuzz_targets settings_messages settings_file)
 list(APPEND fuzz_targets primary_words)  # in fuzz_calls.cc
+list(APPEND fuzz_sources fuzz_json.cc)
+list(APPEND fuzz_targets json_text json_cbor json_path)
 
 # `fixture.cc` is the node without sockets that the command tests run on.
 add_library(fuzz_targets STATIC ${fuzz_sources} member.cc ${CMAKE_SOURCE_DIR}/tests/command/fixture.cc)

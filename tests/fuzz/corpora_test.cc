@@ -65,6 +65,9 @@ constexpr std::array kTargets{
     Target{"script", fuzz_script},
     Target{"script_codecs", fuzz_script_codecs},
     Target{"libraries", fuzz_libraries},
+    Target{"json_text", fuzz_json_text},
+    Target{"json_cbor", fuzz_json_cbor},
+    Target{"json_path", fuzz_json_path},
 };
 
 struct Seed {

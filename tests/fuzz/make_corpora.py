@@ -1081,7 +1081,24 @@ def settings_record():
         write("settings_file", name, data)
 
 
+def json_documents():
+    texts = {"record": '{"a": [1, true, false, null], "b": {"c": "d"}, "e": []}', "repeated_names": r'{"a":1,"\u0061":{"b":1,"b":2},"":3}',
+             "integers": "[0,-0,-129,9223372036854775808,-9223372036854775809,18446744073709551616]", "scalar": " -1.5E+3\n",
+             "doubles": "[[0.5,1.0],[0.1,1e-5,1e-999,1.7e308]]", "escapes": r'"é\ud83d\ude00\n\"\\\/\u0000"', "lone_surrogate": r'"\udc00"',
+             "deep": "[" * 128 + "]" * 128, "unbalanced": "1],[2", "colon_in_array": '["a":1]', "unclosed": '[{"a":[', "tree": str([[0.1] * 1100, 1])}
+    cbor = {"map": "a36161f56162f6616180", "integers": "851818 390100 1a00010000 1bffffffffffffffff 3bffffffffffffffff", "text": "64c3a90a22",
+            "floats": "83f93c00 fa3fc00000 fb3fb999999999999a", "signed_array": "d84d444a00d4fe", "unsigned_array": "d84748ffffffffffffffff",
+            "half_array": "d85444a8540100", "bfloat_array": "da0001000042803f", "infinite": "d855440000807f", "deep": "81" * 128 + "00",
+            "huge_count": "9bffffffffffffffff00", "huge_text": "7bfffffffffffffff861"}
+    paths = {"legacy": 'a[1]["s"]', "descent": "$..*", "names": r"""$..['a',"q\"\\",'']""", "indexes": "$.a[0,-1,99].n", "slice": "$..[-3:4:2]",
+             "logic": "$.a[?((@.n>1||@.s=='x')&&@.n!=null)]", "regex": r'$..[?(@=~"(?i)^[\w-]\d*$")]', "stored_regex": "$.a[?@.s=~$.re]",
+             "nested_filter": "$[?(@[?(@.n<=-1.5e0)])]", "containers": "$..[?(@==$.b.*)]"}
+    for target, inputs in (("text", texts), ("cbor", cbor), ("path", paths)):
+        for name, data in inputs.items():
+            write(f"json_{target}", name, bytes.fromhex(data) if target == "cbor" else data)
+
+
 if __name__ == "__main__":
     for corpus in (resp, keys, calls, primary_words, bus, bus_extensions, signed_link, nodes_conf, config, text, rdb, restore,
-                   newer_versions, modules, psync, append_only, sentinel, shared_document, settings_record, scripts):
+                   newer_versions, modules, psync, append_only, sentinel, shared_document, json_documents, settings_record, scripts):
         corpus()

@@ -42,6 +42,10 @@ void fuzz_shared_document(Input input);
 // The input is a sequence of messages about the settings record, or its file without the checksum.
 void fuzz_settings_messages(Input input);
 void fuzz_settings_file(Input input);
+// The input is a stored JSON document as text or as CBOR, or a JSON path.
+void fuzz_json_text(Input input);
+void fuzz_json_cbor(Input input);
+void fuzz_json_path(Input input);
 
 // What a target throws when something did not hold. Nothing else is thrown on purpose.
 class Finding : public std::runtime_error {

@@ -1,3 +1,4 @@
+// Converts the CBOR of stored version 4 to the packed form, with libcbor.
 #include <algorithm>
 #include <cmath>
 

@@ -1,3 +1,4 @@
+// Converts JSON text to the packed form, with simdjson.
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
