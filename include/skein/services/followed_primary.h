@@ -4,6 +4,7 @@
 #include <optional>
 
 #include <skein/cluster/node/node.h>
+#include <skein/command/node_facts.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
 
@@ -14,6 +15,8 @@ namespace skein {
 inline std::optional<ReplicationFacts::Primary> followed_primary(const ReplicationFacts& facts,
                                                                  const Services& services) {
   if (facts.primary) return facts.primary;
+  // Clients must not take a node that waits for its group for the primary.
+  if (services.facts.group_role == ServingRole::kWaiting) return ReplicationFacts::Primary{};
   const ClusterNode* node = services.cluster;
   if (node == nullptr || !node->topology().self().is_replica()) return std::nullopt;
   const Topology& topology = node->topology();

@@ -2,6 +2,7 @@
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/handling/module_list.h>
+#include <skein/command/node_facts.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
@@ -134,9 +135,11 @@ void describe_server(Call& call) {
   reply.bulk(mode);
   if (has_role) {
     reply.bulk("role");
-    reply.bulk(is_group_witness(services_of(call))               ? kWitnessRole
-               : services_of(call).replication.follows_primary() ? wire_words::kNewReplica
-                                                                 : wire_words::kPrimary);
+    reply.bulk(is_group_witness(services_of(call)) ? kWitnessRole
+               : services_of(call).replication.follows_primary() ||
+                       call.node.facts.group_role == ServingRole::kWaiting
+                   ? wire_words::kNewReplica
+                   : wire_words::kPrimary);
   }
   reply.bulk("modules");
   has_role ? reply_module_list(call) : reply.array(0);

@@ -26,6 +26,10 @@ bool is_application_client(const Session& session) {
          (session.suspended == nullptr && last->spec->group != Group::kCluster);
 }
 
+bool has_asked_for_data(const Session& session) {
+  return session.last_command != nullptr && (session.last_command->gates & gate::kGroup) != 0;
+}
+
 }  // namespace
 
 ServingRole GroupGate::decide_role() const {
@@ -51,7 +55,9 @@ void GroupGate::update() {
                    role != ServingRole::kPrimary && role != ServingRole::kReplica);
   // A plain server keeps its clients after REPLICAOF, as Redis does.
   if (role == ServingRole::kPrimary || (!was_in_group && !was_in_group_)) return;
-  if (const std::size_t closed = parts_.turns.close_clients(is_application_client); closed > 0) {
+  // A waiting node has not claimed to be a primary, so clients that only watch it join can stay.
+  const auto must_move = before == ServingRole::kWaiting ? has_asked_for_data : is_application_client;
+  if (const std::size_t closed = parts_.turns.close_clients(must_move); closed > 0) {
     parts_.log.notice(fmt::format(
         "This node's role in its group has changed from {} to {}. Disconnected {} clients, so that they look "
         "for the primary again.",

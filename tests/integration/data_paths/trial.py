@@ -6,6 +6,7 @@ import itertools
 import mmap
 import os
 import pathlib
+import re
 import reprlib
 import tempfile
 from random import Random
@@ -192,7 +193,7 @@ class Trial(contextlib.ExitStack):
         if "sync" in self.features:
             node.ask("CONFIG", "SET", "sync-replication", "no")
             wait_until(lambda: node.info()["sync_replication_state"] == "off", 60, "synchronous replication to end")
-        members = [own_id(other) for other in self.nodes if self.in_group and other is not node and own_id(other) in node.ask_text("INFO", "cluster")]
+        members = re.findall(r"group_node\d+:id=(\w+).*health=(?!myself)", node.ask_text("INFO", "cluster"))
         for other in self.nodes:
             if other is not node:
                 assert other.running(), f"{other.address} has exited"

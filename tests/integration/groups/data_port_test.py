@@ -140,11 +140,20 @@ class NotServing(GroupTest):
         first = group.servers[0].start()
         for command in DATA_COMMANDS:
             self.assertRegex(request(first, *command.split()), b"^-READONLY .*waiting", command)
-        self.assertEqual("waiting", first.info()["group_role"])
+        self.assertEqual(("waiting", "slave"), (first.info()["group_role"], first.info()["role"]))
         self.assert_routed_to(None, [first])
-        for server in group.servers[1:]:
-            server.start()
-        self.assertEqual(OK, request(group.wait_healthy(), "SET", "k", "v"))
+        waiting = [first, group.servers[1].start()]
+        watchers = [self.enterContext(server.connect()) for server in waiting]
+        writers = [self.enterContext(server.connect()) for server in waiting]
+        for writer in writers:
+            self.assertRegex(writer.request("SET", "k", "v"), b"^-READONLY")
+        group.servers[2].start()
+        group.wait_healthy()
+        for server, watcher, writer in zip(waiting, watchers, writers):
+            self.assertEqual(b"PONG", watcher.ask("PING"))
+            if server is not group.primary:
+                self.assertEqual(b"", writer.read_until_closed())
+        self.assertEqual(OK, request(group.primary, "SET", "k", "v"))
 
     def test_a_cut_off_primary_closes_its_clients_and_resumes(self):
         self.start_group()

@@ -40,8 +40,14 @@ def configure(servers, name, value):
 
 
 def wait_info(server, **fields):
-    wait_until(lambda: {name: str(value) for name, value in fields.items()}.items() <= server.info().items(), 30,
-               f"{fields} at {server.address}")
+    def matches():
+        try:
+            return {name: str(value) for name, value in fields.items()}.items() <= server.info().items()
+        except Closed:
+            if "group-name" not in server.options:  # A node of a group closes its clients when it is demoted.
+                raise
+
+    wait_until(matches, 30, f"{fields} at {server.address}")
 
 
 def wait_finding(server, name):
