@@ -132,7 +132,7 @@ void AofLoader::replay_next() {
     for (std::size_t i = next_; i < files_.size(); ++i) total += files_[i].size - files_[i].at;
     parts_.loading.begin_foreign(false, total);
   }
-  auto replay = AofReplay::open(parts_.replay, files_[next_].path, files_[next_].at, edits_);
+  auto replay = AofReplay::open(parts_.replay, files_[next_].path, files_[next_].at, edits_, facts_.writer);
   if (!replay) return end(replay.error());
   replay_ = std::move(*replay);
   resume();

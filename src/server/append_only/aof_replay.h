@@ -17,12 +17,13 @@ class AofReplay final : public Peer {
   struct Parts {
     Keyspace& keyspace;
     Dispatcher& dispatcher;
-    const NodeFacts& facts;
+    NodeFacts& facts;
   };
   // Opens the file for replay from offset `at`. `edits` describes the manual edits found in the preceding
-  // files.
+  // files. `base_writer` is the Redis version in the AOF's RDB base, or empty if there is none.
   static Result<std::unique_ptr<AofReplay>> open(Parts parts, const std::string& path, std::uint64_t at,
-                                                 append_only::Edits edits, std::uint64_t until = UINT64_MAX);
+                                                 append_only::Edits edits, std::string_view base_writer,
+                                                 std::uint64_t until = UINT64_MAX);
 
   // Replays about one megabyte, and returns true at the end of the file. An error includes the file offset.
   Result<bool> step();
@@ -42,8 +43,14 @@ class AofReplay final : public Peer {
   void wake() override {}
 
  private:
-  AofReplay(Parts parts, CommandFile file);
+  // Servers log JSON commands as they were typed, but differ in their effects.
+  enum class JsonRules : std::uint8_t { kRedis8, kRedisStack, kUnknown };
+  [[nodiscard]] static JsonRules json_rules_of(std::string_view base_writer);
+
+  AofReplay(Parts parts, CommandFile file, JsonRules foreign_rules);
   void take(const Arguments& command);
+  // Returns the reason why the command cannot be replayed, or an empty string.
+  [[nodiscard]] std::string check_command(const Prepared& request, std::string_view name) const;
   void run_batch();
   void run(const Prepared& request, std::uint64_t offset);
   // Counts a failed command. An unsupported option or payload aborts loading, as an unknown command does.
@@ -54,6 +61,8 @@ class AofReplay final : public Peer {
   CommandFile file_;
   Session session_;
   RequestBatch batch_;
+  JsonRules foreign_rules_;  // For the commands that Skein did not write.
+  JsonRules batch_rules_ = JsonRules::kRedis8;
   std::uint64_t errors_ = 0;
   std::string first_error_;
   std::string refusal_;

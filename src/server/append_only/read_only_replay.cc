@@ -59,6 +59,7 @@ class ReadOnlyLoader {
         part.path, {.now = read_wall_clock(), .drop_expired = false, .may_go_on = true, .tell = {}});
     if (!loaded.outcome) return loaded.outcome.error().within(part.path);
     part.begin = loaded.end;
+    base_writer_ = loaded.facts.writer;
     request_.progress(loaded.end);
     return {};
   }
@@ -126,7 +127,7 @@ class ReadOnlyLoader {
 
   Result<void> replay(const Part& part) {
     auto opened = AofReplay::open({request_.keyspace, request_.dispatcher, request_.facts}, part.path,
-                                  part.begin, edits_, part.end);
+                                  part.begin, edits_, base_writer_, part.end);
     if (!opened) return opened.error();
     AofReplay& commands = **opened;
     const CommandFile& file = commands.file();
@@ -149,6 +150,7 @@ class ReadOnlyLoader {
   const ReadOnlyReplay& request_;
   std::vector<Part> parts_;
   append_only::Edits edits_;
+  std::string base_writer_;
   ReplayReport report_;
 };
 

@@ -35,7 +35,7 @@ class AppendOnly final : public AppendOnlyActions {
     const Config& config;
     Keyspace& keyspace;
     Dispatcher& dispatcher;
-    const NodeFacts& facts;
+    NodeFacts& facts;
     ClientTurns& turns;
     CommandStats& stats;
     Snapshots& snapshots;

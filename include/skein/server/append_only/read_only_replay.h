@@ -18,7 +18,7 @@ struct NodeFacts;
 struct ReadOnlyReplay {
   Keyspace& keyspace;  // The keyspace to replay into, which must be empty.
   Dispatcher& dispatcher;
-  const NodeFacts& facts;
+  NodeFacts& facts;
   Loading& loading;
   // The AOF files in load order. The first file may start with an RDB snapshot.
   std::vector<std::string> paths;
