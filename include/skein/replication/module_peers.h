@@ -20,6 +20,11 @@ class ModulePeers {
   void set(std::string_view name, ModuleSet lacked);
   // Forgets that any server lacks these modules.
   void forget(ModuleSet modules);
+  // Removes the servers for whose name `is_gone` returns true.
+  template <typename IsGone>
+  void remove_if(IsGone is_gone) {
+    std::erase_if(lacked_, [&](const auto& peer) { return is_gone(peer.first); });
+  }
 
   [[nodiscard]] bool empty() const { return lacked_.empty(); }
   // Returns the name of a server that lacks the module, or an empty string.

@@ -117,6 +117,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return found;
   }
 
+  [[nodiscard]] bool has_left_cluster(const NodeId& id) const override {
+    return node_->role.is_in_cluster() && node_->role.cluster().node().topology().find(id) == kNoNode;
+  }
+
   [[nodiscard]] NodeId source_id() const override {
     // During an adoption, a replica must not sync from a primary that has restarted without its files.
     if (node_->role.is_on_bus() && !node_->role.is_in_cluster())

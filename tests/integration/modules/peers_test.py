@@ -218,7 +218,7 @@ class InACluster(MigrationTest, PeerTest):
         self.migrate(slot, slot)
         self.assertEqual(before, digest(self.target))
 
-    def test_a_promoted_replica_waits_for_the_upgrade_of_its_primary(self):
+    def take_over_from_older(self):
         older, replica = self.server(OLDER, cluster_enabled="yes"), self.server(cluster_enabled="yes")
         older_id = own_id(older)
         older.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
@@ -231,6 +231,19 @@ class InACluster(MigrationTest, PeerTest):
         replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")
         wait_until(lambda: replica.info()["role"] == "master" and "cluster_state:ok" in replica.ask_text("CLUSTER", "INFO"))
         self.assert_refuses(replica, older_id)
+        return older, older_id, replica
+
+    def test_a_forgotten_node_no_longer_counts(self):
+        _, older_id, promoted = self.take_over_from_older()
+        promoted.kill()
+        promoted.start()
+        wait_until(lambda: "cluster_state:ok" in promoted.ask_text("CLUSTER", "INFO"))
+        self.assert_refuses(promoted, older_id)
+        promoted.ask("CLUSTER", "FORGET", older_id)
+        self.assert_creates(promoted)
+
+    def test_a_promoted_replica_waits_for_the_upgrade_of_its_primary(self):
+        older, _, replica = self.take_over_from_older()
         older.binary = server_binary()
         older.options["builtin-modules"] = BOTH
         wait_caught_up(replica, older.start())

@@ -80,6 +80,8 @@ class ReplicationOwner {
   [[nodiscard]] virtual NodeId source_id() const = 0;
   // Returns the ID of the member that serves clients at this address, or an empty ID.
   [[nodiscard]] virtual NodeId member_at(std::string_view /*ip*/, std::uint16_t /*port*/) const { return {}; }
+  // Returns true if this node is in a cluster that has no member with this ID.
+  [[nodiscard]] virtual bool has_left_cluster(const NodeId& /*id*/) const { return false; }
   // Returns the token that this replica must present to its primary. It is empty without sync-replication.
   [[nodiscard]] virtual SyncToken source_token() const = 0;
   [[nodiscard]] virtual bool accepts_token(const SyncToken& token) const = 0;

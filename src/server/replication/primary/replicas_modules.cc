@@ -1,8 +1,8 @@
 // Stops clients from creating values of a built-in module while a replica could not load them.
 //
 // A replica counts from its PSYNC on. Once it is in sync it is also remembered, on disk and by the other
-// replicas, until it returns with the module or an operator sets oldest-peer. Nothing counts for a module
-// that already has keys here, because a server without that module is refused anyway.
+// replicas, until it returns with the module, leaves the cluster, or an operator sets oldest-peer. Nothing
+// counts for a module that already has keys here, because a server without that module is refused anyway.
 #include "replicas_state.h"
 
 #include <algorithm>
@@ -66,6 +66,13 @@ void Replicas::update_module_peers(ModulePeers peers) {
     peers.set(origin_of_replica(session), {});
     peers.set(name_of_replica(session), {});
     peers.set(id.is_none() ? name_of_replica(session) : id.str(), follower->lacked_modules);
+  }
+  // Only a primary decides this, because a new replica may not have met all nodes yet.
+  if (!owner_.follows_primary()) {
+    peers.remove_if([this](std::string_view name) {
+      const auto id = NodeId::parse(name);
+      return id && parts_.node.has_left_cluster(*id);
+    });
   }
   const ModuleSet stored = stored_modules();
   peers.forget(stored);
