@@ -6,6 +6,7 @@
 
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/sentinel/hello.h>
 #include <skein/sentinel/promotion.h>
 
@@ -332,14 +333,14 @@ Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   state_->now = now;
   // SENTINEL FAILOVER may replace an attempt that is still waiting for votes, because those may never arrive.
   const bool waits_for_votes = shard.step == FailoverStep::kWaitStart && !shard.is_forced;
-  if (shard.in_failover() && !waits_for_votes) return Error("INPROG Failover already in progress");
+  if (shard.in_failover() && !waits_for_votes) return Error(std::string(wire_words::kFailoverInProgress));
   // Set `is_forced` before selecting a replica: a forced failover does not wait for the primary's data, and
   // accepts a manually promoted replica that has diverged.
   shard.is_forced = true;
   if (choose_replica(shard, state_->periods, now.mono) == nullptr) {
     shard.is_forced = false;
     const std::string reasons = describe_replicas(shard, state_->periods, now.mono);
-    return Error("NOGOODSLAVE No suitable replica to promote" + (reasons.empty() ? "" : ": " + reasons));
+    return Error(std::string(wire_words::kNoGoodReplica) + (reasons.empty() ? "" : ": " + reasons));
   }
   state_->warn(fmt::format("Executing user requested FAILOVER of '{}'", shard.name));
   parts_->failovers.begin(shard, true);

@@ -16,6 +16,9 @@ inline constexpr std::string_view kNewReplica = "replica";
 
 // Where Sentinels greet each other on the servers they watch.
 inline constexpr std::string_view kHelloChannel = "__sentinel__:hello";
+// The errors of SENTINEL FAILOVER, from a Sentinel or a replica group.
+inline constexpr std::string_view kNoGoodReplica = "NOGOODSLAVE No suitable replica to promote";
+inline constexpr std::string_view kFailoverInProgress = "INPROG Failover already in progress";
 
 // Our own, in REPLCONF: a Skein's capability as a replica; and what a version follows, in a primary's stream
 // and in a replica's ACK.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/wire_words.h>
 #include <skein/cluster/node/doctor/doctor.h>
 
 #include "links/heartbeats.h"
@@ -75,13 +76,13 @@ NodeIndex GroupDiscovery::choose_replica() const {
 
 Result<void> GroupDiscovery::request_failover(Now now) {
   const NodeIndex replica = group_primary().is_none() ? kNoNode : choose_replica();
-  if (replica.is_none()) return Error("NOGOODSLAVE No suitable replica to promote");
+  if (replica.is_none()) return Error(std::string(wire_words::kNoGoodReplica));
   const Node& primary = topology_.node(group_primary());
   // An unreachable primary is being replaced automatically.
   if (uses_.records.is_unreachable(primary.id) || uses_.mf_state.has_bid() ||
       uses_.mf_state.yield().is_under_way() ||
       (now.mono < requested_until_ && primary.config_epoch == requested_in_))
-    return Error("INPROG Failover already in progress");
+    return Error(std::string(wire_words::kFailoverInProgress));
   requested_until_ = now.mono + kTakeoverLimit;
   requested_in_ = primary.config_epoch;
   if (replica == kSelf) {
