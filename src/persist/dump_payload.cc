@@ -7,6 +7,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/memory.h>
 #include <skein/base/module_id.h>
+#include <skein/modules/module_types.h>
 
 #include "rdb_format.h"
 #include "rdb_reader.h"
@@ -137,6 +138,17 @@ bool is_dump_payload(std::string_view payload, bool checks_sum) {
 bool is_unsummed_payload(std::string_view payload) {
   return is_dump_payload(payload, false) && stored_sum(payload) == 0 &&
          lineage_of_payload(payload) == rdb::Lineage::kRedis;
+}
+
+std::size_t load_memory_factor(std::string_view payload) {
+  const auto module = module_of_payload(payload);
+  return module ? module_type(*module).load_memory_factor : 1;
+}
+
+std::size_t dump_memory(const Entry& entry) {
+  const auto measure =
+      is_module_type(entry.type()) ? module_type(module_of(entry.type())).save_memory : nullptr;
+  return measure != nullptr ? measure(entry) : entry.memory();
 }
 
 std::size_t unpacked_size(std::string_view payload) {

@@ -59,6 +59,11 @@ struct ModuleType {
   void (*write_commands)(const Entry& entry, const EmitCommand& emit);
   // Feeds the whole content to DEBUG DIGEST. The result must not depend on the encoding.
   void (*digest)(const Entry& entry, ValueDigest& digest);
+  // A type that converts its values to another form sets these two, so that DUMP and RESTORE can refuse a
+  // value for which there is no memory. They give the bytes that `save` allocates, and those that the loader
+  // allocates for each byte of input.
+  std::size_t (*save_memory)(const Entry& entry) = nullptr;
+  std::size_t load_memory_factor = 1;
 };
 
 }  // namespace skein

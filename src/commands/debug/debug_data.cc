@@ -41,7 +41,7 @@ void debug_object(Call& call) {
     call.reply.error(errors::kNoSuchKey);
     return;
   }
-  if (!has_room_for_payload(call, *entry)) return;
+  if (!has_room_for_payload(call, dump_memory(*entry))) return;
   const std::string_view encoding = encoding_name(*entry, call.db().value_rules(), call.compat());
   call.reply.status(
       fmt::format("Value at:{} refcount:{} encoding:{} serializedlength:{} lru:{} lru_seconds_idle:{}{}",

@@ -26,7 +26,7 @@ void dump(Call& call) {
   const Entry* entry = call.db().find(call.key(1), Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
-  } else if (has_room_for_payload(call, *entry)) {
+  } else if (has_room_for_payload(call, dump_memory(*entry))) {
     const Settings& settings = call.node.settings;
     call.reply.bulk(ValueDumper(settings.rdbcompression, settings.rdb_audience()).dump(*entry));
   }
@@ -224,9 +224,10 @@ void restore(Call& call) {
     call.reply.error(errors::kBadPayload);
     return;
   }
-  // Twice, as it is unpacked first.
   const std::size_t unpacked = unpacked_size(call.arg(3));
-  if (unpacked > call.arg(3).size() && !has_room(call, unpacked, 2 * unpacked)) return;
+  // The unpacked bytes and the loader's memory are needed at the same time.
+  const std::size_t peak = (1 + load_memory_factor(call.arg(3))) * unpacked;
+  if (unpacked > call.arg(3).size() && !has_room(call, unpacked, peak)) return;
   const auto expiry = expiry_of(call, *ttl, options->absolute);
   const auto log_remark = [&](std::string_view remark) {
     services_of(call).process.log_outsider("partially restored payloads",

@@ -170,7 +170,7 @@ bool dump_keys(Call& call, const KeyPositions& positions, RequestWriter& request
     for (std::size_t i = 0; i < count; ++i) {
       const Entry* entry = db.find(refs[i], Use::kRead);
       if (entry == nullptr) continue;
-      if (!has_room_for_payload(call, *entry)) return false;
+      if (!has_room_for_payload(call, dump_memory(*entry))) return false;
       requests.add(refs[i], *entry);
     }
   }

@@ -50,6 +50,13 @@ class DocumentLoader final : public ModuleLoader {
   Builder document_;
 };
 
+// The printer's buffer grows in steps, so it counts twice. Only a text that may be long is measured.
+std::size_t printing_memory(const Entry& entry) {
+  constexpr std::size_t kUnmeasuredText = std::size_t{1} << 20;
+  const Value root = root_of(entry);
+  return 2 * (max_text_size(root) <= kUnmeasuredText ? max_text_size(root) : text_size(root));
+}
+
 constexpr ModuleType kDocumentType{
     .version = 3,
     .save = [](const Entry& entry, ModuleWriter& out) { out.string(printed(root_of(entry)).text()); },
@@ -61,6 +68,8 @@ constexpr ModuleType kDocumentType{
           emit({"JSON.SET", entry.key(), "$", printed(root_of(entry)).text()});
         },
     .digest = [](const Entry& entry, ValueDigest& digest) { digest.mix(printed(root_of(entry)).text()); },
+    .save_memory = printing_memory,
+    .load_memory_factor = kParserMemoryFactor,
 };
 
 }  // namespace

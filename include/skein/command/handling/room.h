@@ -38,9 +38,8 @@ namespace skein {
 }
 
 // As has_room, for a value's payload (DUMP) and its compressed copy: that memory is needed for a moment only,
-// so no limit counts it, but it has to be had.
-[[nodiscard]] inline bool has_room_for_payload(Call& call, const Entry& entry) {
-  const std::size_t size = entry.memory();
+// so no limit counts it, but it has to be had. `size` is the value's dump_memory().
+[[nodiscard]] inline bool has_room_for_payload(Call& call, std::size_t size) {
   const std::size_t copies = call.node.settings.rdbcompression ? 2 : 1;
   if (size < NodeFacts::kMuch || can_allocate(copies * size + size / 4)) return true;
   call.reply.error(errors::kOutOfMemory);
