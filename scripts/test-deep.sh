@@ -165,8 +165,10 @@ deep_availability() {
 }
 
 # Job queues through kills and partitions, on a replica group and on Redis with Sentinel, and clients on a frozen primary.
+# It also runs the slow tests of a takeover by the last node of a group.
 deep_queues() {
   build release skein-server
+  run_unskipped groups/operations_test.py LoneNode
   run_unskipped groups/discovery_clients_test.py
   SKEIN_CURRENT_CLIENTS=1 run_unskipped groups/discovery_clients_test.py
   run_unskipped groups/job_queues.py group
