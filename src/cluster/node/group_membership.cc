@@ -92,7 +92,7 @@ void GroupMembership::update(Now now) {
     waits_for_seeds_ = !settings_.wish.seeds.empty();
     shared_.group.stays_plain = false;
     shared_.group.last_primary.reset();
-    end_dissolution();
+    uses_.forming.watch({});
     save_first();
   }
   // A restriction applies at once. The server takes a new role only when a restart would keep it.
@@ -137,7 +137,7 @@ void GroupMembership::forget_last_primary() {
 }
 
 Result<void> GroupMembership::check_can_dissolve() const {
-  if (!settings_.is_group() || !is_in_group()) return Error("ERR This node is not in a replica group");
+  if (!settings_.is_group() || !is_in_group()) return not_in_group();
   if (!self().is_voter()) return Error("ERR Send CLUSTER DISSOLVE to the group's primary");
   std::string absent;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -177,6 +177,11 @@ std::string GroupMembership::list_remaining_peers() const {
 }
 
 std::optional<Result<void>> GroupMembership::dissolve(Now now) {
+  // A client that is still waiting must not dissolve the next group.
+  if (dissolution_ && dissolution_->has_left && is_in_group()) {
+    end_dissolution();
+    return Error("ERR The group was dissolved, but CLUSTER BOOTSTRAP has formed it again");
+  }
   if (!dissolution_) {
     if (auto allowed = check_can_dissolve(); !allowed) return allowed;
     dissolution_ = Dissolution{now.mono + kDissolveTimeout, {}};

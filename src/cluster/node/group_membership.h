@@ -19,6 +19,8 @@ class ManualFailoverState;
 class Seeds;
 class ShardRecords;
 
+inline Error not_in_group() { return Error("ERR This node is not in a replica group"); }
+
 class GroupMembership final : public Part {
  public:
   struct Uses {

@@ -90,7 +90,7 @@ Result<std::string> ClusterNode::bump_epoch(Now now) {
   return settled(*member_, now, member_->commands.bump_epoch());
 }
 Result<void> ClusterNode::failover(Args options, Now now) {
-  if (group_state() != GroupState::kMember) return Error("ERR This node is not in a replica group");
+  if (group_state() != GroupState::kMember) return member::not_in_group();
   return settled(*member_, now, member_->manual_failover.failover(options, now));
 }
 std::optional<Result<void>> ClusterNode::dissolve(Now now) {

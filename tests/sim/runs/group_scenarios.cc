@@ -135,6 +135,20 @@ void node_misses_the_dissolution(GroupStage& stage) {
   stage.adopt();
 }
 
+void adopted_while_dissolve_waits(GroupStage& stage) {
+  stage.start_standalone();
+  stage.adopt();
+  const auto poll = [&] {
+    stage.sim.run_for(100ms);
+    return stage.host(0).operate(
+        [](ClusterNode& node, Now now) { return node.dissolve(now).value_or(Result<void>()); });
+  };
+  stage.require(poll() && poll(), "DISSOLVE is refused");
+  stage.sim.run_for(1s);
+  stage.adopt();
+  stage.require(!poll(), "a waiting DISSOLVE applies to the next group");
+}
+
 void all_restart_after_dissolving(GroupStage& stage) {
   stage.set_seeds();
   stage.sim.heal();
@@ -196,6 +210,7 @@ constexpr GroupScenario kGroupScenarios[] = {
     {"node_misses_the_dissolution", node_misses_the_dissolution},
     {"any_node_requests_a_failover", any_node_requests_a_failover, {2, 1}},
     {"failover_request_is_delayed", failover_request_is_delayed, {3, 2, 10s}},
+    {"adopted_while_dissolve_waits", adopted_while_dissolve_waits},
     {"all_restart_after_dissolving", all_restart_after_dissolving},
 };
 
