@@ -118,8 +118,9 @@ deep_sim() {
 
 # The settings record under concurrent changes, crashes, partitions and replaced nodes.
 deep_settings() {
-  build release sim_tests
+  build release sim_tests skein-server
   SKEIN_SIM_SEEDS=3000 build/release/bin/sim_tests --gtest_filter='SettingsSeeds.*'
+  /usr/bin/python3 tests/integration/shared_settings/lifecycle_test.py Recovery
 }
 
 deep_differential() {

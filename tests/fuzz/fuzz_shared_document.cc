@@ -24,8 +24,10 @@ void fuzz_shared_document(Input input) {
     expect(copy && !revokes_login(*user, *copy) && !revokes_login(*copy, *user),
            "a user keeps its logins on another node");
     const auto is_same = [](const Selector& a, const Selector& b) {
-      return a.commands == b.commands && describe_keys(a) == describe_keys(b) &&
-             describe_channels(a) == describe_channels(b);
+      // A final ~* replaces the key patterns before it, which it includes.
+      const bool keeps_keys =
+          describe_keys(a) == describe_keys(b) || (b.has_all_keys && describe_keys(a).ends_with(" ~*"));
+      return a.commands == b.commands && keeps_keys && describe_channels(a) == describe_channels(b);
     };
     expect(copy && std::ranges::equal(user->selectors, copy->selectors, is_same),
            "a user keeps its permissions on another node");

@@ -160,7 +160,7 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
         !can_report(index) ||
         (peer.asked_since && lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
     copy.has_data = !own.has_data && heard.offset != ReplOffset{} && !data_.uses_granted_id;
-    copy.has_reported = never_reports || (!own.has_data && !copy.has_data);
+    copy.has_reported = never_reports || (!own.has_data && heard.offset == ReplOffset{});
     copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;
     copy.fallback = {kTrustInSyncedReplica, heard.offset};
     if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();
