@@ -18,10 +18,11 @@ void step_until(SyncStage& stage, const std::function<bool()>& condition) {
   demand(stage, stage.sim.run_until(condition, 3s, 50us), "the scenario has missed a step");
 }
 
+// The write is not retried, but the simulated network delays one packet in a thousand by up to 200 ms.
 void demand_service(SyncStage& stage, nanoseconds after) {
   stage.sim.run_for(after);
   const HostId owner = stage.cluster.primary(Shard{0});
-  demand(stage, owner != kNobody && stage.write(stage.sim.host(owner)), "the shard is down");
+  demand(stage, owner != kNobody && stage.write(stage.sim.host(owner), 500ms), "the shard is down");
 }
 
 bool owns_first_slot(const Host& host) { return host.node().topology().owner(Slot{0}) == kSelf; }
