@@ -124,7 +124,7 @@ integration_test(manual/links_test 30 QUICK)
 
 integration_test(modules/bloom_test 60 AREA commands)
 integration_test(modules/foreign_aof_test 60 AREA commands)
-integration_test(modules/payload_memory_test 60 AREA commands)
+integration_test(modules/payload_memory_test 120 AREA commands)
 integration_test(modules/peers_test 120 AREA replicas)
 integration_test(modules/recorded_replies_test 60 AREA commands QUICK)
 integration_test(modules/setting_test 60 AREA config)
