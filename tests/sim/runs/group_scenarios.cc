@@ -130,8 +130,11 @@ void node_misses_the_dissolution(GroupStage& stage) {
   stage.sim.run_for(90ms);
   stage.host(2).kill();
   stage.sim.run_for(16s);
-  stage.sim.heal();
+  // Two members would be a quorum, and could choose the last record again.
+  stage.host(1).kill();
+  stage.host(2).start();
   stage.await_state(stage.host(2), GroupState::kPlain);
+  stage.sim.heal();
   stage.adopt();
 }
 
