@@ -29,6 +29,7 @@ inline constexpr auto kSafetyDirectives = std::to_array<SafetyDirective>({
     {"cluster-require-full-coverage"},
     {"cluster-allow-reads-when-down"},
     {"cluster-replica-validity-factor"},
+    {"builtin-modules"},
 });
 
 // A hash of 0 is unknown, and is not compared.
