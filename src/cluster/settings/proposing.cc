@@ -116,8 +116,9 @@ bool Machine::is_vote_overdue(milliseconds node_timeout, MonoTime now) {
   return vote != Vote{} && now >= attempts_.finish_at;
 }
 
-// A list of another length, or without a forgotten node, is due at once. Other changes wait for the node
-// timeout, so that a quick restart causes no record.
+// A list of another length, or without a forgotten node, is due at once. So is the replacement of a failed
+// acceptor if one more failure would lose the majority. Other changes wait for the node timeout, so that a
+// quick restart usually causes no record.
 std::optional<std::vector<NodeId>> Machine::due_acceptors(milliseconds node_timeout, MonoTime now) {
   const MonoTime since = std::exchange(attempts_.acceptors_outdated_since, std::nullopt).value_or(now);
   const State& state = store_.state();
@@ -131,6 +132,10 @@ std::optional<std::vector<NodeId>> Machine::due_acceptors(milliseconds node_time
   const bool has_forgotten = std::ranges::any_of(current, [&](const NodeId& id) {
     return id != state.node && !peers_.all().contains(id);
   });
+  const auto survives_a_failure = [&](const std::vector<NodeId>& list) {
+    return Electorate{list, list.size() / 2 + 2}.has_quorum(peers_);
+  };
+  if (!survives_a_failure(current) && survives_a_failure(wanted)) return wanted;
   if (!has_forgotten && wanted.size() == current.size() && now - since < node_timeout) return std::nullopt;
   return wanted;
 }
