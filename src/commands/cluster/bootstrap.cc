@@ -1,6 +1,9 @@
 // CLUSTER BOOTSTRAP and CLUSTER DISSOLVE, which block the client until the other nodes have answered.
+#include <algorithm>
+
 #include <skein/base/text.h>
 #include <skein/command/table/grammar.h>
+#include <skein/config/shared_document.h>
 
 #include "family.h"
 
@@ -59,10 +62,23 @@ void bootstrap(Call& call, ClusterNode& member) {
   call.suspend(SuspendReason::kSeeds);
 }
 
+// Libraries do not count, because they are also part of the dataset.
+bool shares_users_or_directives(const Call& call) {
+  const auto& document = call.node.settings.shared;
+  return document && std::ranges::any_of(document->entries, [](const auto& entry) {
+           return split_shared_name(entry.first).kind != SharedKind::kLibrary;
+         });
+}
+
 void dissolve(Call& call, ClusterNode& member) {
   if (call.origin != CallOrigin::kClient)
     return call.reply.error(
         "ERR CLUSTER DISSOLVE waits for other nodes, and cannot be part of a transaction");
+  if (!shows_cluster(services_of(call)) && shares_users_or_directives(call))
+    return call.reply.error(
+        "ERR The servers would restart without the group's shared users and directives. First save them on every "
+        "node with CONFIG REWRITE (and ACL SAVE with an aclfile), then pass the names in CLUSTER SETTINGS LIST to "
+        "CLUSTER SETTINGS RELEASE");
   if (const auto outcome = member.dissolve(call.now)) return conclude(call, *outcome);
   services_of(call).cluster_actions->carry_out_command();
   call.suspend(SuspendReason::kSeeds);

@@ -214,6 +214,29 @@ class InGroup(SharingTest):
         wait_function([new], "lib", 2)
         self.assertTrue(accepts(new, "app", "shared"))
 
+    def test_the_majority_survives_replacing_nodes_within_the_node_timeout(self):
+        group = self.enterContext(Group(**SHARING))
+        self.servers = [group.primary, *group.replicas]
+        wait_enabled(self.servers)
+        self.change("CONFIG", "SET", "timeout", 900)
+        for old in self.servers[1:]:
+            old.kill()
+            new = group.add().start()
+            wait_until(lambda: listing(group.primary)["nodes"].get(new.address, {}).get("acceptor"), what="the new node to vote")
+        apply(group.primary, "CONFIG", "SET", "timeout", 800)
+        wait_until(lambda: setting(new, "timeout") == "800")
+
+    def test_dissolving_requires_the_release_of_users_and_directives(self):
+        group = self.enterContext(Group(data=1, **SHARING))
+        self.servers = [group.primary]
+        self.change("FUNCTION", "LOAD", library("lib", 1))
+        for name, words in (("timeout", ("CONFIG", "SET", "timeout", 900)), ("user:gone", ("ACL", "DELUSER", "gone"))):
+            self.change(*words)
+            self.assert_error(request(group.primary, "CLUSTER", "DISSOLVE"), "CLUSTER SETTINGS RELEASE")
+            self.release(name)
+        group.primary.ask("CLUSTER", "DISSOLVE")
+        self.assertEqual(("900", 1), (setting(group.primary, "timeout"), group.primary.ask("FCALL_RO", "lib", 0)))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
