@@ -23,7 +23,10 @@ void reword_for_group(const Patient& p, Finding& finding) {
       break;
     case Ailment::kSlotsWithoutOwner:
       finding.text = "this node knows no primary of its group";
-      finding.cure = "start the other nodes or fix the network, and run CLUSTER DOCTOR on them";
+      finding.cure =
+          "start the other nodes or fix the network, and run CLUSTER DOCTOR on them. Only if every data node has lost "
+          "its files: CLUSTER RESET HARD on all nodes, including witnesses, and then CLUSTER BOOTSTRAP COMMIT on one "
+          "forms a new, EMPTY group without shared settings";
       break;
     case Ailment::kMinority:
     case Ailment::kFailedPrimary:

@@ -239,7 +239,8 @@ void Forming::seek(Now now) {
     finding = {
         SurveyVerdict::kOtherCluster,
         fmt::format("{} belongs to an existing cluster with these seeds, and may have its data", seeker_),
-        "run CLUSTER DOCTOR there to check that cluster; CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
+        "run CLUSTER DOCTOR there to check that cluster, and add its running nodes to cluster-seeds here to join it; "
+        "CLUSTER BOOTSTRAP COMMIT here forms a new, empty one"};
   }
   if (finding.verdict == SurveyVerdict::kJoin && would_lose_data_by_joining()) {
     finding = {
