@@ -352,7 +352,7 @@ TEST_F(ClusterCommands, HelpNamesEverySubcommand) {
   const auto reply = run("CLUSTER", "HELP");
   const Command* container = commands.find("CLUSTER");
   ASSERT_NE(container, nullptr);
-  EXPECT_EQ(container->subcommands.size(), 38U);
+  EXPECT_EQ(container->subcommands.size(), 41U);
   for (const Command* sub : container->subcommands) {
     EXPECT_THAT(reply, HasSubstr(fmt::format("\r\n+{}", to_upper(sub->called))));
   }

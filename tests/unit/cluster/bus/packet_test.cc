@@ -134,7 +134,7 @@ TEST(Packet, FieldsLieWhereRedisHasThem) {
   EXPECT_EQ(b.substr(2248, 2), "\x42\x68");
   EXPECT_EQ(b.substr(2250, 2), std::string("\0\x11", 2));
   EXPECT_EQ(b[2252], '\0');
-  EXPECT_EQ(b.substr(2253, 3), std::string("\4\0\0", 3));
+  EXPECT_EQ(b.substr(2253, 3), std::string("\4\0\x80", 3));
   EXPECT_EQ(b.substr(2256, 40), std::string(40, 'b'));
   EXPECT_EQ(b.substr(2256 + 40, 8), std::string("\0\0\0\5\0\0\0\6", 8));
   EXPECT_EQ(b.substr(2256 + 48, 4), std::string("::1\0", 4));
