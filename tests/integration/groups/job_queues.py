@@ -44,6 +44,12 @@ def job_numbers(text: bytes) -> list[int]:
     return [int(number) for number in re.findall(rb"job-(\d+)\D", text)]
 
 
+def read_aof(server: Server) -> list[int]:
+    """Returns the jobs that were enqueued in the server's dataset since its last full sync."""
+    server.wait_rewritten()
+    return [job for path in server.folder.glob("appendonlydir/*.incr.aof") for job in job_numbers(path.read_bytes())]
+
+
 class Deployment:
     """Three hosts with one server each. With `uses_sentinel`, they run redis-server and redis-sentinel."""
 
@@ -113,7 +119,7 @@ class JobQueue:
     def __init__(self, name: str, database: int, environment: dict[str, str], folder: pathlib.Path) -> None:
         self.name = name
         self.database = database
-        self.environment = environment | {"DATABASE": str(database)}
+        self.environment = environment | {"DATABASE": str(database), "FIRST_JOB": str(1_000_000 * database + 1)}
         self.records = [folder / f"{name}-{role}.jobs" for role in ("producer", "worker")]
         self.processes = [self.spawn(0), self.spawn(1)]
         self.restarts = 0
@@ -182,6 +188,7 @@ def run(hosts: Namespaces | None, options: argparse.Namespace, modules: pathlib.
         for queue in queues:
             queue.wait_progress()
         faults = ["kill", "partition"] * options.faults
+        replicated: set[int] = set()
         for fault in faults:
             with getattr(deployment, fault)(primary):
                 successor = wait_until(lambda: deployment.find_primary(but=primary), 60, "a new primary")
@@ -190,19 +197,22 @@ def run(hosts: Namespaces | None, options: argparse.Namespace, modules: pathlib.
             primary = wait_until(deployment.healthy_primary, 60)
             for queue in queues:
                 queue.round_ends.append(queue.wait_progress())
+            replicated.update(read_aof(primary))
             for queue in queues:
                 queue.wait_progress()
 
-        print("| Queue | Acknowledged | Lost in kills | Lost in partitions | Still stored | Delivered twice | Worker restarts |")
+        print("| Queue | Acknowledged | Lost in kills | Lost in partitions | Popped but not run | Still stored | Delivered twice | Worker restarts |")
         has_lost = False
         for queue in queues:
             stored = queue.finish(primary)
             delivered = queue.delivered()
             undelivered = set(queue.acknowledged()) - set(delivered)
-            lost = collections.Counter(faults[bisect.bisect_left(queue.round_ends[:-1], job)] for job in undelivered - stored)
+            # Sidekiq and Celery fetch with BRPOP, so they drop a job if they do not get or process the reply.
+            popped = {job for job in undelivered - stored if job % 2 and job in replicated and queue.name != "BullMQ"}
+            lost = collections.Counter(faults[bisect.bisect_left(queue.round_ends[:-1], job)] for job in undelivered - stored - popped)
             has_lost = has_lost or bool(lost)
             print(f"| {queue.name} | {len(queue.acknowledged()):,} | {lost['kill']} | {lost['partition']} | "
-                  f"{len(undelivered & stored)} | {len(delivered) - len(set(delivered))} | {queue.restarts} |")
+                  f"{len(popped)} | {len(undelivered & stored)} | {len(delivered) - len(set(delivered))} | {queue.restarts} |")
         return int(has_lost and options.deployment == "group")
 
 

@@ -10,7 +10,7 @@ const report = (error) => console.error(String(error));
 
 async function produce() {
   const queues = ['backlog', 'jobs'].map((name) => new Queue(name, { connection }).on('error', report));
-  for (let number = 1; ; ++number) {
+  for (let number = Number(process.env.FIRST_JOB); ; ++number) {
     const name = `job-${number}`;
     await queues[number % 2].add('print', { name }, { removeOnComplete: true }).then(() => console.log(name), report);
     await sleep(1000 * process.env.INTERVAL);

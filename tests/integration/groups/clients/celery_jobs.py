@@ -12,7 +12,7 @@ import redis
 
 app = celery.Celery("jobs", broker=";".join(f"sentinel://{each['host']}:{each['port']}/{os.environ['DATABASE']}"
                                             for each in json.loads(os.environ["SENTINELS"])))
-app.conf.broker_transport_options = {"master_name": "mymaster", "socket_timeout": 2, "sentinel_kwargs": {"socket_timeout": 0.5}}
+app.conf.broker_transport_options = {"master_name": "mymaster", "socket_timeout": 5, "sentinel_kwargs": {"socket_timeout": 0.5}}
 
 
 def print_name(name: str) -> None:
@@ -22,7 +22,7 @@ def print_name(name: str) -> None:
 task = app.task(print_name, name="print", acks_late=True)
 
 if sys.argv[1] == "produce":
-    for number in itertools.count(1):
+    for number in itertools.count(int(os.environ["FIRST_JOB"])):
         try:
             task.apply_async([f"job-{number}"], queue="celery" if number % 2 else "backlog")
             print_name(f"job-{number}")

@@ -6,7 +6,7 @@ $stdout.sync = true
 Redis.silence_deprecations = true
 Sidekiq.logger = Sidekiq::Logger.new($stderr, level: :warn)
 sentinels = JSON.parse(ENV["SENTINELS"], symbolize_names: true)
-Sidekiq.redis = {url: "redis://mymaster/#{ENV["DATABASE"]}", sentinels: sentinels, network_timeout: 1}
+Sidekiq.redis = {url: "redis://mymaster/#{ENV["DATABASE"]}", sentinels: sentinels}
 
 class PrintJob
   include Sidekiq::Worker
@@ -16,7 +16,7 @@ class PrintJob
 end
 
 if $PROGRAM_NAME == __FILE__
-  1.step do |number|
+  ENV["FIRST_JOB"].to_i.step do |number|
     begin
       PrintJob.set(queue: number.odd? ? "default" : "backlog").perform_async("job-#{number}")
       puts "job-#{number}"
