@@ -93,7 +93,8 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
       outcome = Error(
           fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
-  if (outcome && parts_.config->cluster_enabled) parts_.loaded_keys.on_loaded(dump);
+  if (outcome && parts_.role.is_in_cluster() && parts_.config->cluster_enabled)
+    parts_.loaded_keys.on_loaded(dump);
   done_(outcome);
 }
 
