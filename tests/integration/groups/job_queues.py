@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Runs Sidekiq, Celery and BullMQ through kills and partitions of the primary, and counts the lost jobs.
 
-The run fails if a queue does not resume, or if a replica group loses an acknowledged job. The losses of Redis with
-Sentinel are only reported. docs/internals/replica-groups.md describes the method. This script needs root.
+The run fails if a queue does not resume, or if an acknowledged job in a replica group is neither stored nor delivered.
+The losses of Redis with Sentinel are only reported.
+docs/internals/replica-groups.md describes the method. This script needs root.
 """
 
 import argparse
@@ -210,7 +211,7 @@ def run(hosts: Namespaces | None, options: argparse.Namespace, modules: pathlib.
             # Sidekiq and Celery fetch with BRPOP, so they drop a job if they do not get or process the reply.
             popped = {job for job in undelivered - stored if job % 2 and job in replicated and queue.name != "BullMQ"}
             lost = collections.Counter(faults[bisect.bisect_left(queue.round_ends[:-1], job)] for job in undelivered - stored - popped)
-            has_lost = has_lost or bool(lost)
+            has_lost = has_lost or bool(undelivered - stored)
             print(f"| {queue.name} | {len(queue.acknowledged()):,} | {lost['kill']} | {lost['partition']} | "
                   f"{len(popped)} | {len(undelivered & stored)} | {len(delivered) - len(set(delivered))} | {queue.restarts} |")
         return int(has_lost and options.deployment == "group")
