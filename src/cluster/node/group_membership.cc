@@ -179,7 +179,9 @@ std::string GroupMembership::list_remaining_peers() const {
 std::optional<Result<void>> GroupMembership::dissolve(Now now) {
   // A client that is still waiting must not dissolve the next group.
   if (dissolution_ && dissolution_->has_left && is_in_group()) {
-    end_dissolution();
+    // Several clients may be waiting, so this outcome stays for another second.
+    dissolution_->deadline =
+        std::min<MonoTime>(dissolution_->deadline, now.mono + seconds{1} - kDissolveOutcomeTtl);
     return Error("ERR The group was dissolved, but CLUSTER BOOTSTRAP has formed it again");
   }
   if (!dissolution_) {

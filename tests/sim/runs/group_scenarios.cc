@@ -149,7 +149,7 @@ void adopted_while_dissolve_waits(GroupStage& stage) {
   stage.require(poll() && poll(), "DISSOLVE is refused");
   stage.sim.run_for(1s);
   stage.adopt();
-  stage.require(!poll(), "a waiting DISSOLVE applies to the next group");
+  stage.require(!poll() && !poll(), "a waiting DISSOLVE applies to the next group");
 }
 
 void all_restart_after_dissolving(GroupStage& stage) {
