@@ -177,11 +177,14 @@ std::string GroupMembership::list_remaining_peers() const {
 }
 
 std::optional<Result<void>> GroupMembership::dissolve(Now now) {
-  // A client that is still waiting must not dissolve the next group.
-  if (dissolution_ && dissolution_->has_left && is_in_group()) {
-    // Several clients may be waiting, so this outcome stays for another second.
+  // Several clients may be waiting, so the outcome stays for another second.
+  const auto keep_outcome = [&] {
     dissolution_->deadline =
         std::min<MonoTime>(dissolution_->deadline, now.mono + seconds{1} - kDissolveOutcomeTtl);
+  };
+  // A client that is still waiting must not dissolve the next group.
+  if (dissolution_ && dissolution_->has_left && is_in_group()) {
+    keep_outcome();
     return Error("ERR The group was dissolved, but CLUSTER BOOTSTRAP has formed it again");
   }
   if (!dissolution_) {
@@ -201,7 +204,7 @@ std::optional<Result<void>> GroupMembership::dissolve(Now now) {
     if (remaining.empty()) shared_.wants_dissolution = true;
     return std::nullopt;
   }
-  end_dissolution();
+  has_left ? keep_outcome() : end_dissolution();
   if (remaining.empty()) {
     if (has_left) return Result<void>();
     return Error(
