@@ -11,6 +11,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Cluster, Server, wait_until  # noqa: E402
 from testbed.clusters import info, nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.sync import pause, resume  # noqa: E402
 
 LIBRARY = "#!lua name=app\nredis.register_function('hit', function(keys) return redis.call('INCR', keys[1]) end)"
 QUICK = {"cluster-node-timeout": 2000, "repl-diskless-sync-delay": 0}
@@ -229,6 +230,23 @@ class FormerStandalone(unittest.TestCase):
         server.options["cluster-enabled"] = "yes"
         self.assertEqual(1, server.launch().wait())
         self.assertIn("SELECT is not allowed in cluster mode", server.log())
+
+
+class ManyMeets(unittest.TestCase):
+    def test_a_stalled_node_keeps_forty_meets_from_one_host(self):
+        with Cluster(count=41, **{"cluster-node-timeout": 600_000}) as cluster:
+            first, *others = cluster.servers
+            pause(first)
+            for server in others:
+                server.ask("CLUSTER", "MEET", first.host, first.port)
+                wait_until(lambda: "cluster_stats_messages_meet_sent" in info(server), 15, "the MEET to be sent")
+                pause(server)
+            resume(first)
+            wait_until(lambda: info(first).get("cluster_stats_messages_meet_received") == "40", 15, "all MEETs to arrive")
+            known = len(nodes(first))
+            for server in cluster.servers:
+                server.kill()
+        self.assertEqual(41, known)
 
 
 if __name__ == "__main__":
