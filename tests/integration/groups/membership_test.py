@@ -82,6 +82,7 @@ class Forming(MembershipTest):
         late = group.add()
         self.give_file(late, "own")
         self.wait_obstacle(late.start(), "this node has keys")
+        self.assertIn("lost only nodes.conf, keep their data files", late.ask_text("CLUSTER", "DOCTOR"))
         late.kill()
         (late.folder / "dump.rdb").unlink()
         late.start()

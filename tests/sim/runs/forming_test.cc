@@ -301,6 +301,19 @@ TEST(Forming, ReplicasThatHaveMetOnlyEachOtherComeIntoTheCluster) {
   await_wished(sim, shape, 30s);
 }
 
+TEST(Forming, APrimaryServesOnlyAfterSavingItsPlan) {
+  Sim sim{Seed{1}};
+  const ClusterShape shape{.primaries = 1, .replicas_each = 2, .elections = false};
+  set_up_seeds(sim, shape, 3);
+  start_all(sim);
+  Host& primary = sim.host({0});
+  ASSERT_TRUE(sim.run_until([&] { return primary.node().topology().self().is_voter(); }, 10s, 20us));
+  primary.fill_disk(true);
+  EXPECT_FALSE(sim.run_until([&] { return primary.node().state() == ClusterState::kOk; }, 10s));
+  sim.heal();
+  await_wished(sim, shape, 30s);
+}
+
 TEST(Forming, TwoHalvesMakeNoPlanEvenByOrder) {
   Sim sim{Seed{1}};
   const ClusterShape shape{.elections = false};

@@ -84,6 +84,18 @@ void seeds_have_files(GroupStage& stage) {
   stage.set_seeds();
 }
 
+void new_primary_cannot_save_its_plan(GroupStage& stage) {
+  stage.set_seeds();
+  stage.sim.heal();
+  stage.start_writers();
+  Host& primary = stage.host(0);
+  stage.require(stage.sim.run_until([&] { return primary.node().topology().self().is_voter(); }, 10s, 20us),
+                "the first seed is not the primary");
+  primary.fill_disk(true);
+  stage.sim.run_for(1s);
+  primary.kill();
+}
+
 void seed_has_another_name(GroupStage& stage) {
   stage.set_seeds();
   stage.sim.heal();
@@ -207,6 +219,7 @@ constexpr GroupScenario kGroupScenarios[] = {
     {"primary_restarts_empty_before_deciding", primary_restarts_empty_before_deciding},
     {"primary_restarts_empty_after_deciding", primary_restarts_empty_after_deciding},
     {"seeds_have_files", seeds_have_files},
+    {"new_primary_cannot_save_its_plan", new_primary_cannot_save_its_plan},
     {"seed_has_another_name", seed_has_another_name},
     {"witness_is_replaced", witness_is_replaced, {2, 1}},
     {"primary_is_cut_off_while_dissolving", primary_is_cut_off_while_dissolving},

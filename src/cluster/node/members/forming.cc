@@ -17,6 +17,7 @@
 #include "slots/owners.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
+#include "state/versions.h"
 
 namespace skein::member {
 
@@ -246,6 +247,12 @@ void Forming::seek(Now now) {
     finding = {
         SurveyVerdict::kHasData, "this node has keys, so it cannot join " + finding.reason,
         "restart it without its RDB and AOF files and nodes.conf. skein-server --restore HOST:PORT FILE loads an RDB file into an empty cluster"};
+    if (settings_.is_group()) {
+      finding.cure =
+          "if all data nodes have lost only nodes.conf, keep their data files, and send CLUSTER RESET HARD to the "
+          "witnesses and CLUSTER BOOTSTRAP COMMIT to a data node. If the group still has its data on another node, "
+          "restart this one without its RDB and AOF files and nodes.conf";
+    }
   }
   note_obstacle(finding, now);
   // Wait briefly for all seeds before joining, because a slow seed may report a different cluster.
@@ -307,6 +314,7 @@ void Forming::adopt_plan(const forming::Plan& plan, Now now) {
   if (place && *place < plan.shards) {
     uses_.decisions.set_slot_verdict("kPlanned");
     plan.slots_for(self().id).for_each([&](Slot slot) { uses_.owners.move_slot(slot, kSelf); });
+    if (!is_standalone(shared_.group_state)) uses_.versions.await_saved_plan();
   }
   if (settings_.is_group() && place) enter_planned_group(was_interrupted, now);
   uses_.decisions.decide(

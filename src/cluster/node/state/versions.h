@@ -36,6 +36,9 @@ class Versions final : public Part {
   void hear(const ReplicationId& id);
   // Gives the first generation to a new or reset node. Its shard ID is new, so nothing needs to be saved.
   void on_new_shard();
+  // Keeps a planned primary from starting to serve until nodes.conf has its slots. After a crash it would
+  // otherwise have keys but no role, and those keys would keep it from applying the plan again.
+  void await_saved_plan() { plan_barrier_ = outbox_.last_barrier(); }
   // Called after each input. While synchronous replication is on, the shard record replaces `progress`.
   void update(RecoveryProgress progress, MonoTime now);
 
@@ -45,10 +48,11 @@ class Versions final : public Part {
   // Returns whether the server has switched to a granted ID.
   [[nodiscard]] bool has_taken_generation() const { return grant_ && data_.uses_granted_id; }
   [[nodiscard]] bool refuses_replicas() const { return unsaved_ && !unsaved_->is_overdue; }
-  // Returns whether this primary has recovered, and is saving its generation. A promoted node needs no such
-  // wait, because it does not stop replicating until the same save has completed.
+  // Returns whether this primary is saving its plan, or its generation after a recovery. A promoted node
+  // needs no such wait, because it does not stop replicating until the same save has completed.
   [[nodiscard]] bool refuses_clients() const {
-    return unsaved_ && !grant_ && shared_.state != ClusterState::kOk && shared_.promoted == MonoTime{};
+    if (shared_.state == ClusterState::kOk) return false;
+    return !outbox_.is_saved(plan_barrier_) || (unsaved_ && !grant_ && shared_.promoted == MonoTime{});
   }
 
  private:
@@ -68,6 +72,7 @@ class Versions final : public Part {
   std::optional<Generation> chosen_;  // The generation that is granted or being saved.
   insync::Term chosen_term_ = 0;      // The term for which it was chosen, or 0 in asynchronous mode.
   std::optional<Unsaved> unsaved_;
+  std::uint64_t plan_barrier_ = 0;
   std::optional<IdGrant> grant_;
   ReplicationId seen_id_;  // The last ID of this node's own data whose generation was recorded.
 };
