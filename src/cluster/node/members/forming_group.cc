@@ -117,12 +117,11 @@ void Forming::enter_planned_group(bool was_interrupted, Now now) {
 }
 
 // Keeps the plan until each of its nodes has answered as a member, because that is how a late node learns it.
-// A reply to a seed query does not count, because its sender may not have saved the plan.
 void Forming::finish_group_plan(Now now) {
   note_obstacle(std::nullopt, now);
   const bool is_awaited = std::ranges::any_of(state_.plan().nodes, [&](const forming::PlanNode& planned) {
     const NodeIndex index = topology_.find(planned.id);
-    return !index.is_none() && index != kSelf && health_.at(index).pong_received == MonoTime{};
+    return !index.is_none() && index != kSelf && health_.at(index).data_received == MonoTime{};
   });
   if (!is_awaited) save_state({});
 }

@@ -96,6 +96,8 @@ OpenSlots::OwnClaims OpenSlots::own_claims() const {
 }
 
 bool OpenSlots::shows_saved_claims() const {
+  // The replicas of a new group discard its plan once they hear from the primary, so it must be saved first.
+  if (shared_.group_state != GroupState::kMember) return false;
   return outbox_.has_barrier() && self().is_primary() && saved_claims_ && saved_claims_->is_primary;
 }
 
