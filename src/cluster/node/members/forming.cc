@@ -164,8 +164,9 @@ std::string Forming::answer_to(const Arrival& arrival) {
   }
   const NodeIndex asker = topology_.find(question->asker);
   // Report the sender as known only once nodes.conf is saved. The sender then stops sending MEET, so this
-  // node must still know it after a power failure.
-  answer.knows_asker = !asker.is_none() && !health(asker).hearsay && outbox_.is_all_saved();
+  // node must still know it after a power failure. A member would mistake that answer for its removal.
+  answer.knows_asker =
+      !asker.is_none() && !health(asker).hearsay && (question->from_member || outbox_.is_all_saved());
   return forming::encode(answer);
 }
 
