@@ -128,8 +128,10 @@ class InCluster(SharingTest):
         self.wait_current()
         pause(self.c)
         self.assertIn(self.c.address, apply(self.a, "ACL", "SETUSER", "extended", "<old"))
+        pause(self.b)  # This node may have had the change for less than the 2 s after which it counts as missed.
         resume(self.c)
         self.assertEqual(b"", extended.read_until_closed())
+        resume(self.b)
 
     def test_a_new_shard_gets_everything(self):
         self.change("CONFIG", "SET", "requirepass", "first", "masterauth", "first", "timeout", 900)

@@ -163,6 +163,8 @@ class ReplicaOutOfSync(SyncTest):
         self.replica.start()
         # The restarted replica never had a link to the primary, so it needs the node timeout to find it down.
         configure([self.replica, *self.voters], "cluster-node-timeout", 2000)
+        # Until the replica has the latest record, it considers itself a member and gives other advice.
+        wait_info(self.replica, sync_replicas_in_sync=0)
         for server in (self.replica, self.voters[0]):
             self.assertRegex(wait_finding(server, "kSyncNoPrimary")["cure"], f"Bring back {self.primary.address}.*TAKEOVER.*lost")
         wait_log(self.replica, "shard has no primary")
