@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/forming/protocol.h>
 
 #include "loopback.h"
 #include "members/handshake_places.h"
@@ -333,6 +334,32 @@ TEST(Epochs, LeapOnceASecond) {
   net.run_for(1s);
   leap();
   EXPECT_EQ(net.node(0).current_epoch().value, first + (2u << 30));
+}
+
+TEST(Meets, AMemberStaysKnownWhileASaveIsPending) {
+  Loopback net(3);
+  net.form(2);
+  net.host(0).saves = false;
+  ASSERT_TRUE(net.node(0).forget(net.id(2), net.now()));
+  net.run_for(1s);
+  ASSERT_TRUE(net.host(0).open_save);
+  const auto is_known = [&](bool from_member) -> std::optional<bool> {
+    auto header = net.header_of(1, MessageType::kPing);
+    header.sender = invented(1);
+    const auto question =
+        forming::encode(forming::Question{.asker = net.node(1).id(), .from_member = from_member});
+    net.node(0).on_packet({LinkId::inbound(700), "127.0.0.1", "127.0.0.1"},
+                          encode_heartbeat(header, {}, {.forming = question}), net.now());
+    for (const auto& effect : net.node(0).take_effects()) {
+      const auto* sent = std::get_if<SendPacket>(&effect);
+      if (sent == nullptr) continue;
+      if (const auto answer = forming::parse_answer(std::get<Packet>(decode_packet(*sent->bytes)).forming))
+        return answer->knows_asker;
+    }
+    return std::nullopt;
+  };
+  EXPECT_EQ(is_known(true), true);
+  EXPECT_EQ(is_known(false), false) << "A joining node must repeat its MEET until it has been saved.";
 }
 
 TEST(Meets, PlacesGoToWhoHasFew) {
