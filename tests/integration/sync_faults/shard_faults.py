@@ -16,7 +16,8 @@ def target_first(target: Target) -> list[Server]:
 
 def set_appendfsync(target: Target, policy: str) -> None:
     for server in target.shard.servers:
-        server.ask("CONFIG", "SET", "appendfsync", policy)
+        # A node of a group disconnects its clients when its role changes.
+        target.deployment.wait(lambda: server.ask("CONFIG", "SET", "appendfsync", policy), f"{server.host} to set appendfsync")
         server.options["appendfsync"] = policy
 
 
