@@ -7,6 +7,9 @@
 #include <string>
 #include <vector>
 
+// This header must precede the fixture, whose kSyntax it would otherwise shadow in a unity build.
+#include <skein/acl/rules.h>
+
 #include "../command/fixture.h"
 #include "targets.h"
 

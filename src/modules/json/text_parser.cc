@@ -99,7 +99,7 @@ class TextReader {
   }
 
   [[gnu::always_inline]] bool read_value(ondemand::value& value, std::size_t depth) {
-    ondemand::json_type type{};
+    auto type = ondemand::json_type::null;
     if (value.type().get(type) != simdjson::SUCCESS) return ok(kExpectedValue);
     switch (type) {
       case ondemand::json_type::array: return enter(depth + 1) && read_array(value, depth + 1);
