@@ -43,12 +43,13 @@ class Reason(NamedTuple):
 
 # The rows of docs/guide/availability.md.
 NO_QUORUM = Reason("No quorum", 8)
+CUT_OFF = Reason("Cut off", 0)  # It explains nothing here, because no observed stage lacks most nodes.
 OUTDATED_REPLICA = Reason("Outdated replica", 4)
 UNPROVEN_FILES = Reason("Unproven files", 8)
 LOADING = Reason("Loading", 9)
 NO_DATA = Reason("No data", 8)
 LAST_COPY = Reason("Last copy", 2)
-OUTAGE_REASONS = (NO_QUORUM, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA, LAST_COPY)
+OUTAGE_REASONS = (NO_QUORUM, CUT_OFF, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA, LAST_COPY)
 
 # The losses that docs/guide/data-safety.md allows.
 NO_COPY = Reason("No node kept the write", 30)
