@@ -14,8 +14,8 @@ std::size_t packed_size(std::span<const Value> matches) {
   return size;
 }
 
-// Replies with the text that `print` produces from `packed` bytes of matches. A text that is much larger than
-// those or than their document is first only measured, so that refusing it takes no memory.
+// Replies with the text that `print` produces from `packed` bytes of matches. If the text is much larger than
+// the matches or the document, its length is computed first, so that refusing it takes no memory.
 template <typename Print>
 void reply_text(Call& call, const Value& root, std::size_t packed, const TextStyle& style,
                 const Print& print) {

@@ -18,4 +18,4 @@ while True:
         client.incr("redis-py")
     except redis.RedisError as error:
         print(repr(error), file=sys.stderr)
-    time.sleep(0.02)
+    time.sleep(0.02)  # This limits the write rate.
