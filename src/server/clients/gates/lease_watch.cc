@@ -30,7 +30,11 @@ void LeaseWatch::update_clients() {
   const bool serves = node_->state() == ClusterState::kOk;
   update_gate(read_boot_clock());
   const bool held = !parts_.gates.holds(GateCause::kLeaseLapsed);
-  if ((owned_slots_ && !owns_slots) || (!held && !serves)) {
+  // The primary of a dissolved group gives up its slots, but keeps its role and its writes.
+  const auto is_dissolved = [&] {
+    return node_->settings().is_group() && node_->group_state() == GroupState::kPlain;
+  };
+  if ((owned_slots_ && !owns_slots && !is_dissolved()) || (!held && !serves)) {
     parts_.turns.drop_unacknowledged();
   } else if (held) {
     parts_.turns.gate().release(Commit::kLease);
