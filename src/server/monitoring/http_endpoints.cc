@@ -88,24 +88,26 @@ std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request,
   session.address = peer.address;
   session.created = session.last_active = now;
   access.admit(session);
-  if (const auto& given = request.credentials;
-      given &&
-      !access.log_in(session, given->user.empty() ? "default" : given->user, given->password, read_clocks()))
-    return ask_for_password();
+  bool has_own_login = false;
+  if (const auto& given = request.credentials) {
+    // A reverse proxy may forward its own login. As after a failed AUTH, the request then keeps the rights of
+    // a client that has not logged in. An unknown user is not even tried, so that ACL LOG does not fill up.
+    const std::string user = given->user.empty() ? "default" : given->user;
+    if (!session.has_logged_in || access.users().find(user) != nullptr)
+      has_own_login = access.log_in(session, user, given->password, read_clocks());
+  }
   if (!session.has_logged_in) return ask_for_password();
   if (session.user->takes_any_password && !is_own_host(request.host)) return refuse_host();
-  if (command.empty()) return std::nullopt;
   const Command* const needed = parts_.services.commands.resolve_original(command);
   if (needed != nullptr && check_permissions(*session.user, *needed, command).allows()) return std::nullopt;
-  if (!request.credentials) return ask_for_password();
+  if (!has_own_login) return ask_for_password();
   return HttpResponse{"403 Forbidden",
                       fmt::format("This user needs the ACL rule +{}\n", fmt::join(command, "|"))};
 }
 
 HttpResponse HttpEndpoints::answer(const HttpRequest& request, const HttpPeer& peer) {
   if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/primary") {
-    if (!is_own_host(request.host) && (!request.credentials || authorize(request, peer, {})))
-      return refuse_host();
+    // The probes show no data, so they need neither a login nor a known host name.
     if (request.path == "/healthz") return {.body = "ok\n"};
     if (request.path == "/primary") {
       if (parts_.group_gate.is_serving_primary()) return {.body = "primary\n"};

@@ -23,6 +23,19 @@ std::string_view host_without_port(std::string_view host) {
   return take_until(']', host);
 }
 
+// Sets the path. A proxy may send an absolute URL, whose host then replaces the Host header.
+void read_target(std::string_view target, HttpRequest& request) {
+  request.path = target;
+  const std::string scheme = to_lower(take_until(':', target));
+  if ((scheme != "http" && scheme != "https") || !target.starts_with("//")) return;
+  target.remove_prefix(2);
+  const std::string_view authority = take_until('/', target);
+  request.host = host_without_port(authority);
+  request.path = std::string(1, '/').append(target);
+  if (request.host.empty() || authority.find('@') != std::string_view::npos)
+    request.status = HttpRequest::Status::kMalformed;
+}
+
 std::optional<HttpRequest::Credentials> parse_basic_authorization(std::string_view header) {
   if (!equals_ignore_case(take_until(' ', header), "basic")) return std::nullopt;
   const std::vector<unsigned char> encoded(header.begin(), header.end());
@@ -57,8 +70,8 @@ HttpRequest parse_http_request(std::string_view bytes) {
   std::string_view target = to_view(head.target());
   request.status = head.count(http::field::host) > 1 ? Status::kMalformed : Status::kComplete;
   request.method = to_view(head.method_string());
-  request.path = take_until('?', target);
   request.host = host_without_port(to_view(head[http::field::host]));
+  read_target(take_until('?', target), request);
   request.has_body = !parser.is_done();
   request.credentials = parse_basic_authorization(to_view(head[http::field::authorization]));
   return request;

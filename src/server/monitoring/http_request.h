@@ -21,7 +21,7 @@ struct HttpRequest {
   Status status = Status::kIncomplete;
   std::string method;
   std::string path;  // The request path, without the query string.
-  std::string host;  // The Host header without its port or IPv6 brackets, or empty if the header is missing.
+  std::string host;  // The requested host without its port or IPv6 brackets, or empty if none is named.
   bool has_body = false;
   std::optional<Credentials> credentials;  // From Basic authentication.
 };

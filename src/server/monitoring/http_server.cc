@@ -91,10 +91,12 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
       return {"431 Request Header Fields Too Large", "The request is too large\n"};
     if (request.status == HttpRequest::Status::kMalformed)
       return {"400 Bad Request", "This port speaks HTTP\n"};
-    if ((request.method != "GET" && request.method != "HEAD") || request.has_body)
+    // OPTIONS is answered like GET, because HAProxy's health check sends it by default.
+    if ((request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS") ||
+        request.has_body)
       return {.status = "405 Method Not Allowed",
               .body = "This port is read-only\n",
-              .extra_header = "Allow: GET, HEAD\r\n"};
+              .extra_header = "Allow: GET, HEAD, OPTIONS\r\n"};
     return server_.handler_(request, peer_);
   }
 
