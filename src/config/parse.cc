@@ -97,6 +97,24 @@ class Loader {
     return std::move(loaded_);
   }
 
+  Result<void> set_default_password(const std::string& password) {
+    if (password.empty()) return {};
+    for (const std::string_view name : kPasswordDirectives) {
+      if (auto result = loaded_.config.set(directive(name), std::array{password}, false); !result)
+        return result;
+    }
+    return {};
+  }
+
+  void warn_if_overridden(const std::string& password) {
+    const std::string& actual = loaded_.config->requirepass;
+    if (password.empty() || actual == password) return;
+    loaded_.warnings.push_back(
+        {set_at_[&directive("requirepass")],
+         std::string("WARNING: requirepass overrides SKEIN_PASSWORD or SKEIN_PASSWORD_FILE") +
+             (actual.empty() ? ", and sets NO password" : "") + ". Remove it to use the variable"});
+  }
+
   Config& config() { return loaded_.config; }
 
   void note_file(const std::string& path, std::string_view text) {
@@ -373,6 +391,7 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
     if (!port || !open || !unsaved) return Error("the defaults of Sentinel mode");
   }
   if (auto result = loader.read_text(command_line.defaults, "SKEIN_DEFAULTS"); !result) return result.error();
+  if (auto result = loader.set_default_password(command_line.password); !result) return result.error();
   loader.note_file(command_line.config_file, file_text);
   if (auto result = loader.read_text(file_text, command_line.config_file); !result) return result.error();
   const std::string input = standard_input.value_or("");
@@ -380,6 +399,7 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
   if (auto result = loader.read_text(input, "standard input"); !result) return result.error();
   if (auto result = loader.read_text(command_line.options, "command line", false); !result)
     return result.error();
+  loader.warn_if_overridden(command_line.password);
   return loader.finish(file_text);
 }
 

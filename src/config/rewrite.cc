@@ -240,6 +240,10 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
         more.included.insert(&row);
     }
   }
+  // A copy of the environment's password would override the variable after its next change.
+  for (const std::string_view name : kPasswordDirectives) {
+    if (config.text(directive(name)) == next.command_line.password) more.included.insert(&directive(name));
+  }
   RewrittenConfig result;
   for (;;) {
     result.text = rewrite(old_text, config, start_directory, more, extent);

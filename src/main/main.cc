@@ -1,6 +1,9 @@
 // Parses the command line, and runs the server or an offline tool.
 #include <unistd.h>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
+#include <fstream>
 #include <memory>
 
 #include <fmt/format.h>
@@ -69,6 +72,33 @@ int try_memory(std::size_t megabytes) {
                           fault->word * sizeof(std::uint64_t), fault->wrote, fault->read));
 }
 
+// Returns the password in SKEIN_PASSWORD or SKEIN_PASSWORD_FILE, or "" if neither is set. An empty password
+// is an error, because a missing secret must not leave the server open.
+Result<std::string> read_environment_password() {
+  // An unauthenticated client cannot send a longer argument.
+  constexpr std::size_t kMaxPasswordBytes = 16384;
+  const char* const value = std::getenv("SKEIN_PASSWORD");
+  const char* const path = std::getenv("SKEIN_PASSWORD_FILE");
+  std::string password = value != nullptr ? value : "";
+  if (value == nullptr && path == nullptr) return password;
+  std::string source = value != nullptr ? "SKEIN_PASSWORD" : "SKEIN_PASSWORD_FILE";
+  if (path != nullptr && *path != '\0') {
+    if (!password.empty()) return Error("Set only one of SKEIN_PASSWORD and SKEIN_PASSWORD_FILE");
+    source = fmt::format("SKEIN_PASSWORD_FILE {}", path);
+    std::ifstream file(path, std::ios::binary);
+    password.resize(2 * kMaxPasswordBytes);
+    file.read(password.data(), std::ssize(password));
+    if (!file && !file.eof()) return Error(fmt::format("Cannot read {}: {}", source, std::strerror(errno)));
+    password.resize(static_cast<std::size_t>(file.gcount()));
+    password.erase(password.find_last_not_of("\r\n") + 1);
+  }
+  if (password.empty())
+    return Error(source + " is empty. Provide a password, or unset the variable to run without one");
+  if (password.size() > kMaxPasswordBytes || password.find('\0') != std::string::npos)
+    return Error(fmt::format("{} must have at most {} bytes, and no zero byte", source, kMaxPasswordBytes));
+  return password;
+}
+
 }  // namespace
 
 int run_program(int argc, char** argv) {
@@ -78,6 +108,12 @@ int run_program(int argc, char** argv) {
   auto command_line = parse_command_line(words);
   if (!command_line) return fail(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
+  if (command_line->task != CommandLine::Task::kShowVersion &&
+      command_line->task != CommandLine::Task::kShowHelp) {
+    auto password = read_environment_password();
+    if (!password) return fail(password.error().message());
+    command_line->password = std::move(*password);
+  }
   std::optional<std::string> standard_input;
   if (command_line->config_from_stdin) {
     auto text = read_config_text(STDIN_FILENO, "");

@@ -160,6 +160,7 @@ Result<void> Components::add_sentinel() {
                                   return access.users().have_changed() ? settings_effects.with_users(text)
                                                                        : std::move(text);
                                 }});
+  sentinel->sentinel().settings().default_auth_pass = process.command_line.password;
   if (auto read = sentinel->read(std::move(sentinel_lines)); !read) return read;
   services.sentinel = sentinel.get();
   if (auto started = sentinel->start(); !started) {

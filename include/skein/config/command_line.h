@@ -11,6 +11,9 @@
 
 namespace skein {
 
+// The directives whose default is CommandLine::password.
+inline constexpr std::string_view kPasswordDirectives[] = {"requirepass", "masterauth"};
+
 struct CommandLine {
   enum class Task {
     kServe,
@@ -27,6 +30,7 @@ struct CommandLine {
   std::string config_file;         // empty: none given
   bool config_from_stdin = false;  // "-" was the first or last word
   std::string defaults;            // SKEIN_DEFAULTS: lines that are read before the file
+  std::string password;            // from SKEIN_PASSWORD or SKEIN_PASSWORD_FILE; empty if neither is set
   std::string options;             // the other words as lines of configuration
   bool sentinel = false;           // --sentinel, or started under a name with "sentinel"
   std::size_t test_megabytes = 0;  // of --test-memory

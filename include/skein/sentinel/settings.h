@@ -59,6 +59,8 @@ struct Settings {
   std::string password;
   // This Sentinel's own password, which it sends to other Sentinels if sentinel-pass is not set.
   std::string requirepass;
+  // The password for servers that have no auth-pass. It comes from SKEIN_PASSWORD, and is never saved.
+  std::string default_auth_pass;
 };
 
 struct ShardSettings {

@@ -118,7 +118,9 @@ void Links::send_handshake(Instance& instance, Channel channel) {
   const std::string& user = is_server ? instance.shard.settings.user : state_.settings.user;
   const std::string& own =
       state_.settings.password.empty() ? state_.settings.requirepass : state_.settings.password;
-  const std::string& password = is_server ? instance.shard.settings.password : own;
+  const std::string& auth_pass = instance.shard.settings.password.empty() ? state_.settings.default_auth_pass
+                                                                          : instance.shard.settings.password;
+  const std::string& password = is_server ? auth_pass : own;
   if (!password.empty()) send(instance, channel, ReplyUse::kNone, auth_command(user, password));
   send(instance, channel, ReplyUse::kNone,
        {"CLIENT", "SETNAME",
