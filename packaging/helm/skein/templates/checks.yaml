@@ -1,0 +1,61 @@
+{{- /* Refuses the values and upgrades that the schema cannot. Renders nothing. */}}
+{{- $name := include "skein.name" . }}
+{{- $pods := include "skein.pods" . | int }}
+{{- $config := .Values.config | default dict }}
+
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" $name) }}
+  {{- fail (printf "The name %s must start with a letter and have at most 45 letters, digits and hyphens. Set fullnameOverride" $name) }}
+{{- end }}
+{{- if eq .Values.mode "cluster" }}
+  {{- if or (lt $pods 3) (gt $pods 256) }}
+    {{- fail (printf "A cluster needs 3 to 256 pods, but cluster.shards and cluster.replicas give %d" $pods) }}
+  {{- end }}
+  {{- if and (has (get $config "sync-replication") (list "no" false)) (ne (get $config "cluster-quorum" | toString) "primaries") }}
+    {{- fail "config.sync-replication=no also needs config.cluster-quorum=primaries" }}
+  {{- end }}
+  {{- if not (or .Values.persistence.enabled .Values.cluster.replicas) }}
+    {{- fail "A cluster without volumes needs cluster.replicas of at least 1, because a restarted pod would lose its slots" }}
+  {{- end }}
+{{- end }}
+{{- if and (ne .Values.mode "single") (ne .Values.service.type "ClusterIP") }}
+  {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods" }}
+{{- end }}
+{{- with .Values.auth }}
+  {{- if and .existingSecret (or .password .additionalPassword) }}
+    {{- fail "auth.existingSecret cannot be combined with auth.password or auth.additionalPassword" }}
+  {{- end }}
+  {{- if and (not .enabled) (or .existingSecret .password .additionalPassword) }}
+    {{- fail "A password is given, but auth.enabled is false" }}
+  {{- end }}
+{{- end }}
+{{- if and (not .Values.tls.enabled) (or .Values.tls.existingSecret .Values.tls.authClients) }}
+  {{- fail "tls.existingSecret and tls.authClients need tls.enabled" }}
+{{- end }}
+{{- if and .Values.backup.enabled (not .Values.backup.claimName) }}
+  {{- fail "backup.enabled needs backup.claimName, the name of an existing PersistentVolumeClaim" }}
+{{- end }}
+{{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
+  {{- fail "podLabels cannot set app.kubernetes.io/name, which selects the pods" }}
+{{- end }}
+{{- $reserved := splitList " " "port tls-port cluster-port dir daemonize cluster-enabled group-name aclfile requirepass masteruser masterauth primaryuser primaryauth cluster-secret cluster-secret-file" }}
+{{- range concat $reserved (include "skein.requiredDirectives" . | fromYaml | keys) }}
+  {{- if hasKey $config . }}
+    {{- fail (printf "config.%s is not allowed, because the chart manages it. See mode, cluster, group, auth, tls and configSecret in values.yaml" .) }}
+  {{- end }}
+{{- end }}
+
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace $name).data }}
+  {{- $applied := . }}
+  {{- range $key, $value := include "skein.fixedValues" $ | fromYaml }}
+    {{- if and (hasKey $applied $key) (ne (get $applied $key) $value) }}
+      {{- fail (printf "An upgrade cannot change %s from %q to %q. Install another release, and restore a backup into it" $key (get $applied $key) $value) }}
+    {{- end }}
+  {{- end }}
+  {{- if and .shards (ne (int .shards) (int $.Values.cluster.shards)) (ne (div .pods .shards) (add1 $.Values.cluster.replicas)) }}
+    {{- fail "Change cluster.shards and cluster.replicas in separate upgrades" }}
+  {{- end }}
+  {{- $running := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name | dig "spec" "replicas" 0 }}
+  {{- if and .shards (gt (int64 $running) (max .pods $pods)) }}
+    {{- fail (printf "The StatefulSet was scaled to %v pods without Helm, and they may own slots. First upgrade to that size" $running) }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,26 @@
+{{- define "skein.resizeEnv" }}
+{{- $name := include "skein.name" . }}
+- {name: NAME, value: {{ $name }}}
+- {name: DOMAIN, value: {{ include "skein.domain" . }}}
+- {name: SHARDS, value: {{ quote .Values.cluster.shards }}}
+- {name: STALL_SECONDS, value: {{ quote .Values.cluster.resizeStallSeconds }}}
+- {name: PODS, value: {{ include "skein.pods" . | quote }}}
+- {name: REVISION, value: {{ include "skein.revision" . | quote }}}
+- {name: APPLIED_PODS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pods, optional: true}}}
+- {name: APPLIED_REVISION, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: revision, optional: true}}}
+{{- end }}
+
+{{- if and (eq .Values.mode "cluster") (not .Values.plainManifest) -}}
+# A rollback reuses the hooks of an old revision, so every revision has this job, and it decides at run time what to do.
+# All four hooks share one name, so that each run stops a job that an interrupted command has left behind.
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "skein.metadata" (list . "-resize") }}
+  annotations:
+    helm.sh/hook: pre-upgrade,post-upgrade,pre-rollback,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 86400
+  template: {{- include "skein.jobPod" (dict "root" . "name" "resize" "env" (include "skein.resizeEnv" .)) | nindent 4 }}
+{{- end }}

@@ -1,0 +1,29 @@
+apiVersion: v1
+kind: Service
+metadata: {{- include "skein.metadata" (list . "") }}
+spec:
+  clusterIP: None
+  # The pods find each other through this name, and become ready only after they have formed the cluster.
+  publishNotReadyAddresses: true
+  selector:
+    {{ include "skein.selector" . }}
+  ports:
+    - {name: redis, port: 6379}
+    - {name: metrics, port: 9121}
+---
+# The address for clients, which leads only to ready pods.
+apiVersion: v1
+kind: Service
+metadata: {{- include "skein.metadata" (list . "-client") }}
+  {{- with .Values.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  selector:
+    {{ include "skein.selector" . }}
+  ports:
+    - {name: redis, port: 6379}
+    {{- if eq .Values.mode "group" }}
+    - {name: discovery, port: 26379}
+    {{- end }}

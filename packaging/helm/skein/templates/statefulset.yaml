@@ -1,0 +1,127 @@
+{{- $name := include "skein.name" . }}
+{{- $plain := .Values.plainManifest }}
+{{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
+{{- $secrets := dict "internal" (include "skein.internalSecret" .) }}
+{{- if .Values.auth.enabled }}{{ $_ := set $secrets "auth" (include "skein.authSecret" .) }}{{ end }}
+{{- if .Values.tls.enabled }}{{ $_ := set $secrets "tls" (include "skein.tlsSecret" .) }}{{ end }}
+{{- if .Values.configSecret }}{{ $_ := set $secrets "config" .Values.configSecret }}{{ end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "skein.metadata" (list . "") }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ include "skein.pods" . }}
+  # With the default policy, the second pod would wait for the first, which waits for all the others.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{ include "skein.selector" . }}
+  template:
+    metadata:
+      labels:
+        {{ include "skein.selector" . }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- if not $plain }}
+      annotations:
+        checksum/credentials: {{ include "skein.credentials" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
+    spec:
+      # A primary has up to --shutdown-timeout to hand over to a replica, and then saves.
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- include "skein.pod" . | nindent 6 }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          {{- if eq .Values.spread "required" }}
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          {{- else }}
+          whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
+          labelSelector:
+            matchLabels:
+              {{ include "skein.selector" . }}
+      affinity:
+        {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ else }}
+        # A spread constraint for zones would disable the one above on workers that have no zone.
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 50
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    {{ include "skein.selector" . }}
+        {{- end }}
+      containers:
+        - name: skein
+          {{- include "skein.container" . | nindent 10 }}
+          args: [
+            {{ ternary "/etc/skein/auth.conf" "sh, /etc/skein/chart/start.sh" $plain }},
+            {{- include "skein.options" . | trim | nindent 12 }}
+          ]
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- if not $plain }}
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            {{- if eq .Values.mode "cluster" }}
+            - {name: SHARDS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: shards}}}
+            {{- end }}
+            {{- end }}
+          ports:
+            - {name: redis, containerPort: 6379}
+            {{- if ne .Values.mode "single" }}
+            - {name: bus, containerPort: 16379}
+            {{- end }}
+            {{- if eq .Values.mode "group" }}
+            - {name: discovery, containerPort: 26379}
+            {{- end }}
+            - {name: metrics, containerPort: 9121}
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # This probe passes during loading and long scripts, so no startup probe is needed.
+          livenessProbe:
+            httpGet: {path: /healthz, port: metrics, scheme: {{ $scheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # The memory above maxmemory is for buffers, and for copy-on-write while a child process saves.
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+      {{- if $plain }}
+            - {name: auth, mountPath: /etc/skein, readOnly: true}
+      volumes:
+        - name: auth
+          secret: {secretName: {{ $name }}}
+      {{- else }}
+            {{- range append (keys $secrets | sortAlpha) "chart" }}
+            - {name: {{ . }}, mountPath: /etc/skein/{{ . }}, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- range $volume, $secret := $secrets }}
+        - name: {{ $volume }}
+          secret: {secretName: {{ quote $secret }}}
+        {{- end }}
+        - name: chart
+          configMap: {name: {{ $name }}}
+      {{- end }}
+  {{- if not .Values.persistence.enabled }}
+        - name: data
+          emptyDir: {}
+  {{- else }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.persistence.size }}}
+  {{- end }}

@@ -1,0 +1,130 @@
+# docs/guide/kubernetes.md in the Skein sources explains these values. An upgrade cannot change those marked "fixed".
+
+# cluster, group or single. Fixed.
+mode: cluster
+
+cluster:
+  # An upgrade or rollback to another number moves the slots.
+  shards: 3
+  # The number of replicas of each primary.
+  replicas: 1
+  # A resize fails after this long without progress. It must be longer than a full sync.
+  resizeStallSeconds: 240
+
+group:
+  # The name that Sentinel clients ask for. Fixed.
+  name: mymaster
+  # The number of pods. Fixed.
+  size: 3
+
+image:
+  # No image is published yet. Use the name under which you pushed yours.
+  repository: skein
+  # The default is the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+auth:
+  # With false, clients need no password.
+  enabled: true
+  # The default user's password. If it is empty, the release keeps its password or generates one.
+  password: ""
+  # A second valid password, for use while clients switch from one to the other.
+  additionalPassword: ""
+  # A Secret with the key `password` and optionally `additional-password`, in place of the two values above.
+  existingSecret: ""
+  # A Secret with the keys `node-password`, `cluster-secret`, `metrics-user` and `metrics-password`, in place of the generated one.
+  internalSecret: ""
+
+tls:
+  # Encrypts client connections, replication, the cluster bus and the metrics port. Fixed.
+  enabled: false
+  # A Secret with tls.crt, tls.key and ca.crt. Without it, the chart generates a CA and a certificate for ten years.
+  existingSecret: ""
+  # With true, clients must present a certificate.
+  authClients: false
+
+# Directives, with their values as in a configuration file. A list repeats the directive, and null removes it.
+config:
+  maxmemory: 1gb
+  appendonly: "yes"
+  redis-compat-version: "7.4"
+# A Secret whose keys are further configuration files named *.conf, for example with ACL users.
+configSecret: ""
+
+# Fixed.
+persistence:
+  # With false, a pod's files are deleted with the pod.
+  enabled: true
+  size: 8Gi
+  # The default is the Kubernetes cluster's default class.
+  storageClass: ""
+
+# Keep the memory at about twice maxmemory. The rest is for buffers, and for copy-on-write during a save.
+resources:
+  requests: {cpu: 250m, memory: 2Gi}
+  limits: {memory: 2Gi}
+# The resources of the resize and backup jobs.
+jobResources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 1Gi}
+
+# The client Service, which lists only ready pods.
+service:
+  type: ClusterIP
+  annotations: {}
+
+networkPolicy:
+  enabled: false
+  # The NetworkPolicy peers that may reach the client ports and the metrics port. The default is every pod in the namespace.
+  clients: [{podSelector: {}}]
+  metrics: [{podSelector: {}}]
+
+# These two need the Prometheus Operator. Set the labels that your Prometheus selects.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+alerts:
+  enabled: false
+  labels: {}
+
+backup:
+  enabled: false
+  # An existing PersistentVolumeClaim.
+  claimName: ""
+  schedule: "0 3 * * *"
+  # The number of backups to keep.
+  keep: 7
+  timeoutSeconds: 21600
+
+# With `required`, a pod stays pending if it would spread the pods unevenly over the workers.
+spread: preferred
+# The default prefers the zone that has the fewest pods of this release.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+# A primary may use four fifths of this time to hand over to a replica, and then saves.
+terminationGracePeriodSeconds: 300
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+clusterDomain: cluster.local
+# The name of the StatefulSet, and the prefix of all other names. Do not change it, because that creates new, empty pods.
+fullnameOverride: ""
+
+# This value is only for scripts/generate-manifest.sh. It omits everything that needs Helm, or that Skein 0.1.0 could not roll back from.
+plainManifest: false
