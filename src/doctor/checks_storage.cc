@@ -66,6 +66,18 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
                           "that evicts"};
 }
 
+std::optional<Problem> maxmemory_exceeds_container(const NodeCondition& node) {
+  const auto [limit, maxmemory] = node.container_memory;
+  if (limit == 0 || maxmemory < limit) return std::nullopt;
+  return Problem{
+      fmt::format(
+          "maxmemory ({} MiB) is not below the container's memory limit ({} MiB), so the kernel may kill the server before maxmemory takes effect",
+          maxmemory >> 20, limit >> 20),
+      fmt::format(
+          "raise the container's limit to {} MiB, or run CONFIG SET maxmemory {}mb if the data fits; the rest is for buffers and background saves",
+          maxmemory >> 19, limit >> 21)};
+}
+
 std::optional<Problem> memory_is_fragmented(const NodeCondition& node) {
   if (!node.fragmentation) return std::nullopt;
   return Problem{
@@ -120,6 +132,7 @@ constexpr Check kStorageChecks[] = {
     {"kSnapshotsFail", Severity::kCritical, snapshots_fail},
     {"kMemoryFull", Severity::kCritical, memory_is_full},
     {"kClusterStateUnsaved", Severity::kCritical, cluster_state_unsaved},
+    {"kContainerMemory", Severity::kWarning, maxmemory_exceeds_container},
     {"kRestoreUnfinished", Severity::kWarning, restore_is_unfinished},
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
     {"kKeptCopyUnwritten", Severity::kWarning, kept_copy_is_unwritten},

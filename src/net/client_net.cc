@@ -64,6 +64,8 @@ SocketBatch* ClientNet::batch_for(std::size_t sockets) {
   return batch_.get();
 }
 
+bool ClientNet::uses_io_uring() const { return turns_alone_ == 0 && SocketBatch::is_permitted(); }
+
 void ClientNet::allocate_buffers() {
   batch_for(kWorthABatch);
   static_cast<void>(blocks_.window(ReadBlocks::kWindow));

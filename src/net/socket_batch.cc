@@ -1,6 +1,8 @@
 #include "socket_batch.h"
 
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <skein/base/system_filter.h>
 
@@ -18,6 +20,13 @@ bool supports_sockets(io_uring& ring) {
 }
 
 }  // namespace
+
+bool SocketBatch::is_permitted() {
+  // The kernel rejects the null pointer only after it has checked the permission.
+  static const bool kIsPermitted =
+      may_call(RiskyCall::kIoRing) && ::syscall(SYS_io_uring_setup, 0, nullptr) < 0 && errno == EFAULT;
+  return kIsPermitted;
+}
 
 std::unique_ptr<SocketBatch> SocketBatch::make() {
   if (!may_call(RiskyCall::kIoRing)) return nullptr;

@@ -37,6 +37,8 @@ class SocketBatch {
     return {stream.descriptor_, data, size};
   }
 
+  // Returns whether the kernel has io_uring and lets this process use it. It creates no ring.
+  [[nodiscard]] static bool is_permitted();
   // Returns null if io_uring is unavailable. Only the calling thread may use the batch.
   [[nodiscard]] static std::unique_ptr<SocketBatch> make();
   SocketBatch(const SocketBatch&) = delete;

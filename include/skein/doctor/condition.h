@@ -54,6 +54,12 @@ struct NodeCondition {
   };
   std::optional<MemoryShortage> memory_shortage;
 
+  struct ContainerMemory {
+    std::uint64_t limit = 0;  // The cgroup's limit, or 0 if there is none.
+    std::uint64_t maxmemory = 0;
+  };
+  ContainerMemory container_memory;
+
   // Set while activedefrag is off although it would free a lot of memory.
   struct Fragmentation {
     std::uint64_t allocated = 0;

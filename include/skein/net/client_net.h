@@ -89,6 +89,8 @@ class ClientNet {
   void send_together(std::span<Piece> pieces);
   // Allocates the buffers that would otherwise be allocated on first use.
   void allocate_buffers();
+  // Returns whether the next batch of sockets will use io_uring. The ring is created for the first batch.
+  [[nodiscard]] bool uses_io_uring() const;
   // Calls for each socket from now on, as where the system allows nothing else.
   void call_for_each() { give_up_batches(UINT64_MAX); }
 

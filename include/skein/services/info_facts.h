@@ -64,6 +64,7 @@ struct InfoFacts {
   std::string run_id;
   std::string os;
   std::string multiplexing_api;
+  bool uses_io_uring = false;
   std::string compiler_version;
   std::string supervised = "no";  // "no", "upstart" or "systemd": what was found, not what was asked for
   std::string allocator;          // "jemalloc-5.3.0"
@@ -85,6 +86,7 @@ struct InfoFacts {
   std::uint64_t allocator_resident = 0;
   std::uint64_t allocator_muzzy = 0;
   std::uint64_t total_system_memory = 0;
+  std::uint64_t container_memory_limit = 0;  // 0 if there is none.
   std::uint64_t lazyfree_pending = 0;
   std::uint64_t lazyfreed = 0;
   std::string kept_copy_error;

@@ -38,6 +38,11 @@ class InfoText {
   void field(const Name& name, const Value& value, const Metric& metric, std::string_view labels = {}) {
     metrics_ == nullptr ? field(name, value) : export_field(name, static_cast<double>(value), metric, labels);
   }
+  // Writes a field whose metric has two names, because dashboards use both.
+  void field(const Name& name, std::uint64_t value, const Metric& metric, const Metric& alias) {
+    field(name, value, metric);
+    if (metrics_ != nullptr) field(name, value, alias);
+  }
   void decimals(const Name& name, double value, int digits = 2, const Metric& metric = {});
   // Writes the number of bytes, and a rounded form with a unit as `name`_human.
   void bytes(const Name& name, std::uint64_t value, const Metric& metric = {});

@@ -2,16 +2,20 @@
 #include "info.h"
 
 #include <algorithm>
+#include <array>
 #include <bitset>
 
 #include <skein/base/concat.h>
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/cluster/node/node.h>
+#include <skein/command/node_facts.h>
 #include <skein/commands/reports/metrics.h>
 #include <skein/commands/reports/specs.h>
 #include <skein/config/config.h>
 #include <skein/doctor/condition.h>
 #include <skein/services/process_actions.h>
+#include <skein/stats/command_stats.h>
 #include <skein/stats/slowlog.h>
 
 #include "family.h"
@@ -223,6 +227,43 @@ void write_sections(const Services& services, const Keyspace& keyspace, Now now,
   }
 }
 
+void export_slow_events(const Services& services, MetricsText& to) {
+  const auto& slow = services.slowlog.calls();
+  to.add(gauge("redis_slowlog_length"), "The number of entries in the slow log",
+         static_cast<double>(slow.size()));
+  to.add(gauge("redis_slowlog_last_id"), "The ID of the newest entry in the slow log",
+         slow.empty() ? 0 : static_cast<double>(slow.front().id));
+  to.add(gauge("redis_last_slow_execution_duration_seconds", Metric::Unit::kMicroseconds),
+         "The duration of the newest entry in the slow log",
+         slow.empty() ? 0 : static_cast<double>(slow.front().amount));
+  for (const auto& [name, event] : services.stats.events.all()) {
+    const std::string labels = format_labels({{"event_name", name}});
+    to.add(gauge("redis_latency_spike_last"), "The Unix time of an event's latest latency spike",
+           static_cast<double>(event.samples.back().unix_seconds), labels);
+    to.add(gauge("redis_latency_spike_duration_seconds", Metric::Unit::kMilliseconds),
+           "The duration of an event's latest latency spike",
+           static_cast<double>(event.samples.back().millis), labels);
+  }
+}
+
+void export_settings(const Services& services, MetricsText& to) {
+  to.add(gauge("redis_config_maxmemory"), "The setting maxmemory",
+         static_cast<double>(services.config->maxmemory));
+  to.add(gauge("redis_config_io_threads"), "The setting io-threads", services.config->io_threads);
+  constexpr std::array<std::string_view, 3> kClasses{"normal", wire_words::kReplica, "pubsub"};
+  constexpr Metric kLimitBytes = gauge("redis_config_client_output_buffer_limit_bytes");
+  constexpr std::string_view kLimitHelp = "The setting client-output-buffer-limit";
+  for (std::size_t i = 0; i < kClasses.size(); ++i) {
+    const OutputLimit& limit = services.config->client_output_buffer_limit[i];
+    const std::string soft = format_labels({{"class", kClasses[i]}, {"limit", "soft"}});
+    to.add(kLimitBytes, kLimitHelp, static_cast<double>(limit.hard),
+           format_labels({{"class", kClasses[i]}, {"limit", "hard"}}));
+    to.add(kLimitBytes, kLimitHelp, static_cast<double>(limit.soft), soft);
+    to.add(gauge("redis_config_client_output_buffer_limit_overcome_seconds"), kLimitHelp,
+           static_cast<double>(limit.soft_for.count()), soft);
+  }
+}
+
 void info(Call& call) {
   SectionSet selected = call.size() == 1 ? sections_named("default") : SectionSet{};
   for (const std::string_view argument : call.arguments.subspan(1)) selected |= sections_named(argument);
@@ -238,14 +279,8 @@ void write_info_metrics(const Services& services, const Keyspace& keyspace, Now 
   InfoText text(to);
   write_sections(services, keyspace, now, text, SectionSet{}.set());
   if (services.sentinel != nullptr) return;
-  const auto& slow = services.slowlog.calls();
-  to.add(gauge("redis_slowlog_length"), "The number of entries in the slow log",
-         static_cast<double>(slow.size()));
-  to.add(gauge("redis_slowlog_last_id"), "The ID of the newest entry in the slow log",
-         slow.empty() ? 0 : static_cast<double>(std::max(slow.front().id, slow.back().id)));
-  to.add(gauge("redis_config_maxmemory"), "The setting maxmemory",
-         static_cast<double>(services.config->maxmemory));
-  to.add(gauge("redis_config_io_threads"), "The setting io-threads", services.config->io_threads);
+  export_slow_events(services, to);
+  export_settings(services, to);
 }
 
 constexpr ArgSpec kInfoArgs[] = {{.name = "section", .flags = arg_flag::kOptional | arg_flag::kMultiple}};

@@ -1,5 +1,5 @@
 // The sections of INFO that have a line for each command or error code.
-#include <array>
+#include <span>
 
 #include <skein/base/concat.h>
 #include <skein/base/text.h>
@@ -14,19 +14,31 @@ namespace skein {
 
 namespace {
 
+struct LatencyBucket {
+  double micros;
+  std::string_view label;
+};
+constexpr LatencyBucket kDecadeBuckets[] = {{10, "1e-05"}, {100, "0.0001"}, {1e3, "0.001"}, {1e4, "0.01"},
+                                            {1e5, "0.1"},  {1e6, "1"},      {1e12, "+Inf"}};
+// Every second bound of LATENCY HISTOGRAM. Unlike redis_exporter, Skein includes empty buckets, because
+// Prometheus can add up only histograms that have the same bounds.
+constexpr LatencyBucket kExporterBuckets[] = {{1, "1"},
+                                              {4, "4"},
+                                              {16, "16"},
+                                              {66, "66"},
+                                              {264, "264"},
+                                              {1056, "1056"},
+                                              {4227, "4227"},
+                                              {16908, "16908"},
+                                              {67633, "67633"},
+                                              {270532, "270532"},
+                                              {1082130, "1.08213e+06"},
+                                              {1e12, "+Inf"}};
+
 void export_latency(const InfoSource& from, const Command& command, const CommandFigures& figures,
                     MetricsText& to) {
   constexpr Metric kPercentiles{"redis_latency_percentiles_usec", Metric::Type::kSummary};
   constexpr std::string_view kPercentilesHelp = "The percentiles of INFO latencystats, in microseconds";
-  constexpr Metric kHistogram{"skein_command_duration_seconds", Metric::Type::kHistogram};
-  constexpr std::string_view kHistogramHelp = "The time that commands took to execute";
-  constexpr std::array<std::pair<double, std::string_view>, 7> kBucketMicros{{{10, R"(,le="1e-05")"},
-                                                                              {100, R"(,le="0.0001")"},
-                                                                              {1e3, R"(,le="0.001")"},
-                                                                              {1e4, R"(,le="0.01")"},
-                                                                              {1e5, R"(,le="0.1")"},
-                                                                              {1e6, R"(,le="1")"},
-                                                                              {1e12, R"(,le="+Inf")"}}};
   const double ticks_per_micro = from.services.facts.ticks_per_micro;
   const double micros = static_cast<double>(figures.ticks) / ticks_per_micro;
   const std::string name = format_labels({{"cmd", command.name}});
@@ -40,14 +52,23 @@ void export_latency(const InfoSource& from, const Command& command, const Comman
   to.add(kPercentiles, kPercentilesHelp, static_cast<double>(figures.calls), name, "_count");
 
   const auto all = static_cast<double>(figures.latency->count());
-  double calls = 0;
-  for (const auto& [limit, label] : kBucketMicros) {
-    if (calls < all)
-      calls = static_cast<double>(figures.latency->count_up_to(static_cast<Ticks>(limit * ticks_per_micro)));
-    to.add(kHistogram, kHistogramHelp, calls, labels.assign(name).append(label), "_bucket");
-  }
-  to.add(kHistogram, kHistogramHelp, micros / 1e6, name, "_sum");
-  to.add(kHistogram, kHistogramHelp, all, name, "_count");
+  const auto add_histogram = [&](std::string_view metric_name, std::span<const LatencyBucket> buckets,
+                                 double sum) {
+    constexpr std::string_view kHistogramHelp = "The time that commands took to execute";
+    const Metric metric{metric_name, Metric::Type::kHistogram};
+    double calls = 0;
+    for (const auto& [limit, label] : buckets) {
+      if (calls < all)
+        calls =
+            static_cast<double>(figures.latency->count_up_to(static_cast<Ticks>(limit * ticks_per_micro)));
+      to.add(metric, kHistogramHelp, calls, labels.assign(name).append(",le=\"").append(label).append("\""),
+             "_bucket");
+    }
+    to.add(metric, kHistogramHelp, sum, name, "_sum");
+    to.add(metric, kHistogramHelp, all, name, "_count");
+  };
+  add_histogram("skein_command_duration_seconds", kDecadeBuckets, micros / 1e6);
+  add_histogram("redis_commands_latencies_usec", kExporterBuckets, micros);
 }
 
 }  // namespace

@@ -39,22 +39,26 @@ void write_usage(const InfoSource& from, InfoText& to) {
   to.field("allocator_allocated", facts.allocator_allocated, gauge("redis_allocator_allocated_bytes"));
   to.field("allocator_active", facts.allocator_active, gauge("redis_allocator_active_bytes"));
   to.field("allocator_resident", facts.allocator_resident, gauge("redis_allocator_resident_bytes"));
-  to.field("allocator_muzzy", facts.allocator_muzzy);
+  to.field("allocator_muzzy", facts.allocator_muzzy, gauge("redis_allocator_muzzy_bytes"));
   to.bytes("total_system_memory", facts.total_system_memory, gauge("redis_total_system_memory_bytes"));
+  to.field("container_memory_limit", facts.container_memory_limit,
+           gauge("skein_container_memory_limit_bytes"));
 }
 
 void write_scripts(const InfoSource& from, InfoText& to) {
   const ScriptStats figures = from.services.scripts.stats();
   to.field("used_memory_lua", figures.eval_engine, gauge("redis_memory_used_lua_bytes"));
-  to.field("used_memory_vm_eval", figures.eval_engine);
+  to.field("used_memory_vm_eval", figures.eval_engine, gauge("redis_memory_used_vm_eval_bytes"));
   to.human("used_memory_lua_human", figures.eval_engine);
-  to.field("used_memory_scripts_eval", figures.eval_tables);
+  to.field("used_memory_scripts_eval", figures.eval_tables, gauge("redis_memory_used_scripts_eval_bytes"));
   to.field("number_of_cached_scripts", figures.scripts, gauge("redis_number_of_cached_scripts"));
-  to.field("number_of_functions", figures.functions);
-  to.field("number_of_libraries", figures.libraries);
-  to.field("used_memory_vm_functions", figures.function_engine);
-  to.bytes("used_memory_vm_total", figures.eval_engine + figures.function_engine);
-  to.field("used_memory_functions", figures.function_tables);
+  to.field("number_of_functions", figures.functions, gauge("redis_number_of_functions"));
+  to.field("number_of_libraries", figures.libraries, gauge("redis_number_of_libraries"));
+  to.field("used_memory_vm_functions", figures.function_engine,
+           gauge("redis_memory_used_vm_functions_bytes"));
+  to.bytes("used_memory_vm_total", figures.eval_engine + figures.function_engine,
+           gauge("redis_memory_used_vm_total"));
+  to.field("used_memory_functions", figures.function_tables, gauge("redis_memory_used_functions_bytes"));
   to.bytes("used_memory_scripts", figures.eval_tables + figures.function_tables,
            gauge("redis_memory_used_scripts_bytes"));
 }
@@ -102,6 +106,7 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("arch_bits", sizeof(void*) * 8);
   to.field("monotonic_clock", "POSIX clock_gettime");
   to.field("multiplexing_api", facts.multiplexing_api);
+  to.field("io_uring_active", facts.uses_io_uring ? 1 : 0, gauge("skein_io_uring_active"));
   to.field("atomicvar_api", "c11-builtin");
   to.field("gcc_version", facts.compiler_version);
   to.field("process_id", facts.process_id, gauge("redis_process_id"));
@@ -111,8 +116,8 @@ void write_server_section(const InfoSource& from, InfoText& to) {
   to.field("server_time_usec", facts.wall_micros);
   to.field("uptime_in_seconds", facts.uptime_seconds, gauge("redis_uptime_in_seconds"));
   to.field("uptime_in_days", facts.uptime_seconds / (24 * 3600));
-  to.field("hz", facts.hz);
-  to.field("configured_hz", settings.hz);
+  to.field("hz", facts.hz, gauge("redis_hz"));
+  to.field("configured_hz", settings.hz, gauge("redis_configured_hz"));
   to.field("lru_clock", static_cast<std::uint32_t>(from.now.wall.value / 1000) & kAccessClockMask);
   to.field("executable", facts.executable);
   to.field("config_file", facts.config_file);
@@ -134,7 +139,8 @@ void write_clients_section(const InfoSource& from, InfoText& to) {
   to.field("connected_clients", from.services.sessions.size() - clients.replicas,
            gauge("redis_connected_clients"));
   to.field("cluster_connections", from.facts.cluster_connections, gauge("redis_cluster_connections"));
-  to.field("maxclients", from.services.config->maxclients, gauge("redis_config_maxclients"));
+  to.field("maxclients", from.services.config->maxclients, gauge("redis_max_clients"),
+           gauge("redis_config_maxclients"));
   to.field("client_recent_max_input_buffer", clients.max_input,
            gauge("redis_client_recent_max_input_buffer_bytes"));
   to.field("client_recent_max_output_buffer", clients.max_output,
@@ -176,17 +182,19 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   to.field("mem_not_counted_for_evict", facts.uncounted_memory,
            gauge("redis_mem_not_counted_for_eviction_bytes"));
   to.zeros({"mem_overhead_db_hashtable_rehashing"});
-  to.field("mem_replication_backlog", replication.log_memory - replication.memory_beyond_backlog);
-  to.field("mem_total_replication_buffers", replication.log_memory);
+  to.field("mem_replication_backlog", replication.log_memory - replication.memory_beyond_backlog,
+           gauge("redis_mem_replication_backlog_bytes"));
+  to.field("mem_total_replication_buffers", replication.log_memory,
+           gauge("redis_mem_total_replication_buffers_bytes"));
   to.field("mem_clients_slaves", replication.replicas_memory + replication.memory_beyond_backlog,
            gauge("redis_mem_clients_slaves"));
   to.field("mem_clients_normal", clients_memory(from.services), gauge("redis_mem_clients_normal"));
-  to.field("mem_cluster_links", facts.cluster_links_memory);
-  to.field("mem_aof_buffer", 0);
+  to.field("mem_cluster_links", facts.cluster_links_memory, gauge("redis_mem_cluster_links_bytes"));
+  to.field("mem_aof_buffer", 0, gauge("redis_mem_aof_buffer_bytes"));
   to.field("mem_allocator", facts.allocator);
   to.field("active_defrag_running", facts.defrag.cpu_percent, gauge("redis_active_defrag_running"));
   to.field("lazyfree_pending_objects", facts.lazyfree_pending, gauge("redis_lazyfree_pending_objects"));
-  to.field("lazyfreed_objects", facts.lazyfreed);
+  to.field("lazyfreed_objects", facts.lazyfreed, counter("redis_lazyfreed_objects"));
 }
 
 void write_cpu_section(const InfoSource& from, InfoText& to) {

@@ -126,7 +126,8 @@ void write_replication_section(const InfoSource& from, InfoText& to) {
   to.field("master_repl_offset", facts.offset.value, gauge("redis_master_repl_offset"));
   to.field("second_repl_offset", facts.former_until, gauge("redis_second_repl_offset"));
   to.field("repl_backlog_active", facts.backlog_active, gauge("redis_repl_backlog_is_active"));
-  to.field("repl_backlog_size", facts.backlog_size, gauge("redis_replication_backlog_bytes"));
+  to.field("repl_backlog_size", facts.backlog_size, gauge("redis_replication_backlog_bytes"),
+           gauge("redis_config_repl_backlog_size"));
   to.field("repl_backlog_first_byte_offset", facts.backlog_first_byte,
            gauge("redis_repl_backlog_first_byte_offset"));
   to.field("repl_backlog_histlen", facts.backlog_length, gauge("redis_repl_backlog_history_bytes"));

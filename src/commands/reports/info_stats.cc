@@ -74,12 +74,15 @@ void write_event_loop(const InfoSource& from, InfoText& to) {
   };
   to.field("eventloop_cycles", facts.loop_cycles, counter("redis_eventloop_cycles_total"));
   to.field("eventloop_duration_sum", micros(facts.loop_busy_ticks),
+           counter("redis_eventloop_duration_sum_usec_total"),
            counter("skein_eventloop_busy_seconds_total", Metric::Unit::kMicroseconds));
-  to.field("eventloop_duration_cmd_sum", micros(from.services.stats.total_ticks()));
-  to.field("instantaneous_eventloop_cycles_per_sec",
-           static_cast<std::uint64_t>(facts.loop_cycles_per_second));
+  to.field("eventloop_duration_cmd_sum", micros(from.services.stats.total_ticks()),
+           counter("redis_eventloop_duration_cmd_sum_usec_total"));
+  to.field("instantaneous_eventloop_cycles_per_sec", static_cast<std::uint64_t>(facts.loop_cycles_per_second),
+           gauge("redis_instantaneous_eventloop_cycles_per_second"));
   to.field("instantaneous_eventloop_duration_usec",
-           micros(facts.loop_busy_ticks_per_second / std::max(facts.loop_cycles_per_second, 1.0)));
+           micros(facts.loop_busy_ticks_per_second / std::max(facts.loop_cycles_per_second, 1.0)),
+           gauge("redis_instantaneous_eventloop_duration_usec"));
 }
 
 }  // namespace
@@ -87,7 +90,7 @@ void write_event_loop(const InfoSource& from, InfoText& to) {
 void write_persistence_section(const InfoSource& from, InfoText& to) {
   const PersistenceFacts facts = from.services.snapshots.persistence_facts();
   to.field("loading", facts.loading, gauge("redis_loading_dump_file"));
-  to.field("async_loading", facts.loading_beside);
+  to.field("async_loading", facts.loading_beside, gauge("redis_async_loading"));
   to.field("current_cow_peak", facts.cow_peak);
   to.field("current_cow_size", facts.cow_now);
   to.field("current_cow_size_age", facts.cow_age_seconds);
@@ -104,10 +107,10 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
            gauge("redis_rdb_last_bgsave_duration_seconds"));
   to.field("rdb_current_bgsave_time_sec", facts.saving_seconds,
            gauge("redis_rdb_current_bgsave_duration_seconds"));
-  to.field("rdb_saves", facts.saves);
+  to.field("rdb_saves", facts.saves, counter("redis_rdb_saves_total"));
   to.field("rdb_last_cow_size", facts.last_cow, gauge("redis_rdb_last_cow_size_bytes"));
-  to.field("rdb_last_load_keys_expired", facts.last_load_expired);
-  to.field("rdb_last_load_keys_loaded", facts.last_load_loaded);
+  to.field("rdb_last_load_keys_expired", facts.last_load_expired, gauge("redis_rdb_last_load_expired_keys"));
+  to.field("rdb_last_load_keys_loaded", facts.last_load_loaded, gauge("redis_rdb_last_load_loaded_keys"));
   const AofStatus append_only = from.services.append_only.aof_status();
   const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
   to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
@@ -158,12 +161,16 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.decimals("expired_stale_perc", facts.expired_stale_percent, 2, gauge("redis_expired_stale_percentage"));
   to.field("expired_time_cap_reached_count", facts.expire_time_cap_reached,
            counter("redis_expired_time_cap_reached_total"));
-  to.field("expire_cycle_cpu_milliseconds", facts.expire_cycle_cpu_ms);
+  to.field("expire_cycle_cpu_milliseconds", facts.expire_cycle_cpu_ms,
+           counter("redis_expire_cycle_cpu_time_seconds_total", Metric::Unit::kMilliseconds));
   to.field("evicted_keys", keyspace.counters.evicted_keys, counter("redis_evicted_keys_total"));
-  to.field("evicted_clients", from.facts.evicted_clients, counter("skein_evicted_clients_total"));
-  to.field("evicted_scripts", from.services.scripts.cache.evicted());
-  to.field("total_eviction_exceeded_time", facts.eviction_exceeded_ms);
-  to.field("current_eviction_exceeded_time", facts.eviction_exceeded_now_ms);
+  to.field("evicted_clients", from.facts.evicted_clients, counter("redis_evicted_clients_total"),
+           counter("skein_evicted_clients_total"));
+  to.field("evicted_scripts", from.services.scripts.cache.evicted(), counter("redis_evicted_scripts_total"));
+  to.field("total_eviction_exceeded_time", facts.eviction_exceeded_ms,
+           counter("redis_eviction_exceeded_time_seconds_total", Metric::Unit::kMilliseconds));
+  to.field("current_eviction_exceeded_time", facts.eviction_exceeded_now_ms,
+           gauge("redis_current_eviction_exceeded_time_seconds", Metric::Unit::kMilliseconds));
   to.field("keyspace_hits", keyspace.counters.hits, counter("redis_keyspace_hits_total"));
   to.field("keyspace_misses", keyspace.counters.misses, counter("redis_keyspace_misses_total"));
   const Channels& channels = from.services.channels;

@@ -6,6 +6,7 @@
 
 #include <skein/base/text.h>
 #include <skein/config/settings.h>
+#include <skein/server/process/cgroup.h>
 
 namespace skein {
 
@@ -57,7 +58,8 @@ SystemFacts read_system_facts() {
   return {.overcommit_memory = first_number("/proc/sys/vm/overcommit_memory"),
           .somaxconn = first_number("/proc/sys/net/core/somaxconn"),
           .huge_pages = first_line("/sys/kernel/mm/transparent_hugepage/enabled"),
-          .clock_source = first_line("/sys/devices/system/clocksource/clocksource0/current_clocksource")};
+          .clock_source = first_line("/sys/devices/system/clocksource/clocksource0/current_clocksource"),
+          .container_memory_limit = cgroup_memory_limit()};
 }
 
 std::vector<SystemCheck> check_system(const SystemFacts& facts) {
@@ -84,6 +86,11 @@ std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings
   if (settings.maxmemory > 0 && settings.maxmemory < kSmallMemory) {
     warnings.push_back(
         fmt::format("maxmemory is less than 1MB ({} bytes): was a unit forgotten?", settings.maxmemory));
+  }
+  if (const auto limit = facts.container_memory_limit; limit && settings.maxmemory >= *limit) {
+    warnings.push_back(fmt::format(
+        "maxmemory ({} MiB) is not below the container's memory limit ({} MiB), so the kernel may kill the server before maxmemory takes effect. Lower maxmemory or raise the limit.",
+        settings.maxmemory >> 20, *limit >> 20));
   }
   return warnings;
 }

@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include <skein/config/config.h>
+#include <skein/server/process/cgroup.h>
 #include <skein/server/restore_marker.h>
 
 #include "keyspace/active_defrag.h"
@@ -28,6 +29,16 @@ std::uint64_t resident_bytes() {
 
 }  // namespace
 
+// Returns the cgroup's memory limit, or 0. It is cached only briefly, because a running container can be
+// resized.
+std::uint64_t KeyspaceReport::container_limit() const {
+  if (const MonoTime now = read_boot_clock(); now >= container_limit_expires_) {
+    container_limit_expires_ = now + seconds{2};
+    container_limit_ = cgroup_memory_limit().value_or(0);
+  }
+  return container_limit_;
+}
+
 void KeyspaceReport::fill_memory(InfoFacts& facts) {
   // As in Redis, cache the allocator statistics and the RSS, because reading them takes as long as the rest
   // of INFO.
@@ -46,6 +57,7 @@ void KeyspaceReport::fill_memory(InfoFacts& facts) {
   facts.allocator_resident = allocator_.resident;
   facts.allocator_muzzy = allocator_.muzzy;
   facts.total_system_memory = system_memory_;
+  facts.container_memory_limit = container_limit();
   static const std::string kAllocator = allocator_name();
   facts.allocator = kAllocator;
   facts.lazyfree_pending = parts_.lazy_free.pending();
@@ -69,6 +81,8 @@ void KeyspaceReport::fill(InfoFacts& facts, unsigned wanted) {
 }
 
 void KeyspaceReport::fill(NodeCondition& node) const {
+  if (const std::uint64_t maxmemory = parts_.config->maxmemory; maxmemory != 0)
+    node.container_memory = {.limit = container_limit(), .maxmemory = maxmemory};
   node.discarded = parts_.discarded_data.condition();
   node.kept_copy_error = parts_.loaded_keys.error();
   if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)

@@ -37,7 +37,10 @@ void NetworkReport::fill_listeners(InfoFacts& facts) const {
 }
 
 void NetworkReport::fill(InfoFacts& facts, unsigned wanted) const {
-  if ((wanted & info_part::kServer) != 0) fill_listeners(facts);
+  if ((wanted & info_part::kServer) != 0) {
+    fill_listeners(facts);
+    facts.uses_io_uring = parts_.turns.net().uses_io_uring();
+  }
   // All three sections have fields about the I/O threads.
   if ((wanted & (info_part::kServer | info_part::kStats | info_part::kCpu)) != 0) fill_traffic(facts);
   if (parts_.role.is_on_bus()) {

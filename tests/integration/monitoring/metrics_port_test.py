@@ -63,6 +63,7 @@ class Probes(WithPort):
         self.assertEqual([(200, "ok\n"), (200, "ready\n")], self.probes())
         series = f'redis_sentinel_master_status{{master_address="{primary.address}",master_name="main",master_status="ok"}}'
         self.assertEqual(1, samples(get(self.port, "/metrics").text)[series])
+        self.assertEqual(1, samples(get(self.port, "/metrics").text)['redis_sentinel_master_ckquorum_status{master_name="main"}'])
         wait_until(lambda: 'skein_doctor_finding{name="kNoReplica"' in get(self.port, "/metrics").text, 30, "the Sentinel's finding")
         self.assertIn("kNoReplica", get(self.port, "/status.json").text)
 
@@ -98,8 +99,12 @@ class Access(WithPort):
     def test_other_host_names_need_a_password_or_a_setting(self):
         self.start()
         rebound = {"Host": f"attacker.example:{self.port}"}
-        self.assertEqual({421}, self.statuses((*PRIVATE, "/healthz", "/readyz"), headers=rebound))
-        self.assertEqual({421}, self.statuses(headers=rebound, login="default:anything"))
+        self.assertEqual({421}, self.statuses(headers=rebound))
+        self.assertEqual({200}, self.statuses(("/healthz", "/readyz", "/primary"), headers=rebound))
+        for login in "default:anything", "proxy:own":
+            self.assertEqual({421}, self.statuses(headers=rebound, login=login))
+            self.assertEqual({200}, self.statuses(login=login))
+        self.assertEqual([], self.server.ask("ACL", "LOG"))
         for host in ("localhost", f"[::1]:{self.port}", "10.1.2.3", socket.gethostname()):
             self.assertEqual({200}, self.statuses(headers={"Host": host}), host)
         self.server.ask("CONFIG", "SET", "metrics-hosts", "other ATTACKER.example")
@@ -142,6 +147,10 @@ class Limits(WithPort):
                              (b"GET / HTTP/1.1\r\nno colon\r\n\r\n", 400), (b"GET /" + b"a" * 20_000, 431),
                              (b"GET / HTTP/1.1\r\n" + b"A: b\r\n" * 4000, 431), (b"DELETE / HTTP/1.1\r\n\r\n", 405),
                              (b"POST /metrics HTTP/1.1\r\nContent-Length: 3\r\n\r\nabc", 405), (b"GET /../../etc/passwd HTTP/1.0\r\n\r\n", 404),
+                             (b"OPTIONS /readyz HTTP/1.0\r\n\r\n", 200), (b"OPTIONS /metrics HTTP/1.1\r\nHost: a\r\n\r\n", 421),
+                             (b"GET http://[::1]:1/metrics HTTP/1.1\r\nHost: a\r\n\r\n", 200), (b"GET HTTP://localhost?x HTTP/1.0\r\n\r\n", 200),
+                             (b"GET http://a/metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", 421), (b"GET http:///metrics HTTP/1.0\r\n\r\n", 400),
+                             (b"GET http://localhost:1@a/metrics HTTP/1.0\r\n\r\n", 400),
                              (b"GET /healthz?x=1 HTTP/1.0\r\n\r\n", 200)):
             self.assertEqual(b"HTTP/1.1 %d" % status, self.send(data).read_exactly(12), data[:40])
         self.assertTrue(self.send(b"HEAD /metrics HTTP/1.0\r\n\r\n").read_until_closed().endswith(b"\r\n\r\n"))

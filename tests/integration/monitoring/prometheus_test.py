@@ -24,13 +24,13 @@ from testbed.sync import request  # noqa: E402
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
 # docs/guide/monitoring.md lists these metrics of redis_exporter as missing or renamed.
 NOT_EXPORTED = re.compile(
-    r"redis_(exporter_|target_scrape_|last_key_groups_|last_slow_execution_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
+    r"redis_(exporter_|target_scrape_|last_key_groups_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
     r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_failback_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"
     r'|db_keys(_expiring)?\{db="db(?!0")|\w+\{cmd="(client\|setname|config\|get|latency\|latest|slowlog\|(get|len))")')
 # A scrape by the exporter changes these, or they change all the time. For the counters among them, only the order is checked.
 VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|latency_percentiles_|db_avg_ttl|start_time|uptime"
                       r"|master_last_io|connected_slave_lag|expired_stale|repl_backlog_history|master_repl_offset|slave_repl_offset"
-                      r"|connected_slave_offset)")
+                      r"|connected_slave_offset|last_slow_execution_)")
 # For each alert, the series that trigger it with their values, and a change that must not trigger it.
 ALERTS = {
     "SkeinDown": ({'up{job="skein"}': "0x90"}, "1x90"),
@@ -115,6 +115,21 @@ class Prometheus(unittest.TestCase):
             self.assertEqual({}, {series: values for series, values in compared.items()
                                   if not min(values[::2]) * 0.99 - 2e-6 <= values[1] <= max(values[::2]) * 1.01 + 2e-6 and len(set(values)) > 1})
             self.assertAlmostEqual(1, after["redis_memory_used_bytes"] / theirs["redis_memory_used_bytes"], delta=0.25)
+
+    def test_the_names_that_newer_exporters_added(self):
+        server = self.cluster.servers[2]
+        server.ask("CONFIG", "SET", "latency-monitor-threshold", 1)
+        server.ask("EVAL_RO", "for i = 1, 3000000 do end", 0)
+        server.ask("CONFIG", "SET", "latency-monitor-threshold", 0)
+        _, time, millis, *_ = next(event for event in server.ask("LATENCY", "LATEST") if event[0] == b"command")
+        info, page = server.info(), samples(self.scrape(server))
+        expected = {'latency_spike_last{event_name="command"}': time, 'latency_spike_duration_seconds{event_name="command"}': millis / 1000,
+                    'commands_latencies_usec_bucket{cmd="eval_ro",le="264"}': 0, 'commands_latencies_usec_bucket{cmd="eval_ro",le="+Inf"}': 1,
+                    'config_client_output_buffer_limit_bytes{class="pubsub",limit="hard"}': 32 << 20,
+                    "max_clients": int(info["maxclients"]), "rdb_saves_total": int(info["rdb_saves"]), "evicted_clients_total": 0}
+        self.assertEqual(expected, {name: page.get("redis_" + name) for name in expected})
+        self.assertIn("redis_mem_total_replication_buffers_bytes", page)
+        promtool("check", "metrics", given=self.scrape(server))
 
     def test_prometheus_scrapes_six_nodes(self):
         config = {"global": {"scrape_interval": "1s"}, "rule_files": [str(RULES)],

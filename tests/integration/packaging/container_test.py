@@ -94,9 +94,10 @@ SETTINGS = dict(stages()[-1])
 
 
 class Container:
-    def __init__(self, number, name, command, folder, mounts=()):
+    def __init__(self, number, name, command, folder, mounts=(), variables=()):
         """On host `number`. `folder` has its volume and its /etc/hosts."""
         self.number, self.name, self.command, self.folder = number, name, command, folder
+        self.variables = variables
         self.address = HOSTS.address(number)
         self.mounts = [(folder / name, "/data"), *mounts]
         (folder / name).mkdir(exist_ok=True)
@@ -120,7 +121,7 @@ class Container:
 
     def environment(self):
         return ["env", "--ignore-environment", f"--chdir={SETTINGS['WORKDIR']}", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", f"HOSTNAME={self.name}",
-                *shlex.split(SETTINGS["ENV"])]
+                *shlex.split(SETTINGS["ENV"]), *self.variables]
 
     @property
     def pid(self):
@@ -195,6 +196,23 @@ class Containers(unittest.TestCase):
         server, _ = self.start({"locked": ["--port", "6400", "--requirepass", "secret"], "plain": None}).values()
         os.kill(server.pid, signal.SIGSTOP)
         self.assertFalse(server.is_healthy())
+
+    def test_a_group_takes_its_password_from_a_file_that_only_root_can_read(self):
+        password = "a \"b' $c\\"
+        secrets = self.folder / "secrets"
+        secrets.mkdir(mode=0o700)
+        (secrets / "password").write_text(password + "\r\n")
+        command = "--group-name shop --repl-diskless-sync-delay 0 --cluster-seeds a:6379 b:6379 c:6379".split()
+        nodes = self.start(dict.fromkeys("abc", command), mounts=[(secrets, "/secrets")],
+                           variables=["SKEIN_PASSWORD_FILE=/secrets/password", "REDIS_PASSWORD=other"])
+        self.assertIn("NOAUTH", nodes["a"].exec("redis-cli", "ping").stdout)
+        wait_until(lambda: sum("master_link_status:up" in node.exec("redis-cli", "-a", password, "info").stdout for node in nodes.values()) == 2)
+        self.assertNotIn("IGNORES", (self.folder / "a.log").read_text())
+
+    def test_an_ignored_password_variable_causes_a_warning(self):
+        self.start({"open": None, "locked": ["--requirepass", "hunter2"]}, variables=["REDIS_PASSWORD=hunter2"])
+        self.assertRegex((self.folder / "open.log").read_text(), "WARNING: REDIS_PASSWORD .* Set SKEIN_PASSWORD")
+        self.assertNotIn("REDIS_PASSWORD", (self.folder / "locked.log").read_text())
 
     def test_health_needs_no_writable_directory_no_title_and_no_root(self):
         server, = self.start({"bare": ["--dir", "/usr", "--save", "", "--set-proc-title", "no"]}).values()

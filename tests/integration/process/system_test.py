@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, Server, beyond_redis, request_bytes, wait_until  # noqa: E402
 from testbed.filters import DEBIANS_UNIT, under  # noqa: E402
-from testbed.mounts import is_permitted  # noqa: E402
+from testbed.mounts import after, is_permitted, needs_mounts  # noqa: E402
 from testbed.procfs import descriptors_of  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
@@ -40,6 +40,21 @@ class SystemTest(unittest.TestCase):
     def start(self, server):
         self.addCleanup(server.stop)
         return server.start()
+
+    @needs_mounts
+    def test_maxmemory_above_the_container_limit_is_reported_until_one_of_them_changes(self):
+        files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
+        limits = f"mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo {256 << 20} | tee {' '.join(files)} >/dev/null"
+        server = self.start(Server(prefix=after(limits), maxmemory="1gb"))
+        self.assertIn("maxmemory (1024 MiB) is not below the container's memory limit (256 MiB)", server.log())
+        self.assertEqual(str(256 << 20), server.info()["container_memory_limit"])
+        self.assertIn(b"CONFIG SET maxmemory 128mb", server.ask("CLUSTER", "DOCTOR", "JSON"))
+        for value, is_reported in ("128mb", False), (0, False), ("256mb", True):
+            server.ask("CONFIG", "SET", "maxmemory", value)
+            self.assertEqual(is_reported, b"kContainerMemory" in server.ask("CLUSTER", "DOCTOR", "JSON"))
+        for file in files:
+            pathlib.Path(f"/proc/{server.pid}/root{file}").write_text("max\n")
+        wait_until(lambda: b"kContainerMemory" not in server.ask("CLUSTER", "DOCTOR", "JSON"))
 
     def save_slowly(self, server):
         """The pid of the child."""
@@ -78,7 +93,12 @@ class Filtered(SystemTest):
                         os.chown(file, 1, 1)
                     server.arguments = [file]
                 primary, replica = map(self.start, servers)
+                announced = primary.info()["io_uring_active"]
                 self.serve_many(primary)
+                if rules is OLD_UNIT:
+                    self.assertEqual("0", announced)
+                elif "io_uring" in str(descriptors_of(primary.pid)):
+                    self.assertEqual("1", announced)
                 follow(replica, primary)
                 primary.ask("SET", "key", "value")
                 primary.ask("BGSAVE")

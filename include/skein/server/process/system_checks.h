@@ -21,6 +21,7 @@ struct SystemFacts {
   std::optional<std::int64_t> somaxconn;          // net.core.somaxconn
   std::optional<std::string> huge_pages;          // "[always] madvise never"
   std::optional<std::string> clock_source;
+  std::optional<std::uint64_t> container_memory_limit = {};
 };
 [[nodiscard]] SystemFacts read_system_facts();
 

@@ -1,4 +1,5 @@
 #include <skein/server/process/available_cores.h>
+#include <skein/server/process/cgroup.h>
 
 #include "files/test_folder.h"
 
@@ -31,6 +32,17 @@ TEST_F(CgroupQuota, IsAbsentWithoutTheFilesOrWithNonsense) {
   put("proc/self/cgroup", "0::/../..\n");
   put("sys/fs/cgroup/cpu.max", "100 0\n");
   EXPECT_EQ(cgroup_cpu_quota(folder_), std::nullopt);
+}
+
+TEST_F(CgroupQuota, OfMemoryIsTheLowestOfBothVersions) {
+  put("proc/self/cgroup", "4:memory:/docker/1\n0::/pods/skein\n");
+  put("sys/fs/cgroup/pods/skein/memory.max", "max\n");
+  put("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+  EXPECT_EQ(cgroup_memory_limit(folder_), std::nullopt);
+  put("sys/fs/cgroup/pods/memory.max", "8589934592\n");
+  EXPECT_EQ(cgroup_memory_limit(folder_), 8589934592U);
+  put("sys/fs/cgroup/memory/memory.limit_in_bytes", "4096\n");
+  EXPECT_EQ(cgroup_memory_limit(folder_), 4096U);
 }
 
 TEST(AvailableCores, FollowServerCpulist) { EXPECT_EQ(available_cores("0"), 1); }
