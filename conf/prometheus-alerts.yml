@@ -35,6 +35,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Sentinel {{ $labels.instance }} has no working primary for {{ $labels.master_name }}. SENTINEL DOCTOR gives the fix."
+      # Every node reports this finding. The delay gives cluster-replica-exchange time to repair it.
+      - alert: SkeinShardOnOneHost
+        expr: max without (instance) (skein_doctor_finding{name="kShardOnOneHost"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A shard or group has all its copies on one host, and would not survive its loss. CLUSTER DOCTOR gives the fix."
       - alert: SkeinWarningFinding
         expr: sum by (instance, name) (skein_doctor_finding{severity="warning"}) > 0
         for: 10m

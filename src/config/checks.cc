@@ -92,6 +92,12 @@ Result<void> check_hostname(std::string_view text) {
   return {};
 }
 
+Result<void> check_machine_name(std::string_view text) {
+  if (text.size() > 255 || std::ranges::any_of(text, [](char c) { return c < ' ' || c > '~'; }))
+    return Error("The name must consist of at most 255 printable ASCII characters");
+  return {};
+}
+
 // The name appears in INFO and in Sentinel's events, whose fields are separated by commas and spaces.
 Result<void> check_group_name(std::string_view text) {
   const auto is_allowed = [](char c) {

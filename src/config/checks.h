@@ -19,6 +19,7 @@ Result<void> check_locale(std::string_view text);
 Result<void> check_ipv4(std::string_view text);
 Result<void> check_ipv6(std::string_view text);
 Result<void> check_hostname(std::string_view text);
+Result<void> check_machine_name(std::string_view text);
 Result<void> check_group_name(std::string_view text);
 // An address or a name that others are told; empty: none.
 Result<void> check_host(std::string_view text);

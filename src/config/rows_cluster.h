@@ -190,10 +190,15 @@ inline constexpr std::array kClusterRows{
     /// writes, so that a shard can restart after a power loss without all of its nodes. With `no`, only a
     /// clean shutdown writes the seal. Skein only.
     boolean<&S::sync_seal_writes>("sync-seal-writes", "yes"),
-    /// The zone of this node; clients read it from `HELLO`, `INFO` and `CLUSTER SLOTS`, and
-    /// `cluster-failback` and
-    /// `CLUSTER DOCTOR` treat the nodes of one zone as one host. From Valkey.
+    /// The zone of this node, which placement and `CLUSTER DOCTOR` use; clients read it from `HELLO`, `INFO`
+    /// and `CLUSTER SLOTS`. From Valkey.
     text<&S::availability_zone>("availability-zone", "").local(),
+    /// The machine on which this node runs, for placement and `CLUSTER DOCTOR`; if it is empty, the node's
+    /// zone or IP address identifies the machine. Skein only.
+    text<&S::cluster_host_name>("cluster-host-name", "").local().checked(check_machine_name),
+    /// Lets replicas change shards when a shard has all its copies on one host; every data node needs the
+    /// setting. Skein only.
+    boolean<&S::cluster_replica_exchange>("cluster-replica-exchange", "no"),
     /// Delivers keyspace notifications to subscribers on every node of the cluster. Skein only.
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no"),
     /// The shared secret that authenticates cluster bus packets; if two are given, the first signs and both

@@ -376,6 +376,9 @@ plant(cluster/node/shard_record/acceptors.cc
   [[other.node->host == last->host]]
   [[!sim::planted.acceptors_ignore_hosts && other.node->host == last->host]])
 plant(cluster/node/shard_record/acceptors.cc
+  [[other.node->zone == last->zone]]
+  [[!sim::planted.acceptors_ignore_hosts && other.node->zone == last->zone]])
+plant(cluster/node/shard_record/acceptors.cc
   [[std::max(reachable, current)]]
   [[sim::planted.drop_dead_acceptors ? reachable : std::max(reachable, current)]])
 plant(cluster/node/shard_record/acceptors.cc

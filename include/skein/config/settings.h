@@ -362,6 +362,8 @@ struct ClusterSettings {
   int cluster_migration_barrier{};
   FailbackMode cluster_failback{};
   std::string availability_zone;
+  std::string cluster_host_name;
+  bool cluster_replica_exchange{};
   bool sync_replication{};
   ClusterQuorum cluster_quorum{};
   int min_sync_replicas{};

@@ -127,7 +127,23 @@ std::optional<Placement> decode_placement(std::string_view value) {
   if (zone.size() != wire::number(head.zone_length)) return std::nullopt;
   const auto mode = static_cast<FailbackMode>(wire::number(head.failback));
   // A mode of a later version counts as none.
-  return Placement{mode <= FailbackMode::kYes ? mode : FailbackMode::kNo, zone};
+  Placement placement{mode <= FailbackMode::kYes ? mode : FailbackMode::kNo, zone};
+  // Skein 0.1.0 sends no tail. Its padding reads as a tail with default values.
+  value.remove_prefix(sizeof(head) + zone.size());
+  if (value.size() < sizeof(wire::PlacementTail)) return placement;
+  const auto& tail = wire::view<wire::PlacementTail>(value);
+  value.remove_prefix(sizeof(tail));
+  const std::size_t host_length = wire::number(tail.host_length);
+  const std::size_t released_length = wire::number(tail.released_length);
+  if (value.size() < host_length + released_length) return std::nullopt;
+  placement.host = value.substr(0, host_length);
+  placement.released_replica = NodeId::parse(value.substr(host_length, released_length)).value_or(NodeId{});
+  using State = ExchangeStatus::State;
+  const auto state = static_cast<State>(wire::number(tail.exchange_state));
+  placement.exchange = {state <= State::kReady ? state : State::kBusy,
+                        static_cast<std::uint8_t>(wire::number(tail.min_replicas)),
+                        wire::number(tail.has_lent) != 0};
+  return placement;
 }
 
 std::optional<Doubts> decode_doubts(std::string_view value) {

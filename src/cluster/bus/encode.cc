@@ -154,13 +154,26 @@ void append_doubts(std::string& bytes, const Doubts& doubts) {
 }
 
 void append_placement(std::string& bytes, const Placement& placement) {
-  SKEIN_ASSERT(placement.zone.size() <= Placement::kMaxZone);
+  SKEIN_ASSERT(placement.zone.size() <= Placement::kMaxZone && placement.host.size() <= Placement::kMaxHost);
   wire::Placement head{};
   wire::set_number(head.failback, static_cast<std::uint8_t>(placement.failback));
   wire::set_number(head.zone_length, placement.zone.size());
   std::string value;
   append_struct(value, head);
-  append_extension(bytes, wire::Extension::kPlacement, value.append(placement.zone));
+  value.append(placement.zone);
+  if (!placement.host.empty() || placement.exchange != ExchangeStatus{}) {
+    const std::string_view released =
+        placement.released_replica.is_none() ? "" : placement.released_replica.view();
+    wire::PlacementTail tail{};
+    wire::set_number(tail.exchange_state, static_cast<std::uint8_t>(placement.exchange.state));
+    wire::set_number(tail.min_replicas, placement.exchange.min_replicas);
+    wire::set_number(tail.has_lent, placement.exchange.has_lent ? 1U : 0U);
+    wire::set_number(tail.host_length, placement.host.size());
+    wire::set_number(tail.released_length, released.size());
+    append_struct(value, tail);
+    value.append(placement.host).append(released);
+  }
+  append_extension(bytes, wire::Extension::kPlacement, value);
 }
 
 std::size_t append_identity(std::string& bytes, const PublicIdentity& identity) {

@@ -174,6 +174,17 @@ struct Placement {
 };
 static_assert(sizeof(Placement) == 2);
 
+// Follows the zone unless all fields are zero. It is followed by the host name and the ID of a released
+// replica.
+struct PlacementTail {
+  Bytes<1> exchange_state;
+  Bytes<1> min_replicas;
+  Bytes<1> has_lent;
+  Bytes<1> host_length;
+  Bytes<1> released_length;
+};
+static_assert(sizeof(PlacementTail) == 5);
+
 struct Update {
   Bytes<8> config_epoch;
   Bytes<40> node;

@@ -15,55 +15,69 @@ namespace {
 // With fewer than three primaries, losing one leaves no majority for a failover.
 constexpr std::size_t kMinShards = 3;
 
-const std::string& host_of(const PlanNode& node, const HostsById& hosts) {
-  const auto found = hosts.find(node.id);
-  return found != hosts.end() ? found->second : node.address.host;
-}
-
-// Orders the nodes round-robin by host: the first node of each host, then the second of each, and so on.
-std::vector<PlanNode> interleave_hosts(std::vector<PlanNode> nodes, const HostsById& hosts) {
-  std::ranges::sort(nodes, [](const PlanNode& a, const PlanNode& b) { return a.address < b.address; });
+// Orders the nodes round-robin by host or zone: the first node of each, then the second of each, and so on.
+void interleave(std::vector<PlanNode>& nodes, const LocationsById& locations, std::string Location::*domain) {
   std::map<std::string, std::size_t> dealt;
   std::multimap<std::size_t, PlanNode> by_turn;
   for (PlanNode& node : nodes) {
-    const std::size_t turn = dealt[host_of(node, hosts)]++;
+    const std::size_t turn = dealt[locations.at(node.id).*domain]++;
     by_turn.emplace(turn, std::move(node));
   }
   nodes.clear();
   for (auto& [turn, node] : by_turn) nodes.push_back(std::move(node));
-  return nodes;
 }
 
-// Scores how many nodes of each shard share a host. Sharing a host with the primary costs more than sharing
-// it with any number of replicas.
+// Scores how many nodes of each shard share a host or a zone. Sharing one with the primary costs more than
+// sharing it with any number of replicas.
 class Colocation {
  public:
-  Colocation(const Plan& plan, const HostsById& hosts) : hosts_(hosts) {
-    for (std::size_t i = 0; i < plan.nodes.size(); ++i) add(plan.nodes[i], i < plan.shards ? kMostSeeds : 1);
+  Colocation(const Plan& plan, const LocationsById& locations, std::string Location::*domain)
+      : locations_(locations), domain_(domain) {
+    for (std::size_t i = 0; i < plan.nodes.size(); ++i)
+      weight(plan.nodes[i], plan.nodes[i].shard) += i < plan.shards ? static_cast<int>(kMostSeeds) : 1;
   }
 
-  // Swaps the shards of two replicas if that puts fewer nodes of the same shard on the same host.
-  bool swap_if_better(PlanNode& a, PlanNode& b) {
-    if (a.shard == b.shard || host_of(a, hosts_) == host_of(b, hosts_)) return false;
-    const std::size_t now = weight(a, a.shard) - 1 + weight(b, b.shard) - 1;
-    if (weight(a, b.shard) + weight(b, a.shard) >= now) return false;
+  // Returns by how much the score falls if two replicas swap shards.
+  int gain(const PlanNode& a, const PlanNode& b) {
+    if (a.shard == b.shard || domain_of(a) == domain_of(b)) return 0;
+    return weight(a, a.shard) - 1 + weight(b, b.shard) - 1 - weight(a, b.shard) - weight(b, a.shard);
+  }
+  void before_swap(const PlanNode& a, const PlanNode& b) {
     --weight(a, a.shard);
     --weight(b, b.shard);
-    std::swap(a.shard, b.shard);
-    add(a, 1);
-    add(b, 1);
-    return true;
+    ++weight(a, b.shard);
+    ++weight(b, a.shard);
   }
 
  private:
-  std::size_t& weight(const PlanNode& node, std::size_t shard) {
-    return weights_[host_of(node, hosts_)][shard];
+  [[nodiscard]] const std::string& domain_of(const PlanNode& node) const {
+    return locations_.at(node.id).*domain_;
   }
-  void add(const PlanNode& node, std::size_t more) { weight(node, node.shard) += more; }
+  int& weight(const PlanNode& node, std::size_t shard) { return weights_[domain_of(node)][shard]; }
 
-  const HostsById& hosts_;
-  std::map<std::string, std::map<std::size_t, std::size_t>> weights_;
+  const LocationsById& locations_;
+  std::string Location::*domain_;
+  std::map<std::string, std::map<std::size_t, int>> weights_;
 };
+
+// The loop terminates because every swap lowers the score of the hosts, or keeps it and lowers that of the
+// zones.
+void separate_copies(Plan& plan, const LocationsById& locations) {
+  Colocation hosts(plan, locations, &Location::host);
+  Colocation zones(plan, locations, &Location::zone);
+  const std::span replicas = std::span(plan.nodes).subspan(plan.shards);
+  for (bool has_swapped = true; std::exchange(has_swapped, false);) {
+    for (auto a = replicas.begin(); a != replicas.end(); ++a) {
+      for (auto b = a + 1; b != replicas.end(); ++b) {
+        if (std::pair(hosts.gain(*a, *b), zones.gain(*a, *b)) <= std::pair(0, 0)) continue;
+        hosts.before_swap(*a, *b);
+        zones.before_swap(*a, *b);
+        std::swap(a->shard, b->shard);
+        has_swapped = true;
+      }
+    }
+  }
+}
 
 // Gives each short run of empty slots to the shard that has keys on both sides of the run. Such a run was
 // almost certainly part of one range in the cluster that wrote the RDB file, and giving it to another shard
@@ -164,9 +178,14 @@ std::string Plan::describe(bool is_group) const {
 }
 
 Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
-                 const std::map<NodeId, SlotBitmap>& key_slots, const HostsById& hosts) {
+                 const std::map<NodeId, SlotBitmap>& key_slots, const LocationsById& locations) {
   SKEIN_ASSERT(shards > 0 && shards <= nodes.size() && key_slots.size() <= shards);
-  Plan plan{interleave_hosts(std::move(nodes), hosts), shards, first_epoch};
+  LocationsById all = locations;
+  for (const PlanNode& node : nodes) all.try_emplace(node.id, Location{node.address.host});
+  std::ranges::sort(nodes, [](const PlanNode& a, const PlanNode& b) { return a.address < b.address; });
+  interleave(nodes, all, &Location::host);
+  interleave(nodes, all, &Location::zone);
+  Plan plan{std::move(nodes), shards, first_epoch};
   if (!key_slots.empty()) {
     std::ranges::stable_sort(plan.nodes, {}, [&](const PlanNode& node) {
       return key_slots.contains(node.id) ? first_slot(key_slots.at(node.id)).value : kSlotCount;
@@ -176,44 +195,44 @@ Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_ep
     assign_unused_slots(plan);
   }
   for (std::size_t i = 0; i < plan.nodes.size(); ++i) plan.nodes[i].shard = i % shards;
-  // The loop terminates because every swap lowers the penalty for nodes of a shard that share a host.
-  Colocation crowding(plan, hosts);
-  for (bool has_swapped = true; std::exchange(has_swapped, false);) {
-    for (std::size_t a = shards; a < plan.nodes.size(); ++a) {
-      for (std::size_t b = a + 1; b < plan.nodes.size(); ++b)
-        has_swapped = crowding.swap_if_better(plan.nodes[a], plan.nodes[b]) || has_swapped;
-    }
-  }
+  separate_copies(plan, all);
   return plan;
 }
 
-NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas) {
+NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas,
+                                 std::span<const Location> locations) {
   const Node& self = topology.self();
+  const auto location_of = [&](NodeIndex index) {
+    return locations.empty() ? Location{topology.node(index).address.ip} : locations[index.value];
+  };
+  const Location own = location_of(kSelf);
   struct Shard {
     std::size_t replicas = 0;
     bool is_on_own_host = false;
+    bool is_in_own_zone = false;
   };
   std::map<NodeIndex, Shard> shards;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (!is_up(node) || (node.is_primary() ? !node.is_voter() : node.primary.is_none())) return;
     Shard& shard = shards[node.is_primary() ? index : node.primary];
     shard.replicas += node.is_primary() ? 0 : 1;
-    shard.is_on_own_host = shard.is_on_own_host || node.address.ip == self.address.ip;
+    shard.is_on_own_host = shard.is_on_own_host || location_of(index).host == own.host;
+    shard.is_in_own_zone = shard.is_in_own_zone || location_of(index).zone == own.zone;
   });
   if (self.is_replica() && shards[self.primary].replicas <= replicas) return kNoNode;
 
   // Nodes that join simultaneously cannot see each other's choice. To spread out, each prefers the next host
   // after its own, and uses its own port number to pick a primary there. If all hosts use the same ports, no
   // two nodes pick the same primary.
-  using Rank = std::tuple<std::size_t, bool, bool, std::string>;
+  using Rank = std::tuple<std::size_t, bool, bool, bool, std::string>;
   std::map<Rank, std::map<std::uint16_t, NodeIndex>> in_need;
   for (const auto& [index, shard] : shards) {
     const Node& primary = topology.node(index);
     if (!primary.is_voter() || !is_up(primary) || primary.is_suspected() || shard.replicas >= replicas)
       continue;
     const std::string& host = primary.address.ip;
-    in_need[{shard.replicas, shard.is_on_own_host, host <= self.address.ip, host}][primary.address.port] =
-        index;
+    in_need[{shard.replicas, shard.is_on_own_host, shard.is_in_own_zone, host <= self.address.ip, host}]
+           [primary.address.port] = index;
   }
   if (in_need.empty()) return kNoNode;
   const auto& by_port = in_need.begin()->second;

@@ -151,6 +151,7 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("noFailover", answer.avoids_promotion);
   field("replid", answer.replication_id);
   field("offset", answer.offset);
+  field("host", answer.host);
 };
 
 template <typename Whole, typename Fields>

@@ -260,18 +260,22 @@ std::map<NodeId, SlotBitmap> find_key_slots(std::span<const SeedView> survey) {
   return found;
 }
 
-// Returns the availability zone of each seed that answers. If a seed has no zone or all zones are the same,
-// returns an empty map, so that the nodes are grouped by address instead.
-HostsById find_zones(std::span<const SeedView> survey) {
-  HostsById zones;
-  bool differ = false;
+// Returns the host and zone of each seed that answers, by the rules of gossip/hosts.h.
+LocationsById find_locations(std::span<const SeedView> survey) {
+  std::set<std::uint64_t> zones;
   for (const SeedView& view : survey) {
-    if (!view.reply || view.reply->answer->is_witness) continue;
-    if (view.reply->answer->zone == 0) return {};
-    const std::string& zone = zones[view.reply->id] = std::to_string(view.reply->answer->zone);
-    differ = differ || std::ranges::any_of(zones, [&](const auto& other) { return other.second != zone; });
+    if (view.reply && !view.reply->answer->is_witness) zones.insert(view.reply->answer->zone);
   }
-  return differ ? zones : HostsById{};
+  const bool uses_zones = zones.size() > 1 && !zones.contains(0);
+  LocationsById locations;
+  for (const SeedView& view : survey) {
+    if (!view.reply) continue;
+    const Answer& its = *view.reply->answer;
+    if (its.host != 0 || uses_zones)
+      locations[view.reply->id] = {std::to_string(its.host != 0 ? its.host : its.zone),
+                                   uses_zones ? std::to_string(its.zone) : ""};
+  }
+  return locations;
 }
 
 // Checks the seeds that loaded keys at startup. Each keeps the slots of its keys, so no two may have keys in
@@ -340,7 +344,7 @@ Plan plan_for(std::span<const SeedView> survey, const ClusterSpec& wish) {
   const std::map<NodeId, SlotBitmap> dumps = find_key_slots(survey);
   const std::size_t shards =
       std::min(std::max(wish.shards_for(survey.size() - witnesses.size()), dumps.size()), nodes.size());
-  Plan plan = choose_plan(std::move(nodes), shards, newest.next(), dumps, find_zones(survey));
+  Plan plan = choose_plan(std::move(nodes), shards, newest.next(), dumps, find_locations(survey));
   if (!wish.group.empty()) plan = with_group_primary(std::move(plan), survey);
   plan.witnesses = witnesses.size();
   plan.nodes.insert(plan.nodes.end(), witnesses.begin(), witnesses.end());

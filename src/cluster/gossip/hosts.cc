@@ -16,11 +16,24 @@ HostNames::HostNames(const Topology& topology, const HealthTable& health)
 
 std::string_view HostNames::of(NodeIndex index) const {
   const NodeHealth& heard = health_.at(index);
+  if (!heard.host.empty()) return heard.host;
   if (uses_zones_) return heard.zone;
   // Behind source NAT the node table has the gateway's address for every node, so use the address that last
   // answered.
   if (heard.unverified_source && !heard.answered_at.empty()) return heard.answered_at;
   return topology_.node(index).address.ip;
+}
+
+std::string_view HostNames::zone_of(NodeIndex index) const {
+  return uses_zones_ ? health_.at(index).zone : std::string_view{};
+}
+
+std::vector<Location> HostNames::locations() const {
+  std::vector<Location> all(topology_.index_limit());
+  topology_.for_each_node([&](NodeIndex index, const Node& /*node*/) {
+    all[index.value] = {std::string(of(index)), std::string(zone_of(index))};
+  });
+  return all;
 }
 
 }  // namespace skein

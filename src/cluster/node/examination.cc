@@ -5,6 +5,7 @@
 #include "migration/handover.h"
 #include "migration/migration_jobs.h"
 #include "outages.h"
+#include "replica_exchange.h"
 #include "restart_guard/restart_guard.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
@@ -49,7 +50,8 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .started = shared_.started,
                       .now = now,
                       .quorum = uses_.quorum.record(),
-                      .is_cut_off = uses_.quorum.is_cut_off()});
+                      .is_cut_off = uses_.quorum.is_cut_off(),
+                      .exchange_advice = uses_.exchange.advice()});
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {

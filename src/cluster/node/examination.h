@@ -17,6 +17,7 @@ class Handover;
 class MigrationJobs;
 class Outages;
 class RemovalCheck;
+class ReplicaExchange;
 class RestartGuard;
 class SettingsExchange;
 class SpareSearch;
@@ -38,6 +39,7 @@ class Examination final : public Part {
     const NodeQuorum& quorum;
     const SettingsExchange& settings_exchange;
     const Drift& drift;
+    const ReplicaExchange& exchange;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -47,7 +47,7 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
   membership.start();
   role_checker.remember_electorate();
   own_address.start();
-  failback.apply_zone();
+  failback.apply_location();
   settle_input(now);
 }
 
@@ -78,7 +78,7 @@ void Member::on_settings(NodeSettings settings, Now now) {
   const NodeSettings before = std::exchange(settings_, std::move(settings));
   if (before.wish.seeds != settings_.wish.seeds) membership.on_seeds_changed();
   own_address.on_settings(before.announce_ip);
-  failback.apply_zone();
+  failback.apply_location();
   settle_input(now);
 }
 
@@ -96,6 +96,7 @@ void Member::on_tick(Now now) {
   elections.run_election(now);
   migration.follow_orphan(now);
   failback.on_tick(now);
+  exchange.on_tick(now);
   guard.update(now);
   examination.watch_ports(now);
   outages.on_tick([&] { return examination.findings(now.mono); }, now);

@@ -45,6 +45,7 @@
 #include "migration/migration_jobs.h"
 #include "outages.h"
 #include "packets.h"
+#include "replica_exchange.h"
 #include "restart_guard/restart_guard.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
@@ -168,10 +169,13 @@ class Member final : private KnowledgeOwner, public Part {
                     {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                      write_lease, own_claim, quorum}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
+  ReplicaExchange exchange{owned,
+                           {decisions, forming, heartbeats, in_sync, mf_state, migration_jobs, roles,
+                            records}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
-                           removal_check, spare_search, outages, quorum, settings_exchange, drift}};
+                           removal_check, spare_search, outages, quorum, settings_exchange, drift, exchange}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
                                   roles, mf_state, write_lease, in_sync, records, own_claim}};

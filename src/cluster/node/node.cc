@@ -159,6 +159,7 @@ bool ClusterNode::prepare_epoch_bump() {
 MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }
 std::string_view ClusterNode::failback_state() const { return member_->failback.state_name(); }
+std::string_view ClusterNode::replica_exchange_state() const { return member_->exchange.state_name(); }
 std::string ClusterNode::forming_wait() const {
   const auto& obstacle = member_->forming.obstacle();
   return obstacle ? obstacle->reason : "";
@@ -342,12 +343,8 @@ ClusterState ClusterNode::state() const { return member_->knowledge().state; }
 Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter().current_epoch; }
 Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter().last_vote_epoch; }
 bool ClusterNode::is_saving() const { return member_->knowledge().outbox.is_waiting(); }
-std::vector<std::string> ClusterNode::host_names() const {
-  const HostNames hosts(topology(), member_->knowledge().health);
-  std::vector<std::string> names(topology().index_limit());
-  topology().for_each_node(
-      [&](NodeIndex index, const Node& /*node*/) { names[index.value] = hosts.of(index); });
-  return names;
+std::vector<Location> ClusterNode::locations() const {
+  return HostNames(topology(), member_->knowledge().health).locations();
 }
 bool ClusterNode::is_hearsay(NodeIndex index) const { return member_->knowledge().health.at(index).hearsay; }
 std::vector<NodeIndex> ClusterNode::primaries_with_functions() const {

@@ -8,17 +8,21 @@ namespace skein::member {
 
 namespace {
 
-// Records the sender's availability zone and failback mode. A PING without them turns the sender's failback
-// off, because the sender does not support failback or has just started. A PONG without them does not,
-// because broadcast PONGs always omit these fields.
+// Records the sender's zone, host and readiness for failback and the exchange of replicas. A PING without
+// them ends that readiness, because the sender lacks these features or has just started. A PONG without them
+// does not, because broadcast PONGs always omit these fields.
 void learn_placement(NodeHealth& sender, const Packet& heartbeat) {
   if (heartbeat.placement) {
     sender.failback = heartbeat.placement->failback;
     sender.zone = heartbeat.placement->zone;
+    sender.host = heartbeat.placement->host;
+    sender.exchange = heartbeat.placement->exchange;
   } else if (heartbeat.is_of_valkey) {
     sender.zone.clear();
+    sender.exchange = {};
   } else if (heartbeat.type == MessageType::kPing) {
     sender.failback = FailbackMode::kNo;
+    sender.exchange = {};
   }
 }
 
@@ -57,6 +61,7 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
   packets.on(kAnswer, removal_check, &RemovalCheck::on_answer);
+  packets.on(kAnswer, exchange, &ReplicaExchange::on_answer);
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {

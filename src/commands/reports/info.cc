@@ -129,6 +129,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
              gauge("redis_cluster_inbound_only_peers"));
     to.state("cluster_failback_state", from.services.cluster->failback_state(),
              gauge("skein_failback_state"));
+    to.state("cluster_replica_exchange_state", from.services.cluster->replica_exchange_state(),
+             gauge("skein_replica_exchange_state"));
     if (const std::string wait = from.services.cluster->forming_wait(); !wait.empty())
       to.field("cluster_forming_wait", wait);
     if (from.services.cluster->awaits_replacement(from.now.mono))

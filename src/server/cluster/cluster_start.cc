@@ -60,6 +60,9 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.shares_settings = s.cluster_settings;
   node.failback = s.cluster_failback;
   node.availability_zone = s.availability_zone;
+  node.host_name = s.cluster_host_name;
+  node.replica_exchange = s.cluster_replica_exchange;
+  node.min_replicas_to_write = static_cast<std::size_t>(s.min_replicas_to_write);
   node.sync_replication = s.sync_replication;
   node.quorum = s.cluster_quorum;
   node.min_sync_replicas = static_cast<std::size_t>(s.min_sync_replicas);

@@ -145,7 +145,7 @@ std::string Dashboard::own_summary() const {
 std::string Dashboard::cluster_nodes(MonoTime now) const {
   const ClusterNode& cluster = *parts_.services.cluster;
   const Topology& topology = cluster.topology();
-  const std::vector<std::string> hosts = cluster.host_names();
+  const std::vector<Location> hosts = cluster.locations();
   std::vector<DashboardJson> ranges(hosts.size(), DashboardJson::array());
   for (const auto& [first, last, owner] : topology.owned_ranges())
     ranges[owner.value].push_back({first.value, last.value});
@@ -158,7 +158,8 @@ std::string Dashboard::cluster_nodes(MonoTime now) const {
     DashboardJson row{{"id", node.id.view()},
                       {"address", shown_address(node)},
                       {"hostname", node.hostname},
-                      {"host", hosts[index.value]},
+                      {"host", hosts[index.value].host},
+                      {"zone", hosts[index.value].zone},
                       {"health", node.has_failed()     ? "down"
                                  : node.is_suspected() ? "suspected"
                                                        : "up"},

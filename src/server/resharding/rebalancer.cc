@@ -80,7 +80,7 @@ Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& 
   auto plan = request.is_drain ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
                                : plan_rebalance(topology, request.excluded,
                                                 static_cast<std::size_t>(parts_.settings.cluster_replicas),
-                                                node().host_names());
+                                                node().locations());
   if (!plan) return plan.error();
   add_drift_warnings(node(), *plan);
   const std::string text = plan->describe(topology);

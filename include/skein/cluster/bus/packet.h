@@ -21,6 +21,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
 #include <skein/cluster/topology/node_flags.h>
+#include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -140,11 +141,15 @@ struct Doubts {
   friend bool operator==(const Doubts&, const Doubts&) = default;
 };
 
-// The sender's availability zone, and whether it is ready to fail back (rules/host_balance.h).
+// The sender's zone and host, and whether it is ready to fail back or to exchange replicas.
 struct Placement {
   static constexpr std::size_t kMaxZone = 255;
+  static constexpr std::size_t kMaxHost = 255;
   FailbackMode failback = FailbackMode::kNo;
   std::string_view zone;
+  std::string_view host{};
+  ExchangeStatus exchange{};
+  NodeId released_replica{};
 };
 
 struct FailBody {

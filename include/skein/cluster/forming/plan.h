@@ -11,6 +11,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/server_address.h>
+#include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein::forming {
@@ -36,9 +37,8 @@ struct PlanNode {
   friend bool operator==(const PlanNode&, const PlanNode&) = default;
 };
 
-// Maps a node to the name of its host or availability zone. For a node that is not listed, its address serves
-// as the host name.
-using HostsById = std::map<NodeId, std::string>;
+// For a node that is not listed, its address serves as the host name.
+using LocationsById = std::map<NodeId, Location>;
 
 struct Plan {
   std::vector<PlanNode> nodes;  // Primaries come first, in shard order. Empty means no plan.
@@ -61,17 +61,19 @@ struct Plan {
   [[nodiscard]] std::string describe(bool is_group = false) const;
 };
 
-// Chooses a cluster layout that spreads the primaries across hosts and, where possible, puts the nodes of a
-// shard on different hosts. The caller must pass at least `shards` nodes, in any order. Each node in
-// `key_slots` becomes a primary and keeps the slots listed for it. The caller must ensure that these slot
-// sets are disjoint and leave at least one slot for each other shard.
+// Chooses a cluster layout that spreads the primaries across zones and hosts and, where possible, puts the
+// nodes of a shard on different hosts and in different zones. The caller must pass at least `shards` nodes,
+// in any order. Each node in `key_slots` becomes a primary and keeps the slots listed for it. The caller must
+// ensure that these slot sets are disjoint and leave at least one slot for each other shard.
 [[nodiscard]] Plan choose_plan(std::vector<PlanNode> nodes, std::size_t shards, Epoch first_epoch,
                                const std::map<NodeId, SlotBitmap>& key_slots = {},
-                               const HostsById& hosts = {});
+                               const LocationsById& locations = {});
 
 // Chooses the primary that this node should replicate after joining an existing cluster. `replicas` is the
 // wanted number of live replicas per primary. Returns kNoNode if no primary has too few, or if this node is
-// already a replica and its primary has none to spare.
-[[nodiscard]] NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas);
+// already a replica and its primary has none to spare. `locations` is indexed by NodeIndex; if it is empty,
+// addresses serve as hosts.
+[[nodiscard]] NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas,
+                                               std::span<const Location> locations = {});
 
 }  // namespace skein::forming

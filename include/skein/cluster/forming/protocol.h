@@ -73,6 +73,7 @@ struct Answer {
   // slots to that node.
   SlotBitmap key_slots{};
   std::uint64_t zone = 0;  // A nonzero hash of the sender's availability-zone, if it has one.
+  std::uint64_t host = 0;  // The same for its cluster-host-name.
   bool is_witness = false;
   // Only a node with a group-name sends the remaining fields.
   std::string group{};

@@ -13,6 +13,7 @@
 #include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -49,7 +50,10 @@ struct NodeHealth {
   // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
   std::string zone;
   FailbackMode failback = FailbackMode::kNo;
-  std::string outage;  // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
+  std::string host;  // Its cluster-host-name.
+  ExchangeStatus exchange;
+  NodeId released_replica;  // The replica that may leave this primary, according to its newest answer.
+  std::string outage;       // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;

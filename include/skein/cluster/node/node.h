@@ -154,6 +154,7 @@ class ClusterNode {
   [[nodiscard]] MonoTime write_lease_end() const;
   [[nodiscard]] LeaseFigures lease_figures() const;
   [[nodiscard]] std::string_view failback_state() const;
+  [[nodiscard]] std::string_view replica_exchange_state() const;
   // Returns why this node cannot form a cluster or take a role in one yet, or an empty string.
   [[nodiscard]] std::string forming_wait() const;
   // Returns how many members answer only on the link that they have opened.
@@ -297,8 +298,8 @@ class ClusterNode {
   [[nodiscard]] Epoch last_vote_epoch() const;
   // True while something that promises durability waits for a save.
   [[nodiscard]] bool is_saving() const;
-  // Returns each node's availability zone or address, whichever failback uses, by NodeIndex.
-  [[nodiscard]] std::vector<std::string> host_names() const;
+  // Returns each node's host and zone, by NodeIndex.
+  [[nodiscard]] std::vector<Location> locations() const;
   // Others have named it, and it has not answered yet.
   [[nodiscard]] bool is_hearsay(NodeIndex index) const;
   // Returns the other primaries that own slots and report having function libraries.

@@ -151,7 +151,9 @@ std::string_view ailment_name(Ailment ailment) {
     case Ailment::kEqualEpochs: return "kEqualEpochs";
     case Ailment::kForgetDeferred: return "kForgetDeferred";
     case Ailment::kNoReplica: return "kNoReplica";
+    case Ailment::kShardOnOneHost: return "kShardOnOneHost";
     case Ailment::kSameHost: return "kSameHost";
+    case Ailment::kShardInOneZone: return "kShardInOneZone";
     case Ailment::kMajorityOnOneHost: return "kMajorityOnOneHost";
     case Ailment::kTooFewPrimaries: return "kTooFewPrimaries";
     case Ailment::kFailedNodeKnown: return "kFailedNodeKnown";
@@ -173,6 +175,7 @@ Severity severity_of(Ailment ailment) {
     case Ailment::kNoWriteLease:
     case Ailment::kDuplicateId: return Severity::kCritical;
     case Ailment::kSameHost:
+    case Ailment::kShardInOneZone:
     case Ailment::kTooFewPrimaries:
     case Ailment::kFailedNodeKnown:
     case Ailment::kNoFunctions:

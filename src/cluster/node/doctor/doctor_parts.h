@@ -18,11 +18,13 @@ using Findings = std::vector<Finding>;
 using Nodes = std::vector<NodeIndex>;
 
 // doctor_service.cc: what stops the service, or will. doctor_data.cc: replicas, and slots on their way.
-// doctor_reach.cc: ids, addresses, links, hosts.
+// doctor_reach.cc: ids, addresses, links.
 [[nodiscard]] Findings examine_service(const Patient& patient);
 [[nodiscard]] Findings examine_data(const Patient& patient);
 [[nodiscard]] Findings examine_reach(const Patient& patient);
 [[nodiscard]] Findings examine_ports(const Patient& patient);
+// doctor_hosts.cc: hosts and zones.
+[[nodiscard]] Findings shared_hosts(const Patient& p);
 // doctor_group.cc: rewords, removes and adds findings for a replica group.
 void adapt_to_group(const Patient& p, Findings& findings);
 

@@ -9,7 +9,6 @@
 #include <skein/base/host_text.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/cluster/gossip/health.h>
-#include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/gossip/judgement.h>
 
 #include "doctor_parts.h"
@@ -239,71 +238,6 @@ Findings suspected(const Patient& p) {
                      p.settings.is_group() ? "list its new address in cluster-seeds"
                                            : "CLUSTER MEET <new ip> <port>")});
   });
-  return found;
-}
-
-std::set<std::string_view> hosts_of(const Patient& p, const HostNames& names) {
-  std::set<std::string_view> hosts;
-  p.topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (is_settled(node) && !names.of(index).empty()) hosts.insert(names.of(index));
-  });
-  return hosts;
-}
-
-std::optional<Finding> acceptors_on_one_host(const Patient& p, const HostNames& names) {
-  if (p.quorum->acceptors.size() < 3) return std::nullopt;
-  for (const std::string_view host : hosts_of(p, names)) {
-    const Nodes there = nodes_that(p, [&](NodeIndex index, const Node& node) {
-      return names.of(index) == host && p.quorum->has_acceptor(node.id);
-    });
-    if (there.size() < reports_needed(p)) continue;
-    return Finding{
-        Ailment::kMajorityOnOneHost,
-        fmt::format("{} of this shard's {} acceptors are on {}; if that host fails, the shard stops: {}",
-                    there.size(), p.quorum->acceptors.size(), host, list_nodes(p, there)),
-        "spread the nodes evenly over at least three hosts, or add a node with cluster-witness yes on another host"};
-  }
-  return std::nullopt;
-}
-
-Findings shared_hosts(const Patient& p) {
-  const HostNames names(p.topology, p.health);
-  const std::size_t hosts = hosts_of(p, names).size();
-  if (hosts < 2) return {};
-  Findings found;
-  Nodes together;
-  std::map<std::string_view, Nodes> primaries;
-  const Nodes voters =
-      nodes_that(p, [](NodeIndex, const Node& n) { return n.is_voter() && !n.has_failed(); });
-  const auto replicas_of = p.topology.replicas_of_each();
-  for (const NodeIndex index : voters) {
-    const std::string_view host = names.of(index);
-    primaries[host].push_back(index);
-    const Nodes& replicas = replicas_of[index.value];
-    if (!replicas.empty() && std::all_of(replicas.begin(), replicas.end(),
-                                         [&](NodeIndex replica) { return names.of(replica) == host; })) {
-      together.push_back(index);
-    }
-  }
-  if (!together.empty()) {
-    found.push_back({Ailment::kSameHost,
-                     fmt::format("all replicas are on their primary's host: {}", list_nodes(p, together)),
-                     "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts"});
-  }
-  if (p.quorum != nullptr) {
-    if (auto crowded = acceptors_on_one_host(p, names)) found.push_back(std::move(*crowded));
-    return found;
-  }
-  // With two hosts one always has half of the primaries or more.
-  for (const auto& [host, nodes] : primaries) {
-    if (hosts < 3 || voters.size() < kFewestPrimaries || nodes.size() < voters.size() / 2 + 1) continue;
-    found.push_back(
-        {Ailment::kMajorityOnOneHost,
-         fmt::format("{} of {} primaries with slots are on {}; if that host fails, nothing can fail over: {}",
-                     nodes.size(), voters.size(), host, list_nodes(p, nodes)),
-         "run CLUSTER FAILOVER on one of their replicas on another host; CONFIG SET cluster-failback yes on "
-         "every node automates this"});
-  }
   return found;
 }
 

@@ -29,8 +29,9 @@ constexpr milliseconds kLongestCatchUp{30'000};
 
 }  // namespace
 
-void Failback::apply_zone() {
+void Failback::apply_location() {
   health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
+  health(kSelf).host = settings_.host_name.substr(0, Placement::kMaxHost);
 }
 
 void Failback::restore(const SavedState& saved) {
@@ -135,16 +136,30 @@ bool Failback::is_cluster_stable() {
 // always considered, and those under `yes` only if `widest` is kYes.
 std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
   const HostNames hosts(topology_, health_);
-  PrimariesByHost primaries;
-  std::vector<RoleMove> moves;
+  PrimariesByHost by_domain;
+  PrimariesByHost by_host;
+  std::vector<RoleMove> domain_moves;
+  std::vector<RoleMove> host_moves;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.is_voter()) ++primaries[hosts.of(index)];
+    if (!node.is_voter()) return;
+    ++by_domain[hosts.domain_of(index)];
+    ++by_host[hosts.of(index)];
+  });
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const FailbackMode mode = health_.at(index).failback;
     if (mode == FailbackMode::kNo || mode > widest || node.has_failed() || hosts.of(index).empty()) return;
-    if (!node.primary.is_none() && topology_.node(node.primary).is_voter())
-      moves.push_back({node.id, hosts.of(node.primary), hosts.of(index)});
+    if (node.primary.is_none() || !topology_.node(node.primary).is_voter()) return;
+    const RoleMove domain{node.id, hosts.domain_of(node.primary), hosts.domain_of(index)};
+    const RoleMove host{node.id, hosts.of(node.primary), hosts.of(index)};
+    domain_moves.push_back(domain);
+    // Zones come first, so a move between them must keep their balance and improve that of the hosts by
+    // itself.
+    if (domain.from == domain.to ||
+        (by_domain[domain.from] > by_domain[domain.to] && by_host[host.from] >= by_host[host.to] + 2))
+      host_moves.push_back(host);
   });
-  return choose_failback(primaries, moves);
+  const auto chosen = choose_failback(by_domain, domain_moves);
+  return chosen ? chosen : choose_failback(by_host, host_moves);
 }
 
 void Failback::on_tick(Now now) {

@@ -36,8 +36,8 @@ class Failback final : public Part {
   // Records which replica took over in a shutdown handover, or while this node restarted. Called after each
   // input, before nodes.conf is saved.
   void remember_handover(MonoTime now);
-  // Applies `availability-zone`. Called at startup and when the settings change.
-  void apply_zone();
+  // Applies `availability-zone` and `cluster-host-name`. Called at startup and when the settings change.
+  void apply_location();
 
   // Returns the node that holds the primary role which this node had before its restart, or an empty ID.
   // The value is saved in nodes.conf.

@@ -12,6 +12,8 @@ void ReplicaMigration::follow_orphan(Now now) {
       orphans_.judge(topology_, settings_.allow_replica_migration, settings_.migration_barrier,
                      shared_.state == ClusterState::kOk, now.mono);
   if (choice.verdict != OrphanVerdict::kFollow) return;
+  // The exchange of replicas refills this primary, once the replica that has left it is in sync elsewhere.
+  if (settings_.replica_exchange && health(choice.orphan).exchange.has_lent) return;
   // With synchronous replication, do not migrate if this node is the shard's only in-sync replica or has been
   // chosen as its next primary.
   if (uses_.records.is_member() && (uses_.records.record()->members.size() <= 2 || uses_.records.leads()))

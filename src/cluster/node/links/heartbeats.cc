@@ -117,7 +117,8 @@ std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
   const bool is_skein =
       (!link.in.is_none() && link.in == link.marked_in) || (link.out_is_up && link.out == link.marked_out);
   if (!is_skein) return std::nullopt;
-  return Placement{health_.at(kSelf).failback, health_.at(kSelf).zone};
+  const NodeHealth& own = health_.at(kSelf);
+  return Placement{own.failback, own.zone, own.host, own.exchange, own.released_replica};
 }
 
 // Returns the shard ID to send to Skein, a newer Redis or Valkey. If one of the latter started from a

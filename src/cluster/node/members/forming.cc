@@ -6,6 +6,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/cluster/forming/adoption.h>
+#include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -107,6 +108,7 @@ forming::Answer Forming::own_status() const {
   if (settings_.is_group()) describe_own_data(answer);
   if (!settings_.availability_zone.empty())
     answer.zone = std::uint64_t{crc32c(0, settings_.availability_zone)} + 1;
+  if (!settings_.host_name.empty()) answer.host = std::uint64_t{crc32c(0, settings_.host_name)} + 1;
   if (has_only_dump()) answer.key_slots = topology_.slots_of(kSelf);
   for (std::uint16_t slot = 0; topology_.assigned_slots() > 0 && answer.cluster.is_none(); ++slot) {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
@@ -452,7 +454,8 @@ bool Forming::is_empty_primary() const {
 NodeIndex Forming::choose_primary() const {
   if (settings_.is_witness) return kNoNode;
   return forming::choose_primary_in_need(topology_,
-                                         settings_.is_group() ? kMaxNodes : settings_.wish.replicas);
+                                         settings_.is_group() ? kMaxNodes : settings_.wish.replicas,
+                                         HostNames(topology_, health_).locations());
 }
 
 bool Forming::knows_cluster() const {

@@ -78,6 +78,11 @@ class Forming final : public Part {
   [[nodiscard]] bool is_adoption_interrupted() const { return state_.awaits_adoption() && !accepted_at_; }
   // Queries these nodes for their status instead of the seeds, until it is called with an empty list.
   void watch(std::vector<ServerAddress> nodes) { watched_ = std::move(nodes); }
+  // Returns whether this node has joined through its seeds, and has no data, slots or replicas.
+  [[nodiscard]] bool is_unused_spare() const {
+    return state_.stage == forming::Stage::kSpare && is_empty_primary() && !settings_.is_witness &&
+           topology_.replicas_of(kSelf).empty();
+  }
 
  private:
   struct Request {

@@ -72,7 +72,8 @@ bool SpareSearch::expects_replacement(MonoTime now) const {
   const auto has_started = [&](NodeIndex peer) {
     return is_reachable(peer, now) && health_.at(peer).offset != DataStatus::kUnknownOffset;
   };
-  return !peers.empty() && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
+  const bool had_replica = !peers.empty() || health_.at(kSelf).exchange.has_lent;
+  return had_replica && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
 }
 
 // Guesses whether the whole cluster is being stopped, rather than only this node. A rolling update leaves the

@@ -70,11 +70,10 @@ std::vector<RebalancePlan::Move> match_shares(const Topology& topology, std::vec
 // Groups the empty `nodes` into new shards. Adds their primaries to `shares`, and their replicas and any
 // unused nodes to `plan`.
 void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> nodes, std::size_t replicas,
-                      std::span<const std::string> hosts, RebalancePlan& plan,
-                      std::vector<SlotShare>& shares) {
+                      std::span<const Location> hosts, RebalancePlan& plan, std::vector<SlotShare>& shares) {
   const std::size_t shards = nodes.size() / (1 + replicas);
   std::ranges::sort(nodes, [](const auto& a, const auto& b) { return a.address < b.address; });
-  forming::HostsById hosts_by_id;
+  forming::LocationsById hosts_by_id;
   for (const forming::PlanNode& node : nodes) {
     if (!hosts.empty()) hosts_by_id[node.id] = hosts[topology.find(node.id).value];
   }
@@ -82,7 +81,7 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
   // shards can span hosts.
   const auto neighbors = [&](const forming::PlanNode& node) {
     return hosts.empty() ? 0 : std::ranges::count_if(nodes, [&](const forming::PlanNode& other) {
-      return hosts_by_id.at(other.id) == hosts_by_id.at(node.id);
+      return hosts_by_id.at(other.id).host == hosts_by_id.at(node.id).host;
     });
   };
   while (nodes.size() > shards * (1 + replicas)) {
@@ -104,11 +103,14 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
 
 // Warns of each shard that gets slots and has all its nodes on one host. CLUSTER REBALANCE does not itself
 // swap replicas, because that would leave an existing shard without a synced replica for a while.
-void warn_of_shared_hosts(const Topology& topology, std::span<const std::string> hosts, RebalancePlan& plan) {
-  std::set<std::string_view> distinct(hosts.begin(), hosts.end());
+void warn_of_shared_hosts(const Topology& topology, std::span<const Location> hosts, RebalancePlan& plan) {
+  std::set<std::string_view> distinct;
+  for (const Location& location : hosts) distinct.insert(location.host);
   distinct.erase("");
   if (distinct.size() < 2) return;
-  const auto host = [&](const NodeId& id) -> const std::string& { return hosts[topology.find(id).value]; };
+  const auto host = [&](const NodeId& id) -> const std::string& {
+    return hosts[topology.find(id).value].host;
+  };
   const auto name = [&](const NodeId& id) { return name_node(topology.node(topology.find(id))); };
   std::vector<RebalancePlan::Pairing> pairs = plan.pairings;
   topology.for_each_node([&](NodeIndex /*index*/, const Node& node) {
@@ -167,7 +169,7 @@ std::string RebalancePlan::describe(const Topology& topology) const {
 }
 
 Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
-                                     std::size_t replicas, std::span<const std::string> hosts) {
+                                     std::size_t replicas, std::span<const Location> hosts) {
   if (auto obstacle = find_rebalance_obstacle(topology)) return *obstacle;
   for (const NodeId& id : excluded) {
     if (topology.find(id).is_none()) return Error(fmt::format("ERR Unknown node {} after EXCEPT", id.view()));

@@ -91,7 +91,8 @@ std::vector<NodeId> SettingsExchange::choose_acceptors(const std::vector<NodeId>
                           .host = hosts.of(index),
                           .is_reachable = index == kSelf || machine_.peers().can_vote(node.id),
                           .is_primary = node.is_voter(),
-                          .is_current = std::ranges::count(current, node.id) > 0});
+                          .is_current = std::ranges::count(current, node.id) > 0,
+                          .zone = hosts.zone_of(index)});
   });
   return insync::choose_node_acceptors(candidates);
 }

@@ -17,21 +17,26 @@ std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> can
     const AcceptorCandidate* node;
     bool wraps;
     int chosen_on_host = 0;
+    int chosen_in_zone = 0;
   };
   std::vector<Choice> remaining;
   for (const AcceptorCandidate& node : candidates.subspan(1)) {
     if (node.is_reachable || node.is_current) remaining.push_back({&node, node.id < candidates.front().id});
   }
   const auto cost = [](const Choice& one) {
-    return std::tuple<bool, int, bool, bool, bool, const NodeId&>(!one.node->is_reachable, one.chosen_on_host,
-                                                                  !one.node->is_primary,
-                                                                  !one.node->is_current, one.wraps,
-                                                                  one.node->id);
+    return std::tuple<bool, int, int, bool, bool, bool, const NodeId&>(!one.node->is_reachable,
+                                                                       one.chosen_in_zone, one.chosen_on_host,
+                                                                       !one.node->is_primary,
+                                                                       !one.node->is_current, one.wraps,
+                                                                       one.node->id);
   };
   const AcceptorCandidate* last = &candidates.front();
   std::vector<NodeId> acceptors{last->id};
   while (acceptors.size() < count) {
-    for (Choice& other : remaining) other.chosen_on_host += other.node->host == last->host ? 1 : 0;
+    for (Choice& other : remaining) {
+      other.chosen_on_host += other.node->host == last->host ? 1 : 0;
+      other.chosen_in_zone += other.node->zone == last->zone ? 1 : 0;
+    }
     const auto best = std::ranges::min_element(remaining, {}, cost);
     last = best->node;
     acceptors.push_back(last->id);

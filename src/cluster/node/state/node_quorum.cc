@@ -200,7 +200,8 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
                           .host = hosts.of(index),
                           .is_reachable = index == kSelf || can_vote(index),
                           .is_primary = node.is_voter(),
-                          .is_current = uses_.records.record()->has_acceptor(node.id)});
+                          .is_current = uses_.records.record()->has_acceptor(node.id),
+                          .zone = hosts.zone_of(index)});
   });
   insync::Record next{.members = {uses_.records.me()},
                       .acceptors = insync::choose_node_acceptors(candidates)};

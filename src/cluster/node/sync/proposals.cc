@@ -195,19 +195,21 @@ std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t membe
     if (record != records.record() && primary != kSelf) candidates.push_back(primary);
   });
   // If there are more primaries than kMaxAcceptors, prefer reachable ones, then those on the least used
-  // hosts, then the current acceptors. Ties go to the IDs that follow this node's, so that shards choose
-  // different acceptors.
+  // zones and hosts, then the current acceptors. Ties go to the IDs that follow this node's, so that shards
+  // choose different acceptors.
   const HostNames hosts(topology_, health_);
   std::map<std::string_view, int> per_host{{hosts.of(kSelf), 1}};
+  std::map<std::string_view, int> per_zone{{hosts.zone_of(kSelf), 1}};
   const auto cost = [&](NodeIndex index) {
     const NodeId& id = topology_.node(index).id;
-    return std::tuple(records.is_unreachable(id), per_host[hosts.of(index)],
+    return std::tuple(records.is_unreachable(id), per_zone[hosts.zone_of(index)], per_host[hosts.of(index)],
                       !records.record()->has_acceptor(id), id < self().id, id);
   };
   const bool takes_all = candidates.size() < insync::kMaxAcceptors;
   while (!candidates.empty() && next.acceptors.size() < insync::kMaxAcceptors) {
     const NodeIndex best = takes_all ? candidates.back() : *std::ranges::min_element(candidates, {}, cost);
     if (!takes_all) ++per_host[hosts.of(best)];
+    if (!takes_all) ++per_zone[hosts.zone_of(best)];
     next.acceptors.push_back(topology_.node(best).id);
     std::erase(candidates, best);
   }

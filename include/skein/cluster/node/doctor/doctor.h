@@ -55,7 +55,9 @@ enum class Ailment {
   kEqualEpochs,
   kForgetDeferred,
   kNoReplica,
+  kShardOnOneHost,
   kSameHost,
+  kShardInOneZone,
   kMajorityOnOneHost,
   kTooFewPrimaries,
   kFailedNodeKnown,
@@ -122,6 +124,7 @@ struct Patient {
   // With `cluster-quorum nodes`, the record that lists this node's acceptors.
   const insync::Record* quorum = nullptr;
   bool is_cut_off = false;
+  std::string exchange_advice{};  // The fix for a shard on one host, if `cluster-replica-exchange` is on.
 };
 
 [[nodiscard]] std::vector<Finding> examine(const Patient& patient);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
+#include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -34,11 +35,11 @@ struct RebalancePlan {
 };
 
 // Groups empty nodes into shards with up to `replicas` replicas, and evens out the slots of all primaries but
-// the excluded ones. `hosts` is ClusterNode::host_names(). An error's message can be sent to the client as it
+// the excluded ones. `hosts` is ClusterNode::locations(). An error's message can be sent to the client as it
 // is.
 [[nodiscard]] Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
                                                    std::size_t replicas,
-                                                   std::span<const std::string> hosts = {});
+                                                   std::span<const Location> hosts = {});
 // Plans to move this node's slots to the primaries that have the fewest slots.
 [[nodiscard]] Result<RebalancePlan> plan_drain(const Topology& topology, bool is_forced,
                                                bool replicas_vote = false);

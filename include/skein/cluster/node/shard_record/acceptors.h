@@ -15,6 +15,7 @@ struct AcceptorCandidate {
   bool is_reachable = false;
   bool is_primary = false;  // The node owns slots.
   bool is_current = false;  // The node is an acceptor now.
+  std::string_view zone{};
 };
 
 // Returns the sorted acceptors, which always include the first candidate. Forgotten nodes must not be passed.

@@ -1,6 +1,7 @@
 // What a member of the cluster is told by its owner: configuration, not state.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -41,6 +42,9 @@ struct NodeSettings {
   bool allow_replica_migration = true;
   FailbackMode failback = FailbackMode::kRestart;
   std::string availability_zone;
+  std::string host_name;
+  bool replica_exchange = false;
+  std::size_t min_replicas_to_write = 0;
   bool sync_replication = false;
   ClusterQuorum quorum = ClusterQuorum::kPrimaries;
   std::size_t min_sync_replicas = 0;
@@ -56,6 +60,9 @@ struct NodeSettings {
   bool mark_packets = true;
   bool shares_settings = false;  // cluster-settings
 
+  [[nodiscard]] std::size_t min_replicas_for_writes() const {
+    return std::max(min_replicas_to_write, sync_replication ? min_sync_replicas : 0);
+  }
   [[nodiscard]] bool is_group() const { return !wish.group.empty(); }
   [[nodiscard]] std::string_view kind_name() const { return is_group() ? "group" : "cluster"; }
   // Other programs take the base port for one of the kind that the bus is of.

@@ -1,0 +1,355 @@
+#include "replica_exchange.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/node/doctor/doctor.h>
+
+#include "elections/roles.h"
+#include "links/heartbeats.h"
+#include "members/forming.h"
+#include "migration/migration_jobs.h"
+#include "state/decisions.h"
+#include "sync/in_sync_set.h"
+
+namespace skein::member {
+
+namespace {
+
+constexpr std::uint64_t kTicksPerExchangeCheck = 5;
+// This is longer than the pause between two restarts of a rollout, or between two migrations of a rebalance.
+constexpr seconds kStableBeforeExchange{30};
+// An answer, and the release in it, counts for this long after its ping was sent.
+constexpr seconds kExchangeAnswerLifetime{1};
+// A move must have been due for this long. By then an earlier release has expired, and every answer that
+// counts shows whether it was used.
+constexpr seconds kExchangeMoveDelay = 2 * kExchangeAnswerLifetime;
+// A shard's only replica goes back if the exchange exceeds one of these limits.
+constexpr seconds kLongestExchangeStall{60};
+constexpr std::chrono::hours kLongestExchange{1};
+
+}  // namespace
+
+std::vector<NodeIndex> ReplicaExchange::live_replicas(NodeIndex primary) const {
+  std::vector<NodeIndex> replicas = topology_.replicas_of(primary);
+  std::erase_if(replicas, [&](NodeIndex index) { return topology_.node(index).has_failed(); });
+  return replicas;
+}
+
+// Returns whether this replica has the data of its current shard, however old.
+bool ReplicaExchange::has_copy(MonoTime now) const { return data_age_.at(now) != milliseconds::max(); }
+
+ExchangeStatus::State ReplicaExchange::own_state(MonoTime now) const {
+  if (data_.is_stopping && (is_on() || lent_at_)) return State::kStopping;
+  if (!is_on()) return State::kOff;
+  const bool is_migrating =
+      uses_.migrations.is_busy() || !topology_.migrating().empty() || !topology_.importing().empty();
+  const bool is_failing_over = uses_.mf_state.has_bid() || uses_.mf_state.is_yielding() ||
+                               uses_.records.is_fenced() || (self().is_replica() && uses_.records.leads());
+  if (is_migrating || is_failing_over || is_going_back_ || shared_.state != ClusterState::kOk ||
+      data_.disk_fails || shared_.awaits_settings)
+    return State::kBusy;
+  if (self().is_voter()) return shard_state();
+  if (self().is_primary()) {
+    // An empty node that is configured for more shards than the cluster has is waiting for CLUSTER REBALANCE.
+    const bool is_free = uses_.forming.is_unused_spare() && settings_.wish.shards <= topology_.voter_count();
+    return is_free && !settings_.replica_no_failover ? State::kReady : State::kExcluded;
+  }
+  return has_copy(now) && data_.primary_link_up && !data_.awaits_full_sync && !data_.lacks_writes
+             ? State::kReady
+             : State::kSyncing;
+}
+
+// Rule X2.
+ExchangeStatus::State ReplicaExchange::shard_state() const {
+  const std::vector<NodeIndex> replicas = live_replicas(kSelf);
+  const std::size_t connected = uses_.records.is_on() ? uses_.in_sync.count_replicas_in_sync()
+                                                      : data_.replicas_in_sync.value_or(replicas.size());
+  bool are_in_sync = connected >= replicas.size();
+  for (const NodeIndex index : replicas) {
+    if (topology_.node(index).flags.has(NodeFlag::kNoFailover)) return State::kExcluded;
+    are_in_sync = are_in_sync && health_.at(index).exchange.state == State::kReady;
+  }
+  return are_in_sync ? State::kReady : State::kSyncing;
+}
+
+void ReplicaExchange::announce(Now now) {
+  ExchangeStatus status{.state = own_state(now.mono), .has_lent = lent_at_.has_value()};
+  if (is_on()) {
+    // Rules X4 and X8.
+    const std::size_t for_writes = settings_.min_replicas_for_writes();
+    const std::size_t for_backoff = now.mono < lending_backoff_.retry_at() ? 1 : 0;
+    status.min_replicas =
+        static_cast<std::uint8_t>(std::clamp<std::size_t>(for_writes, for_backoff, UINT8_MAX));
+  }
+  // The regular heartbeats suffice if there is nothing to repair, or if the cluster is down.
+  if (std::exchange(health(kSelf).exchange, status) == status ||
+      (choice_.verdict == replica_exchange::Verdict::kBalanced && !lent_at_) ||
+      shared_.state != ClusterState::kOk)
+    return;
+  each_other([&](NodeIndex index) {
+    if (health(index).marks_packets && links(index).can_send())
+      uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
+  });
+}
+
+// Rule X1. Failed nodes without slots are ignored, because they may never return.
+void ReplicaExchange::watch_cluster(MonoTime now) {
+  obstacle_ = {};
+  std::size_t live = 0;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.in_handshake() || health_.at(index).hearsay || (node.has_failed() && !node.is_voter())) return;
+    ++live;
+    State state = node.is_witness ? State::kReady : health_.at(index).exchange.state;
+    if (index != kSelf && (node.has_failed() || node.is_suspected() || !links(index).accepts_connections()))
+      state = State::kStopping;
+    if (state < obstacle_.state && state != State::kExcluded) obstacle_ = {state, node.id};
+    stable_since_ = std::max(stable_since_, links(index).out_lost);
+  });
+  const std::pair stamp(topology_.slots_revision(), live);
+  if (std::exchange(stable_stamp_, stamp) != stamp || obstacle_.state < State::kSyncing) stable_since_ = now;
+}
+
+replica_exchange::Layout ReplicaExchange::read_layout() const {
+  using replica_exchange::Copy;
+  const std::vector<Location> locations = HostNames(topology_, health_).locations();
+  const auto copy_at = [&](NodeIndex index) {
+    return Copy{topology_.node(index).id, locations[index.value],
+                health_.at(index).exchange.state == State::kReady};
+  };
+  const auto replicas_of = topology_.replicas_of_each();
+  replica_exchange::Layout layout;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const ExchangeStatus& status = health_.at(index).exchange;
+    if (!node.is_primary() || node.has_failed() || status.state == State::kExcluded) return;
+    if (!node.is_voter()) {
+      if (status.state == State::kReady) layout.spares.push_back(copy_at(index));
+      return;
+    }
+    replica_exchange::ShardCopies shard{copy_at(index), {}, status.min_replicas};
+    for (const NodeIndex replica : replicas_of[index.value]) {
+      if (!topology_.node(replica).has_failed()) shard.replicas.push_back(copy_at(replica));
+    }
+    std::ranges::sort(shard.replicas, {}, &Copy::id);
+    layout.shards.push_back(std::move(shard));
+  });
+  std::ranges::sort(layout.shards, {}, [](const auto& shard) { return shard.primary.id; });
+  std::ranges::sort(layout.spares, {}, &Copy::id);
+  return layout;
+}
+
+std::optional<replica_exchange::Move> ReplicaExchange::choose_due_move(MonoTime now) {
+  if (!is_on()) {
+    stable_since_ = now;
+    return std::nullopt;
+  }
+  watch_cluster(now);
+  if (auto layout = read_layout(); layout != layout_) {
+    layout_ = std::move(layout);
+    choice_ = replica_exchange::choose_move(layout_);
+  }
+  if (!choice_.move || health(kSelf).exchange.state != State::kReady) return std::nullopt;
+  // Rule X5.
+  const NodeIndex target = topology_.find(choice_.move->to);
+  const bool is_urgent = health(target).exchange.has_lent && live_replicas(target).empty();
+  const bool is_stable = obstacle_.state == State::kReady && now - stable_since_ >= kStableBeforeExchange;
+  return is_urgent || is_stable ? choice_.move : std::nullopt;
+}
+
+void ReplicaExchange::on_tick(Now now) {
+  const bool is_check_due = shared_.ticks % kTicksPerExchangeCheck == 0;
+  if (is_check_due || data_.is_stopping) health(kSelf).released_replica = {};
+  if (!is_check_due) return;
+  review_lending(now.mono);
+  const std::optional<Move> way_back = review_departure(now.mono);
+  is_going_back_ = way_back.has_value();
+  announce(now);
+  const std::optional<Move> move = way_back ? way_back : choose_due_move(now.mono);
+  if (std::exchange(due_, move) != move) due_since_ = now.mono;
+  if (way_back && departure_) return go_back(topology_.find(way_back->to), departure_->has_synced, now);
+  if (move) return take_part(*move, now);
+  // In a large cluster, the next regular heartbeat from the node that holds up a move can be minutes away.
+  if (is_on() && choice_.move && obstacle_.state != State::kReady &&
+      shared_.ticks % (4 * kTicksPerExchangeCheck) == 0)
+    ping(topology_.find(obstacle_.node), now);
+}
+
+// Only an answer can carry a release, because the age of any other packet is unknown.
+void ReplicaExchange::on_answer(const Arrival& arrival) {
+  const auto& placement = arrival.packet.placement;
+  if (arrival.responder() != kSelf)
+    health(arrival.responder()).released_replica = placement ? placement->released_replica : NodeId{};
+}
+
+void ReplicaExchange::ping(NodeIndex index, Now now) {
+  if (index != kSelf && links(index).can_send() && !health(index).ping_pending())
+    uses_.heartbeats.ping(index, now);
+}
+
+// Pings the live nodes of a shard, and returns whether all have answered just now (rule X3).
+bool ReplicaExchange::confirm_shard(NodeIndex primary, Now now) {
+  std::vector<NodeIndex> nodes = live_replicas(primary);
+  nodes.push_back(primary);
+  std::erase(nodes, kSelf);
+  bool have_answered = true;
+  for (const NodeIndex index : nodes) {
+    ping(index, now);
+    have_answered = have_answered && links(index).can_send() &&
+                    now.mono - lease_.answered(index) < kExchangeAnswerLifetime;
+  }
+  return have_answered;
+}
+
+void ReplicaExchange::take_part(const Move& move, Now now) {
+  const NodeIndex mover = topology_.find(move.node);
+  const NodeIndex source = topology_.node(mover).primary;
+  const NodeIndex target = topology_.find(move.to);
+  if (mover != kSelf && source != kSelf) return;
+  const bool is_source_up = source.is_none() || confirm_shard(source, now);
+  if (!confirm_shard(target, now) || !is_source_up || now.mono - due_since_ < kExchangeMoveDelay) return;
+  const bool is_last = !source.is_none() && live_replicas(source).size() == 1;
+  if (source == kSelf) {
+    health(kSelf).released_replica = move.node;
+    if (is_last) lent_at_ = now.mono;
+    return announce(now);
+  }
+  if (!source.is_none() && health(source).released_replica != self().id) return;
+  std::string text = fmt::format(
+      "Becoming a replica of {} to spread the copies of each shard across hosts (cluster-replica-exchange)",
+      name_node(topology_.node(target)));
+  if (is_last) {
+    departure_ = Departure{topology_.node(source).id, now.mono, now.mono};
+    text += fmt::format(
+        ". {} has no replica until this node has synced and another has moved there. A spare node would avoid that",
+        name_node(topology_.node(source)));
+  }
+  uses_.decisions.decide(is_last ? EventLevel::kWarning : EventLevel::kNotice, "kReplicaExchange",
+                         std::move(text), now);
+  change_primary(target, now);
+}
+
+void ReplicaExchange::change_primary(NodeIndex primary, Now now) {
+  uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
+  due_.reset();
+  announce(now);
+}
+
+// Ends this primary's wait once it has a replica again, and backs off if that replica is on its host (rule
+// X8).
+void ReplicaExchange::review_lending(MonoTime now) {
+  if (!self().is_voter()) lent_at_.reset();
+  if (!lent_at_ || now - *lent_at_ <= kExchangeMoveDelay) return;
+  const std::vector<NodeIndex> replicas = live_replicas(kSelf);
+  if (replicas.empty()) return;
+  const HostNames hosts(topology_, health_);
+  if (hosts.of(replicas.front()) != hosts.of(kSelf)) {
+    lending_backoff_.reset();
+  } else if (health(replicas.front()).follows_since > *lent_at_) {
+    log(EventLevel::kWarning,
+        fmt::format(
+            "The exchange of replicas has left this shard on one host. This primary keeps its replica for {} s before it tries again",
+            lending_backoff_.on_failure(now).count()));
+  }
+  lent_at_.reset();
+}
+
+// Returns the move back to this replica's former primary if that node must not wait any longer (rule X7).
+std::optional<replica_exchange::Move> ReplicaExchange::review_departure(MonoTime now) {
+  if (!departure_) return std::nullopt;
+  Departure& departure = *departure_;
+  const NodeIndex origin = topology_.find(departure.origin);
+  if (origin.is_none() || !topology_.node(origin).is_voter() || !live_replicas(origin).empty() ||
+      self().primary.is_none()) {
+    departure_.reset();
+    return std::nullopt;
+  }
+  // No replica can move to the former primary while it is down, so that time does not count as a stall.
+  const bool is_origin_up = links(origin).can_send() && !topology_.node(origin).has_failed();
+  departure.has_sync_failed = departure.has_sync_failed || !data_.sync_trouble.empty();
+  const bool is_syncing = (data_.awaits_full_sync || data_.is_loading) && !departure.has_sync_failed;
+  if (!is_origin_up || (!departure.has_synced && (is_syncing || has_copy(now)))) departure.progress_at = now;
+  departure.has_synced = departure.has_synced || has_copy(now);
+  const bool is_stalled =
+      now - departure.progress_at > kLongestExchangeStall || now - departure.at > kLongestExchange;
+  const bool is_called_back = !departure.has_synced && health(origin).exchange.state == State::kStopping;
+  if (!is_origin_up || (!is_stalled && !is_called_back)) return std::nullopt;
+  return Move{self().id, departure.origin};
+}
+
+// A replica that has synced may be needed in its new shard by now. It needs no release, because its primary
+// may no longer have the setting, but it has announced kBusy, so that no other replica gets one.
+void ReplicaExchange::go_back(NodeIndex origin, bool has_synced, Now now) {
+  if (has_synced) {
+    const NodeIndex primary = self().primary;
+    if (!confirm_shard(primary, now) || now.mono - due_since_ < 2 * kExchangeMoveDelay) return;
+    const insync::Record* record = uses_.records.record();
+    const auto others = std::ranges::count_if(live_replicas(primary), [&](NodeIndex index) {
+      const NodeHealth& heard = health_.at(index);
+      const bool is_ready = heard.exchange.state == State::kOff || heard.exchange.state >= State::kExcluded;
+      return index != kSelf && is_ready && heard.offset > DataStatus::kUnknownOffset &&
+             (record == nullptr || record->find(topology_.node(index).id) != nullptr);
+    });
+    if (std::cmp_less(others, std::max<std::size_t>(settings_.min_replicas_for_writes(), 1)) ||
+        uses_.records.leads() || uses_.mf_state.has_bid() || !health(primary).released_replica.is_none())
+      return;
+  }
+  uses_.decisions.decide(EventLevel::kWarning, "kReplicaExchangeUndone",
+                         fmt::format("Becoming a replica of {} again, because it has no replica and {}",
+                                     name_node(topology_.node(origin)),
+                                     health(origin).exchange.state == State::kStopping ? "is shutting down"
+                                     : has_synced ? "no other has moved there"
+                                                  : "the sync with the new primary makes no progress"),
+                         now);
+  is_going_back_ = false;
+  change_primary(origin, now);
+}
+
+std::string_view ReplicaExchange::state_name() const {
+  if (!is_on()) return "off";
+  if (obstacle_.state == State::kOff) return "blocked";
+  bool is_lent = false;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    is_lent = is_lent || (node.is_voter() && health_.at(index).exchange.has_lent);
+  });
+  if (due_ || is_lent) return "in-progress";
+  if (choice_.move || obstacle_.state != State::kReady || layout_.shards.empty()) return "waiting";
+  return choice_.verdict == replica_exchange::Verdict::kBalanced ? "balanced" : "blocked";
+}
+
+std::string ReplicaExchange::advice() const {
+  if (!is_on()) return {};
+  if (const NodeIndex index = obstacle_.node.is_none() ? kNoNode : topology_.find(obstacle_.node);
+      !index.is_none()) {
+    const std::string name = name_node(topology_.node(index));
+    if (obstacle_.state == State::kOff)
+      return fmt::format("set cluster-replica-exchange yes on {} too, which needs Skein 0.2.0 or later",
+                         name);
+    return fmt::format(
+        "the exchange of replicas waits for {}, which is {}. If that lasts, run CLUSTER DOCTOR there", name,
+        obstacle_.state == State::kStopping ? "unreachable or shutting down"
+        : obstacle_.state == State::kBusy   ? "migrating slots, failing over or unable to serve"
+                                            : "in a shard whose replicas are not all in sync");
+  }
+  using replica_exchange::Verdict;
+  std::string_view reason;
+  switch (choice_.verdict) {
+    case Verdict::kMove:
+      return fmt::format("wait: replicas are exchanged once the cluster has been stable for {} s",
+                         kStableBeforeExchange.count());
+    case Verdict::kBalanced: reason = "the shard has a replica with cluster-replica-no-failover yes"; break;
+    case Verdict::kNoPartner: reason = "that would put another shard on one host"; break;
+    case Verdict::kReplicaIsNeeded:
+      reason =
+          "the primary must keep its replicas, for min-sync-replicas or min-replicas-to-write, or after a failed exchange";
+      break;
+    case Verdict::kOtherShardHasOneCopy: reason = "another shard has no replica"; break;
+  }
+  return fmt::format(
+      "move one of the shard's nodes to another host, or add a replica there. Replicas are not exchanged, because {}",
+      reason);
+}
+
+}  // namespace skein::member
