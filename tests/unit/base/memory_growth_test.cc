@@ -17,6 +17,7 @@ namespace skein {
 namespace {
 
 constexpr std::size_t kPiece = 64;
+constexpr std::size_t kPiecesPerRound = (32UL << 20) / kPiece;
 const auto kPage = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
 const std::uintptr_t kLookahead = std::max<std::uintptr_t>(32UL * 1024, kPage);
 
@@ -38,10 +39,9 @@ bool can_prefault_pages() {
 // already resident, in percent.
 std::size_t pages_ahead(std::vector<void*>& pieces) {
   const std::size_t first = pieces.size();
-  constexpr std::size_t kMore = (32UL << 20) / kPiece;
   std::size_t asked = 0;
   std::size_t there = 0;
-  while (pieces.size() < first + kMore) {
+  while (pieces.size() < first + kPiecesPerRound) {
     pieces.push_back(allocate(kPiece));
     const auto at = reinterpret_cast<std::uintptr_t>(pieces.back());
     if (at % kPage < kPiece) {
@@ -57,8 +57,10 @@ TEST(MemoryGrowth, PagesAreThereBeforeTheyAreWrittenTo) {
   if (allocator_name() == "libc") GTEST_SKIP() << "nothing is done there";
   if (!can_prefault_pages()) GTEST_SKIP() << "the kernel does not support MADV_POPULATE_WRITE";
   std::vector<void*> pieces;
+  pieces.reserve(3 * kPiecesPerRound);  // A growing vector would free memory, which the pieces would reuse.
   EXPECT_LT(pages_ahead(pieces), 20U);
   enable_heap_prefaulting();
+  pages_ahead(pieces);  // This round uses up the memory that jemalloc mapped earlier.
   EXPECT_GT(pages_ahead(pieces), 60U);
   for (void* piece : pieces) release(piece, kPiece);
 }
