@@ -103,7 +103,7 @@ skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 skein_layer(tools/manifest SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
 skein_layer(tools SEES base resp config keyspace persist append_only replication cluster/topology command/table acl command dispatch scripting
                               commands net disk server/append_only server tools/manifest
-            FOLDERS backup check)
+            FOLDERS backup check resize)
 skein_layer(main SEES base config server/process server tools)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/main/main.cc)

@@ -25,6 +25,8 @@ struct FixedOptions {
     app.add_option("--restore",
                    "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards")
         ->type_name("<[user@]host:port> <path>");
+    app.add_option("--resize", "Make these nodes a balanced cluster with this many shards")
+        ->type_name("<[user@]host:port,...> <shards>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
     app.prefix_command();
@@ -110,6 +112,29 @@ Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string
   return out;
 }
 
+// Parses the arguments of --resize, which is `words[1]`. Returns the index of the last one.
+Result<std::size_t> parse_resize(std::span<const std::string> words, CommandLine& out) {
+  constexpr std::size_t kLongestStall = 86400;
+  out.task = CommandLine::Task::kResize;
+  if (words.size() >= 4 && words[1] == "--resize") out.shards = parse_uint64(words[3]).value_or(0);
+  if (out.shards == 0)
+    return Error(
+        "--resize needs a comma-separated list of all nodes that stay, and then the number of shards");
+  out.checked_server = words[2];
+  std::size_t at = 4;
+  for (; at < words.size() && (words[at] == "--remove" || words[at] == "--stall-timeout"); at += 2) {
+    if (at + 1 == words.size()) return Error(words[at] + " needs a value");
+    if (words[at] == "--remove") {
+      out.removed_nodes += (out.removed_nodes.empty() ? "" : ",") + words[at + 1];
+    } else {
+      out.stall_seconds = parse_uint64(words[at + 1]).value_or(0);
+    }
+  }
+  if (out.stall_seconds == 0 || out.stall_seconds > kLongestStall)
+    return Error("--stall-timeout needs a number of seconds, up to one day");
+  return at - 1;
+}
+
 }  // namespace
 
 Result<CommandLine> parse_command_line(std::span<const std::string> words) {
@@ -143,6 +168,10 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     out.checked_server = words[2];
     out.backup_path = words[3];
     words = words.subspan(3);
+  } else if (name == "--resize") {
+    const auto last = parse_resize(words, out);
+    if (!last) return last.error();
+    words = words.subspan(*last);
   } else if (words.size() > 1 && fixed.knows(first)) {
     return parse_fixed(fixed, words);
   }
@@ -182,6 +211,9 @@ std::string help_text(std::string_view program) {
   text +=
       "  --allow-incomplete            Continue if a shard or other data is missing, and then exit with 2\n";
   text += "  --before-last-flush           Restore an AOF up to its last FLUSHALL or FLUSHDB\n";
+  text += "\nOptions of --resize:\n";
+  text += "  --remove <host:port,...>      Move all data off these nodes, and reset them\n";
+  text += "  --stall-timeout <seconds>     Fail after this long without progress (default: 300)\n";
   text += "\nExamples:\n";
   text += "  " + name + "\n";
   text += "  " + name + " /etc/skein/6379.conf\n";

@@ -1,4 +1,4 @@
-// A blocking connection to a server, for --check-takeover, --backup and --restore.
+// A blocking connection to a server, for the offline tools.
 #pragma once
 
 #include <memory>

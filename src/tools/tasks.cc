@@ -14,6 +14,7 @@
 #include "blocking_client.h"
 #include "check/config_check.h"
 #include "check/takeover_check.h"
+#include "resize/resize.h"
 
 namespace skein {
 
@@ -119,6 +120,16 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
         stderr,
         "--restore ignores rdb-skip-unsupported. Start a standalone server with that setting on a copy of the files, and use --backup on it\n");
   return 1;
+}
+
+int run_resize_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
+  std::signal(SIGPIPE, SIG_IGN);
+  DiskConfigFiles files;
+  const auto loaded = load_config(command_line, standard_input, files);
+  const Result<void> outcome =
+      loaded ? resize_cluster(command_line, loaded->config.settings()) : loaded.error();
+  if (!outcome) fmt::print(stderr, "The resize failed: {}\n", outcome.error().message());
+  return outcome ? 0 : 1;
 }
 
 }  // namespace skein

@@ -24,6 +24,7 @@ struct CommandLine {
     kCheckTakeover,
     kBackup,
     kRestore,
+    kResize,
     kTestMemory
   };
   Task task = Task::kServe;
@@ -38,6 +39,11 @@ struct CommandLine {
   std::string backup_path;         // of --backup and --restore
   bool allow_incomplete = false;   // --allow-incomplete
   bool before_last_flush = false;  // --before-last-flush
+
+  // The arguments of --resize. `checked_server` lists the nodes that stay.
+  std::size_t shards = 0;
+  std::string removed_nodes;
+  std::size_t stall_seconds = 300;
 };
 
 // `words[0]` is the program as it was started. Refuses only what names no task: a

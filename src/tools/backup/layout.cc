@@ -8,42 +8,11 @@
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/tools/manifest/manifest.h>
 
+#include "node_replies.h"
+
 namespace skein {
 
 namespace {
-
-struct NodesLine {
-  LiveShard shard;
-  std::string flags;
-  std::string primary;
-};
-
-Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text) {
-  std::vector<NodesLine> lines;
-  while (!text.empty()) {
-    std::string_view line = take_until('\n', text);
-    NodesLine& node = lines.emplace_back();
-    node.shard.node_id = take_until(' ', line);
-    std::string_view address = take_until(' ', line);
-    address = take_until('@', address);
-    const std::size_t colon = address.rfind(':');
-    const auto port =
-        colon == std::string_view::npos ? std::nullopt : parse_uint64(address.substr(colon + 1));
-    if (!port || *port > UINT16_MAX) return Error("the reply to CLUSTER NODES is invalid");
-    node.shard.address = {std::string(address.substr(0, colon)), static_cast<std::uint16_t>(*port)};
-    node.flags = take_until(' ', line);
-    node.primary = take_until(' ', line);
-    take_until(' ', line);  // The ping time.
-    take_until(' ', line);  // The pong time.
-    node.shard.config_epoch = take_until(' ', line);
-    take_until(' ', line);  // The link state.
-    node.shard.has_open_slots = line.find('[') != std::string_view::npos;
-    const auto slots = parse_slot_ranges(take_until('[', line), ' ');
-    if (!slots) return Error("the reply to CLUSTER NODES is invalid");
-    node.shard.slots = *slots;
-  }
-  return lines;
-}
 
 bool has_running_migration(BlockingClient& client) {
   // An error reply counts as no running migration, because Redis does not have this command.
@@ -101,8 +70,6 @@ Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, co
   }
   return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};
 }
-
-bool is_myself(const NodesLine& line) { return line.flags.starts_with("myself"); }
 
 Result<ShardConnection> connect_at(const Login& login, const ServerAddress& address,
                                    const LiveShard& expected, seconds timeout) {

@@ -8,19 +8,9 @@
 #include <skein/base/text.h>
 #include <skein/resp/request_text.h>
 
+#include "node_replies.h"
+
 namespace skein {
-
-namespace {
-
-std::string value_in_info(std::string_view info, std::string_view field) {
-  while (!info.empty()) {
-    std::string_view line = take_until('\n', info);
-    if (take_until(':', line) == field) return std::string(take_until('\r', line));
-  }
-  return {};
-}
-
-}  // namespace
 
 Result<void> ShardLink::connect() {
   constexpr seconds kReplyTimeout{120};

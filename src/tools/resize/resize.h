@@ -1,0 +1,14 @@
+// --resize: makes the listed nodes a balanced cluster with a given number of shards.
+#pragma once
+
+#include <skein/base/result.h>
+
+namespace skein {
+
+struct CommandLine;
+struct Settings;
+
+// Prints each step. Succeeds only after all nodes that stay have reported the requested layout.
+Result<void> resize_cluster(const CommandLine& command_line, const Settings& settings);
+
+}  // namespace skein
