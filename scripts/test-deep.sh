@@ -123,6 +123,12 @@ deep_settings() {
   /usr/bin/python3 tests/integration/shared_settings/lifecycle_test.py Recovery
 }
 
+# The exchange of replicas with spares, shutdowns, failovers, migrations and a Redis node.
+deep_placement() {
+  build release skein-server
+  /usr/bin/python3 tests/integration/cluster/placement_test.py Interrupted
+}
+
 deep_differential() {
   build release skein-server
   scripts/get-families.sh
@@ -281,7 +287,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads trials faults availability queues migration paths conformance differential hostile scripts families upgrade encryption packages arm64)
+serving=(fresh asan tsan threads trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -685,4 +685,48 @@ plant(cluster/settings/machine.cc
   [[is_promise ? vote.value]]
   [[is_promise && !sim::has_settings_bug("hide_accepted_record") ? vote.value]])
 
+# The exchange of replicas.
+plant(cluster/node/replica_exchange.cc
+  [[since != moved_at_]]
+  [[since != moved_at_ && !sim::has_exchange_bug("ignore_operator")]])
+plant(cluster/node/replica_exchange.cc
+  [[now - stable_since_ >= kStableBeforeExchange]]
+  [[(now - stable_since_ >= kStableBeforeExchange || sim::has_exchange_bug("no_stable_period"))]])
+plant(cluster/node/replica_exchange.cc
+  [[if (is_migrating ||]]
+  [[if ((is_migrating && !sim::has_exchange_bug("ignore_migration")) ||]])
+plant(cluster/node/replica_exchange.cc
+  [[state < obstacle_.state]]
+  [[state < obstacle_.state && (state != State::kOff || !sim::has_exchange_bug("ignore_other_versions"))]])
+plant(cluster/node/replica_exchange.cc
+  [[return are_in_sync]]
+  [[return are_in_sync || sim::has_exchange_bug("release_before_sync")]])
+plant(cluster/node/replica_exchange.cc
+  [[released_replica != self().id]]
+  [[released_replica != self().id && !sim::has_exchange_bug("move_without_release")]])
+plant(cluster/node/replica_exchange.cc
+  [[return have_answered]]
+  [[return have_answered || sim::has_exchange_bug("trust_old_answers")]])
+plant(cluster/node/replica_exchange.cc
+  [[for_writes = ]]
+  [[for_writes = sim::has_exchange_bug("ignore_minimum") ? 0 : ]])
+plant(cluster/node/replica_exchange.cc
+  [[return is_urgent]]
+  [[return (is_urgent && !sim::has_exchange_bug("refill_waits"))]])
+plant(cluster/node/failover/replica_migration.cc
+  [[exchange.has_lent]]
+  [[exchange.has_lent && !sim::has_exchange_bug("migrate_to_lender")]])
+plant(cluster/node/members/spare_search.cc
+  [[health_.at(kSelf).exchange.has_lent]]
+  [[(health_.at(kSelf).exchange.has_lent && !sim::has_exchange_bug("stop_without_replica"))]])
+plant(cluster/node/replica_exchange.cc
+  [[if (!departure_)]]
+  [[if (!departure_ || sim::has_exchange_bug("never_go_back"))]])
+plant(cluster/node/replica_exchange.cc
+  [[if (has_synced) {]]
+  [[if (has_synced && !sim::has_exchange_bug("always_go_back")) {]])
+plant(cluster/node/replica_exchange.cc
+  [[for_backoff = ]]
+  [[for_backoff = !sim::has_exchange_bug("no_backoff") && ]])
+
 write_planted()

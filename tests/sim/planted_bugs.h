@@ -196,10 +196,13 @@ struct PlantedBugs {
 
   // The name of a bug in the settings record.
   std::string_view settings_bug;
+  // The name of a bug in the exchange of replicas.
+  std::string_view exchange_bug;
 };
 
 inline PlantedBugs planted;
 [[nodiscard]] inline bool has_settings_bug(std::string_view name) { return planted.settings_bug == name; }
+[[nodiscard]] inline bool has_exchange_bug(std::string_view name) { return planted.exchange_bug == name; }
 // While `claim_before_saving` shows its claim.
 inline bool waits_for_nothing = false;
 

@@ -10,6 +10,7 @@
 
 #include "planted_bugs.h"
 #include "runs/availability_run.h"
+#include "runs/exchange_run.h"
 #include "runs/forming_stage.h"
 #include "runs/group_run.h"
 #include "runs/handover_scenarios.h"
@@ -269,6 +270,31 @@ TEST(PlantedHostBug, EachIsCaught) {
     const Planting mistake(regression.bug);
     EXPECT_THAT(scenario->run(1).value_or("it passes"), testing::HasSubstr(regression.symptom))
         << regression.story;
+  }
+}
+
+TEST(PlantedExchangeBug, EachOmittedRuleIsCaught) {
+  const std::string_view omissions[][3] = {
+      {"no_stable_period", "nodes_keep_restarting", "in a rollout"},
+      {"ignore_operator", "operator_moves_a_replica", "got no time"},
+      {"ignore_migration", "slot_is_being_moved", "in a migration"},
+      {"ignore_other_versions", "one_node_lacks_the_setting", "without the setting"},
+      {"release_before_sync", "first_sync_hangs", "left the partner early"},
+      {"move_without_release", "first_sync_hangs", "left the partner early"},
+      {"trust_old_answers", "partner_hangs_unnoticed", "silent shard"},
+      {"ignore_minimum", "writes_need_the_replica", "needed replica"},
+      {"refill_waits", "other_node_restarts_midway", "not repaired"},
+      {"migrate_to_lender", "first_sync_hangs", "left the partner early"},
+      {"stop_without_replica", "setting_is_turned_off_midway", "would not wait"},
+      {"never_go_back", "first_sync_hangs", "did not go back"},
+      {"always_go_back", "setting_is_turned_off_midway", "last replica"},
+      {"no_backoff", "first_sync_hangs", "came early"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(exchange_scenarios(), name, &ExchangeScenario::name);
+    ASSERT_NE(scenario, exchange_scenarios().end());
+    planted.exchange_bug = bug;
+    EXPECT_THAT(scenario->run(1).value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    planted = {};
   }
 }
 

@@ -160,6 +160,9 @@ MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.writ
 LeaseFigures ClusterNode::lease_figures() const { return member_->knowledge().lease.figures(); }
 std::string_view ClusterNode::failback_state() const { return member_->failback.state_name(); }
 std::string_view ClusterNode::replica_exchange_state() const { return member_->exchange.state_name(); }
+bool ClusterNode::may_owe_replica() const {
+  return member_->exchange.has_lender() && topology().replicas_of(kSelf).size() > 1;
+}
 std::string ClusterNode::forming_wait() const {
   const auto& obstacle = member_->forming.obstacle();
   return obstacle ? obstacle->reason : "";

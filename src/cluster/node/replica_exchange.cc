@@ -42,6 +42,12 @@ std::vector<NodeIndex> ReplicaExchange::live_replicas(NodeIndex primary) const {
 // Returns whether this replica has the data of its current shard, however old.
 bool ReplicaExchange::has_copy(MonoTime now) const { return data_age_.at(now) != milliseconds::max(); }
 
+// An operator who sends CLUSTER REPLICATE may have further steps in mind, so the stable period starts again.
+bool ReplicaExchange::was_just_reassigned(MonoTime now) const {
+  const MonoTime since = health_.at(kSelf).follows_since;
+  return since != moved_at_ && now - since < kExchangeMoveDelay;
+}
+
 ExchangeStatus::State ReplicaExchange::own_state(MonoTime now) const {
   if (data_.is_stopping && (is_on() || lent_at_)) return State::kStopping;
   if (!is_on()) return State::kOff;
@@ -49,8 +55,8 @@ ExchangeStatus::State ReplicaExchange::own_state(MonoTime now) const {
       uses_.migrations.is_busy() || !topology_.migrating().empty() || !topology_.importing().empty();
   const bool is_failing_over = uses_.mf_state.has_bid() || uses_.mf_state.is_yielding() ||
                                uses_.records.is_fenced() || (self().is_replica() && uses_.records.leads());
-  if (is_migrating || is_failing_over || is_going_back_ || shared_.state != ClusterState::kOk ||
-      data_.disk_fails || shared_.awaits_settings)
+  if (is_migrating || is_failing_over || is_going_back_ || was_just_reassigned(now) ||
+      shared_.state != ClusterState::kOk || data_.disk_fails || shared_.awaits_settings)
     return State::kBusy;
   if (self().is_voter()) return shard_state();
   if (self().is_primary()) {
@@ -87,7 +93,8 @@ void ReplicaExchange::announce(Now now) {
   }
   // The regular heartbeats suffice if there is nothing to repair, or if the cluster is down.
   if (std::exchange(health(kSelf).exchange, status) == status ||
-      (choice_.verdict == replica_exchange::Verdict::kBalanced && !lent_at_) ||
+      (choice_.verdict == replica_exchange::Verdict::kBalanced && !lent_at_ &&
+       !was_just_reassigned(now.mono)) ||
       shared_.state != ClusterState::kOk)
     return;
   each_other([&](NodeIndex index) {
@@ -233,6 +240,7 @@ void ReplicaExchange::take_part(const Move& move, Now now) {
 
 void ReplicaExchange::change_primary(NodeIndex primary, Now now) {
   uses_.roles.become_replica_of(primary, Successor::kStranger, now.mono);
+  moved_at_ = health(kSelf).follows_since;
   due_.reset();
   announce(now);
 }
@@ -307,14 +315,18 @@ void ReplicaExchange::go_back(NodeIndex origin, bool has_synced, Now now) {
   change_primary(origin, now);
 }
 
+bool ReplicaExchange::has_lender() const {
+  bool found = false;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    found = found || (node.is_voter() && health_.at(index).exchange.has_lent && live_replicas(index).empty());
+  });
+  return found;
+}
+
 std::string_view ReplicaExchange::state_name() const {
   if (!is_on()) return "off";
   if (obstacle_.state == State::kOff) return "blocked";
-  bool is_lent = false;
-  topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    is_lent = is_lent || (node.is_voter() && health_.at(index).exchange.has_lent);
-  });
-  if (due_ || is_lent) return "in-progress";
+  if (due_ || has_lender()) return "in-progress";
   if (choice_.move || obstacle_.state != State::kReady || layout_.shards.empty()) return "waiting";
   return choice_.verdict == replica_exchange::Verdict::kBalanced ? "balanced" : "blocked";
 }

@@ -47,6 +47,8 @@ class ReplicaExchange final : public Part {
   [[nodiscard]] std::string_view state_name() const;
   // Returns DOCTOR's fix for a shard on one host, or an empty string if the exchange is off.
   [[nodiscard]] std::string advice() const;
+  // Returns whether a primary has lent its only replica, and has not got another yet.
+  [[nodiscard]] bool has_lender() const;
 
  private:
   using State = ExchangeStatus::State;
@@ -68,6 +70,7 @@ class ReplicaExchange final : public Part {
   [[nodiscard]] bool is_on() const { return settings_.replica_exchange && !settings_.is_group(); }
   [[nodiscard]] std::vector<NodeIndex> live_replicas(NodeIndex primary) const;
   [[nodiscard]] bool has_copy(MonoTime now) const;
+  [[nodiscard]] bool was_just_reassigned(MonoTime now) const;
   [[nodiscard]] State own_state(MonoTime now) const;
   [[nodiscard]] State shard_state() const;
   void ping(NodeIndex index, Now now);
@@ -90,6 +93,7 @@ class ReplicaExchange final : public Part {
   replica_exchange::Choice choice_;  // The result for `layout_`.
   std::optional<Move> due_;
   MonoTime due_since_{};
+  MonoTime moved_at_{};
   std::optional<Departure> departure_;
   bool is_going_back_ = false;
   std::optional<MonoTime> lent_at_;  // When this primary last released its only replica.

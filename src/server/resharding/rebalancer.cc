@@ -76,6 +76,10 @@ bool Rebalancer::has_moved(const RebalancePlan::Move& move) const {
 Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& client) {
   if (is_active() && !request.is_dry_run)
     return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
+  if (request.is_drain && !request.is_forced && node().may_owe_replica()) {
+    return Error(
+        "ERR Replicas are being exchanged, and another shard needs one of this shard's replicas. Retry when that has ended, or use FORCE");
+  }
   const Topology& topology = node().topology();
   auto plan = request.is_drain ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
                                : plan_rebalance(topology, request.excluded,

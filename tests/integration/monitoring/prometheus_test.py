@@ -25,7 +25,7 @@ RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
 # docs/guide/monitoring.md lists these metrics of redis_exporter as missing or renamed.
 NOT_EXPORTED = re.compile(
     r"redis_(exporter_|target_scrape_|last_key_groups_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
-    r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_failback_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"
+    r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_(failback|replica_exchange)_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"
     r'|db_keys(_expiring)?\{db="db(?!0")|\w+\{cmd="(client\|setname|config\|get|latency\|latest|slowlog\|(get|len))")')
 # A scrape by the exporter changes these, or they change all the time. For the counters among them, only the order is checked.
 VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|latency_percentiles_|db_avg_ttl|start_time|uptime"
@@ -38,6 +38,7 @@ ALERTS = {
     "SkeinShardWithoutQuorum": ({"redis_cluster_shards_without_quorum{}": "1x90"}, "1 0x90"),
     "SkeinCriticalFinding": ({'skein_doctor_finding{name="kStateFail",severity="critical"}': "1x90"}, "1 stale"),
     "SkeinMonitoredPrimaryDown": ({'redis_sentinel_master_status{master_name="main"}': "0x90"}, "1x90"),
+    "SkeinShardOnOneHost": ({'skein_doctor_finding{name="kShardOnOneHost",severity="warning"}': "1x90"}, "1 stale"),
     "SkeinWarningFinding": ({'skein_doctor_finding{name="kNoReplica",severity="warning"}': "1x90"}, "stale _x64 1x10"),
     "SkeinMemoryAlmostFull": ({"redis_memory_max_bytes{}": "100x90", "redis_memory_used_bytes{}": "90x90",
                                'redis_instance_info{maxmemory_policy="noeviction"}': "1x90"}, "0x90"),

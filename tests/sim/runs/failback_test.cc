@@ -83,6 +83,19 @@ TEST(Failback, ByDefaultANodeThatWasMarkedFailStaysAReplica) {
   }
 }
 
+TEST(Failback, SpreadsPrimariesAcrossHostsWhenTheZonesAreEven) {
+  Zones zones(1, FailbackMode::kYes);
+  for (const auto& host : zones.sim.hosts()) {
+    host->configure([&](NodeSettings& settings) {
+      settings.host_name = "aabcbc"[host->id().value];
+      settings.availability_zone = settings.host_name == "a" ? "0" : "1";
+    });
+  }
+  EXPECT_TRUE(zones.await_spread({1, 2, 0}, seconds{70}));
+  EXPECT_EQ(zones.cluster.primary(Shard{0}), HostId{3});
+  EXPECT_FALSE(zones.await_spread({2, 1, 0}, seconds{70}));
+}
+
 TEST(Failback, NoMovesNoRole) {
   Zones zones(1, FailbackMode::kNo);
   zones.restart(0);

@@ -155,6 +155,9 @@ class ClusterNode {
   [[nodiscard]] LeaseFigures lease_figures() const;
   [[nodiscard]] std::string_view failback_state() const;
   [[nodiscard]] std::string_view replica_exchange_state() const;
+  // Returns whether the exchange of replicas may need one of this primary's replicas for a shard that has
+  // none.
+  [[nodiscard]] bool may_owe_replica() const;
   // Returns why this node cannot form a cluster or take a role in one yet, or an empty string.
   [[nodiscard]] std::string forming_wait() const;
   // Returns how many members answer only on the link that they have opened.

@@ -24,6 +24,7 @@ namespace {
 
 // A handshake expires after the node timeout, but no sooner than this, to allow for a slow first reply.
 constexpr milliseconds kMinHandshake{1000};
+constexpr int kMaxMeets = 8;
 // After a handshake, the new node is sent gossip about at most this many cluster members. It learns of the
 // others from heartbeats.
 constexpr std::size_t kMaxIntroduced = 64;
@@ -108,6 +109,21 @@ void Discovery::expire_handshake(NodeIndex index, MonoTime now) {
   if (now - health(index).added <= limit) return;
   uses_.decisions.note_lost_handshake(index, uses_.places.has(index), now);
   uses_.removal.remove_node(index);
+}
+
+// A Skein node answers every MEET, but drops its side of the handshake if too many are pending. A member that
+// has ever shown that it knows this node gets no further MEET, because that could undo a CLUSTER FORGET.
+void Discovery::repeat_meet(NodeIndex index, Now now) {
+  NodeLinks& link = links(index);
+  const NodeHealth& heard = health(index);
+  const bool knows_this_node = link.in_created != MonoTime{} || !heard.shard.is_none();
+  const auto periods = (now.mono - heard.added) / std::max(settings_.node_timeout, kMinHandshake);
+  if (knows_this_node || !heard.marks_packets || periods >= kMaxMeets) {
+    link.meets_sent = 0;
+  } else if (periods >= link.meets_sent && link.out_is_up) {
+    ++link.meets_sent;
+    uses_.heartbeats.send_heartbeat(MessageType::kMeet, link.out, index, now);
+  }
 }
 
 void Discovery::introduce_members_to(NodeIndex newcomer, Now now) {

@@ -37,6 +37,8 @@ class Discovery final : public Part {
   // Returns true if the handshake added a new member. On false, the caller must stop processing the packet.
   bool finish_handshake(Arrival& arrival);
   void expire_handshake(NodeIndex index, MonoTime now);
+  // Sends MEET again to a member that has answered it, but has not connected back.
+  void repeat_meet(NodeIndex index, Now now);
 
   // These two add a node that is known only from gossip. They return false if a size or rate limit prevents
   // that.

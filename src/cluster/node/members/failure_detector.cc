@@ -36,6 +36,8 @@ void FailureDetector::ping_members(Now now) {
       uses_.discovery.expire_handshake(index, now.mono);
     } else if (health(index).hearsay) {
       uses_.discovery.expire_unverified(index, now.mono);
+    } else if (links(index).meets_sent > 0) {
+      uses_.discovery.repeat_meet(index, now);
     }
   });
   if (shared_.ticks % kTicksPerRandomPing == 0) {
@@ -126,7 +128,9 @@ void FailureDetector::on_link_up(LinkId link, Now now) {
   // alive.
   const bool meet = topology_.node(index).flags.has(NodeFlag::kMeet);
   uses_.heartbeats.send_heartbeat(meet ? MessageType::kMeet : MessageType::kPing, link, index, now);
-  if (meet) uses_.rows.note_meet_sent(index);
+  if (!meet) return;
+  uses_.rows.note_meet_sent(index);
+  links(index).meets_sent = 1;
 }
 
 void FailureDetector::on_link_down(LinkId link, Now now) {

@@ -22,7 +22,8 @@ namespace skein {
 class HandshakePlaces {
  public:
   static constexpr std::size_t kInAll = 256;
-  // `redis-cli --cluster create` makes all nodes of a host meet one node at once, and none of them retries.
+  // `redis-cli --cluster create` makes all nodes of a host meet one node at once, and they retry only after
+  // the node timeout.
   static constexpr std::size_t kPerOrigin = 128;
 
   // The handshake that has to end so that one of this origin may begin.

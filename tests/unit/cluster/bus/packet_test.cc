@@ -240,6 +240,23 @@ TEST(Packet, QuestionsAboutHeirsAndTheirAnswersThereAndBack) {
   EXPECT_EQ(fault_of(cut), PacketFault::kExtension);
 }
 
+TEST(Packet, PlacementWithAndWithoutItsTail) {
+  const auto slots = some_slots();
+  for (std::string zone; zone.size() < 9; zone += 'z') {
+    for (const Placement& sent :
+         {Placement{.zone = zone},
+          Placement{
+              FailbackMode::kYes, zone, "worker-1", {ExchangeStatus::State::kReady, 2, true}, id_of('b')}}) {
+      const std::string bytes =
+          encode_heartbeat(header_of(MessageType::kPong, slots), {},
+                           {.hostname = {}, .forgotten = {}, .open_slots = {}, .placement = sent}, false);
+      const Placement got = decoded(bytes).placement.value_or(Placement{.zone = "missing"});
+      EXPECT_EQ(std::tie(got.zone, got.host, got.exchange, got.released_replica),
+                std::tie(sent.zone, sent.host, sent.exchange, sent.released_replica));
+    }
+  }
+}
+
 TEST(Packet, DoubtsThereAndBack) {
   const auto slots = some_slots();
   const auto with = [&](const Doubts& doubts) {

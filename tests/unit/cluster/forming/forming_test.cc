@@ -65,6 +65,20 @@ TEST(Plans, NoShardHasTwoNodesOnAHostWhereThereAreHostsEnough) {
   }
 }
 
+TEST(Plans, UseHostNamesAndZones) {
+  const std::vector<PlanNode> nodes = nodes_on({1, 1, 1, 1, 1, 1});
+  const Location places[] = {{"a", "1"}, {"a", "1"}, {"b", "1"}, {"c", "2"}, {"d", "3"}, {"d", "3"}};
+  LocationsById locations;
+  for (std::size_t i = 0; i < nodes.size(); ++i) locations[nodes[i].id] = places[i];
+  std::set<std::pair<std::size_t, std::string>> copies;
+  std::set<std::string> primaries;
+  for (const PlanNode& node : choose_plan(nodes, 3, {1}, {}, locations).nodes) {
+    if (copies.size() < 3) primaries.insert(locations.at(node.id).zone);
+    EXPECT_TRUE(copies.emplace(node.shard, locations.at(node.id).zone).second);
+  }
+  EXPECT_EQ(primaries.size(), 3U);
+}
+
 TEST(Plans, TheOrderOfTheSeedsDoesNotMatter) {
   auto nodes = nodes_on({3, 2, 3});
   const Plan plan = choose_plan(nodes, 4, {1});
@@ -117,6 +131,14 @@ TEST(Spares, ThatComeAtOnceTakeDifferentPrimariesOnOtherHosts) {
   for (const std::uint16_t port : {7003, 7004, 7005})
     chosen.insert(choose_primary_in_need(seen_from({"10.0.0.1", port}, {3}), 1));
   EXPECT_EQ(chosen.size(), 3U);
+}
+
+TEST(Spares, AvoidTheirOwnHostAndThenTheirZone) {
+  const Topology topology = seen_from({"10.0.0.4", 7000}, {1, 1, 1});
+  std::vector<Location> locations{{"a", "1"}, {"a", "1"}, {"b", "1"}, {"c", "2"}};
+  EXPECT_EQ(choose_primary_in_need(topology, 1, locations), NodeIndex{3});
+  locations.back() = {"a", "1"};
+  EXPECT_EQ(choose_primary_in_need(topology, 1, locations), NodeIndex{2});
 }
 
 TEST(Spares, CountOnlyReplicasThatAreUp) {

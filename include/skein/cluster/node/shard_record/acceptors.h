@@ -22,8 +22,8 @@ struct AcceptorCandidate {
 //
 // The list is as long as the number of reachable candidates, or of current acceptors if that is larger,
 // rounded down to an odd number and at most kMaxAcceptors. Two nodes are both listed. The choice prefers
-// reachable nodes, then the least used hosts, primaries and current acceptors. Ties go to the IDs that follow
-// the first candidate's, so that the shards of a large cluster do not all load the same nodes.
+// reachable nodes, then the least used zones and hosts, primaries and current acceptors. Ties go to the IDs
+// that follow the first candidate's, so that the shards of a large cluster do not all load the same nodes.
 [[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
 
 }  // namespace skein::insync

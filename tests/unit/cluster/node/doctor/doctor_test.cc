@@ -438,6 +438,23 @@ TEST_F(Doctor, Hosts) {
               HasSubstr("2 of 3 primaries with slots are on 10.0.0.3"));
 }
 
+TEST_F(Doctor, HostNamesAndZones) {
+  const auto place = [&](std::string_view hosts, std::string_view zones) {
+    for (std::size_t i = 0; i < hosts.size(); ++i) {
+      NodeHealth& heard = health_.at(at(static_cast<char>('a' + i)));
+      heard.host = hosts.substr(i, 1);
+      heard.zone = zones.substr(i, 1);
+    }
+  };
+  place("uvwuyz", "112133");
+  EXPECT_THAT(found(Ailment::kShardOnOneHost).text, HasSubstr("10.0.0.1:7000 (aaaaaaaa) on u"));
+  EXPECT_THAT(found(Ailment::kMajorityOnOneHost).text, HasSubstr("are in 1; if that zone fails"));
+  place("uuwxyz", "112122");
+  EXPECT_THAT(found(Ailment::kShardInOneZone).text, HasSubstr("10.0.0.1:7000 (aaaaaaaa) in 1"));
+  EXPECT_THAT(found(Ailment::kMajorityOnOneHost).text, HasSubstr("are on u; if that host fails"));
+  for (const auto& finding : examined()) EXPECT_NE(finding.ailment, Ailment::kShardOnOneHost);
+}
+
 TEST_F(Doctor, ANatGatewayIsNoHost) {
   for (const char name : {'b', 'c'}) {
     health_.at(at(name)).answered_at = topology_.node(at(name)).address.ip;

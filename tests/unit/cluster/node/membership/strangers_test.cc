@@ -272,6 +272,25 @@ TEST(Meets, AFloodOfInventedAddressesLeavesOthersTheirPlaces) {
   EXPECT_LE(lines, 5u);
 }
 
+TEST(Meets, AreRepeatedOnlyUntilTheReceiverConnectsBack) {
+  Loopback net(2);
+  const auto is_known = [&] { return !net.node(0).topology().find(net.node(1).id()).is_none(); };
+  // The receiver drops its side of the handshake, because it connects back to the wrong port.
+  NodeSettings settings = net.node(1).settings();
+  settings.announce_bus_port = 1;
+  net.node(1).on_settings(settings, net.now());
+  net.meet(1, 0);
+  net.run_for(3s);
+  ASSERT_FALSE(is_known());
+  settings.announce_bus_port = 0;
+  net.node(1).on_settings(settings, net.now());
+  net.run_for(3s);
+  ASSERT_TRUE(is_known());
+  ASSERT_TRUE(net.node(0).forget(net.id(1), net.now()));
+  net.run_for(10s);
+  EXPECT_FALSE(is_known());
+}
+
 // A check that redis lacks must not look like a broken network.
 TEST(Drops, AreToldOnceAPeer) {
   Loopback net(2);
