@@ -136,6 +136,10 @@ std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const 
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
     const SecretInfo* const theirs = bus_.signers().info_of(node.id);
+    // A node that is replaced without its files leaves its old ID behind, which can never prove the secret.
+    const bool is_leftover =
+        (node.has_failed() || node.is_suspected()) && !node.is_voter() && node.primary.is_none();
+    if (is_leftover && theirs == nullptr && own.is_required) return;
     secret.members.push_back({.name = name_node(node),
                               .has_first = theirs != nullptr && theirs->has(own.numbers[0]),
                               .has_second = theirs != nullptr && theirs->has(own.numbers[1]),
