@@ -281,13 +281,30 @@ deep_packages() {
   SKEIN_IMAGE=build /usr/bin/python3 tests/integration/packaging/container_test.py
 }
 
+# The Helm chart and the manifest on a real control plane. The tests mostly wait, so four classes run at a time.
+deep_kubernetes() {
+  local tools=$root/build/kubernetes tests=tests/integration/kubernetes
+  build release skein-server
+  build_release d17807b4
+  export PATH=$tools/bin:$PATH SKEIN_SERVER=$root/build/release/bin/skein-server SKEIN_PREVIOUS=$root/build/releases/d17807b4/skein-server
+  if ! hash etcd kube-apiserver kube-scheduler kube-controller-manager kubectl helm; then
+    command -v micromamba >/dev/null || { echo "Put those programs or micromamba on the PATH."; return 1; }
+    micromamba create -y -p "$tools" -c conda-forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4
+  fi
+  run_unskipped packaging/chart_checks.py
+  run_unskipped kubernetes/resize_checks.py
+  rm -rf --one-file-system "$results/kubernetes"
+  sed -n 's/^class \(.*\)(Operations):$/\1/p' $tests/operations_test.py |
+    $tests/bed.py "$results/kubernetes" xargs -P 4 -n 1 $tests/operations_test.py
+}
+
 # The README's two commands on minimal Debian 12 and 13 systems.
 deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py; }
 
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption packages arm64)
+serving=(fresh asan tsan threads trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -45,7 +45,7 @@ def start_control_plane(folder, cleanup):
           "--service-account-key-file=tls.crt", "--service-account-signing-key-file=tls.key",
           "--service-account-issuer=https://kubernetes.default.svc", f"--service-cluster-ip-range={API_SERVICE}/16",
           "--disable-admission-plugins=TaintNodesByCondition", "--enable-admission-plugins=PodNodeSelector",
-          "--enable-priority-and-fairness=false")
+          "--feature-gates=PodTopologyLabelsAdmission=true", "--enable-priority-and-fairness=false")
     api = Api(folder)
 
     def is_ready():

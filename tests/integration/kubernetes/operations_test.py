@@ -1,0 +1,236 @@
+#!/usr/bin/python3
+"""Operates the Helm chart and the plain manifest under a writer, which must lose no acknowledged write. Run it through bed.py."""
+
+import json
+import os
+import ssl
+import sys
+import unittest
+
+import yaml
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from deployment import TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
+from testbed import wait_until  # noqa: E402
+from testbed.debian import run  # noqa: E402
+from testbed.servers import REPOSITORY  # noqa: E402
+from writer import Endpoint, Refused, missing_writes  # noqa: E402
+
+MANIFEST = "packaging/kubernetes/skein.yaml"
+
+
+class Operations(DeploymentTest):
+    def deploy(self, *values, **client_options):
+        self.install(*values)
+        self.start_writer(self.endpoint_of(**client_options))
+        self.verify("install")
+
+    def change_a_directive(self):
+        self.upgrade("config.slowlog-max-len=77")
+        self.verify("upgrade")
+        self.assertEqual({"77"}, eventually(lambda: self.setting("slowlog-max-len")))
+
+    def undo_during_rollout(self):
+        """Undoes the current rollout while its third pod is being replaced. The controller may then stop a second pod."""
+        wait_until(lambda: not (pod := self.api.find("pods", self.namespace, "skein-3")) or not is_ready(pod), 300, "the third pod to stop")
+        self.kubectl("rollout", "undo", "statefulset/skein")
+        self.verify("undo during a rollout")
+
+    def drain_each_worker(self):
+        for worker in self.workers:
+            self.kubectl("drain", worker, "--delete-emptydir-data", TIMEOUT)
+            self.assertNotIn(worker, [pod["spec"].get("nodeName") for pod in self.pods().values()])
+            self.kubectl("uncordon", worker)
+        self.verify("draining each worker")
+
+    def resize(self, shards):
+        self.upgrade(f"cluster.shards={shards}")
+        self.verify(f"{shards} shards")
+        eventually(lambda: self.assert_balanced(shards), 30)
+
+    def assert_only_password(self, new, old):
+        for pod in self.pods().values():
+            Endpoint(pod["status"]["podIP"], [new]).connect().close()
+            self.assertRaises(Refused, Endpoint(pod["status"]["podIP"], [old]).connect)
+
+    def wait_for_job(self, prefix):
+        """Returns the log of a pod of that job that has succeeded."""
+        def find_pod():
+            pods = [pod for pod in self.api.list("pods", self.namespace) if pod["metadata"]["name"].startswith(prefix)]
+            by_phase = {pod["status"]["phase"]: pod["metadata"]["name"] for pod in pods}
+            self.assertIn("Succeeded", by_phase)
+            return by_phase["Succeeded"]
+        return self.kubectl("logs", eventually(find_pod))
+
+    def back_up_and_restore(self, *target_values, **client_options):
+        """Restores a scheduled backup into a second release."""
+        self.api.create("persistentvolumeclaims", self.namespace, {"metadata": {"name": "backups"}, "spec": {
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}})
+        numbers, values = list(self.writer.acknowledged), ("backup.enabled=true", "backup.claimName=backups")
+        self.upgrade(*values, "backup.schedule=* * * * *", "backup.keep=100")
+        backup = self.wait_for_job("skein-backup-").split()[-1]
+        self.install(*values, *target_values, release="skein-copy")
+        target = self.endpoint_of("skein-copy", **client_options)
+        self.assertEqual(numbers, missing_writes(target, numbers))
+        job = json.loads(self.kubectl("create", "job", "restore", "--from=cronjob/skein-copy-backup", "--dry-run=client", "--output=json"))
+        job["spec"]["template"]["spec"]["containers"][0]["env"].append({"name": "RESTORE", "value": backup})
+        self.api.create("jobs", self.namespace, job)
+        self.wait_for_job("restore-")
+        self.assertEqual([], missing_writes(target, numbers))
+        self.verify("backup and restore")
+
+
+class Rollouts(Operations):
+    def test_upgrade_undo_and_rollback_of_a_bad_directive(self):
+        self.deploy()
+        self.assert_balanced(3)
+        self.assert_spread()
+        self.change_a_directive()
+        self.kubectl("rollout", "restart", "statefulset/skein")
+        self.undo_during_rollout()
+        with self.assertRaises(AssertionError):
+            self.upgrade("config.no-such-directive=1", options=("--wait", "--timeout=60s"))
+        self.writer.wait_for_all_keys()
+        self.helm("rollback", "skein", "--wait", TIMEOUT)
+        self.verify("rollback of a bad directive")
+        eventually(self.assert_no_warnings)
+
+
+class Drains(Operations):
+    def test_no_shard_stays_on_one_worker(self):
+        self.deploy()
+        # The scheduler may happen to separate all shards in a drain, so first force a replica onto its primary's worker.
+        (primary, replica), _ = self.shards()[0]
+        others = set(self.workers) - {primary["spec"]["nodeName"]}
+        self.kubectl("cordon", *others)
+        self.kubectl("delete", "pod", replica["metadata"]["name"], TIMEOUT)
+        eventually(self.assert_rolled_out)
+        self.kubectl("uncordon", *others)
+        self.assertEqual(primary["spec"]["nodeName"], self.pods()[replica["metadata"]["name"]]["spec"]["nodeName"])
+        eventually(self.assert_spread)
+        self.verify("exchange of replicas")
+        self.drain_each_worker()
+        eventually(lambda: (self.assert_spread(), self.assert_balanced(3)))
+        self.verify("repair after the drains")
+
+
+class Resizing(Operations):
+    def test_three_to_five_to_three_shards(self):
+        self.deploy("networkPolicy.enabled=true")
+        first_pods = self.pod_uids()
+        self.resize(5)
+        self.resize(3)
+        self.resize(5)  # The new pods get the volumes of the removed ones.
+        self.helm("rollback", "skein", "1", "--wait", TIMEOUT)
+        self.verify("rollback to 3 shards")
+        eventually(lambda: (self.assert_balanced(3), self.assert_spread(), self.assert_no_warnings()))
+        self.assertEqual(first_pods, self.pod_uids())
+
+
+class Passwords(Operations):
+    def test_a_change_in_one_step(self):
+        self.deploy()
+        old, = self.endpoint.passwords
+        self.endpoint.passwords = [old, "second"]
+        self.upgrade("auth.password=second")
+        self.verify("password change")
+        self.assert_only_password("second", old)
+
+    def test_an_existing_secret_changes_without_a_failed_login(self):
+        def store(password, additional=""):
+            self.apply(json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "mine"},
+                                   "stringData": {"password": password, "additional-password": additional}}))
+
+        old, new = "with \"quotes' and \\ $(POD_NAME)", "--größer #*"
+        store(old)
+        self.deploy("auth.existingSecret=mine", "mode=group", password=old, group="mymaster")
+        store(old, new)
+        self.upgrade()
+        self.endpoint.passwords = [new]
+        store(new)
+        self.upgrade()
+        self.verify("password change in two steps")
+        self.assert_only_password(new, old)
+        self.assertNotIn("WRONGPASS", self.writer.errors)
+
+
+class NoVolumes(Operations):
+    def test_upgrade_undo_drains_and_resizing(self):
+        self.deploy("persistence.enabled=false")
+        self.assertEqual([], self.api.list("persistentvolumeclaims", self.namespace))
+        self.change_a_directive()
+        self.kubectl("rollout", "restart", "statefulset/skein")
+        self.undo_during_rollout()
+        eventually(self.assert_no_warnings)
+        self.drain_each_worker()
+        eventually(self.assert_spread)
+        self.resize(4)
+        self.resize(3)
+
+
+class Tls(Operations):
+    WORKERS, ZONES = 4, 2
+
+    def test_a_cluster_in_two_zones(self):
+        self.install("tls.enabled=true", "networkPolicy.enabled=true")
+        self.start_writer(self.endpoint_of(tls=ssl.create_default_context(cadata=self.secret("skein-tls", "ca.crt"))))
+        self.verify("install")
+        self.assertEqual({"0"}, eventually(lambda: self.setting("port")))
+        for pods, _ in self.shards():
+            self.assertEqual(2, len({pod["metadata"]["labels"]["topology.kubernetes.io/zone"] for pod in pods}))
+        self.change_a_directive()
+        self.resize(4)
+        self.back_up_and_restore("cluster.replicas=0")
+
+
+class Group(Operations):
+    def test_upgrade_drains_and_backup(self):
+        self.deploy("mode=group", "networkPolicy.enabled=true", group="mymaster")
+        self.change_a_directive()
+        self.drain_each_worker()
+        self.back_up_and_restore("mode=group", group="mymaster")
+
+    def test_without_volumes(self):
+        self.deploy("mode=group", "persistence.enabled=false", group="mymaster")
+        self.change_a_directive()
+        eventually(self.assert_no_warnings)
+        self.drain_each_worker()
+
+
+class Single(Operations):
+    def test_upgrade_drains_and_reinstallation(self):
+        self.deploy("mode=single")
+        self.change_a_directive()
+        self.drain_each_worker()
+        with self.assertRaisesRegex(AssertionError, "cannot change mode"):
+            self.upgrade("mode=cluster")
+        self.helm("uninstall", "skein", "--wait", "--cascade=foreground", TIMEOUT)
+        self.install("mode=single")
+        self.endpoint.passwords = self.endpoint_of().passwords
+        self.verify("reinstallation")
+
+
+class PlainManifest(Operations):
+    def test_upgrade_from_0_1_0(self):
+        def versions():
+            return {self.ask(pod, "INFO", "server").partition(b"skein_version:")[2].split()[0] for pod in self.pods().values()}
+
+        self.assertIn("SKEIN_PREVIOUS", list(os.environ), "bed.py needs the server of release 0.1.0")
+        old = list(yaml.safe_load_all(run("git", "-c", "safe.directory=*", "show", f"d17807b4:{MANIFEST}", cwd=REPOSITORY)))
+        old[1]["spec"]["template"]["spec"]["containers"][0]["image"] = "skein:previous"
+        self.kubectl("create", "secret", "generic", "skein", "--from-literal=auth.conf=requirepass secret\nmasterauth secret")
+        self.apply(yaml.safe_dump_all(old))
+        self.start_writer(Endpoint(f"skein.{self.namespace}.svc.cluster.local", ["secret"]))
+        self.verify("install of 0.1.0")
+        self.apply((REPOSITORY / MANIFEST).read_text())
+        self.undo_during_rollout()
+        self.assertEqual({b"0.1.0"}, versions())
+        self.apply((REPOSITORY / MANIFEST).read_text())
+        self.verify("upgrade")
+        self.assertNotIn(b"0.1.0", versions())
+        eventually(lambda: (self.assert_balanced(3), self.assert_spread(), self.assert_no_warnings()))
+
+
+if __name__ == "__main__":
+    unittest.main()
