@@ -14,6 +14,7 @@ namespace skein::doctor {
 struct Problem {
   std::string text;
   std::string cure;
+  std::vector<NodeId> nodes{};  // As in Diagnosis.
 };
 
 struct Check {

@@ -92,24 +92,38 @@ std::optional<Problem> plain_bus_accepted(const NodeCondition& node) {
 std::string name_refusals(const NodeCondition& node) {
   std::vector<std::string> each;
   each.reserve(node.refused_links.size());
-  for (const auto& [address, why] : node.refused_links) each.push_back(fmt::format("{} ({})", address, why));
+  for (const auto& [address, why, id] : node.refused_links)
+    each.push_back(fmt::format("{} ({})", address, why));
   return list_some(each);
+}
+
+// Either side of a rejected connection may be at fault.
+Problem describe_refusals(const NodeCondition& node, const char* text, const char* cure) {
+  Problem problem{text + name_refusals(node), cure, {node.id}};
+  std::vector<std::string> expired;
+  for (const auto& [address, why, id] : node.refused_links) {
+    problem.nodes.push_back(id);
+    if (is_expired_peer_error(why)) expired.push_back(address);
+  }
+  if (!expired.empty())
+    problem.cure = "renew the certificate of each node with these bus ports: " + list_some(expired);
+  return problem;
 }
 
 bool is_shut_out(const NodeCondition& node) { return 2 * node.refused_links.size() > node.other_members; }
 
 std::optional<Problem> shut_out(const NodeCondition& node) {
   if (!is_shut_out(node)) return std::nullopt;
-  return Problem{
-      "most nodes are reachable but reject this node's cluster bus connections: " + name_refusals(node),
+  return describe_refusals(
+      node, "most nodes are reachable but reject this node's cluster bus connections: ",
       "give this node the same cluster-secret, tls-cluster and CA as the others. Do this before following "
-      "any advice about unreachable nodes"};
+      "any advice about unreachable nodes");
 }
 
 std::optional<Problem> call_refused(const NodeCondition& node) {
   if (node.refused_links.empty() || is_shut_out(node)) return std::nullopt;
-  return Problem{"these bus ports are reachable, but TLS or authentication fails: " + name_refusals(node),
-                 "give these nodes the same cluster-secret, tls-cluster and CA as the others"};
+  return describe_refusals(node, "these bus ports are reachable, but TLS or authentication fails: ",
+                           "give these nodes the same cluster-secret, tls-cluster and CA as the others");
 }
 
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
@@ -123,12 +137,24 @@ std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant
 bool lacks_first(const Member& member) { return !member.has_first; }
 
 std::optional<Problem> secret_not_shared(const NodeCondition& node) {
-  const std::string names = node.bus_secret ? name_members(*node.bus_secret, lacks_first) : "";
+  if (!node.bus_secret) return std::nullopt;
+  std::vector<std::string> names;
+  std::vector<NodeId> ids;
+  for (const Member& member : node.bus_secret->members) {
+    // If the secret is required, a member that neither signs nor rejects connections is merely absent.
+    const bool is_absent =
+        node.bus_secret->is_required && !member.signs &&
+        std::ranges::count(node.refused_links, member.id, &NodeCondition::RefusedLink::node) == 0;
+    if (member.has_first || is_absent) continue;
+    names.push_back(member.name);
+    ids.push_back(member.id);
+  }
   if (names.empty()) return std::nullopt;
   return Problem{
-      fmt::format("the cluster secret is not known to be shared by {}{}", names,
+      fmt::format("the cluster secret is not known to be shared by {}{}", list_some(names),
                   node.bus_secret->is_required ? ", and unsigned packets are rejected" : ""),
-      "set the same cluster-secret on each. A node that is down or does not run Skein cannot prove it"};
+      "set the same cluster-secret on each. A node that is down or does not run Skein cannot prove it",
+      std::move(ids)};
 }
 
 std::optional<Problem> secret_not_required(const NodeCondition& node) {

@@ -34,6 +34,24 @@ std::optional<Problem> stale_reads_refused(const NodeCondition& node) {
                  "replica-serve-stale-data yes allows stale reads meanwhile"};
 }
 
+std::optional<Problem> login_rejected(const NodeCondition& node) {
+  if (!node.lost_primary) return std::nullopt;
+  const auto& lost = *node.lost_primary;
+  if (lost.rejection == LinkRejection::kPermission) {
+    return Problem{fmt::format("the primary {} does not allow this replica's masteruser to replicate",
+                               lost.address),
+                   fmt::format("on {}: ACL SETUSER {} +psync +replconf +ping", lost.address,
+                               lost.user.empty() ? "default" : lost.user)};
+  }
+  if (lost.rejection != LinkRejection::kPassword) return std::nullopt;
+  return Problem{
+      fmt::format("the primary {} rejects this replica, because its password is wrong or missing",
+                  lost.address),
+      fmt::format(
+          "CONFIG SET masterauth <the password of {}{}>, and correct it in this replica's configuration too",
+          lost.user.empty() ? "" : "user " + lost.user + " on ", lost.address)};
+}
+
 std::optional<Problem> primary_lost(const NodeCondition& node) {
   if (node.in_cluster || !node.lost_primary) return std::nullopt;
   const auto& lost = *node.lost_primary;
@@ -42,6 +60,9 @@ std::optional<Problem> primary_lost(const NodeCondition& node) {
   std::string text = fmt::format("this replica has no link to its primary {}", lost.address);
   text += lost.down_seconds < 0 ? ", and has never synced with it: do not promote it"
                                 : fmt::format(", for {} s", lost.down_seconds);
+  if (lost.rejection == LinkRejection::kExpiredCertificate)
+    return Problem{text + "; the primary's certificate has expired",
+                   "renew the certificate of " + lost.address};
   if (!lost.trouble.empty()) text += fmt::format("; its last full sync failed: {}", lost.trouble);
   std::string cure =
       lost.trouble.empty()
@@ -101,6 +122,7 @@ std::optional<Problem> replica_lacks_module(const NodeCondition& node) {
 
 constexpr Check kReplicationChecks[] = {
     {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
+    {"kLoginRejected", Severity::kWarning, login_rejected},
     {"kResigned", Severity::kWarning, resigned},
     {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
     {"kPrimaryLinkDown", Severity::kWarning, primary_lost},

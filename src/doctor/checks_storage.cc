@@ -13,6 +13,16 @@ std::string free_space_advice(const NodeCondition& node) {
                      node.kept_copies.empty() ? "" : " (backup copies use some of it, see kKeptCopies)");
 }
 
+std::optional<Problem> disk_is_full(const NodeCondition& node) {
+  if (!node.is_disk_full) return std::nullopt;
+  const bool awaits_sync = node.lost_primary && !node.lost_primary->trouble.empty();
+  return Problem{fmt::format("the disk that holds {} is full", node.folder),
+                 free_space_advice(node) + (node.last_snapshot_failed ? ", then run BGSAVE"
+                                            : awaits_sync
+                                                ? "; INFO replication shows when the full sync is retried"
+                                                : "; the server then recovers by itself")};
+}
+
 std::optional<Problem> append_only_fails(const NodeCondition& node) {
   if (node.aof_error.empty()) return std::nullopt;
   const std::string lacks =
@@ -55,15 +65,15 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
   if (!node.memory_shortage) return std::nullopt;
   const auto& memory = *node.memory_shortage;
   const bool evicts = memory.policy != "noeviction";
-  return Problem{fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
-                             "of {} bytes are used, and {}",
-                             memory.used, memory.limit,
-                             evicts ? fmt::format("{} finds no key to evict", memory.policy)
-                                    : std::string("maxmemory-policy noeviction forbids eviction")),
-                 evicts ? "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy "
-                          "allkeys-lru"
-                        : "CONFIG SET maxmemory higher, delete keys, or CONFIG SET maxmemory-policy to one "
-                          "that evicts"};
+  return Problem{
+      fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
+                  "of {} bytes are used, and {}",
+                  memory.used, memory.limit,
+                  evicts ? fmt::format("{} finds no key to evict", memory.policy)
+                         : std::string("maxmemory-policy noeviction forbids eviction")),
+      fmt::format(
+          "CONFIG SET maxmemory {}mb, if the host or container has that much to spare. Otherwise delete keys, or let a cache evict them with CONFIG SET maxmemory-policy allkeys-lru",
+          ((memory.used + (memory.used / 4)) >> 20) + 1)};
 }
 
 std::optional<Problem> maxmemory_exceeds_container(const NodeCondition& node) {
@@ -128,6 +138,7 @@ std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
 }
 
 constexpr Check kStorageChecks[] = {
+    {"kDiskFull", Severity::kWarning, disk_is_full},
     {"kAppendOnlyFails", Severity::kCritical, append_only_fails},
     {"kSnapshotsFail", Severity::kCritical, snapshots_fail},
     {"kMemoryFull", Severity::kCritical, memory_is_full},

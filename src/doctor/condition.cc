@@ -13,11 +13,12 @@ std::vector<Diagnosis> examine(const NodeCondition& node) {
     for (const doctor::Check& check : checks) {
       if (auto complaint = check.run(node)) {
         found.push_back({std::string(check.name), check.severity, std::move(complaint->text),
-                         std::move(complaint->cure)});
+                         adapt_to_shared_names(std::move(complaint->cure), node.is_shared),
+                         std::move(complaint->nodes)});
       }
     }
   }
-  return join_findings(std::move(found), {});
+  return order_by_cause(std::move(found));
 }
 
 std::string format_report(const NodeCondition& node) {

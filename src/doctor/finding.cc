@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "catalog.h"
+
 namespace skein {
 
 std::string_view severity_name(Severity severity) {
@@ -21,12 +23,6 @@ void FindingCounts::add(Severity severity) {
   ++all;
   critical += severity == Severity::kCritical ? 1 : 0;
   warning += severity == Severity::kWarning ? 1 : 0;
-}
-
-void FindingCounts::add(const FindingCounts& more) {
-  all += more.all;
-  critical += more.critical;
-  warning += more.warning;
 }
 
 FindingCounts count_findings(std::span<const Diagnosis> findings) {
@@ -46,11 +42,48 @@ std::string format_findings(std::span<const Diagnosis> findings) {
   if (findings.empty()) return "\nNothing is wrong that this node could see.\n";
   std::string text;
   std::size_t number = 0;
-  for (const Diagnosis& finding : findings) {
-    fmt::format_to(std::back_inserter(text), "\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
-                   severity_name(finding.severity), finding.text, finding.name, finding.cure);
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    const Diagnosis& finding = findings[i];
+    const std::string line =
+        fmt::format("{}: {} [{}]", severity_name(finding.severity), finding.text, finding.name);
+    if (!finding.caused_by) {
+      text += fmt::format("\n{}. {}\n   cure: {}\n", ++number, line, finding.cure);
+      continue;
+    }
+    const bool is_first = *finding.caused_by + 1 == i;
+    text += fmt::format("{}   - {}\n", is_first ? "   consequences:\n" : "", line);
+    if (is_first && doctor::kind_of(findings[i - 1].name).trait == doctor::Trait::kUnreachable)
+      text += fmt::format("     if the nodes cannot be brought back: {}\n", finding.cure);
   }
   return text;
+}
+
+std::string_view finding_title(std::string_view name) {
+  const std::string_view title = doctor::kind_of(name).title;
+  return title.empty() ? name : title;
+}
+
+const Diagnosis* find_announced(std::span<const Diagnosis> findings) {
+  const auto found = std::ranges::find(findings, doctor::Trait::kAnnounced, [](const Diagnosis& finding) {
+    return doctor::kind_of(finding.name).trait;
+  });
+  return found == findings.end() ? nullptr : &*found;
+}
+
+std::string adapt_to_shared_names(std::string advice, const IsShared& is_shared) {
+  if (!is_shared) return advice;
+  static constexpr std::string_view kApply = "CLUSTER APPLY ";
+  const auto adapt = [&](std::string_view command, const std::string& prefix) {
+    for (auto at = advice.find(command); at != std::string::npos; at = advice.find(command, at + 1)) {
+      const std::size_t name = at + command.size();
+      if (!std::string_view(advice).substr(0, at).ends_with(kApply) &&
+          is_shared(prefix + advice.substr(name, advice.find_first_of(" ,;.", name) - name)))
+        advice.insert(at, kApply);
+    }
+  };
+  adapt("CONFIG SET ", "");
+  adapt("ACL SETUSER ", "user:");
+  return advice;
 }
 
 }  // namespace skein

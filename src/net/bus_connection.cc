@@ -154,6 +154,16 @@ void BusLink::note_refusal(std::string_view why) {
   if (!accepted_) bus_->refusals_.on_refused(place_, why, read_boot_clock());
 }
 
+void BusLink::close() {
+  if (const Bytes proof = guard_.closing_proof(); proof != nullptr && !is_dropped() && !failing_ &&
+                                                  in_flight_.empty() && urgent_.empty() &&
+                                                  !secrets().empty()) {
+    urgent_.push_back(proof);
+    write();
+  }
+  drop();
+}
+
 void BusLink::drop() {
   if (bus_ != nullptr) {
     (void)hold(0);

@@ -38,6 +38,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   void send(Bytes bytes, bool urgent);
   // Closes the socket, forgets what waited, and the bus.
   void drop();
+  // Like drop(), but first shows a peer that has had no answer that its secret is right.
+  void close();
 
   void vouch();
   [[nodiscard]] bool is_vouched_for() const { return vouched_; }

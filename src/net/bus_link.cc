@@ -145,7 +145,7 @@ void Bus::close(BusKey key) {
   const auto link = at->second;
   links_.erase(at);
   strangers_.erase(key);
-  link->drop();
+  link->close();
 }
 
 void Bus::vouch(BusKey key) {

@@ -30,6 +30,12 @@ bool starts_with_any(std::string_view line, std::initializer_list<std::string_vi
                      [&](std::string_view b) { return line.starts_with(b); });
 }
 
+LinkRejection rejection_in(const std::string& reply) {
+  if (starts_with_any(reply, {"-WRONGPASS", "-NOAUTH", "-ERR invalid password"}))
+    return LinkRejection::kPassword;
+  return reply.starts_with("-NOPERM") ? LinkRejection::kPermission : LinkRejection::kNone;
+}
+
 }  // namespace
 
 std::optional<std::string> PrimaryLinkMachine::take_line(std::string_view& bytes, MonoTime now,
@@ -85,10 +91,11 @@ void PrimaryLinkMachine::on_answer(std::string line, const std::optional<Place>&
       if (!knows_probed_command(line))
         introducing.modules.lacked.add(kBuiltinModules.size() - 1 - introducing.open.size());
       break;
-    case Question::kPsync: on_psync_answer(line, place, now, effects); return;
+    case Question::kPsync: on_psync_answer(line, place, now, effects); break;
   }
   const auto* still = std::get_if<Introducing>(&phase_);
-  if (still == nullptr || !still->open.empty()) return;
+  if (still == nullptr) rejection_ = rejection_in(line);
+  if (still == nullptr || !still->open.empty() || question == Question::kPsync) return;
   primary_modules_ = still->modules;
   ask(place, effects);
 }

@@ -60,6 +60,7 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::stop() {
   phase_ = Idle{};
   patience_ = {};
   primary_was_down_ = false;
+  rejection_ = LinkRejection::kNone;
   taking_over_ = false;
   line_.clear();
   kept_.clear();
@@ -106,6 +107,7 @@ void PrimaryLinkMachine::retry(MonoTime now, Effects& effects) {
 void PrimaryLinkMachine::fail(std::string text, MonoTime now, Effects& effects) {
   const bool syncing = stage() == Stage::kSyncing;
   const std::string why = text;
+  rejection_ = LinkRejection::kNone;
   say(effects, Say::Level::kWarning, std::move(text));
   if (syncing) lose_sync(SyncFailure::kInterrupted, why, now, effects);
   retry(now, effects);
@@ -124,6 +126,8 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_connected(MonoTime now) {
 PrimaryLinkMachine::Effects PrimaryLinkMachine::on_lost(std::string_view why, MonoTime now) {
   Effects effects;
   if (stage() != Stage::kWaiting && stage() != Stage::kSyncing) primary_was_down_ = true;
+  if (stage() != Stage::kWaiting)
+    rejection_ = is_expired_peer_error(why) ? LinkRejection::kExpiredCertificate : LinkRejection::kNone;
   switch (stage()) {
     case Stage::kNone:
     case Stage::kWaiting: return effects;

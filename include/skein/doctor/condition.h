@@ -3,7 +3,8 @@
 // Cluster-wide problems are diagnosed in skein/cluster/node/doctor.h.
 //
 // To add a finding, add a field here and set it in the server, add a check function and its table row in
-// src/doctor/, and add a heading with the finding's name to docs/reference/doctor.md.
+// src/doctor/, give it a title in catalog.cc there, and add a heading with the finding's name to
+// docs/reference/doctor.md.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/link_rejection.h>
 #include <skein/base/time.h>
 #include <skein/doctor/finding.h>
 
@@ -30,6 +32,7 @@ struct NodeCondition {
   std::uint64_t aof_unwritten_bytes = 0;  // Bytes of acknowledged writes not yet in the AOF.
   bool last_snapshot_failed = false;      // True if rdb_last_bgsave_status is err.
   bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
+  bool is_disk_full = false;              // A file could not be written for lack of space.
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
   // The error from writing a backup of loaded keys whose slots this shard has lost, or empty.
@@ -134,6 +137,8 @@ struct NodeCondition {
     std::string trouble;             // Why the last full sync failed.
     bool is_copying = false;         // A full sync has been requested or is in progress.
     bool refuses_reads = false;      // True if replica-serve-stale-data is no.
+    LinkRejection rejection = LinkRejection::kNone;
+    std::string user{};  // The value of masteruser.
   };
   std::optional<LostPrimary> lost_primary;
   std::uint64_t lacking_writes = 0;  // The number of replicated writes that failed on this replica.
@@ -158,9 +163,11 @@ struct NodeCondition {
   struct RefusedLink {
     std::string address;
     std::string why;
+    NodeId node{};  // It is none if no member has that address.
   };
   std::vector<RefusedLink> refused_links;
   std::size_t other_members = 0;
+  NodeId id{};
 
   // Shows which nodes share this node's cluster secrets. A node that does not sign packets counts as having
   // none.
@@ -170,6 +177,8 @@ struct NodeCondition {
       bool has_first = false;  // The peer has this node's first secret.
       bool has_second = false;
       bool signs_with_first = false;
+      NodeId id{};
+      bool signs = false;  // The peer has signed a packet on a current connection.
     };
     bool is_required = false;
     bool has_second = false;
@@ -178,8 +187,10 @@ struct NodeCondition {
   std::optional<BusSecret> bus_secret;
 
   bool cluster_state_unsaved = false;  // The cluster-config-file cannot be written.
+  IsShared is_shared{};
 };
 
+// Returns the node's own findings, in the order of order_by_cause().
 [[nodiscard]] std::vector<Diagnosis> examine(const NodeCondition& node);
 
 // Returns the text reply to CLUSTER DOCTOR for a server that is not in cluster mode.

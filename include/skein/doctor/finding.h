@@ -4,10 +4,14 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <skein/base/ids.h>
 
 namespace skein {
 
@@ -21,7 +25,40 @@ struct Diagnosis {
   Severity severity = Severity::kWarning;
   std::string text;
   std::string cure;  // The suggested fix, given as a command where possible.
+  // The nodes that are at fault, or whose fault would explain this finding. If it is empty, the finding's row
+  // in src/doctor/catalog.cc selects them.
+  std::vector<NodeId> nodes{};
+  std::string quoted_name{};  // For kOtherNodeFault, the name of the other node's finding.
+
+  // order_by_cause() sets the remaining fields.
+  std::string title{};
+  std::string key{};                       // All nodes that report the same problem give it the same key.
+  std::optional<std::size_t> caused_by{};  // The index of the root cause, which comes earlier in the list.
 };
+
+// The reporting node, and the nodes on which its service depends. The default describes a standalone server.
+struct Viewpoint {
+  NodeId self{};
+  std::vector<NodeId> shard{};
+  std::vector<NodeId> voters{};  // The owners of slots, and this shard's acceptors.
+};
+
+// Returns a finding's title in words, or `name` itself if it is unknown.
+[[nodiscard]] std::string_view finding_title(std::string_view name);
+
+// Lists each root cause followed by its consequences, starting with the cause that has the most severe
+// results. One finding explains another if src/doctor/catalog.cc allows it and both concern a common node.
+[[nodiscard]] std::vector<Diagnosis> order_by_cause(std::vector<Diagnosis> findings,
+                                                    const Viewpoint& from = {});
+
+// Returns the first finding that other nodes cannot see for themselves, or null.
+[[nodiscard]] const Diagnosis* find_announced(std::span<const Diagnosis> findings);
+
+// Returns whether CLUSTER APPLY has shared a directive or "user:<name>". An empty function means that nothing
+// is shared.
+using IsShared = std::function<bool(std::string_view)>;
+// Inserts CLUSTER APPLY before each CONFIG SET or ACL SETUSER in `advice` that would be refused without it.
+[[nodiscard]] std::string adapt_to_shared_names(std::string advice, const IsShared& is_shared);
 
 // Counts findings by severity. Those that are neither critical nor warnings are notices.
 struct FindingCounts {
@@ -30,13 +67,13 @@ struct FindingCounts {
   std::size_t warning = 0;
 
   void add(Severity severity);
-  void add(const FindingCounts& more);
 };
 [[nodiscard]] FindingCounts count_findings(std::span<const Diagnosis> findings);
 
 // Merges two lists, most severe first. At equal severity, findings from `first` precede those from `then`.
 [[nodiscard]] std::vector<Diagnosis> join_findings(std::vector<Diagnosis> first, std::vector<Diagnosis> then);
-// Formats each finding as a numbered paragraph, or says that nothing is wrong.
+// Formats each cause as a numbered paragraph with its fix and its consequences, or says that nothing is
+// wrong.
 [[nodiscard]] std::string format_findings(std::span<const Diagnosis> findings);
 
 }  // namespace skein

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/base/link_rejection.h>
 #include <skein/base/sync_token.h>
 #include <skein/base/time.h>
 #include <skein/replication/peer_verdict.h>
@@ -124,6 +125,8 @@ class PrimaryLinkMachine {
   // The primary cannot be reached, or says that it cannot serve anyone. A primary that rejects this replica,
   // for a wrong password for example, is not down.
   [[nodiscard]] bool is_primary_down(MonoTime now) const;
+  // Returns why the last handshake failed, if the reason is one of these.
+  [[nodiscard]] LinkRejection rejection() const { return rejection_; }
   // Bytes of the stream may be executed; false while a payload is being installed.
   [[nodiscard]] bool is_streaming() const { return std::holds_alternative<Streaming>(phase_); }
   [[nodiscard]] bool is_installing() const { return std::holds_alternative<Installing>(phase_); }
@@ -228,6 +231,7 @@ class PrimaryLinkMachine {
   MonoTime said_newline_{};
   SyncRetry patience_;
   bool primary_was_down_ = false;  // at the last contact or attempt
+  LinkRejection rejection_ = LinkRejection::kNone;
   bool taking_over_ = false;
   bool old_protocol_ = false;
   std::string line_;   // the beginning of a line

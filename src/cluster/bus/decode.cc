@@ -242,6 +242,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     packet.identity.is_unlisted = wire::number(discovery.is_unlisted) != 0;
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kFault)) {
+    packet.fault = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kGroup)) {
     std::string_view words = value.substr(0, value.find('\0'));
     packet.group = take_until(' ', words);

@@ -252,6 +252,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_extension(bytes, wire::Extension::kOutage, extensions.outage);
     ++count;
   }
+  if (!extensions.fault.empty()) {
+    append_extension(bytes, wire::Extension::kFault, extensions.fault);
+    ++count;
+  }
   if (extensions.placement) {
     append_placement(bytes, *extensions.placement);
     ++count;

@@ -143,6 +143,18 @@ std::string LinkGuard::offer(const std::string& packet) {
   return copy;
 }
 
+LinkGuard::Bytes LinkGuard::closing_proof() const {
+  if (is_outbound_ || !is_proven_ || signed_sent_ > 0) return nullptr;
+  constexpr std::uint16_t kUnusedType = 0x53ff;
+  std::string packet(kHeaderBytes, '\0');
+  wire::Header& header = header_in(packet);
+  wire::set_text(header.signature, wire::kSignature);
+  wire::set_number(header.total_length, kHeaderBytes);
+  wire::set_number(header.version, wire::kVersion);
+  wire::set_number(header.type, kUnusedType);
+  return std::make_shared<const std::string>(std::move(packet));
+}
+
 GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, const BusSecrets& secrets) {
   const std::string_view bytes(packet.data(), packet.size());
   must_be_signed = must_be_signed || is_proven_ || secrets.info().is_required;

@@ -238,6 +238,7 @@ enum class Extension : std::uint16_t {
   kSettings = 0x530c,
   kFingerprint = 0x5313,
   kOutage = 0x5310,
+  kFault = 0x5320,
   kDiscovery = 0x5311
 };
 

@@ -1,4 +1,5 @@
 #include "examination.h"
+#include "doctor/doctor_parts.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
 #include "members/spare_search.h"
@@ -51,7 +52,10 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .now = now,
                       .quorum = uses_.quorum.record(),
                       .is_cut_off = uses_.quorum.is_cut_off(),
-                      .exchange_advice = uses_.exchange.advice()});
+                      .exchange_advice = uses_.exchange.advice(),
+                      .shard_id = shared_.shard_id,
+                      .refuses_force =
+                          [this](NodeIndex replica) { return uses_.sync_report.is_outside_set(replica); }});
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {
@@ -59,15 +63,21 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
   // The other checks would mistake the effects of the removal for network faults and a lost shard.
   if (uses_.removal_check.is_removed()) return {uses_.removal_check.finding()};
   std::vector<Diagnosis> all;
-  for (auto& found : look_at_self(now, [](const Patient& patient) { return examine(patient); })) {
-    all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
-                   std::move(found.text), std::move(found.cure)});
-  }
+  look_at_self(now, [&](const Patient& patient) {
+    for (Finding& found : examine(patient)) {
+      if (!found.about.is_none()) found.nodes.push_back(found.about);
+      // Votes move to the remaining hosts when a node fails.
+      if (found.ailment == Ailment::kMajorityOnOneHost) found.nodes = doctor::silent_nodes(patient);
+      all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
+                     std::move(found.text), std::move(found.cure), ids_of(topology_, found.nodes)});
+    }
+    if (auto unreachable = examine_unreachable(patient)) all.push_back(std::move(*unreachable));
+  });
   for (const auto& more :
        {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
         uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.migration_jobs.findings(now),
         uses_.spare_search.findings(now), uses_.forming.findings()}) {
-    if (!more.empty()) all = join_findings(more, std::move(all));
+    all.insert(all.end(), more.begin(), more.end());
   }
   return all;
 }
@@ -76,8 +86,18 @@ ShardOutages Examination::shard_outages(MonoTime now) const {
   return uses_.removal_check.is_removed() ? ShardOutages{} : uses_.outages.shards(now);
 }
 
-FindingCounts Examination::count_own_findings(MonoTime now) const {
-  return skein::count_findings(findings(now));
+Viewpoint Examination::viewpoint(MonoTime now) const {
+  const NodeIndex primary = self().primary.is_none() ? kSelf : self().primary;
+  const doctor::Nodes lost = look_at_self(now, [&](const Patient& patient) {
+    return doctor::lost_from_shard(patient, primary, doctor::silent_nodes(patient));
+  });
+  Viewpoint view{.self = self().id, .shard = ids_of(topology_, lost)};
+  if (const insync::Record* record = uses_.quorum.record()) view.voters = record->acceptors;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == primary || node.primary == primary) view.shard.push_back(node.id);
+    if (node.is_voter()) view.voters.push_back(node.id);
+  });
+  return view;
 }
 
 std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
@@ -99,7 +119,8 @@ DoctorReport Examination::doctor_report(MonoTime now) const {
                       .findings = findings(now),
                       .decisions = {},
                       .group = settings_.wish.group,
-                      .is_witness = node.is_witness};
+                      .is_witness = node.is_witness,
+                      .viewpoint = viewpoint(now)};
   for (const Decisions::Decision& decision : uses_.decisions.last())
     report.decisions.push_back({decision.at, decision.verdict, decision.text});
   return report;

@@ -44,7 +44,6 @@ class Examination final : public Part {
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] DoctorReport doctor_report(MonoTime now) const;
-  [[nodiscard]] FindingCounts count_own_findings(MonoTime now) const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
   void watch_ports(Now now);  // port_watch.cc, each tick
@@ -55,6 +54,7 @@ class Examination final : public Part {
     bool is_told;
   };
   [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
+  [[nodiscard]] Viewpoint viewpoint(MonoTime now) const;
   template <typename Look>
   auto look_at_self(MonoTime now, Look&& look) const;
   [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;

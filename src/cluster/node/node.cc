@@ -4,6 +4,8 @@
 #include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/node/rules/epochs.h>
 
+#include <skein/doctor/condition.h>
+
 #include "member.h"
 
 namespace skein {
@@ -308,13 +310,13 @@ std::string ClusterNode::describe_drift(const NodeId& target, const NodeId& sour
 DoctorReport ClusterNode::doctor_report(Now now) const {
   return member_->examination.doctor_report(now.mono);
 }
-FindingCounts ClusterNode::count_findings(Now now) const {
-  return member_->examination.count_own_findings(now.mono);
-}
+void ClusterNode::announce_fault(const Diagnosis* fault) { member_->outages.set_own_fault(fault); }
 ShardOutages ClusterNode::shard_outages(MonoTime now) const {
   return member_->examination.shard_outages(now);
 }
-std::string ClusterNode::doctor_text(Now now) const { return format_report(doctor_report(now)); }
+std::string ClusterNode::doctor_text(Now now) const {
+  return format_report(diagnose({}, doctor_report(now)));
+}
 UnsavedState ClusterNode::unsaved_state(Now now) const { return member_->unsaved_state(now); }
 void ClusterNode::save_config(Now now) {
   member_->save_config();

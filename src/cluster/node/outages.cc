@@ -16,6 +16,8 @@ namespace {
 // Six checks in a row span five seconds, which is longer than an election or a routine restart takes.
 constexpr std::uint64_t kTicksPerOutageCheck = 10;
 constexpr int kChecksBeforeOutage = 6;
+// Limits the extra heartbeats of a node whose fault comes and goes, as full memory can.
+constexpr int kFaultPingsPerTick = 5;
 
 // Returns the finding's text and fix as two lines that fit in a heartbeat.
 std::string encode_outage(const Diagnosis& cause) {
@@ -75,7 +77,39 @@ std::optional<Diagnosis> Outages::find_own_cause(const Examine& examine, MonoTim
   return std::nullopt;
 }
 
+void Outages::set_own_fault(const Diagnosis* fault) {
+  std::string& own = health(kSelf).fault;
+  if (fault != nullptr ? !own.starts_with(fault->name) : !own.empty()) {
+    unaware_.clear();
+    each_other([&](NodeIndex index) { unaware_.push_back(topology_.node(index).id); });
+  }
+  own = fault != nullptr ? encode_outage(*fault) : std::string{};
+}
+
+std::vector<Diagnosis> Outages::quote_faults() const {
+  std::vector<Diagnosis> found;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const std::string_view report = health_.at(index).fault;
+    const std::size_t line_end = report.find('\n');
+    if (index == kSelf || line_end == std::string_view::npos || doctor::is_unreachable(node) ||
+        !links(index).can_send() || found.size() == doctor::kNamed)
+      return;
+    found.push_back(
+        {"kOtherNodeFault",
+         Severity::kWarning,
+         fmt::format("{} reports {}", name_node(node), quote_outage_line(report.substr(0, line_end))),
+         fmt::format("on {}: {}", name_node(node), quote_outage_line(report.substr(line_end + 1))),
+         {node.id},
+         std::string(report.substr(0, report.find(':')))});
+  });
+  return found;
+}
+
 void Outages::on_tick(const Examine& examine, Now now) {
+  for (int sent = 0; sent < kFaultPingsPerTick && !unaware_.empty(); ++sent) {
+    if (const NodeIndex index = topology_.find(unaware_.back()); !index.is_none()) ping(index, now);
+    unaware_.pop_back();
+  }
   const bool is_due = shared_.ticks % kTicksPerOutageCheck == 0;
   if (is_due) check_owners(now);
   if (!is_due && blocked_streak_ < kChecksBeforeOutage) return;
@@ -117,8 +151,9 @@ void Outages::ping(NodeIndex index, Now now) {
 
 // A broadcast PONG has neither the placement nor the outage, and so does not show that an outage has ended.
 void Outages::on_heartbeat(const Arrival& arrival) {
-  if (arrival.packet.placement || !arrival.packet.marked)
-    health(arrival.sender).outage = arrival.packet.outage;
+  if (!arrival.packet.placement && arrival.packet.marked) return;
+  health(arrival.sender).fault = arrival.packet.fault;
+  health(arrival.sender).outage = arrival.packet.outage;
 }
 
 ShardOutages Outages::shards(MonoTime now) const {
@@ -148,6 +183,12 @@ Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
   if (is_absent(owner, now)) found.text += ": that primary is unreachable, and no replica has replaced it";
   std::vector<NodeIndex> nodes = topology_.replicas_of(owner);
   nodes.insert(nodes.begin(), owner);
+  found.nodes = ids_of(topology_, nodes);
+  // A replaced primary that has not returned may be the missing replica.
+  const NodeId& shard = owner == kSelf ? shared_.shard_id : health_.at(owner).last_shard;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!shard.is_none() && health_.at(index).last_shard == shard) found.nodes.push_back(node.id);
+  });
   const auto reporter = std::ranges::find_if(nodes, [&](NodeIndex node) {
     return !health_.at(node).outage.empty() && !is_absent(node, now);
   });
@@ -168,7 +209,7 @@ std::vector<Diagnosis> Outages::findings(MonoTime now) const {
     const insync::Record* record = uses_.records.record_of(owner);
     return record == nullptr || (record == uses_.records.record() && uses_.proposals.is_stalled(now));
   });
-  std::vector<Diagnosis> found;
+  std::vector<Diagnosis> found = quote_faults();
   const auto add = [&](const std::vector<NodeId>& owners, const auto& describe) {
     for (std::size_t i = 0; i < std::min(owners.size(), doctor::kNamed); ++i)
       found.push_back(describe(owners[i]));

@@ -2,7 +2,8 @@
 // acts on the result.
 //
 // Only a shard's own nodes know why it refuses clients while it answers on the bus. They therefore put the
-// finding that explains it in their heartbeats, and every node quotes that finding.
+// finding that explains it in their heartbeats, and every node quotes that finding. A fault that only one
+// node can see, such as a full disk, is passed on in the same way.
 #pragma once
 
 #include <functional>
@@ -35,6 +36,7 @@ class Outages final : public Part {
 
   void on_tick(const Examine& examine, Now now);
   void on_heartbeat(const Arrival& arrival);
+  void set_own_fault(const Diagnosis* fault);
 
   // A problem is included once it has lasted longer than a routine failover, and only until it ends.
   [[nodiscard]] ShardOutages shards(MonoTime now) const;
@@ -53,6 +55,7 @@ class Outages final : public Part {
   [[nodiscard]] bool is_blocked(MonoTime now) const;
   [[nodiscard]] std::optional<Diagnosis> find_own_cause(const Examine& examine, MonoTime now) const;
   [[nodiscard]] Diagnosis describe_down(NodeIndex owner, MonoTime now) const;
+  [[nodiscard]] std::vector<Diagnosis> quote_faults() const;
   void check_owners(Now now);
   void publish(const std::optional<Diagnosis>& cause, Now now);
   void ping(NodeIndex index, Now now);
@@ -60,6 +63,7 @@ class Outages final : public Part {
   const Uses uses_;
   std::map<NodeId, Streaks> streaks_;  // By the ID of the slots' owner. Healthy shards have no entry.
   int blocked_streak_ = 0;
+  std::vector<NodeId> unaware_;  // The nodes to ping, because a fault of this node has begun or ended.
 };
 
 }  // namespace skein::member

@@ -32,9 +32,7 @@ void cluster_doctor(Call& call) {
     answer(call, own);
     return;
   }
-  DoctorReport report = services.cluster->doctor_report(call.now);
-  report.findings = join_findings(examine(own), std::move(report.findings));
-  answer(call, report);
+  answer(call, diagnose(own, services.cluster->doctor_report(call.now)));
 }
 
 void summary(Call& call) {

@@ -17,7 +17,10 @@ Json list_findings(std::span<const Diagnosis> diagnoses) {
     findings.push_back({{"name", finding.name},
                         {"severity", severity_name(finding.severity)},
                         {"text", finding.text},
-                        {"cure", finding.cure}});
+                        {"cure", finding.cure},
+                        {"title", finding.title},
+                        {"key", finding.key},
+                        {"caused_by", finding.caused_by ? Json(*finding.caused_by) : Json()}});
   }
   return findings;
 }

@@ -122,7 +122,6 @@ void write_group(const InfoSource& from, InfoText& to) {
 void write_cluster_section(const InfoSource& from, InfoText& to) {
   to.field("cluster_enabled", from.keyspace.context().rules.cluster_mode, gauge("redis_cluster_enabled"));
   if (from.services.settings.has_group_name()) write_group(from, to);
-  FindingCounts findings = count_findings(examine(from.services.process.condition()));
   if (from.services.cluster != nullptr) {
     write_lease(from, to);
     to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers(),
@@ -144,8 +143,12 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
     to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));
     to.field("cluster_shards_without_quorum", outages.without_quorum.size(),
              gauge("redis_cluster_shards_without_quorum"));
-    findings.add(from.services.cluster->count_findings(from.now));
   }
+  const NodeCondition own = from.services.process.condition();
+  const FindingCounts findings =
+      count_findings(from.services.cluster == nullptr
+                         ? examine(own)
+                         : diagnose(own, from.services.cluster->doctor_report(from.now)).findings);
   to.field("cluster_doctor_findings", findings.all, gauge("redis_cluster_doctor_findings"));
   to.field("cluster_doctor_critical", findings.critical, gauge("redis_cluster_doctor_critical"));
   to.field("cluster_doctor_warnings", findings.warning, gauge("redis_cluster_doctor_warnings"));

@@ -27,6 +27,9 @@ void Components::add_periodic_tasks() {
   cron.add(kEverySecond, [this](MonoTime) { log.log_suppressed(); });
   cron.add(kEverySecond, [this](MonoTime now) { certificates.on_cron(now); });
   cron.add(kEverySecond, [this](MonoTime) {
+    if (cluster != nullptr) cluster->node().announce_fault(find_announced(examine(actions->condition())));
+  });
+  cron.add(kEverySecond, [this](MonoTime) {
     reap_orphans([this](pid_t child) {
       return snapshots.is_child(child) || debug_forks.is_child(child) ||
              (sentinel != nullptr && sentinel->runs_script(child));

@@ -1,5 +1,6 @@
 #include <skein/server/cluster/cluster_runner.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -9,7 +10,9 @@
 #include <skein/base/clock.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/node/types/slot_changes.h>
+#include <skein/config/shared_document.h>
 #include <skein/net/bus_probe.h>
+#include <skein/net/loop_stream.h>
 #include <skein/server/process/process.h>
 
 #include "cluster_start.h"
@@ -143,7 +146,9 @@ std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const 
     secret.members.push_back({.name = name_node(node),
                               .has_first = theirs != nullptr && theirs->has(own.numbers[0]),
                               .has_second = theirs != nullptr && theirs->has(own.numbers[1]),
-                              .signs_with_first = theirs != nullptr && theirs->numbers[0] == own.numbers[0]});
+                              .signs_with_first = theirs != nullptr && theirs->numbers[0] == own.numbers[0],
+                              .id = node.id,
+                              .signs = theirs != nullptr});
   });
   return secret;
 }
@@ -151,10 +156,17 @@ std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const 
 void ClusterRunner::note_links(NodeCondition& to) const {
   for (auto& [place, why] : bus_.refusals().repeated(read_boot_clock()))
     to.refused_links.push_back({std::move(place), std::move(why)});
+  to.id = node_->id();
   std::vector<std::string> away;
   node_->topology().for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
     ++to.other_members;
+    if (!to.refused_links.empty()) {
+      const auto refused =
+          std::ranges::find(to.refused_links, LoopStream::End{node.address.ip, node.address.bus_port}.text(),
+                            &NodeCondition::RefusedLink::address);
+      if (refused != to.refused_links.end()) refused->node = node.id;
+    }
     if (node.has_failed() || node.is_suspected()) away.push_back(name_node(node));
   });
   if (config_->tls_cluster && config_->tls_cluster_accept_plain)
@@ -406,7 +418,17 @@ void ClusterRunner::carry_out(const WakeAt& effect) {
 void ClusterRunner::carry_out(const MessageHeard& effect) { owner_.on_published(effect); }
 
 void ClusterRunner::carry_out(const StateChanged&) { changed_ = true; }
-void ClusterRunner::carry_out(const LogEvent& effect) { owner_.log(effect.level, effect.text); }
+void ClusterRunner::carry_out(const LogEvent& effect) {
+  owner_.log(effect.level, adapt_to_shared_names(effect.text, shared_names()));
+}
+
+IsShared ClusterRunner::shared_names() const {
+  if (config_->shared == nullptr) return {};
+  return [this](std::string_view name) {
+    const auto canonical = canonical_shared_name(name);
+    return canonical && enforced_entry(config_.settings(), *canonical) != nullptr;
+  };
+}
 
 void ClusterRunner::carry_out(SaveTopology& effect) {
   save_ = std::make_shared<Save>();
@@ -444,14 +466,14 @@ bool ClusterRunner::conclude_save(const Result<void>& outcome) {
   if (!outcome) {
     save_->has_failed = true;
     save_->retry_at = read_boot_clock() + kSaveRetry;
-    if (!std::exchange(save_fails_, true)) {
+    if (std::exchange(save_error_, outcome.error().message()).empty()) {
       owner_.log(EventLevel::kWarning,
                  fmt::format("Cannot save the cluster configuration; retrying until it succeeds: {}",
                              outcome.error().message()));
     }
     return false;
   }
-  if (std::exchange(save_fails_, false))
+  if (!std::exchange(save_error_, {}).empty())
     owner_.log(EventLevel::kNotice, "Saving the cluster configuration works again");
   const auto saved = std::exchange(save_, nullptr);
   saved_epoch_ = saved->epoch;

@@ -1,4 +1,7 @@
 // Collects the state of persistence and replication for INFO and DOCTOR.
+#include <cerrno>
+#include <cstring>
+
 #include <fmt/format.h>
 
 #include <skein/server/append_only/append_only.h>
@@ -36,6 +39,11 @@ void DurabilityReport::fill(NodeCondition& node) const {
   }
   node.is_failing_over = parts_.replication.is_failing_over();
   fill_replication(node);
+  const std::string errors = node.aof_error + node.kept_copy_error + parts_.snapshots.last_error() +
+                             (node.lost_primary ? node.lost_primary->trouble : "") +
+                             (node.cluster_state_unsaved ? parts_.role.cluster().save_error() : "");
+  node.is_disk_full = errors.find(std::strerror(ENOSPC)) != std::string::npos ||
+                      errors.find(std::strerror(EDQUOT)) != std::string::npos;
 }
 
 void DurabilityReport::fill_replication(NodeCondition& node) const {
@@ -66,7 +74,9 @@ void DurabilityReport::fill_replication(NodeCondition& node) const {
                        .down_seconds = facts.primary->link_down_seconds,
                        .trouble = parts_.replication.sync_trouble(),
                        .is_copying = parts_.replication.is_awaiting_data(),
-                       .refuses_reads = !parts_.config->replica_serve_stale_data};
+                       .refuses_reads = !parts_.config->replica_serve_stale_data,
+                       .rejection = parts_.replication.link_rejection(),
+                       .user = parts_.config->masteruser};
 }
 
 void DurabilityReport::reset_statistics() {

@@ -101,6 +101,7 @@ void NetworkReport::fill(NodeCondition& node) const {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
     cluster.note_links(node);
+    node.is_shared = cluster.shared_names();
   }
   const TlsContext* const context = parts_.certificates.context();
   if (context == nullptr) return;

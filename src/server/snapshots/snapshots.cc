@@ -180,7 +180,7 @@ Result<void> Snapshots::save_now() {
   last_save_ = read_clocks();
   ++completed_saves_;
   dump_.note_saved(place.file(), keyspace_.total_keys());
-  set_ok(true);
+  set_outcome({});
   return {};
 }
 
@@ -197,7 +197,7 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
   const bool whole = !temporary && what.with_keys && what.with_functions;
   if (whole) last_try_ = read_boot_clock();
   if (whole && config_->dbfilename.empty()) {
-    if (!is_optional) set_ok(false);
+    if (!is_optional) set_outcome(Error("dbfilename is empty"));
     return refuse_without_name("Can't save in background");
   }
   SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
@@ -211,7 +211,7 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
                                          child_hooks());
   if (!child) {
     log_.warning(fmt::format("Can't save in background: {}", child.error().message()));
-    if (whole && !is_optional) set_ok(false);
+    if (whole && !is_optional) set_outcome(child.error());
     return child.error();
   }
   begin(std::move(*child));
@@ -485,7 +485,7 @@ void Snapshots::on_end(Child::Ending ending) {
     } else {
       dump_.repair_mounted_dump();
     }
-    if (ending.outcome || !job.is_optional) set_ok(static_cast<bool>(ending.outcome));
+    if (ending.outcome || !job.is_optional) set_outcome(ending.outcome);
   }
   tell(job, std::move(ending.outcome));
 }
@@ -524,7 +524,9 @@ const SavePoint* Snapshots::due_point(MonoTime now) const {
   return nullptr;
 }
 
-void Snapshots::set_ok(bool ok) {
+void Snapshots::set_outcome(const Result<void>& outcome) {
+  const bool ok = static_cast<bool>(outcome);
+  last_error_ = ok ? "" : outcome.error().message();
   if (std::exchange(last_ok_, ok) != ok) owner_.on_save_status_changed();
 }
 

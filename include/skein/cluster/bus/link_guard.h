@@ -100,6 +100,10 @@ class LinkGuard {
   // Returns whether the peer has signed a packet correctly. From then on, only such packets are accepted.
   [[nodiscard]] bool is_proven() const { return is_proven_; }
   [[nodiscard]] bool peer_signs() const { return peers_nonce_.has_value(); }
+  // Returns a packet to send before closing a link on which the peer has proved the secret but has had no
+  // answer, or null. Without it, the peer would conclude that its secret was rejected. The packet has an
+  // unknown type, so the peer only verifies its signature.
+  [[nodiscard]] Bytes closing_proof() const;
   // Returns whether either side has started authentication, and so expects the other to have a secret.
   [[nodiscard]] bool is_engaged() const { return peer_signs() || challenge_ != Challenge::kNone; }
   // Returns the secret fingerprints and mode from the peer's last correctly signed packet.

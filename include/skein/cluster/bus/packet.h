@@ -223,6 +223,7 @@ struct Packet : PacketHeader {
   Doubts doubts;
   std::optional<Placement> placement;
   std::string_view outage;       // Why the sender's shard is down, and on a second line the fix.
+  std::string_view fault;        // A problem that only the sender can see, in the same format.
   std::string_view sync;         // Encoded by cluster/node/shard_record/message.h.
   std::string_view migration;    // Encoded by cluster/node/types/migration_marks.h.
   std::string_view forming;      // a question or its answer: cluster/forming/protocol.h
@@ -279,6 +280,7 @@ struct Extensions {
   std::optional<Placement> placement{};
   std::string_view valkey_zone{};  // Valkey 9.1 takes the zone in an extension of its own.
   std::string_view outage{};
+  std::string_view fault{};
   std::string_view sync{};
   bool sync_has_claims = false;  // `sync` then goes into an extension that older releases ignore.
   std::string_view migration{};

@@ -54,6 +54,7 @@ struct NodeHealth {
   ExchangeStatus exchange;
   NodeId released_replica;  // The replica that may leave this primary, according to its newest answer.
   std::string outage;       // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
+  std::string fault;        // A problem that only that node can see, in the same format.
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;

@@ -276,7 +276,8 @@ class ClusterNode {
   // CLUSTER DOCTOR: findings, each with its cure, and the last decisions; as data and for people.
   [[nodiscard]] DoctorReport doctor_report(Now now) const;
   [[nodiscard]] std::string doctor_text(Now now) const;
-  [[nodiscard]] FindingCounts count_findings(Now now) const;
+  // Sets the finding of this node that the other nodes' DOCTOR quotes. Null means that there is none.
+  void announce_fault(const Diagnosis* fault);
   [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
 
   // The state that a save would write if it began now.

@@ -97,6 +97,9 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] const Bus& bus() const { return bus_; }
   // Nothing without a secret.
   [[nodiscard]] std::optional<NodeCondition::BusSecret> secret_condition() const;
+  [[nodiscard]] IsShared shared_names() const;
+  // Returns why the last save of nodes.conf failed, or an empty string.
+  [[nodiscard]] const std::string& save_error() const { return save_error_; }
   void note_links(NodeCondition& to) const;
   // The working directory is another one now, and with it what a relative cluster-config-file means: it is
   // made and locked there, with everything, when this returns without an error.
@@ -202,7 +205,7 @@ class ClusterRunner final : public ClusterActions,
   std::map<std::string, NameLookup> lookups_;  // pending, by name
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<Save> save_;  // the one under way, or failed and waiting to be tried again
-  bool save_fails_ = false;
+  std::string save_error_;
   std::shared_ptr<const UnsavedState> saved_state_;  // of the last save; null: not known
   Epoch saved_epoch_;                                // this node's own, as of the last save
   std::optional<ReplicationSource> source_;

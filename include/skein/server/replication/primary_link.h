@@ -140,6 +140,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;
+  [[nodiscard]] LinkRejection rejection() const { return link_.rejection(); }
   // SelectDB of the stream, for snapshots: aux repl-stream-db.
   [[nodiscard]] int selected_db() const { return stream_.session().db; }
   // The data that was loaded at start says in which database the stream goes on.

@@ -143,6 +143,7 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool is_awaiting_data() const { return link_->is_awaiting_data(); }
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const { return link_->sync_trouble(); }
+  [[nodiscard]] LinkRejection link_rejection() const { return link_->rejection(); }
   // The number of replicas that the stream reaches and that were heard lately; nothing if this node is a
   // replica or min-replicas-max-lag is 0.
   [[nodiscard]] std::optional<std::size_t> replicas_in_sync(Now now) const;

@@ -97,6 +97,8 @@ class Snapshots final : public SnapshotActions {
   void on_cron(MonoTime now);
   // The gate of stop-writes-on-bgsave-error.
   [[nodiscard]] bool refuses_writes() const;
+  // Returns why the last snapshot failed, or an empty string.
+  [[nodiscard]] const std::string& last_error() const { return last_error_; }
   // Saves in the foreground; `dbfilename` holds everything when it returns. There is no child.
   Result<void> save_now();
   // The file data is loaded from and saved to.
@@ -142,7 +144,7 @@ class Snapshots final : public SnapshotActions {
   void log_end(const Job& job, const Child::Ending& ending);
   static void tell(Job& job, Result<void> outcome);
   [[nodiscard]] const SavePoint* due_point(MonoTime now) const;
-  void set_ok(bool ok);
+  void set_outcome(const Result<void>& outcome);
 
   asio::io_context& loop_;
   const Config& config_;
@@ -156,6 +158,7 @@ class Snapshots final : public SnapshotActions {
   Now last_save_;
   MonoTime last_try_{};
   bool last_ok_ = true;
+  std::string last_error_;
   bool scheduled_ = false;
   bool has_kept_slots_ = false;
   MonoTime save_points_deferred_until_{};

@@ -85,22 +85,20 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
         "returns delete its keys",
         own_address(p));
   }
-  const NodeIndex best = replicas.front();
+  const auto member = std::ranges::find_if_not(replicas, p.refuses_force);
+  const NodeIndex best = member != replicas.end() ? *member : replicas.front();
   const std::string command = cli_at(p.topology.node(best)) + " CLUSTER FAILOVER";
   const std::string_view loss = offset_of(p, best) == ReplOffset{}
                                     ? "That replica reports no data, so the shard may be EMPTY afterwards"
                                     : "Writes that this replica lacks are lost";
-  if (p.quorum != nullptr ? p.is_cut_off : voters_away(p).is_majority()) {
+  if (member == replicas.end() || (p.quorum != nullptr ? p.is_cut_off : voters_away(p).is_majority())) {
     return fmt::format(
         "start the primary or fix the network. Only after checking on its host that it is stopped for good, and "
         "that no other replica has replaced it: {} TAKEOVER. {}",
         command, loss);
   }
   if (node.has_failed())
-    return fmt::format("start the primary; if it is gone for good: {} FORCE. {}{}", command, loss,
-                       p.settings.sync_replication
-                           ? ". A replica outside the in-sync set refuses FORCE and needs TAKEOVER"
-                           : "");
+    return fmt::format("start the primary; if it is gone for good: {} FORCE. {}", command, loss);
   return fmt::format(
       "the {} have not marked it FAIL and may still reach it: check the network. Only if it is "
       "stopped for good and their {} no longer lists it, so that they cannot vote: {} TAKEOVER. {}",
@@ -194,6 +192,13 @@ std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, c
   std::stable_partition(found.begin(), found.end(),
                         [&](NodeIndex index) { return !doctor::is_unreachable(topology.node(index)); });
   return found;
+}
+
+std::vector<NodeId> ids_of(const Topology& topology, std::span<const NodeIndex> nodes) {
+  std::vector<NodeId> ids;
+  ids.reserve(nodes.size());
+  for (const NodeIndex index : nodes) ids.push_back(topology.node(index).id);
+  return ids;
 }
 
 std::string name_node(const Node& node) {

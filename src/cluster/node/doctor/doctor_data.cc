@@ -64,7 +64,7 @@ Findings own_primary_link(const Patient& p) {
         "fix the reported error: a full disk here, data of a type that this node does not support, or "
         "different rename-command settings. The sync is retried automatically; INFO replication shows when";
   }
-  return {{Ailment::kPrimaryLinkDown, std::move(text), std::move(cure)}};
+  return {{Ailment::kPrimaryLinkDown, std::move(text), std::move(cure), kNoNode, {kSelf, self.primary}}};
 }
 
 Findings replicas_without_data(const Patient& p) {
@@ -81,7 +81,8 @@ Findings replicas_without_data(const Patient& p) {
            fmt::format("{} report having none of their primary's data: they cannot be promoted",
                        list_nodes(p, empty)),
            "none during the first full sync (master_sync_in_progress in their INFO replication); otherwise "
-           "check their logs, and that masterauth matches the primary's requirepass"}};
+           "check their logs, and that masterauth matches the primary's requirepass",
+           kNoNode, empty}};
 }
 
 // By what its packets and its primary's say: their offsets are those of one stream.
@@ -107,7 +108,8 @@ Findings lagging_replicas(const Patient& p) {
          fmt::format(
              "{} INFO replication: check that master_link_status is up, and look for a stopped process, a "
              "full disk or a slow network",
-             cli_at(node))});
+             cli_at(node)),
+         index});
   });
   return found;
 }
@@ -129,8 +131,13 @@ Findings missing_links(const Patient& p) {
 }
 
 Findings no_replica(const Patient& p) {
-  Nodes alone;
-  Nodes without_use;
+  // Primaries that have lost a node are listed apart from the others, because they need another fix.
+  struct Unprotected {
+    Nodes primaries;
+    Nodes lost;
+  };
+  std::map<std::pair<bool, bool>, Unprotected> groups;  // By whether they have replicas, and have lost any.
+  const Nodes silent = silent_nodes(p);
   const auto replicas_of = p.topology.replicas_of_each();
   for (const NodeIndex index :
        nodes_that(p, [](NodeIndex, const Node& n) { return n.is_voter() && !n.has_failed(); })) {
@@ -139,32 +146,40 @@ Findings no_replica(const Patient& p) {
       const Node& node = p.topology.node(replica);
       return !is_unreachable(node) && !node.flags.has(NodeFlag::kNoFailover);
     });
-    if (!any) (replicas.empty() ? alone : without_use).push_back(index);
+    if (any) continue;
+    const Nodes lost = lost_from_shard(p, index, silent);
+    Unprotected& group = groups[{!replicas.empty(), !lost.empty()}];
+    group.primaries.push_back(index);
+    group.lost.insert(group.lost.end(), lost.begin(), lost.end());
   }
   // A node by itself is no cluster yet.
   if (p.topology.node_count() == 1) return {};
   Findings found;
-  if (!alone.empty()) {
-    found.push_back(
-        {Ailment::kNoReplica,
-         fmt::format(
-             "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
-             list_nodes(p, alone)),
-         list(
-             alone,
-             [&](NodeIndex index) {
-               return fmt::format(
-                   "redis-cli --cluster add-node <new node> {} --cluster-slave --cluster-master-id {}",
-                   own_address(p), p.topology.node(index).id.view());
-             },
-             "; ")});
-  }
-  if (!without_use.empty()) {
-    found.push_back({Ailment::kNoReplica,
-                     fmt::format("primaries with no replica that could take over: {}. Their replicas are "
-                                 "down or have cluster-replica-no-failover yes",
-                                 list_nodes(p, without_use)),
-                     "start the replicas, or CONFIG SET cluster-replica-no-failover no there"});
+  for (const auto& [kind, group] : groups) {
+    if (!kind.first) {
+      found.push_back(
+          {Ailment::kNoReplica,
+           fmt::format(
+               "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
+               list_nodes(p, group.primaries)),
+           list(
+               group.primaries,
+               [&](NodeIndex index) {
+                 return fmt::format(
+                     "redis-cli --cluster add-node <new node> {} --cluster-slave --cluster-master-id {}",
+                     own_address(p), p.topology.node(index).id.view());
+               },
+               "; ")});
+    } else {
+      found.push_back({Ailment::kNoReplica,
+                       fmt::format("primaries with no replica that could take over: {}. Their replicas are "
+                                   "down or have cluster-replica-no-failover yes",
+                                   list_nodes(p, group.primaries)),
+                       group.lost.empty()
+                           ? "start the replicas, or CONFIG SET cluster-replica-no-failover no there"
+                           : "start the replicas, or add new ones"});
+    }
+    found.back().nodes = group.lost;
   }
   return found;
 }

@@ -50,9 +50,6 @@ void reword_for_group(const Patient& p, Finding& finding) {
           "set cluster-announce-ip on every node";
       break;
     case Ailment::kSameHost: finding.cure = "start a replica on another host"; break;
-    case Ailment::kNodeTimeoutLow:
-      finding.cure = "on every node: CONFIG SET cluster-node-timeout 2000, then CONFIG REWRITE";
-      break;
     default: break;
   }
 }
@@ -70,7 +67,8 @@ void adapt_to_group(const Patient& p, Findings& findings) {
        fmt::format("min-sync-replicas is {} and only {} nodes hold data, so writes stop if any of them fails",
                    p.settings.min_sync_replicas, replicas + 1),
        fmt::format("add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {} on every node",
-                   replicas - 1)});
+                   replicas - 1),
+       kNoNode, silent_nodes(p)});
 }
 
 }  // namespace skein::doctor

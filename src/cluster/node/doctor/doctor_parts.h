@@ -55,6 +55,11 @@ struct VotersAway {
 [[nodiscard]] VotersAway voters_away(const Patient& p);
 // Whether a packet from the node has arrived within the node timeout, which proves that it was running.
 [[nodiscard]] bool is_heard(const Patient& p, NodeIndex index);
+// Returns the nodes that have stopped answering, including those that are not marked PFAIL or FAIL yet.
+[[nodiscard]] Nodes silent_nodes(const Patient& p);
+// Returns those of `silent` that were in the shard of `primary`. A failed primary that has been replaced is
+// no replica of its successor, so only its shard ID connects the two.
+[[nodiscard]] Nodes lost_from_shard(const Patient& p, NodeIndex primary, Nodes silent);
 [[nodiscard]] ReplOffset offset_of(const Patient& p, NodeIndex index);
 // Returns the reachable replicas of `primary`, the one with the most data first.
 [[nodiscard]] Nodes replicas_by_offset(const Patient& p, NodeIndex primary);

@@ -236,7 +236,8 @@ Findings suspected(const Patient& p) {
          fmt::format("check that its process is running and bus port {}:{} is open; if it has moved: {}",
                      node.address.ip, node.address.bus_port,
                      p.settings.is_group() ? "list its new address in cluster-seeds"
-                                           : "CLUSTER MEET <new ip> <port>")});
+                                           : "CLUSTER MEET <new ip> <port>"),
+         index});
   });
   return found;
 }

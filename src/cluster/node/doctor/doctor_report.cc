@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/doctor/condition.h>
 
 #include "time_text.h"
 
@@ -15,6 +16,18 @@ std::string_view DoctorReport::role_name() const {
   if (is_witness) return "witness";
   if (!is_primary) return "replica";
   return slots == 0 && !group.empty() ? "waiting" : "primary";
+}
+
+DoctorReport diagnose(const NodeCondition& own, DoctorReport report) {
+  std::vector<Diagnosis> all = examine(own);
+  for (Diagnosis& finding : report.findings) {
+    // Another node has adapted its advice itself, and may ignore a name that is shared here.
+    if (finding.quoted_name.empty())
+      finding.cure = adapt_to_shared_names(std::move(finding.cure), own.is_shared);
+    all.push_back(std::move(finding));
+  }
+  report.findings = order_by_cause(std::move(all), report.viewpoint);
+  return report;
 }
 
 std::string format_report(const DoctorReport& report) {

@@ -49,7 +49,7 @@ Findings state_fail(const Patient& p) {
          "cluster_state is fail: after starting or rejoining, a primary waits briefly for configuration updates",
          "none: service resumes automatically after 2 to 5 s"}};
   }
-  std::string cure = "fix the findings below";
+  std::string cure = "fix the other findings";
   if (lacks_slots_only) {
     cure += "; CONFIG SET cluster-require-full-coverage no serves the other slots meanwhile";
   }
@@ -105,15 +105,17 @@ Findings slots_without_owner(const Patient& p) {
                          cli_at(p.topology.node(orphans.front())))}};
   }
   // A node learns of slots only from packets of their owner.
-  const Nodes unheard = nodes_that(p, [&](NodeIndex index, const Node& node) {
+  Nodes unheard = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return index != kSelf && !node.in_handshake() && (p.health.at(index).hearsay || is_unreachable(node));
   });
   if (!unheard.empty()) {
+    const std::string names = list_nodes(p, unheard);
+    unheard.push_back(kSelf);
     return {{Ailment::kSlotsWithoutOwner,
-             fmt::format("{}; they may belong to a node that does not answer here: {}", text,
-                         list_nodes(p, unheard)),
+             fmt::format("{}; they may belong to a node that does not answer here: {}", text, names),
              "start those nodes or fix the network, or CLUSTER FORGET those whose files are lost; then check "
-             "again. Assigning the slots now would make their owner delete its keys"}};
+             "again. Assigning the slots now would make their owner delete its keys",
+             kNoNode, unheard}};
   }
   return {
       {Ailment::kSlotsWithoutOwner, text,
@@ -137,7 +139,7 @@ Findings failed_primaries(const Patient& p) {
             ? "; none of its replicas is up"
             : fmt::format("; its replicas {} are up; their logs and CLUSTER DOCTOR show why none took over",
                           list_nodes(p, successors));
-    found.push_back({Ailment::kFailedPrimary, head + replicas, failover_advice(p, index)});
+    found.push_back({Ailment::kFailedPrimary, head + replicas, failover_advice(p, index), index});
   }
   return found;
 }
@@ -260,7 +262,8 @@ Findings failed_nodes_known(const Patient& p) {
   return {{Ailment::kFailedNodeKnown, fmt::format("failed nodes still listed: {}", list_nodes(p, failed)),
            fmt::format("start them again; {}: {}",
                        failed.size() == 1 ? "if it is gone for good" : "for those that are gone for good",
-                       forget_all(p, failed))}};
+                       forget_all(p, failed)),
+           kNoNode, failed}};
 }
 
 Findings low_node_timeout(const Patient& p) {
@@ -270,7 +273,7 @@ Findings low_node_timeout(const Patient& p) {
        fmt::format(
            "cluster-node-timeout is {} ms: a slow command or a machine stall that long triggers a failover",
            p.settings.node_timeout.count()),
-       fmt::format("redis-cli --cluster set-timeout {} 2000", own_address(p))}};
+       "on every node: CONFIG SET cluster-node-timeout 2000, then CONFIG REWRITE"}};
 }
 
 }  // namespace

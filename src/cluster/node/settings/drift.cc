@@ -125,9 +125,13 @@ std::vector<Diagnosis> Drift::findings(MonoTime now) const {
     if (outliers.empty()) return;
     found.push_back(
         {name, Severity::kNotice, fmt::format("{} on {}", subject, outliers),
-         fmt::format("compare {0} on these nodes. Unless the difference is intended, correct it with {1}, or "
-                     "for all nodes with CLUSTER APPLY {1}{2}",
-                     show, change, settings_.shares_settings ? "" : ", which needs cluster-settings yes")});
+         fmt::format(
+             "compare {} on these nodes. Unless the difference is intended, correct it {}", show,
+             settings_.shares_settings
+                 ? fmt::format("with CLUSTER APPLY {}, and check their cluster-settings-ignore", change)
+                 : fmt::format(
+                       "with {0}, or for all nodes with CLUSTER APPLY {0}, which needs cluster-settings yes",
+                       change))});
   };
   check("kUsersDiffer", "the ACL users differ", "ACL LIST", "ACL SETUSER",
         [](const Sample& node) { return node.second->announced.users; });

@@ -50,17 +50,21 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
   // A node that has just started needs a moment to hear from the others.
   const bool has_heard_all = now - shared_.started >= settings_record::kSpreadTimeout;
   SettingsCensus census;
+  std::vector<NodeId> behind;
   if (!newest.is_none()) census.add(name_node(self()), store.status(), newest);
   for (const auto& [id, peer] : peers.all()) {
+    const std::size_t counted = census.behind.size();
     if (!newest.is_none() && settings_.shares_settings && (peer.status || has_heard_all))
       census.add(name_or_id(topology_, id), peer.status, newest);
+    if (census.behind.size() > counted) behind.push_back(id);
   }
   std::vector<Diagnosis> found;
   const auto add = [&](const char* name, Severity severity, std::string_view text,
-                       const std::vector<std::string>& nodes, const char* cure) {
+                       const std::vector<std::string>& nodes, const char* cure,
+                       const std::vector<NodeId>& ids = {}) {
     if (!nodes.empty())
-      found.push_back(
-          {name, severity, fmt::format("{}: {}", text, doctor::list(nodes, std::identity{}, "; ")), cure});
+      found.push_back({name, severity,
+                       fmt::format("{}: {}", text, doctor::list(nodes, std::identity{}, "; ")), cure, ids});
   };
   add("kSettingsNotApplied", kCritical,
       "these nodes do not take part in the cluster-wide settings, so revoked passwords may work there",
@@ -79,7 +83,8 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
       settings_.has_tls() && !settings_.tls_cluster
           ? "set tls-cluster yes on all nodes. A node that uses TLS sends the settings only over TLS"
           : "start or reconnect those nodes, or CLUSTER FORGET them. For a running node, check its log for disk errors, and "
-            "that all nodes have tls-cluster yes if any uses TLS");
+            "that all nodes have tls-cluster yes if any uses TLS",
+      behind);
 
   const auto electorate = settings_record::Electorate::of(store, peers);
   if (settings_.shares_settings && has_heard_all && (store.state().record || store.state().vote.value) &&
@@ -96,7 +101,8 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
         : store.state().record
             ? "start or reconnect them. Only if they or their files are lost for good: CLUSTER SETTINGS TAKEOVER on one "
               "node, which loses the changes that the remaining nodes lack, including revocations"
-            : "start or reconnect them with cluster-settings yes, or CLUSTER FORGET them");
+            : "start or reconnect them with cluster-settings yes, or CLUSTER FORGET them",
+        {electorate.nodes.begin(), electorate.nodes.end()});
   }
   add("kSettingsIgnored", kNotice, "some nodes keep their own values for shared names", census.ignoring,
       "if that is not intended any more, remove the names from cluster-settings-ignore there");

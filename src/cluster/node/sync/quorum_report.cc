@@ -48,6 +48,9 @@ void SyncReport::check_acceptor_count(Findings& found) const {
            "Automatic failover is impossible, because it needs three acceptors, and there are only these: {}",
            names(record->acceptors)),
        "Start the nodes that are down, or add a node on another host. A node with cluster-witness yes needs no memory for data"});
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    if (uses_.records.is_unreachable(node.id)) found.back().nodes.push_back(node.id);
+  });
 }
 
 void SyncReport::check_quorum_setting(Findings& found) const {
@@ -65,7 +68,7 @@ void SyncReport::check_quorum_setting(Findings& found) const {
                                   : "These nodes have not reported the same value: " + names(others)),
        others.empty()
            ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
-           : "Give every node the same cluster-quorum with CONFIG SET and CONFIG REWRITE. Upgrade older nodes first, and start or CLUSTER FORGET those that are down"});
+           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start or CLUSTER FORGET those that are down"});
 }
 
 void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {

@@ -78,6 +78,17 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
 }
 
+bool SyncReport::is_outside_set(NodeIndex replica) const {
+  const ShardRecords& records = uses_.records;
+  if (replica == kSelf) return records.is_on() && !records.is_member();
+  const Node& node = topology_.node(replica);
+  const insync::Record* record = records.record_of(topology_.node(node.primary).id);
+  if (record == nullptr || !record->is_on) return false;
+  const insync::Member* member = record->find(node.id);
+  const auto& status = records.peer(node.id).status;
+  return member == nullptr || (status && status->incarnation != member->incarnation);
+}
+
 std::vector<NodeId> SyncReport::find_unready_nodes() const {
   std::vector<NodeId> unready;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -206,7 +217,7 @@ void SyncReport::check_other_shards(Findings& found) const {
         {"kSyncNoPrimary", Severity::kCritical,
          fmt::format("The shard of {} cannot fail over, because no member of its in-sync set can be reached",
                      name_node(node)),
-         fmt::format("Bring back {}. {}", names(members), last_resort)});
+         fmt::format("Bring back {}. {}", names(members), last_resort), members});
   });
 }
 
@@ -216,6 +227,8 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
   std::ranges::copy_if(record.acceptors, std::back_inserter(missing),
                        [&](const NodeId& id) { return records.is_unreachable(id); });
   const insync::Member& primary = record.primary();
+  std::vector<NodeId> concerned = missing.empty() ? record.acceptors : missing;
+  concerned.push_back(primary.node);
   const auto& status = records.peer(primary.node).status;
   const bool is_intact = primary == records.me() || (status && status->incarnation == primary.incarnation);
   const std::string last_resort =
@@ -232,7 +245,8 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
                   name(primary.node), names(record.acceptors)),
       missing.empty()
           ? "Check the network between these nodes, and that they can write their cluster-config-file"
-          : fmt::format("Bring back {}. {}", names(missing), last_resort)};
+          : fmt::format("Bring back {}. {}", names(missing), last_resort),
+      concerned};
 }
 
 void SyncReport::check_quorum(Findings& found, MonoTime now) const {
@@ -308,6 +322,7 @@ void SyncReport::check_replicas(Findings& found) const {
                    "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER MEET {} {} on {}. To retire it, stop it",
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
              : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
+    found.back().nodes = {node.id};
   });
 }
 

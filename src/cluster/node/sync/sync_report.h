@@ -30,6 +30,8 @@ class SyncReport final : public Part {
   [[nodiscard]] std::optional<Diagnosis> own_outage(MonoTime now) const;
   // Returns the finding for a shard whose acceptors are unreachable or do not answer a proposal.
   [[nodiscard]] Diagnosis describe_lost_quorum(const insync::Record& record) const;
+  // Returns whether the replica is in a synchronous shard, but its current process is not in the in-sync set.
+  [[nodiscard]] bool is_outside_set(NodeIndex replica) const;
   // Logs changes to the shard's primary and in-sync set. Called after each input.
   void log_record(Now now);
   // Logs each finding once, when it has lasted for some seconds. Called once a second.

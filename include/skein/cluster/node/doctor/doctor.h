@@ -72,8 +72,9 @@ enum class Ailment {
 struct Finding {
   Ailment ailment;
   std::string text;
-  std::string cure;           // a command wherever there is one
-  NodeIndex about = kNoNode;  // where it is about one node's bus port
+  std::string cure;                // a command wherever there is one
+  NodeIndex about = kNoNode;       // Set instead of `nodes` if the finding is about one node.
+  std::vector<NodeIndex> nodes{};  // As in Diagnosis.
 };
 
 // A member's bus connections: opened by this node, and by the member.
@@ -125,6 +126,9 @@ struct Patient {
   const insync::Record* quorum = nullptr;
   bool is_cut_off = false;
   std::string exchange_advice{};  // The fix for a shard on one host, if `cluster-replica-exchange` is on.
+  NodeId shard_id{};
+  // Returns whether a replica refuses CLUSTER FAILOVER FORCE, because it is outside its shard's in-sync set.
+  std::function<bool(NodeIndex)> refuses_force = [](NodeIndex) { return false; };
 };
 
 [[nodiscard]] std::vector<Finding> examine(const Patient& patient);
@@ -132,9 +136,14 @@ struct Patient {
 // kOwnBusPortClosed.
 [[nodiscard]] std::vector<Finding> examine_bus_ports(const Patient& patient);
 
+// Returns kNodesUnreachable or kIsolated if any node does not answer.
+[[nodiscard]] std::optional<Diagnosis> examine_unreachable(const Patient& patient);
+
 // Returns the other primaries that own slots and report having function libraries, reachable ones first.
 [[nodiscard]] std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology,
                                                                    const HealthTable& health);
+
+[[nodiscard]] std::vector<NodeId> ids_of(const Topology& topology, std::span<const NodeIndex> nodes);
 
 // "127.0.0.1:7001 (9cf28549)": a node as findings name it.
 [[nodiscard]] std::string name_node(const Node& node);

@@ -12,6 +12,8 @@
 
 namespace skein {
 
+struct NodeCondition;
+
 struct DoctorReport {
   struct Decision {
     UnixMillis at;
@@ -27,10 +29,11 @@ struct DoctorReport {
   std::size_t nodes = 0;
   std::size_t primaries_with_slots = 0;
   Epoch current_epoch;
-  std::vector<Diagnosis> findings;  // what stops service first
+  std::vector<Diagnosis> findings;  // They are in no order until diagnose() has sorted them.
   std::vector<Decision> decisions;  // the last ones, oldest first
   std::string group{};              // The name of the replica group. It is empty in a cluster.
   bool is_witness = false;
+  Viewpoint viewpoint{};
 
   [[nodiscard]] std::string_view role_name() const;
 };
@@ -40,6 +43,9 @@ struct ShardOutages {
   std::vector<NodeId> down;            // These accept no writes.
   std::vector<NodeId> without_quorum;  // These cannot fail over, but may still serve.
 };
+
+// Adds the node's own findings to the cluster's, and orders all of them by cause.
+[[nodiscard]] DoctorReport diagnose(const NodeCondition& own, DoctorReport report);
 
 // For people.
 [[nodiscard]] std::string format_report(const DoctorReport& report);

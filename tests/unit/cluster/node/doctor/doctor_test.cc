@@ -481,7 +481,7 @@ TEST_F(Doctor, FailedNodesStillKnown) {
 
 TEST_F(Doctor, AVeryLowNodeTimeout) {
   settings_.node_timeout = 200ms;
-  EXPECT_THAT(found(Ailment::kNodeTimeoutLow).cure, HasSubstr("set-timeout 10.0.0.1:7000 2000"));
+  EXPECT_THAT(found(Ailment::kNodeTimeoutLow).cure, HasSubstr("CONFIG SET cluster-node-timeout 2000"));
 }
 
 // docs/reference/doctor.md says of each what it means and what cures it, under its severity.
