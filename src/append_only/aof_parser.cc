@@ -132,6 +132,7 @@ AofParser::Step AofParser::take_record(std::string_view line, const Find& find) 
   // A record for an empty block marks a closed file. Skein writes a `begin` record before it appends again.
   // Older releases did not always do so, but their next checksum record shows that they appended.
   is_ours_ = seal->size != 0;
+  if (!last_write_) last_write_ = seal->offset;
   last_record_ = std::move(seal);
   return Step::kGoOn;
 }
@@ -186,6 +187,10 @@ AofParser::Step AofParser::read_command(std::string_view input, std::size_t& at,
   if (collects_flaws_ && !secret_.empty() && command.find(secret_) != std::string_view::npos)
     return fail("a corrupt length prefix makes this command include the commands after it");
   if (arguments_.size() == 1) track_multi(arguments_[0]);
+  if (arguments_.size() != 2 || arguments_[0] != "SELECT") {
+    has_writes_ = true;
+    last_write_.reset();
+  }
   torn_line_.reset();
   take(arguments_);
   at += command.size();

@@ -52,6 +52,7 @@ void write_facts(Encoder& out, const RdbFacts& facts) {
   write_aux(out, "aof-base", facts.aof_base ? 1 : 0);
   if (!facts.slot_migration.empty()) write_aux(out, "skein-slot-migration", facts.slot_migration);
   if (!facts.recovery_points.empty()) write_aux(out, "skein-recoveries", facts.recovery_points);
+  if (facts.last_write) write_aux(out, "skein-last-write", facts.last_write->value);
 }
 
 void write_functions(Encoder& out, const RdbFacts& facts) {

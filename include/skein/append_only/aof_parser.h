@@ -66,6 +66,10 @@ class AofParser {
   // Returns the last checksum record. If an unedited file ends with this record, replication can resume at
   // the replication offset that the record stores.
   [[nodiscard]] const std::optional<ChecksumRecord>& last_record() const { return last_record_; }
+  // Returns whether the file has commands other than SELECT.
+  [[nodiscard]] bool has_writes() const { return has_writes_; }
+  // Returns the replication offset in the first checksum record after the last such command, if there is one.
+  [[nodiscard]] std::optional<ReplOffset> last_write() const { return last_write_; }
   [[nodiscard]] bool ends_with_record() const {
     return last_record_ && block_size_ == 0 && !edits_.are_new();
   }
@@ -125,6 +129,8 @@ class AofParser {
   bool collects_flaws_ = false;
   Edits edits_;
   std::optional<ChecksumRecord> last_record_;
+  bool has_writes_ = false;
+  std::optional<ReplOffset> last_write_;
   std::string secret_;
   bool is_ours_ = false;
   std::int64_t timestamp_ = 0;

@@ -48,6 +48,8 @@ struct RdbFacts {
   bool aof_base = false;
   std::string slot_migration{};   // The marks of atomic slot migration, for a replica's full sync.
   std::string recovery_points{};  // The shard's latest recoveries, for a replica's full sync.
+  // If set, the stream has no writes between this offset and that of `replication`.
+  std::optional<ReplOffset> last_write{};
 };
 
 struct RdbWriteOptions {

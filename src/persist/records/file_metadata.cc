@@ -50,6 +50,8 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
     if (id && offset) facts_.unsealed_end = RdbFacts::Replication{*id, ReplOffset{*offset}};
   } else if (name == "skein-recoveries") {
     facts_.recovery_points = value;
+  } else if (name == "skein-last-write") {
+    if (const auto offset = offset_of(value)) facts_.last_write = ReplOffset{*offset};
   } else if (name == "skein-slot-migration") {
     facts_.slot_migration = value;
   }

@@ -226,6 +226,7 @@ Result<void> AofLoader::end_file() {
   if (file.size == file.at) return {};
   facts_.replication.reset();
   facts_.unsealed_end = find_unsealed_end(reader);
+  if (reader.has_writes() || !facts_.last_write) facts_.last_write = reader.last_write();
   if (whole == file.size) restore_position(reader);
   return {};
 }

@@ -37,7 +37,8 @@ bool DiscardedData::loses_writes(const RdbFacts& incoming) const {
   const SyncOrigin origin{incoming.replication ? incoming.replication->former_id : ReplicationId{},
                           RecoveryPoints::parse(incoming.recovery_points)};
   Replication& own = parts_.replication;
-  if (parts_.role.is_in_cluster()) return parts_.role.cluster().node().is_discarded_by(own.stamp(), origin);
+  if (parts_.role.is_in_cluster())
+    return parts_.role.cluster().node().is_discarded_by(own.without_loaded_pings(own.stamp()), origin);
   // After an ordinary failover, the new primary continues this server's replication ID.
   return own.is_restarted_primary() && own.has_changed_since_load() && origin.former_id != own.history().id;
 }

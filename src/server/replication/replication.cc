@@ -85,6 +85,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
   }
   if (!facts.replication) return;
   const auto& stood = *facts.replication;
+  loaded_stamp_ = {stood.id, stood.offset, facts.last_write.value_or(stood.offset)};
   log_.restart(stood.offset);
   log_.open();
   // A recovery can demote a group's primary, which then continues the stream without a SELECT.
@@ -417,6 +418,12 @@ DataStamp Replication::stamp() {
   return position;
 }
 
+DataStamp Replication::without_loaded_pings(DataStamp position) const {
+  if (position.id == loaded_stamp_.id && position.last_write == loaded_stamp_.offset)
+    position.last_write = std::min(position.last_write, loaded_stamp_.last_write);
+  return position;
+}
+
 void Replication::describe_snapshot(RdbFacts& facts) {
   RdbFacts::Replication position{file_id(log_.end()), log_.end(), std::max(selected_db(), 0)};
   if (!follows_primary() && history_.former) {
@@ -425,6 +432,8 @@ void Replication::describe_snapshot(RdbFacts& facts) {
   }
   if (log_.is_open()) {
     facts.replication = position;
+    if (is_in_cluster())
+      facts.last_write = without_loaded_pings({position.id, position.offset, log_.last_write()}).last_write;
   } else if (is_in_cluster()) {
     facts.unsealed_end = position;
   }

@@ -68,6 +68,9 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool uses_granted_id() const { return ids_.uses_granted_id(); }
   // Returns the position by which a cluster ranks this node's data (DataStatus::stamp).
   [[nodiscard]] DataStamp stamp();
+  // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
+  // their stream ended with pings.
+  [[nodiscard]] DataStamp without_loaded_pings(DataStamp position) const;
   // Returns the replication ID for a data file that ends at `offset`.
   [[nodiscard]] ReplicationId file_id(ReplOffset offset);
 
@@ -217,6 +220,7 @@ class Replication final : public ReplicationActions,
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;
+  DataStamp loaded_stamp_;
   std::uint64_t changes_at_load_ = 0;
   Handover handover_;
   bool discards_after_loading_ = false;
