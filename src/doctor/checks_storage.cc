@@ -65,6 +65,9 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
   if (!node.memory_shortage) return std::nullopt;
   const auto& memory = *node.memory_shortage;
   const bool evicts = memory.policy != "noeviction";
+  const std::uint64_t suggested_mb = ((memory.used + (memory.used / 4)) >> 20) + 1;
+  const std::uint64_t container_mb = node.container_memory.limit >> 20;
+  const bool exceeds_container = container_mb != 0 && suggested_mb > container_mb * 3 / 4;
   return Problem{
       fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
                   "of {} bytes are used, and {}",
@@ -72,8 +75,8 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
                   evicts ? fmt::format("{} finds no key to evict", memory.policy)
                          : std::string("maxmemory-policy noeviction forbids eviction")),
       fmt::format(
-          "CONFIG SET maxmemory {}mb, if the host or container has that much to spare. Otherwise delete keys, or let a cache evict them with CONFIG SET maxmemory-policy allkeys-lru",
-          ((memory.used + (memory.used / 4)) >> 20) + 1)};
+          "{}CONFIG SET maxmemory {}mb, if the host has that much to spare. Otherwise delete keys, or let a cache evict them with CONFIG SET maxmemory-policy allkeys-lru",
+          exceeds_container ? "raise the container's memory limit, then " : "", suggested_mb)};
 }
 
 std::optional<Problem> maxmemory_exceeds_container(const NodeCondition& node) {
