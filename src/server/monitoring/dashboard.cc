@@ -86,6 +86,15 @@ void add_cluster_activity(const Services& services, DashboardJson& to) {
   }
 }
 
+// Returns the nodes that do not answer on the cluster bus. A failover can replace such a node long before the
+// node timeout marks it as failed.
+std::vector<NodeId> find_silent_ids(const ClusterNode& cluster, Now now) {
+  for (Diagnosis& finding : cluster.doctor_report(now).findings) {
+    if (finding.name == "kNodesUnreachable" || finding.name == "kIsolated") return std::move(finding.nodes);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string shown_address(const Node& node) {
@@ -103,11 +112,10 @@ std::vector<Diagnosis> Dashboard::own_findings(Now now) const {
       converted.push_back({std::string(found.name),
                            found.is_critical ? Severity::kCritical : Severity::kWarning, found.text,
                            found.fix});
-    return join_findings(std::move(converted), {});
+    return order_by_cause(std::move(converted));
   }
-  std::vector<Diagnosis> findings = examine(services.process.condition());
-  if (services.cluster == nullptr) return findings;
-  return join_findings(std::move(findings), services.cluster->doctor_report(now).findings);
+  if (services.cluster == nullptr) return examine(services.process.condition());
+  return diagnose(services.process.condition(), services.cluster->doctor_report(now)).findings;
 }
 
 std::string Dashboard::own_summary() const {
@@ -130,10 +138,14 @@ std::string Dashboard::own_summary() const {
   }
   for (const Diagnosis& finding : own_findings(now)) {
     if (summary["findings"].size() == kMaxListed) break;
-    summary["findings"].push_back({{"name", finding.name},
-                                   {"severity", severity_name(finding.severity)},
-                                   {"text", finding.text.substr(0, kMaxTextBytes)},
-                                   {"cure", finding.cure.substr(0, kMaxTextBytes)}});
+    summary["findings"].push_back(
+        {{"name", finding.name},
+         {"severity", severity_name(finding.severity)},
+         {"text", finding.text.substr(0, kMaxTextBytes)},
+         {"cure", finding.cure.substr(0, kMaxTextBytes)},
+         {"title", finding.title},
+         {"key", finding.key},
+         {"caused_by", finding.caused_by ? DashboardJson(*finding.caused_by) : DashboardJson()}});
   }
   if (const PersistenceFacts files = services.snapshots.persistence_facts(); files.loading)
     summary["loading"] = {{"loaded", files.loading_loaded_bytes}, {"total", files.loading_total_bytes}};
@@ -142,39 +154,40 @@ std::string Dashboard::own_summary() const {
   return dump(summary);
 }
 
-std::string Dashboard::cluster_nodes(MonoTime now) const {
+std::string Dashboard::cluster_nodes(Now now) const {
   const ClusterNode& cluster = *parts_.services.cluster;
   const Topology& topology = cluster.topology();
   const std::vector<Location> hosts = cluster.locations();
   std::vector<DashboardJson> ranges(hosts.size(), DashboardJson::array());
   for (const auto& [first, last, owner] : topology.owned_ranges())
     ranges[owner.value].push_back({first.value, last.value});
-  const ShardOutages outages = cluster.shard_outages(now);
+  const ShardOutages outages = cluster.shard_outages(now.mono);
+  const std::vector<NodeId> silent = find_silent_ids(cluster, now);
   std::string list;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
     const PeerSummaries::Peer* const peer = peers_.find(node.id);
     const bool has_summary = peer != nullptr && !peer->summary.empty();
-    DashboardJson row{{"id", node.id.view()},
-                      {"address", shown_address(node)},
-                      {"hostname", node.hostname},
-                      {"host", hosts[index.value].host},
-                      {"zone", hosts[index.value].zone},
-                      {"health", node.has_failed()     ? "down"
-                                 : node.is_suspected() ? "suspected"
-                                                       : "up"},
-                      {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
-                      {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
-                      {"is_replica", node.is_replica()},
-                      {"is_witness", node.is_witness},
-                      {"primary_id", node.is_replica() && !node.primary.is_none()
-                                         ? topology.node(node.primary).id.view()
-                                         : ""},
-                      {"slots", std::move(ranges[index.value])},
-                      {"age_ms",
-                       has_summary ? std::chrono::duration_cast<milliseconds>(now - peer->received_at).count()
-                                   : 0},
-                      {"problem", peer != nullptr ? peer->problem : ""}};
+    const bool is_silent = node.is_suspected() || std::ranges::count(silent, node.id) > 0;
+    DashboardJson row{
+        {"id", node.id.view()},
+        {"address", shown_address(node)},
+        {"hostname", node.hostname},
+        {"host", hosts[index.value].host},
+        {"zone", hosts[index.value].zone},
+        {"health", node.has_failed() ? "down"
+                   : is_silent       ? "suspected"
+                                     : "up"},
+        {"is_shard_down", std::ranges::count(outages.down, node.id) > 0},
+        {"lacks_quorum", std::ranges::count(outages.without_quorum, node.id) > 0},
+        {"is_replica", node.is_replica()},
+        {"is_witness", node.is_witness},
+        {"primary_id",
+         node.is_replica() && !node.primary.is_none() ? topology.node(node.primary).id.view() : ""},
+        {"slots", std::move(ranges[index.value])},
+        {"age_ms",
+         has_summary ? std::chrono::duration_cast<milliseconds>(now.mono - peer->received_at).count() : 0},
+        {"problem", peer != nullptr ? peer->problem : ""}};
     const insync::Record* const record = node.is_voter() ? cluster.shard_record(node.id) : nullptr;
     if (record != nullptr && record->claim) {
       for (const NodeId& acceptor : record->acceptors) row["acceptors"].push_back(acceptor.view());
@@ -205,7 +218,7 @@ std::string Dashboard::status() {
   if (cluster != nullptr) {
     peers_.refresh(*cluster, now.mono);
     services.process.fetch_password_hashes();
-    return dump_with(status, "nodes", cluster_nodes(now.mono));
+    return dump_with(status, "nodes", cluster_nodes(now));
   }
   const DashboardJson self{
       {"id", ""},         {"address", fmt::format("Port {}", services.config->main_port())},

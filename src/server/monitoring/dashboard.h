@@ -37,7 +37,7 @@ class Dashboard {
   void drop_idle_connections(MonoTime now) { peers_.drop_if_idle(now); }
 
  private:
-  [[nodiscard]] std::string cluster_nodes(MonoTime now) const;
+  [[nodiscard]] std::string cluster_nodes(Now now) const;
 
   Parts parts_;
   PeerSummaries peers_;

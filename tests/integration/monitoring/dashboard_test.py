@@ -116,7 +116,7 @@ class InBrowser(MigrationTest):
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")
         self.wait_text("#failovers", f"{self.replica_of[self.target].address} replaced {self.target.address}")
         self.wait_text("#verdict", f"needs attention.*Unreachable: {self.target.address}.*NoIf .* failed")
-        self.wait_text("#findings", "kNoReplica.*Fix:")
+        self.wait_text("#findings", "^Findings(warning|critical)A host or node is unreachable.*Fix: .*Consequences.*A primary has no usable replica")
         self.check_appearance("failover")
         self.assertEqual([], self.call("errors"))
         self.source.kill()
@@ -173,6 +173,32 @@ class InBrowser(MigrationTest):
         self.wait_text('[data-node="10.0.0.2:7001"]', "shard down")
         self.wait_text('[data-node="10.0.0.3:7002"]', "no quorum")
 
+    def test_the_findings_of_all_nodes_are_merged_under_their_causes(self):
+        def finding(key, severity="warning", caused_by=None, **more):
+            return {"name": key, "key": key, "title": key[1:].lower(), "severity": severity, "text": "", "cure": f"fix {key}", "caused_by": caused_by} | more
+
+        status = made_up_status(3, 3)
+        lists = ([finding("kOther"), finding("kDisk", name="kOtherNodeFault", cure="quoted"), finding("kLag", caused_by=1)],
+                 [finding("kDisk"), finding("kAof", caused_by=0)],
+                 [finding("kAof"), finding("kDown", "critical", 0)],  # This node does not know the root cause.
+                 [finding("kDisk"), finding("kLag", "notice", 99)],  # This one knows it, and lags for another reason.
+                 [{"name": name, "severity": "notice", "text": "", "cure": "old"} for name in ("kLag", "kKeptCopies")])  # Skein 0.1.0.
+        for node, findings in zip(status["nodes"], lists):
+            node["summary"]["findings"] = findings
+        self.open(self.enterContext(Server()), status)
+        self.wait_text("#verdict", r"Needs action nowdisk\. 1 other problem\.")
+        shown = self.call("evaluate", "[...document.querySelectorAll('#findings li')].map(li => [...li.querySelectorAll('[title], .fix')].map(e => e.textContent))")
+        self.assertEqual([["disk", "Fix: fix kDisk", "down", "lag", "aof"], ["other", "Fix: fix kOther"], ["lag", "Fix: fix kLag"], ["Kept copies", "Fix: old"]], shown)
+
+    def test_hosts_and_zones_are_judged_separately(self):
+        status = made_up_status(3, 3)
+        for node in status["nodes"]:
+            node["zone"] = "b" if node["host"] == "10.0.0.3" else "a"
+        self.open(self.enterContext(Server()), status)
+        self.wait_text("#verdict", r"of a host\?Yes.*of a zone\?NoIf a failed")
+        self.wait_text("#totals", "on 3 hosts in 2 zones")
+        self.wait_text("#hosts", "10.0.0.3 · zone b")
+
     def test_200_nodes(self):
         self.open(self.enterContext(Server()), made_up_status(100, 20))
         self.wait_text("#totals", "200 of 200")
@@ -191,7 +217,7 @@ class InBrowser(MigrationTest):
         status["failovers"] = [{"unix_ms": 0, "primary": HOSTILE, "former": HOSTILE}]
         status["nodes"][1]["problem"] = HOSTILE
         status["nodes"][0] |= dict.fromkeys(("address", "hostname", "host"), HOSTILE)
-        status["nodes"][0]["summary"] |= {"readiness": HOSTILE, "findings": [dict.fromkeys(("name", "severity", "text", "cure"), HOSTILE)],
+        status["nodes"][0]["summary"] |= {"readiness": HOSTILE, "findings": [dict.fromkeys(("name", "title", "severity", "text", "cure"), HOSTILE)],
                                           "migration": dict.fromkeys(("slots", "target", "state"), HOSTILE)}
         self.open(self.enterContext(Server()), status)
         for section in "#source", "#map", "#activity", "#findings", "#hosts", "#failovers":

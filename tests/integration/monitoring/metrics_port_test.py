@@ -119,7 +119,7 @@ class Access(WithPort):
         self.assertRaises((OSError, http.client.HTTPException), get, self.port, "/metrics")
 
     def test_one_node_reports_all_and_shows_no_data_or_secrets(self):
-        with Cluster(count=3, password="hunter2") as cluster:
+        with Cluster(count=3, password="hunter2", cluster_node_timeout=600_000) as cluster:
             cluster.create(0)
             cluster.cli("-c", "-p", cluster.servers[0].port, "set", "private-key", "private-value")
             self.port = open_metrics_port(cluster.servers[0])
@@ -132,6 +132,9 @@ class Access(WithPort):
             self.assertNotRegex("".join(get(self.port, path, ":hunter2").text for path in PRIVATE), "hunter2|private-")
             cluster.servers[1].ask("ACL", "SETUSER", "default", "-cluster|summary")
             wait_until(lambda: any("+cluster|summary" in node["problem"] for node in nodes()), 15, "the missing permission")
+            cluster.servers[2].kill()
+            wait_until(lambda: [node["address"] for node in nodes() if node["health"] != "up"] == [cluster.servers[2].address], 15,
+                       "the dead node to show long before the node timeout")
 
 
 class Limits(WithPort):

@@ -1,5 +1,5 @@
 // Polls /status.json and draws the page.
-import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeHealth, judgeHostLoss, knownHosts, listNames,
+import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeHealth, judgeLoss, knownHosts, knownZones, listNames,
   mergeFindings, plural, slotCount, sum} from './model.js';
 import {element, formatBytes, formatCount, formatDuration, patch, progress, sparkline, svg, swatch} from './widgets.js';
 
@@ -39,6 +39,13 @@ function show(id, children) {
   patch(section, present);
 }
 
+/** Opens a new `details` element if the user has opened the one that it replaces. @param {string} key @param {HTMLElement} details */
+function keepExpanded(key, details) {
+  details.dataset.key = key;
+  details.toggleAttribute('open', [...document.querySelectorAll('details[open]')].some(old => old.getAttribute('data-key') === key));
+  return details;
+}
+
 /** @param {string} question @param {import('./model.js').Answer | null} answer */
 const answerCard = (question, answer) => answer && element(`div.card.answer.${answer.level}`,
   svg('svg', {viewBox: '0 0 24 24', 'aria-hidden': 'true'}, svg('circle', {cx: 12, cy: 12, r: 12}), svg('path', {d: ICONS[answer.level]})),
@@ -55,7 +62,8 @@ function drawTotals(status) {
   const tile = (name, value, below) => element('div.card.tile', element('p.label', name), element('p.figure', value), below);
   return [
     hasPeers(status) && tile('Nodes up', `${up} of ${status.nodes.length}`,
-      element('p.note', `${status.mode === 'group' ? `Group ${status.group_name}` : plural(shards, 'shard')} on ${plural(knownHosts(status).length, 'host')}`)),
+      element('p.note', `${status.mode === 'group' ? `Group ${status.group_name}` : plural(shards, 'shard')} on ${plural(knownHosts(status).length, 'host')}`,
+        knownZones(status).length > 0 && ` in ${plural(knownZones(status).length, 'zone')}`)),
     tile('Requests per second' + partial, formatCount(sum(fresh.map(({requests}) => requests))),
       sparkline(addHistories(fresh.map(summary => summary.request_history)), 'Requests per second', formatCount)),
     tile('Memory' + partial, formatBytes(sum(fresh.map(({memory}) => memory))),
@@ -109,10 +117,18 @@ function drawActivity(status) {
 
 /** @param {Status} status */
 function drawFindings(status) {
-  const rows = mergeFindings(status).map(({severity, name, text, cure, reporters}) => element('li',
-    element('p', element(`span.badge.${['critical', 'warning'].includes(severity) ? severity : 'unknown'}`, severity), element('strong', name),
-      hasPeers(status) && element('span.note', `reported by ${listNames(reporters)}`)),
-    element('p', text), element('p.fix', element('strong', 'Fix: '), cure)));
+  /** @param {{severity: string, title: string, name: string, reporters: string[]}} finding */
+  const heading = ({severity, title, name, reporters}) => [
+    element(`span.badge.${['critical', 'warning'].includes(severity) ? severity : 'unknown'}`, severity),
+    Object.assign(element('strong', title), {title: name}),
+    hasPeers(status) && element('span.note', `reported by ${reporters[0]}`, reporters.length > 1 && ` and ${reporters.length - 1} more`)];
+  const rows = mergeFindings(status).map(cause => element('li',
+    element('p', ...heading(cause)), ...cause.texts.map(text => element('p', text)),
+    ...cause.cures.map(cure => element('p.fix', element('strong', 'Fix: '), cure)),
+    cause.consequences.length > 0 && element('div.consequences', element('p.label', 'Consequences'),
+      ...cause.consequences.map(each => keepExpanded(`${cause.key} ${each.title}`, element('details',
+        element('summary', ...heading(each)), ...each.texts.map(text => element('p', text)),
+        ...each.cures.map(cure => element('p.note', 'Only if the cause cannot be fixed: ', cure))))))));
   return rows.length === 0 ? [] : [element('h2', 'Findings'), element('ul.card.rows', ...rows)];
 }
 
@@ -129,7 +145,7 @@ function describeRole(status, node, primary) {
 /** Returns a badge's class and text. @param {Status} status @param {ClusterNode} node */
 function describeState(status, node) {
   const summary = freshSummary(status, node);
-  if (node.health !== 'up') return ['critical', node.health];
+  if (node.health !== 'up') return ['critical', node.health === 'down' ? 'down' : 'no answer'];
   if (node.is_shard_down) return ['critical', status.mode === 'group' ? 'not serving' : 'shard down'];
   if (node.lacks_quorum) return ['critical', 'no quorum'];
   if (!summary) return ['unknown', node.summary ? 'stale' : 'no figures'];
@@ -168,9 +184,11 @@ function drawNode(status, node, primary) {
 function drawHosts(status) {
   const {compare} = new Intl.Collator('en', {numeric: true});
   const byId = new Map(status.nodes.map(node => [node.id, node]));
-  const ordered = [...status.nodes].sort((a, b) => compare(a.host, b.host) || Number(a.is_replica) - Number(b.is_replica) || compare(a.address, b.address));
+  const ordered = [...status.nodes].sort((a, b) => compare(a.zone ?? '', b.zone ?? '') || compare(a.host, b.host)
+    || Number(a.is_replica) - Number(b.is_replica) || compare(a.address, b.address));
   const cards = [...groupBy(ordered, ({host}) => host)].map(([host, nodes]) => {
-    const name = element('h3', host || 'Unknown address');
+    const zones = [...new Set(nodes.flatMap(({zone}) => zone && zone !== host ? zone : []))];
+    const name = element('h3', host || 'Unknown address', zones.length > 0 && ` · zone ${listNames(zones)}`);
     const list = element('ul.nodes', ...nodes.map(node => drawNode(status, node, node.primary_id ? byId.get(node.primary_id) : undefined)));
     if (status.nodes.length <= MAX_EXPANDED_NODES) return element('div.card', name, list);
     const fresh = nodes.flatMap(node => freshSummary(status, node) ?? []);
@@ -178,12 +196,8 @@ function drawHosts(status) {
     const card = element('details.card', element('summary', name,
       element(troubled > 0 ? 'span.badge.warning' : 'span.badge.good', troubled > 0 ? `check ${troubled} of ${nodes.length}` : `${nodes.length} up`),
       element('span.note', `${formatCount(sum(fresh.map(({requests}) => requests)))} requests/s · ${formatBytes(sum(fresh.map(({memory}) => memory)))}`)), list);
-    card.dataset.host = host;
-    return card;
+    return keepExpanded(host, card);
   });
-  // The hosts that the user has expanded stay expanded.
-  const expanded = new Set([...document.querySelectorAll('#hosts details[open]')].map(card => card.getAttribute('data-host')));
-  for (const card of cards) card.toggleAttribute('open', expanded.has(card.dataset.host ?? null));
   return [element('h2', hasPeers(status) ? 'Hosts' : 'Server'), element('div.hosts', ...cards)];
 }
 
@@ -204,7 +218,8 @@ function draw(status) {
   document.title = `${health.headline} · Skein`;
   show('source', [new Text(`${status.version} · ${hasPeers(status) ? `as seen by ${self?.address}` : status.mode}`)]);
   show('verdict', [answerCard(`Is the ${hasPeers(status) ? status.mode : 'server'} healthy?`, health),
-    answerCard('Would it survive the loss of a host?', judgeHostLoss(status))]);
+    answerCard('Would it survive the loss of a host?', judgeLoss(status, 'host')),
+    answerCard('Would it survive the loss of a zone?', judgeLoss(status, 'zone'))]);
   show('totals', drawTotals(status));
   show('map', drawMap(status));
   show('activity', drawActivity(status));

@@ -1,7 +1,9 @@
 // The types of /status.json, and the conclusions that the dashboard draws from it. Nothing here uses the DOM.
 
 /**
- * @typedef {{name: string, severity: string, text: string, cure: string}} Finding
+ * @typedef {{name: string, severity: string, text: string, cure: string, title?: string, key?: string, caused_by?: number | null}} Finding
+ *   Skein 0.1.0 sends none of the optional fields.
+ * @typedef {{node: ClusterNode, finding: Finding, key: string, cause: string}} Report One node's finding, and the key of its root cause.
  * @typedef {{address: string, online: boolean, lag_bytes: number, lag_seconds: number}} ReplicaLink
  * @typedef {{operation: string, state: string, moved: number, total: number, seconds_left: number, message: string}} Run
  *
@@ -26,7 +28,8 @@
  * @property {string} id
  * @property {string} address
  * @property {string} hostname
- * @property {string} host Its availability zone or IP address.
+ * @property {string} host
+ * @property {string} [zone] Empty unless the cluster has several zones.
  * @property {'up' | 'suspected' | 'down'} health
  * @property {boolean} [is_shard_down] It owns slots, and its shard accepts no writes.
  * @property {boolean} [lacks_quorum] It owns slots, and its shard cannot fail over.
@@ -84,6 +87,10 @@ export const hasPeers = status => status.mode === 'cluster' || status.mode === '
 /** @param {Status} status */
 export const knownHosts = status => [...new Set(status.nodes.map(({host}) => host).filter(Boolean))];
 
+/** Returns the zones, unless they are just the hosts. @param {Status} status */
+export const knownZones = status => status.nodes.some(({host, zone}) => zone && zone !== host)
+  ? [...new Set(status.nodes.flatMap(({zone}) => zone || []))] : [];
+
 /** Drops the summaries that this page cannot read, so that one odd node does not break it. @param {Status} status */
 export function dropInvalidSummaries(status) {
   for (const node of status.nodes) {
@@ -99,22 +106,60 @@ export function dropInvalidSummaries(status) {
 export const freshSummary = (status, node) =>
   node.health === 'up' && !node.problem && node.age_ms <= status.stale_after_ms ? node.summary : null;
 
-/** Merges the findings of all nodes, the most severe first. @param {Status} status */
-export function mergeFindings(status) {
+/** @param {{severity: string}} a @param {{severity: string}} b */
+function bySeverity(a, b) {
   const order = ['critical', 'warning', 'notice'];
-  const reports = status.nodes.flatMap(node => (freshSummary(status, node)?.findings ?? []).map(finding => ({node, finding})));
-  // Nodes word the same problem differently, so only the first reporter's texts are kept.
-  return [...groupBy(reports, ({finding}) => `${finding.severity} ${finding.name}`).values()]
-    .flatMap(group => group.filter(({node}) => node === group[0].node)
-      .map(({finding}) => ({...finding, reporters: [...new Set(group.map(({node}) => node.address))]})))
-    .sort((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
+  return order.indexOf(a.severity) - order.indexOf(b.severity);
+}
+
+/** @param {Status} status @returns {Report[]} */
+function collectReports(status) {
+  /** @param {Finding} finding */
+  const keyOf = ({key, name}) => key ?? name;
+  const reports = status.nodes.flatMap(node => (freshSummary(status, node)?.findings ?? []).map((finding, index, all) =>
+    ({node, finding, key: keyOf(finding), cause: keyOf(all[finding.caused_by ?? index] ?? finding)})));
+  // If one node's cause is a consequence on another node, it moves under that node's cause. It stays if its own node
+  // knows that cause too, and so has found the two unrelated.
+  const deeperCauses = new Map(reports.filter(({key, cause}) => key !== cause).map(({key, cause}) => [key, cause]));
+  const known = new Set(reports.map(({node, key}) => `${node.id} ${key}`));
+  for (const report of reports) {
+    const seen = new Set([report.cause]);
+    for (let next; (next = deeperCauses.get(report.cause)) && !seen.has(next) && !known.has(`${report.node.id} ${next}`); seen.add(next))
+      report.cause = next;
+  }
+  return reports;
+}
+
+/** Merges reports that have one key. Nodes word a problem differently, so only one node's texts are kept. @param {Report[]} reports */
+function mergeReports(reports) {
+  const best = reports.find(({finding}) => finding.title && finding.name !== 'kOtherNodeFault') ?? reports[0];
+  const own = reports.filter(({node}) => node === best.node).map(({finding}) => finding);
+  const {name, title} = best.finding;
+  return {
+    name,
+    title: title ?? String(name).replace(/^k/, '').replace(/\B[A-Z]/g, letter => ` ${letter.toLowerCase()}`),
+    severity: reports.map(({finding}) => finding).sort(bySeverity)[0].severity,
+    texts: own.map(({text}) => text),
+    cures: [...new Set(own.map(({cure}) => cure))],
+    reporters: [...new Set([best, ...reports].map(({node}) => node.address))],
+  };
+}
+
+/** Merges the findings of all nodes into causes with their consequences, the most severe first. @param {Status} status */
+export function mergeFindings(status) {
+  return [...groupBy(collectReports(status), ({cause}) => cause)].map(([cause, reports]) => {
+    const causeFirst = reports.sort((a, b) => Number(b.key === cause) - Number(a.key === cause));
+    const merged = [...groupBy(causeFirst, ({key}) => key).values()].map(mergeReports);
+    const [first, ...consequences] = merged;
+    return {...first, key: cause, severity: merged.sort(bySeverity)[0].severity, consequences: consequences.sort(bySeverity)};
+  }).sort((a, b) => bySeverity(a, b) || b.consequences.length - a.consequences.length);
 }
 
 /** @param {Status} status @returns {Answer} */
 export function judgeHealth(status) {
   const findings = mergeFindings(status);
   const critical = findings.filter(({severity}) => severity === 'critical').length;
-  const warnings = findings.filter(({severity}) => severity === 'warning').length;
+  const problems = findings.filter(({severity}) => severity !== 'notice');
   const down = status.nodes.filter(({health}) => health !== 'up').map(({address}) => address);
   const unheard = status.nodes.filter(node => node.health === 'up' && node.problem).map(({address}) => address);
   const served = sum(status.nodes.filter(node => node.health === 'up' && !node.is_shard_down).map(slotCount));
@@ -124,15 +169,15 @@ export function judgeHealth(status) {
   const isGroup = status.mode === 'group';
   const lacksPrimary = isGroup && served === 0;
   const detail = [
+    problems.length > 0 && (problems[0].name !== 'kNodesUnreachable' || down.length === 0) && `${problems[0].title}.`,
+    down.length > 0 && `Unreachable: ${listNames(down)}.`,
     lacksPrimary && 'The group has no working primary.',
     isGroup && stuck.length > 0 && 'Too few nodes are left for a failover.',
     lacksSlots && `${plural(SLOTS - served, 'slot')} without a working primary.`,
     !isGroup && stopped.length > 0 && `${plural(stopped.length, 'shard')} down: ${listNames(stopped)}.`,
     !isGroup && stuck.length > 0 && `${plural(stuck.length, 'shard')} without a quorum: ${listNames(stuck)}.`,
-    down.length > 0 && `Unreachable: ${listNames(down)}.`,
     unheard.length > 0 && `No figures from ${listNames(unheard)}.`,
-    critical > 0 && `${plural(critical, 'critical finding')}.`,
-    warnings > 0 && `${plural(warnings, 'warning')}.`,
+    problems.length > 1 && `${plural(problems.length - 1, 'other problem')}.`,
   ].filter(Boolean).join(' ');
   if (!status.serves || lacksPrimary) return {level: 'critical', headline: 'Down', detail: detail || 'This node rejects requests.'};
   if (lacksSlots || critical > 0) return {level: 'critical', headline: lacksSlots ? 'Some requests fail' : 'Needs action now', detail};
@@ -142,10 +187,13 @@ export function judgeHealth(status) {
     : isGroup ? 'The primary serves, and every node is up.' : 'The server reports no problems.'};
 }
 
-/** Returns why the cluster would stay down after losing this host, or ''. @param {Status} status @param {string} host */
-function findOutage(status, host) {
+/**
+ * Returns why the cluster would stay down after losing this host or zone, or ''.
+ * @param {Status} status @param {'host' | 'zone'} kind @param {string} name
+ */
+function findOutage(status, kind, name) {
   /** @param {ClusterNode} node */
-  const remains = node => node.host !== host && node.health === 'up';
+  const remains = node => node[kind] !== name && node.health === 'up';
   /** @param {ClusterNode} node */
   const canTakeOver = node => {
     const summary = freshSummary(status, node);
@@ -165,9 +213,10 @@ function findOutage(status, host) {
   return lost.length > 0 && 2 * lost.length >= voters.length ? 'too few primaries would remain to elect replacements' : '';
 }
 
-/** @param {Status} status @returns {Answer | null} */
-export function judgeHostLoss(status) {
-  if (status.mode === 'sentinel') return null;
+/** @param {Status} status @param {'host' | 'zone'} kind @returns {Answer | null} */
+export function judgeLoss(status, kind) {
+  const names = kind === 'host' ? knownHosts(status) : knownZones(status);
+  if (status.mode === 'sentinel' || (kind === 'zone' && names.length === 0)) return null;
   if (status.mode === 'standalone') {
     const summary = status.nodes[0].summary;
     const copies = summary?.replicas.filter(({online}) => online).length ?? 0;
@@ -176,19 +225,19 @@ export function judgeHostLoss(status) {
     return state ? {level: 'unknown', headline: 'Only with Sentinel', detail: `${state}. Without a cluster, a failover needs Sentinel or an operator.`}
       : {level: 'warning', headline: 'No', detail: 'This server has no replica.'};
   }
-  const hosts = knownHosts(status);
   if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: `The ${status.mode} has not formed.`};
-  if (hosts.length <= 1) return {level: 'warning', headline: 'No', detail: 'All nodes run on one host.'};
+  if (names.length <= 1) return {level: 'warning', headline: 'No', detail: `All nodes run ${kind === 'host' ? 'on' : 'in'} one ${kind}.`};
   const troubled = status.nodes.find(node => node.is_shard_down || node.lacks_quorum);
   if (troubled) {
     const subject = status.mode === 'group' ? 'The group' : `The shard of ${troubled.address}`;
     return {level: 'warning', headline: 'No', detail: `${subject} ${troubled.is_shard_down ? 'is already down' : 'cannot fail over'}.`};
   }
-  const fatal = hosts.filter(host => findOutage(status, host));
+  const alive = names.filter(name => status.nodes.some(node => node[kind] === name && node.health === 'up'));
+  const fatal = alive.filter(name => findOutage(status, kind, name));
   if (fatal.length === 0)
-    return {level: 'good', headline: 'Yes', detail: `If any one of the ${hosts.length} hosts fails, replicas on the others take over.`};
+    return {level: 'good', headline: 'Yes', detail: `If any one of the ${alive.length} ${kind}s fails, replicas on the others take over.`};
   const others = fatal.length > 1 ? ` It would not survive the loss of ${listNames(fatal.slice(1))} either.` : '';
-  return {level: 'warning', headline: 'No', detail: `If ${fatal[0]} failed, ${findOutage(status, fatal[0])}.${others}`};
+  return {level: 'warning', headline: 'No', detail: `If ${fatal[0]} failed, ${findOutage(status, kind, fatal[0])}.${others}`};
 }
 
 /** Adds up histories of different lengths, aligned at their newest samples. @param {number[][]} histories */
