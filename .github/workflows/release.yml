@@ -1,0 +1,41 @@
+# Builds the release files and attaches them to the run. It publishes nothing.
+# This workflow passes actionlint, but has never run on GitHub.
+name: Release files
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  build:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # The server runs with this system's glibc or a later one.
+    container: debian:12
+    steps:
+      # The build asks git for the commit that --version prints.
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: scripts/release.sh
+      - name: Check that the tag names the version that was built
+        if: github.ref_type == 'tag'
+        run: ls "build/dist/skein-${GITHUB_REF_NAME#v}-linux-x86_64.tar.gz"
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release-files
+          path: build/dist
+          if-no-files-found: error
