@@ -70,7 +70,8 @@ class Endpoint:
 
 class Kubernetes(unittest.TestCase):
     def setUp(self):
-        manifest = {each["kind"]: each["spec"] for each in yaml.safe_load_all((REPOSITORY / "packaging/kubernetes/skein.yaml").read_text())}
+        objects = yaml.safe_load_all((REPOSITORY / "packaging/kubernetes/skein.yaml").read_text())
+        manifest = {each["kind"]: each["spec"] for each in objects if each["metadata"]["name"] == "skein"}
         self.service, self.set = manifest["Service"], manifest["StatefulSet"]
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-pods-")))
         (self.folder / "secret").mkdir()
@@ -172,6 +173,40 @@ class WithoutVolumes(Kubernetes):
     def test_the_cluster_cannot_form_without_the_addresses_of_unready_pods(self):
         del self.service["publishNotReadyAddresses"]
         self.assert_never_ready("resolve")
+
+
+class ChartStartScript(Kubernetes):
+    """Runs the script with which the Helm chart starts a server. The tests that need helm are in chart_checks.py."""
+
+    def start(self, password):
+        secrets = {"auth/password": password, "auth/additional-password": "next\n", "internal/node-password": 'n"ew old',
+                   "internal/cluster-secret": f"{'a' * 16} {'b' * 16}", "internal/metrics-user": "metrics", "internal/metrics-password": "scrape"}
+        mounted = self.folder / "secret"
+        for name, value in secrets.items():
+            (mounted / name).parent.mkdir(exist_ok=True)
+            (mounted / name).write_text(value)
+        shutil.copy(REPOSITORY / "packaging/helm/skein/files/start.sh", mounted)
+        command = ["sh", "/etc/skein/start.sh", "--cluster-enabled", "yes"]
+        self.pods[0] = container_test.Container(next(self.hosts), "skein-0", command, self.folder, [(mounted, "/etc/skein")]).start()
+        return self.folder / "skein-0.log"
+
+    def test_passwords_may_have_any_characters(self):
+        password = """-a "b' $c * \\n #d"""
+        log = self.start(password)
+        wait_until(lambda: "Ready to accept" in log.read_text(), 30, "the server to start")
+        with Connection(6379, self.pods[0].address) as client:
+            self.assertRegex(client.request("PING"), b"NOAUTH")
+            self.assertRegex(client.request("AUTH", ""), b"WRONGPASS")
+            for login in [password], ["next"], ["skein-node", "old"], ["skein-node", 'n"ew']:
+                self.assertEqual(b"+OK\r\n", client.request("AUTH", *login))
+            self.assertEqual(b'n"ew', client.ask("CONFIG", "GET", "masterauth")[1][1])
+            client.ask("AUTH", "metrics", "scrape")
+            self.assertRegex(client.request("DBSIZE"), b"NOPERM")
+
+    def test_an_empty_password_is_an_error(self):
+        log = self.start("\n")
+        wait_until(lambda: self.pods[0].process.poll() == 1, 30, "the script to fail")
+        self.assertIn("needs a value for the key password", log.read_text())
 
 
 def main(namespaces):
