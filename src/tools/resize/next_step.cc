@@ -21,9 +21,9 @@ const NodesLine* find_line(const ListedNode& node, const std::string& id) {
   return line == node.view.end() ? nullptr : &*line;
 }
 
+// PFAIL counts too, because a node that only a minority knows is never marked FAIL.
 bool is_gone(const NodesLine& line) {
-  return (line.flags + ",").find("fail,") != std::string::npos ||
-         line.flags.find("noaddr") != std::string::npos;
+  return line.flags.find("fail") != std::string::npos || line.flags.find("noaddr") != std::string::npos;
 }
 
 std::size_t count_on_host(const NodeList& nodes, const std::string& host) {
@@ -165,6 +165,7 @@ class StepChooser {
 
   [[nodiscard]] MaybeStep await_readiness() const {
     for (const ListedNode* node : members_) {
+      if (node->is_exchanging) return wait_because(node->name + " is exchanging replicas");
       if (node->stays && !node->not_ready_reason.empty())
         return wait_because(fmt::format("{} is not ready: {}", node->name, node->not_ready_reason));
     }
@@ -208,9 +209,12 @@ class StepChooser {
   [[nodiscard]] MaybeStep join_empty() const {
     const ServerAddress& seed = owners_.front()->self.shard.address;
     for (const ListedNode* node : outside_) {
-      if (node->stays && node->view.size() == 1)
-        return send_to(node, {"CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", seed.text()},
-                       "Adding " + node->name);
+      if (!node->stays || node->view.size() > 1) continue;
+      std::vector<std::string> command{"CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", seed.text()};
+      // With too high a cluster-replicas, the node would always join a shard that is already complete.
+      if (node->configured_replicas >= shard_size_)
+        command = {"CLUSTER", "MEET", seed.host, std::to_string(seed.port), std::to_string(seed.bus_port)};
+      return send_to(node, std::move(command), "Adding " + node->name);
     }
     return std::nullopt;
   }

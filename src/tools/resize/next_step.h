@@ -18,7 +18,9 @@ struct ListedNode {
   std::vector<NodesLine> view{};  // Its CLUSTER NODES, without handshakes.
   std::string host{};
   std::string not_ready_reason{};
+  std::size_t configured_replicas = 0;
   bool reaches_acceptors = true;
+  bool is_exchanging = false;
 
   [[nodiscard]] const std::string& id() const { return self.shard.node_id; }
   [[nodiscard]] std::size_t slots() const { return self.shard.slots.count(); }

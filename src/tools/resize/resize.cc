@@ -107,8 +107,8 @@ class Resizer {
     if (!table) return table;
     auto info = call(node.name, {"INFO", "server", "cluster"});
     if (!info) return info;
-    auto host = call(node.name, {"CONFIG", "GET", "cluster-host-name"});
-    if (!host) return host;
+    auto config = call(node.name, {"CONFIG", "GET", "cluster-host-name", "cluster-replicas"});
+    if (!config) return config;
     auto view = parse_cluster_nodes(table->text);
     if (!view || std::ranges::none_of(*view, is_myself))
       return Error(node.name + ": the reply to CLUSTER NODES is invalid");
@@ -119,10 +119,12 @@ class Resizer {
     // A node without peers does not know its IP address.
     if (node.self.shard.address.host.empty())
       node.self.shard.address.host = targets_.at(node.name).address.host;
-    node.host = host->field("cluster-host-name");
+    node.configured_replicas = parse_uint64(config->field("cluster-replicas")).value_or(0);
+    node.host = config->field("cluster-host-name");
     if (node.host.empty()) node.host = node.self.shard.address.host;
     if (value_in_info(info->text, "ready") != "1")
       node.not_ready_reason = value_in_info(info->text, "not_ready_reason");
+    node.is_exchanging = value_in_info(info->text, "cluster_replica_exchange_state") == "in-progress";
     node.reaches_acceptors =
         value_in_info(info->text, "sync_acceptors") == value_in_info(info->text, "sync_acceptors_reachable");
     return status;

@@ -33,6 +33,7 @@ class Recovery(ResizeTest):
             self.source.ask("CONFIG", "SET", "rdb-key-save-delay", 50000)
             self.source.ask("CLUSTER", "DRAIN")
             self.assertIn("Stopping the drain", self.resize(self.servers, 3))
+            self.source.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
             self.target.ask("CLUSTER", "DRAIN")
             self.assertEqual("done", wait_rebalanced(self.target)["state"])
             self.resize(self.servers, 3)
@@ -50,8 +51,9 @@ class Recovery(ResizeTest):
             self.resize(self.servers, 3)
 
     def test_regroups_the_same_nodes_and_shrinks_to_one_shard(self):
-        self.start(shards=2, replicas=2)
+        self.start()
         with self.losing_no_write(self.servers[3:]):
+            self.resize(self.servers, 2)
             self.resize(self.servers, 3)
             self.resize(self.servers[3:], 1, self.servers[:3])
 

@@ -1,16 +1,21 @@
 #!/bin/sh
 # Runs before and after Helm applies a revision. The APPLIED_ variables describe the revision that Kubernetes has now.
 set -eu
-pods() { seq -s , -f "$NAME-%g.$DOMAIN:6379" "$1" $(($2 - 1)); }
-
-if [ "${APPLIED_PODS:-0}" -gt "$PODS" ]; then
-  set -- --remove "$(pods "$PODS" "$APPLIED_PODS")" "$@"
-elif [ "${APPLIED_REVISION:-}" != "$REVISION" ]; then
-  # This revision may repair a broken cluster, so it must not wait for the pods, unless `kubectl scale` has added some.
-  if [ "${APPLIED_PODS:-0}" -lt "$PODS" ] || ! getent hosts "$NAME-$PODS.$DOMAIN"; then
-    echo "This revision removes no pods"
-    exit 0
-  fi
+if [ -z "${APPLIED_PODS:-}" ]; then
+  getent hosts "$DOMAIN" || { echo "Nothing is installed yet"; exit 0; }
+  APPLIED_PODS=$PODS APPLIED_REVISION=$REVISION  # The ConfigMap was deleted.
 fi
 export REDISCLI_AUTH="${NODE_PASSWORD%% *}"
+pods() { seq -s , -f "$NAME-%g.$DOMAIN:6379" "$1" $(($2 - 1)); }
+has_extra_pods() { [ "$APPLIED_PODS" = "$PODS" ] && getent hosts "$NAME-$PODS.$DOMAIN"; }  # As after `kubectl scale`.
+
+if [ "$APPLIED_PODS" -gt "$PODS" ]; then
+  set -- --remove "$(pods "$PODS" "$APPLIED_PODS")" "$@"
+elif [ "$APPLIED_REVISION" != "$REVISION" ] && ! has_extra_pods; then
+  # An abandoned resize leaves unready pods, which would block the rollout, so try to undo it.
+  # A failure is ignored, because this revision may be the fix for a broken cluster.
+  skein-server --resize "skein-node@$(pods 0 "$APPLIED_PODS")" "$APPLIED_SHARDS" --stall-timeout 15 "$@" ||
+    echo "Continuing, because this revision removes no pods"
+  exit 0
+fi
 exec skein-server --resize "skein-node@$(pods 0 "$PODS")" "$SHARDS" --stall-timeout "$STALL_SECONDS" "$@"

@@ -6,6 +6,7 @@
 - {name: STALL_SECONDS, value: {{ quote .Values.cluster.resizeStallSeconds }}}
 - {name: PODS, value: {{ include "skein.pods" . | quote }}}
 - {name: REVISION, value: {{ include "skein.revision" . | quote }}}
+- {name: APPLIED_SHARDS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: shards, optional: true}}}
 - {name: APPLIED_PODS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pods, optional: true}}}
 - {name: APPLIED_REVISION, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: revision, optional: true}}}
 {{- end }}
