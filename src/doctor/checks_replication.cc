@@ -38,10 +38,11 @@ std::optional<Problem> login_rejected(const NodeCondition& node) {
   if (!node.lost_primary) return std::nullopt;
   const auto& lost = *node.lost_primary;
   if (lost.rejection == LinkRejection::kPermission) {
-    return Problem{fmt::format("the primary {} does not allow this replica's masteruser to replicate",
-                               lost.address),
-                   fmt::format("on {}: ACL SETUSER {} +psync +replconf +ping", lost.address,
-                               lost.user.empty() ? "default" : lost.user)};
+    return Problem{
+        fmt::format("the primary {} does not allow this replica's masteruser to replicate", lost.address),
+        lost.user.empty()
+            ? "CONFIG SET masteruser <a user with +psync +replconf +ping> masterauth <its password>"
+            : fmt::format("on {}: ACL SETUSER {} +psync +replconf +ping", lost.address, lost.user)};
   }
   if (lost.rejection != LinkRejection::kPassword) return std::nullopt;
   return Problem{

@@ -77,7 +77,7 @@ std::string adapt_to_shared_names(std::string advice, const IsShared& is_shared)
     for (auto at = advice.find(command); at != std::string::npos; at = advice.find(command, at + 1)) {
       const std::size_t name = at + command.size();
       if (!std::string_view(advice).substr(0, at).ends_with(kApply) &&
-          is_shared(prefix + advice.substr(name, advice.find_first_of(" ,;.", name) - name)))
+          is_shared(prefix + advice.substr(name, advice.find_first_of(" ,;", name) - name)))
         advice.insert(at, kApply);
     }
   };

@@ -125,6 +125,33 @@ class DatasetVersions(unittest.TestCase):
         self.check_kept_copy("newer")
 
     @beyond_redis
+    def test_a_primary_that_stopped_last_reports_a_loss_only_if_it_had_more_writes(self):
+        for appendonly, writes in ("no", False), ("yes", False), ("no", True), ("yes", True):
+            with self.subTest(appendonly=appendonly, writes=writes):
+                self.start_primary(appendonly=appendonly, appendfsync="always", save="3600 1", cluster_failback="no", shutdown_timeout=0)
+                self.add_replica()
+                self.write("replicated")
+                self.wait_synced()
+                self.replica.signal(signal.SIGTERM)
+                self.replica.wait()
+                if writes:
+                    self.write("newer")
+                # Any other replica keeps the pings going.
+                with Server(replicaof=[self.primary.host, self.primary.port]) as other:
+                    wait_link_up(other)
+                    offset = self.primary.info("replication")["master_repl_offset"]
+                    self.primary.ask("CONFIG", "SET", "repl-ping-replica-period", 1)
+                    wait_until(lambda: self.primary.info("replication")["master_repl_offset"] != offset, 20, "a ping")
+                self.primary.signal(signal.SIGTERM)
+                self.primary.wait()
+                self.primary, self.replica = self.replica.start(), self.primary
+                self.primary.ask("CLUSTER", "FAILOVER", "TAKEOVER")
+                self.write("after the restart")
+                self.replica.start()
+                self.wait_synced()
+                self.assertEqual(writes, "kNewerDataDiscarded" in findings(self.replica))
+
+    @beyond_redis
     def test_a_sync_and_an_expiry_leave_the_recovery_open(self):
         self.restart_without_newest_replica()
         self.assertEqual("open", self.primary.info("everything")["recovery_state"])

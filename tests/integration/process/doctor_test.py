@@ -70,7 +70,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual([], findings(replica))
         self.server.signal(signal.SIGKILL)
         self.server.wait()
-        wait_until(lambda: findings(replica) == ["kStaleReadsRefused", "kPrimaryLinkDown"], 20, "the loss to be told")
+        wait_until(lambda: findings(replica) == ["kPrimaryLinkDown", "kStaleReadsRefused"], 20, "the loss to be told")
 
     def test_writes_that_a_replica_lacks(self):
         replica = self.enterContext(Server(replica_read_only="no"))

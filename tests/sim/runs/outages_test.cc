@@ -118,6 +118,24 @@ TEST(Outages, EveryNodeNamesTheMissingAcceptorsOfAShardThatStillServes) {
   expect_outage_to_end(stage.sim, 2s);
 }
 
+TEST(Outages, LostNodesExplainEveryWarningOnBothSidesOfAPartition) {
+  for (const bool is_synchronous : {false, true}) {
+    // The second node is another primary, the first one's replica, or another replica.
+    for (const std::uint32_t second : {1U, 3U, 4U}) {
+      Sim sim(Seed{7});
+      sim.cluster({.sync_replication = is_synchronous});
+      sim.cut_apart({HostId{0}, HostId{second}});
+      sim.run_for(12s);
+      for (const auto& host : sim.hosts()) {
+        const std::string text = host->node().doctor_text(host->now());
+        EXPECT_EQ(text.find("cure: bring back"), text.find("cure: ")) << text;
+        EXPECT_THAT(text, testing::HasSubstr("consequences:"));
+        EXPECT_THAT(text, testing::Not(testing::ContainsRegex("\n2. (critical|warning)")));
+      }
+    }
+  }
+}
+
 TEST(Outages, AMinorityCountsEveryShardButListsOnlySome) {
   Sim sim(Seed{6});
   sim.cluster({.primaries = 8, .replicas_each = 0});

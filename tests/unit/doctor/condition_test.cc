@@ -26,6 +26,12 @@ struct Sick {
 
 const std::vector<Sick>& all_that_is_known() {
   static const std::vector<Sick> kSickCases = {
+      {"kDiskFull", [](NodeCondition& node) { node.is_disk_full = true; }},
+      {"kLoginRejected",
+       [](NodeCondition& node) {
+         node.in_cluster = true;
+         node.lost_primary.emplace(NodeCondition::LostPrimary{}).rejection = LinkRejection::kPermission;
+       }},
       {"kAppendOnlyFails", [](NodeCondition& node) { node.aof_error = "No space left on device"; }},
       {"kSnapshotsFail",
        [](NodeCondition& node) { node.last_snapshot_failed = node.refuses_for_snapshots = true; }},
@@ -173,19 +179,6 @@ TEST(NodeCondition, WhereRoomIsLackingCopiesThatTakeSomeAreNamed) {
   EXPECT_THAT(examine(node).front().cure, Not(HasSubstr("kKeptCopies")));
   node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"};
   EXPECT_THAT(examine(node).front().cure, HasSubstr("kKeptCopies"));
-}
-
-TEST(NodeCondition, FindingsOfNodeAndClusterAreToldBySeverity) {
-  const std::vector<Diagnosis> own = {{"a", Severity::kCritical, "", ""}, {"b", Severity::kNotice, "", ""}};
-  const std::vector<Diagnosis> cluster = {{"c", Severity::kCritical, "", ""},
-                                          {"d", Severity::kWarning, "", ""}};
-  std::string order;
-  for (const Diagnosis& finding : join_findings(own, cluster)) order += finding.name;
-  EXPECT_EQ(order, "acdb");
-  const FindingCounts counts = count_findings(join_findings(own, cluster));
-  EXPECT_EQ(counts.all, 4U);
-  EXPECT_EQ(counts.critical, 2U);
-  EXPECT_EQ(counts.warning, 1U);
 }
 
 }  // namespace

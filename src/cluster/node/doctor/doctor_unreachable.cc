@@ -59,7 +59,10 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
     found.text = fmt::format("{} {} {} unreachable: {}", hosts.size() == 1 ? "host" : "hosts",
                              list(hosts, std::identity{}), hosts.size() == 1 ? "is" : "are", found.text);
   }
-  if (2 * silent.size() > all.size()) {
+  // Nodes that were replaced long ago can outnumber the others without any partition.
+  const bool lacks_majority =
+      patient.quorum != nullptr ? patient.is_cut_off : voters_away(patient).is_majority();
+  if (lacks_majority && 2 * silent.size() > all.size()) {
     found.name = "kIsolated";
     found.text = fmt::format("this node reaches only {} of the {} other nodes, as in a network partition; {}",
                              all.size() - silent.size() - 1, all.size() - 1, found.text);
