@@ -122,7 +122,7 @@ class Prometheus(unittest.TestCase):
         server.ask("CONFIG", "SET", "latency-monitor-threshold", 1)
         server.ask("EVAL_RO", "for i = 1, 3000000 do end", 0)
         server.ask("CONFIG", "SET", "latency-monitor-threshold", 0)
-        _, time, millis, *_ = next(event for event in server.ask("LATENCY", "LATEST") if event[0] == b"command")
+        time, millis = (int(value) for _, value in server.ask("LATENCY", "HISTORY", "command")[-1][1])
         info, page = server.info(), samples(self.scrape(server))
         expected = {'latency_spike_last{event_name="command"}': time, 'latency_spike_duration_seconds{event_name="command"}': millis / 1000,
                     'commands_latencies_usec_bucket{cmd="eval_ro",le="264"}': 0, 'commands_latencies_usec_bucket{cmd="eval_ro",le="+Inf"}': 1,

@@ -60,11 +60,11 @@ class PasswordVariables(unittest.TestCase):
         self.assertNotRegex(conf.read_text(), "requirepass|masterauth|user default")
         server.kill()
         server = self.start("SKEIN_PASSWORD=new", arguments=[conf])
-        self.assertEqual(b"new", ask(server, "CONFIG", "GET", "masterauth", password="new")[1])
+        self.assertEqual(b"new", ask(server, "CONFIG", "GET", "masterauth", password="new")[1][1])
 
     def test_the_configuration_overrides_it_with_a_warning(self):
         server = self.start(arguments=[self.write("skein.conf", "requirepass own\n")])
-        self.assertEqual(b"own", ask(server, "CONFIG", "GET", "requirepass", password="own")[1])
+        self.assertEqual(b"own", ask(server, "CONFIG", "GET", "requirepass", password="own")[1][1])
         self.assertIn("skein.conf:1: WARNING: requirepass overrides SKEIN_PASSWORD", server.log())
 
     def test_an_unusable_password_stops_the_start(self):
