@@ -80,9 +80,9 @@ const FindingKind& kind_of(std::string_view name) {
       {"kGroupNeedsEveryReplica", "Writes need every replica", kAbsence},
 
       // Other findings of servers.
-      {"kShardOnOneHost", "A shard has all its copies on one host", kNone, kCrowded},
+      {"kShardOnOneHost", "A shard has all its copies on one host", kAbsence, kCrowded},
       {"kSameHost", "Replicas share their primary's host", kCrowded},
-      {"kShardInOneZone", "A shard has all its copies in one zone"},
+      {"kShardInOneZone", "A shard has all its copies in one zone", kAbsence},
       {"kHandoverStalled", "A slot handover has stalled"},
       {"kSettingsNotApplied", "Nodes do not apply the shared settings"},
       {"kRestoreUnfinished", "A restore has not finished"},

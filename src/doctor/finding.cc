@@ -1,8 +1,6 @@
 #include <skein/doctor/finding.h>
 
 #include <algorithm>
-#include <iterator>
-#include <utility>
 
 #include <fmt/format.h>
 
@@ -29,13 +27,6 @@ FindingCounts count_findings(std::span<const Diagnosis> findings) {
   FindingCounts counts;
   for (const Diagnosis& finding : findings) counts.add(finding.severity);
   return counts;
-}
-
-std::vector<Diagnosis> join_findings(std::vector<Diagnosis> first, std::vector<Diagnosis> then) {
-  first.insert(first.end(), std::make_move_iterator(then.begin()), std::make_move_iterator(then.end()));
-  std::stable_sort(first.begin(), first.end(),
-                   [](const Diagnosis& a, const Diagnosis& b) { return a.severity < b.severity; });
-  return first;
 }
 
 std::string format_findings(std::span<const Diagnosis> findings) {

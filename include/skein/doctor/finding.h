@@ -70,8 +70,6 @@ struct FindingCounts {
 };
 [[nodiscard]] FindingCounts count_findings(std::span<const Diagnosis> findings);
 
-// Merges two lists, most severe first. At equal severity, findings from `first` precede those from `then`.
-[[nodiscard]] std::vector<Diagnosis> join_findings(std::vector<Diagnosis> first, std::vector<Diagnosis> then);
 // Formats each cause as a numbered paragraph with its fix and its consequences, or says that nothing is
 // wrong.
 [[nodiscard]] std::string format_findings(std::span<const Diagnosis> findings);

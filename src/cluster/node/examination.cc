@@ -66,8 +66,6 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
   look_at_self(now, [&](const Patient& patient) {
     for (Finding& found : examine(patient)) {
       if (!found.about.is_none()) found.nodes.push_back(found.about);
-      // Votes move to the remaining hosts when a node fails.
-      if (found.ailment == Ailment::kMajorityOnOneHost) found.nodes = doctor::silent_nodes(patient);
       all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
                      std::move(found.text), std::move(found.cure), ids_of(topology_, found.nodes)});
     }

@@ -122,9 +122,21 @@ Findings shared_hosts(const Patient& p) {
                                             domains.preposition(), domains.of(index));
                        }));
   };
+  const Nodes silent = silent_nodes(p);
+  // Returns the missing nodes of these shards, if each has one. This node is included as a link to kSameHost.
+  const auto find_lost = [&](const Nodes& primaries) {
+    Nodes all{kSelf};
+    for (const NodeIndex primary : primaries) {
+      const Nodes lost = lost_from_shard(p, primary, silent);
+      if (lost.empty()) return Nodes{};
+      all.insert(all.end(), lost.begin(), lost.end());
+    }
+    return all;
+  };
   Findings found;
   if (!on_one_host.empty() && hosts.count() > 1) {
-    found.push_back({Ailment::kShardOnOneHost, describe(on_one_host, hosts), spreading_advice(p)});
+    found.push_back({Ailment::kShardOnOneHost, describe(on_one_host, hosts), spreading_advice(p), kNoNode,
+                     find_lost(on_one_host)});
     found.push_back({Ailment::kSameHost,
                      fmt::format("all replicas are on their primary's host: {}", list_nodes(p, on_one_host)),
                      "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts"});
@@ -135,10 +147,14 @@ Findings shared_hosts(const Patient& p) {
   }
   if (!in_one_zone.empty())
     found.push_back({Ailment::kShardInOneZone, describe(in_one_zone, zones),
-                     "move one of the replicas to another zone, or add a replica there"});
+                     "move one of the replicas to another zone, or add a replica there", kNoNode,
+                     find_lost(in_one_zone)});
   auto majority = majority_in_one(p, hosts);
   if (!majority) majority = majority_in_one(p, zones);
-  if (majority) found.push_back(std::move(*majority));
+  if (majority) {
+    majority->nodes = silent;  // Votes move to the remaining hosts when a node fails.
+    found.push_back(std::move(*majority));
+  }
   return found;
 }
 
