@@ -65,6 +65,11 @@ deep_threads() {
   return $status
 }
 
+deep_advice() {
+  build release skein-server
+  SKEIN_SERVER=$root/build/release/bin/skein-server /usr/bin/python3 tests/integration/monitoring/first_advice_test.py
+}
+
 deep_fuzz() {
   configure fuzz
   mapfile -t programs < <(ninja -C build/fuzz -t targets all | sed -n 's/: phony$//p' | grep -E '^fuzz_.*_main$')
@@ -304,7 +309,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes packages arm64)
+serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

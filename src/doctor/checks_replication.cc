@@ -49,7 +49,7 @@ std::optional<Problem> login_rejected(const NodeCondition& node) {
       fmt::format("the primary {} rejects this replica, because its password is wrong or missing",
                   lost.address),
       fmt::format(
-          "CONFIG SET masterauth <the password of {}{}>, and correct it in this replica's configuration too",
+          "CONFIG SET masterauth <the password of {}{}>, and correct it in this replica's configuration too. If the primary's password was changed by mistake, restore that instead",
           lost.user.empty() ? "" : "user " + lost.user + " on ", lost.address)};
 }
 

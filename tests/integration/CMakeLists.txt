@@ -131,7 +131,7 @@ integration_test(modules/recorded_replies_test 60 AREA commands QUICK)
 integration_test(modules/setting_test 60 AREA config)
 
 integration_test(monitoring/outage_test 120)
-integration_test(monitoring/first_advice_test 300 EXTRA_TOOLS)
+integration_test(monitoring/first_advice_test 180 EXTRA_TOOLS ARGS -k InACluster -k Crashed -k secret -k shared)
 integration_test(monitoring/dashboard_test 180 EXTRA_TOOLS HEAVY)
 integration_test(monitoring/metrics_port_test 60 QUICK)
 integration_test(monitoring/polled_replies_test 60)

@@ -203,6 +203,18 @@ class InAGroup(LocalFaults, NetworkFaults, AdviceTest):
         group.start()
         self.wait_cured()
 
+    def test_a_lost_zone_that_leaves_the_copies_on_one_host(self):
+        self.start(cluster_node_timeout=2000, cluster_host_name="a", availability_zone="east")
+        replica = self.find_replica()
+        replica.options |= {"cluster-host-name": "b", "availability-zone": "west"}
+        replica.ask("CONFIG", "SET", "cluster-host-name", "b", "availability-zone", "west")
+        for server in self.peers_of(replica):
+            wait_finding(server, "kMajorityOnOneHost")
+        replica.kill()
+        for server in self.named("bring back .*: start", self.first_advice(self.peers_of(replica), "zone west .* host b ", "kShardOnOneHost")):
+            server.start()
+        self.wait_cured()
+
     def test_a_shared_setting(self):
         self.start(cluster_settings="yes", cluster_secret="s" * 32)
         self.cure_full_memory("CLUSTER", "APPLY")

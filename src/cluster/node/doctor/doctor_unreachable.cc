@@ -1,7 +1,7 @@
 // Names the hosts and nodes that do not answer, as the common cause of the findings that their absence
 // raises.
 #include <algorithm>
-#include <map>
+#include <set>
 
 #include <skein/cluster/gossip/health.h>
 #include <skein/cluster/gossip/hosts.h>
@@ -44,21 +44,34 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
   if (silent.empty()) return std::nullopt;
   const Nodes all = nodes_that(patient, [](NodeIndex, const Node& node) { return is_settled(node); });
   const HostNames names(patient.topology, patient.health);
-  std::map<std::string_view, int> answering;
-  for (const NodeIndex index : all) ++answering[names.of(index)];
-  Diagnosis found{"kNodesUnreachable", Severity::kNotice, "", ""};
-  std::vector<std::string_view> hosts;
+  Diagnosis found{"kNodesUnreachable", Severity::kNotice, "", "", ids_of(patient.topology, silent)};
+  if (patient.quorum != nullptr && std::ranges::any_of(found.nodes, [&](const NodeId& id) {
+        return patient.quorum->has_acceptor(id) &&
+               is_unreachable(patient.topology.node(patient.topology.find(id)));
+      }))
+    found.severity = Severity::kWarning;
+  // The hosts and zones in which no node answers.
+  std::set<std::string_view> hosts;
+  std::set<std::string_view> zones;
   for (const NodeIndex index : silent) {
-    found.nodes.push_back(patient.topology.node(index).id);
-    if (--answering[names.of(index)] == 0) hosts.push_back(names.of(index));
+    hosts.insert(names.of(index));
+    if (!names.zone_of(index).empty()) zones.insert(names.zone_of(index));
+  }
+  for (const NodeIndex index : all) {
+    if (std::ranges::find(silent, index) != silent.end()) continue;
+    hosts.erase(names.of(index));
+    zones.erase(names.zone_of(index));
   }
   const std::string nodes = list_nodes(patient, silent);
   const std::string_view them = silent.size() == 1 ? "it" : "them";
   found.text = fmt::format("{} {} not answer", nodes, silent.size() == 1 ? "does" : "do");
-  if (!hosts.empty()) {
-    found.text = fmt::format("{} {} {} unreachable: {}", hosts.size() == 1 ? "host" : "hosts",
-                             list(hosts, std::identity{}), hosts.size() == 1 ? "is" : "are", found.text);
-  }
+  const auto prepend = [&](std::string_view kind, const std::set<std::string_view>& lost) {
+    if (lost.empty()) return;
+    found.text = fmt::format("{}{} {} {} unreachable: {}", kind, lost.size() == 1 ? "" : "s",
+                             list(lost, std::identity{}), lost.size() == 1 ? "is" : "are", found.text);
+  };
+  if (hosts != zones) prepend("host", hosts);
+  prepend("zone", zones);
   // Nodes that were replaced long ago can outnumber the others without any partition.
   const bool lacks_majority =
       patient.quorum != nullptr ? patient.is_cut_off : voters_away(patient).is_majority();
