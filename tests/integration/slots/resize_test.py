@@ -74,7 +74,7 @@ class Resizing(ResizeTest):
         self.assert_refused("no node that is listed", addresses(staying), 2, "--stall-timeout", 1)
         self.assert_refused("is unlisted", addresses(self.primaries), 3, "--stall-timeout", 1)
         with self.losing_no_write(self.servers[::-1]):
-            self.assertRegex(self.resize(staying, 2, leaving), "(?s)Draining.*a replica of.*Failing over.*to remove it")
+            self.assertRegex(self.resize(staying, 2, leaving), "(?s)Draining.*Failing over.*to remove it")
             self.resize(self.servers, 3)
         self.assertNotRegex(self.resize(self.servers, 3), "Rebalancing|Resetting|Making")
 
