@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# From a fresh checkout to a running cluster: three primaries and their replicas on
+# Starts a cluster from a checkout or the release tarball: three primaries and their replicas on
 # 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses synchronous replication
 # and replies as Redis 7.4 does, with JSON and Bloom filters enabled.
 # Each node serves the dashboard and its metrics on its port + 20000.
 #
-#   scripts/quickstart.sh              builds, starts and shows it; running it again does no harm
+#   scripts/quickstart.sh              builds the server if needed, and starts the nodes that are not running
 #   scripts/quickstart.sh --port 7300  the same on 127.0.0.1:7300-7305
 #   scripts/quickstart.sh --cluster-settings   also enables CLUSTER APPLY, with a generated cluster-secret
 #   scripts/quickstart.sh group        a replica group instead: nodes on 7000-7002, discovery on 7003-7005
@@ -21,6 +21,7 @@ modules_file=$folder/builtin-modules
 secret_file=$folder/cluster-secret
 group_marker=$folder/group
 server=$root/build/release/bin/skein-server
+prebuilt_server=$root/bin/skein-server
 host=127.0.0.1
 kind=cluster
 [ ! -e "$group_marker" ] || kind=group
@@ -56,7 +57,38 @@ pid_of() {
   echo "$pid"
 }
 
-ask() { redis-cli -h "$host" -p "$1" "${@:2}" 2>/dev/null; }
+# The next three functions are a minimal client, because the tarball has no redis-cli.
+send_command() {
+  local argument
+  printf '*%s\r\n' $#
+  for argument; do printf '$%s\r\n%s\r\n' ${#argument} "$argument"; done
+}
+
+# Reads one reply, and prints each string in it on a new line.
+print_reply() {
+  local line value count
+  IFS= read -r -t 10 line || return 1
+  line=${line%$'\r'}
+  if [[ $line =~ ^\*([0-9]+)$ ]]; then
+    for ((count = BASH_REMATCH[1]; count > 0; --count)); do print_reply || return 1; done
+  elif [[ $line =~ ^\$([0-9]+)$ ]]; then
+    read -r -t 10 -N $((BASH_REMATCH[1] + 2)) value || return 1
+    value=${value%$'\r\n'}
+    printf '%s\n' "${value%$'\n'}"
+  else
+    printf '%s\n' "${line:1}"
+  fi
+}
+
+# ask PORT ARGUMENT...: prints the reply to a command. Like redis-cli, it takes the password from REDISCLI_AUTH.
+ask() (
+  LC_ALL=C  # Lengths are in bytes.
+  exec 3<>"/dev/tcp/$host/$1" || exit
+  [ -z "${REDISCLI_AUTH:-}" ] || { send_command auth "$REDISCLI_AUTH" >&3 && print_reply <&3 >/dev/null; } || exit
+  send_command "${@:2}" >&3 && print_reply <&3
+) 2>/dev/null
+
+is_in_use() { (: <>"/dev/tcp/$host/$1") 2>/dev/null; }
 
 # Tries a command for up to 30 seconds.
 await() {
@@ -79,10 +111,20 @@ stop_all() {
   echo "Stopped the $kind and removed $folder."
 }
 
+build_server() {
+  "$root/scripts/install-deps.sh" build
+  cd "$root"
+  # Without the tests, which need more than a build does; scripts/test.sh adds them.
+  [ -f build/release/build.ninja ] || cmake --preset release -DSKEIN_TESTS=OFF >/dev/null
+  [ -x build/release/bin/skein-server ] ||
+    echo "Building skein-server. The largest parts come first, and each of them takes a minute or two."
+  NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '} cmake --build --preset release --target skein-server
+}
+
 start_one() {
   local port=$1 options=()
   pid_of "$port" >/dev/null && return
-  if [ -n "$(ask "$port" ping)" ]; then
+  if is_in_use "$port"; then
     echo "$host:$port is in use by another server. Stop that server first." >&2
     exit 1
   fi
@@ -99,7 +141,7 @@ start_one() {
   fi
   # The cluster starts without a dashboard if that port is out of range or in use.
   local http_port=$((port + 20000))
-  if ((http_port <= 65535)) && ! (: <>"/dev/tcp/$host/$http_port") 2>/dev/null; then options+=(--metrics-port "$http_port"); fi
+  if ((http_port <= 65535)) && ! is_in_use "$http_port"; then options+=(--metrics-port "$http_port"); fi
   "$server" --port "$port" --bind "$host" --cluster-node-timeout 5000 --daemonize yes \
     --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
@@ -113,7 +155,7 @@ check_password() {
 }
 
 answers() { [ "$(ask "$1" ping)" = PONG ]; }
-info_says() { ask "$1" cluster info | tr -d '\r' | grep -q "^$2\$"; }
+info_says() { [[ $(ask "$1" cluster info) == *"$2"* ]]; }
 
 # Fails if the node is a primary with sync-replication whose replicas are not all in sync yet.
 replicas_in_sync() {
@@ -224,13 +266,7 @@ fi
 choose_ports "${first:-${ports[0]:-7000}}"
 for port in "${ports[@]}"; do check_password "$port"; done
 
-"$root/scripts/install-deps.sh" build
-cd "$root"
-# Without the tests, which need more than a build does; scripts/test.sh adds them.
-[ -f build/release/build.ninja ] || cmake --preset release -DSKEIN_TESTS=OFF >/dev/null
-[ -x build/release/bin/skein-server ] ||
-  echo "Building skein-server. The largest parts come first, and each of them takes a minute or two."
-NINJA_STATUS=${NINJA_STATUS:-'[%f/%t, %e s] '} cmake --build --preset release --target skein-server
+if [ -e "$prebuilt_server" ] && [ ! -e "$root/CMakeLists.txt" ]; then server=$prebuilt_server; else build_server; fi
 
 if [ "$existing_nodes" = 0 ]; then
   mkdir -p "$folder"
@@ -251,3 +287,5 @@ await "${kind}_is_ready" || {
   exit 1
 }
 "show_$kind"
+command -v redis-cli >/dev/null ||
+  printf '\nredis-cli is not installed. Debian has it in the package redis-tools, and other Redis clients work too.\n'

@@ -98,6 +98,20 @@ class Guide(unittest.TestCase):
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
         """)
 
+    def test_quickstart_in_the_tarball_needs_no_build_and_no_redis_cli(self):
+        self.walk("""
+            mv build/release/bin bin
+            rm scripts/install-deps.sh
+            ln -s /bin/false bin/redis-cli
+            quickstart() { PATH=$PWD/bin:$PATH LC_ALL=C.UTF-8 scripts/quickstart.sh "$@"; }
+            quickstart | grep -c ' replica ' | grep -x 3
+            redis-cli -p 7000 config set requirepass 'pä ss'
+            REDISCLI_AUTH=wrong quickstart 2>&1 | grep 'requires a password'
+            REDISCLI_AUTH='pä ss' quickstart | grep 'Six nodes are up'
+            mv quickstart other
+            quickstart 2>&1 | grep '7000 is in use'
+        """)
+
     def test_quickstart_with_cluster_settings(self):
         self.walk("""
             scripts/quickstart.sh --cluster-settings
