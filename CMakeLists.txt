@@ -11,6 +11,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(SkeinJobs)
 include(SkeinLibraries)
 include(SkeinOptions)
+include(SkeinPortable)
 include(SkeinUnits)
 include(SkeinLayer)
 

@@ -1,0 +1,65 @@
+# With SKEIN_PORTABLE, every library except glibc is linked statically. The option needs Debian 12. It does not change
+# how Skein's sources are compiled, so switching it only links again.
+option(SKEIN_PORTABLE "Link a server that needs only glibc (on Debian 12)" OFF)
+if(NOT SKEIN_PORTABLE)
+  return()
+endif()
+enable_language(C)
+add_link_options(-static-libstdc++ -static-libgcc)
+
+# An upgraded package's files can be older than the objects, so the build would not notice a new version by itself.
+block()
+  set(list_file ${CMAKE_BINARY_DIR}/LIBRARIES.txt)
+  execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/list-libraries.sh ${CMAKE_LIBRARY_ARCHITECTURE}
+                  OUTPUT_VARIABLE libraries COMMAND_ERROR_IS_FATAL ANY)
+  if(EXISTS ${list_file})
+    file(READ ${list_file} previous)
+    if(NOT previous STREQUAL libraries)
+      file(GLOB_RECURSE objects ${CMAKE_BINARY_DIR}/*.o ${CMAKE_BINARY_DIR}/*.gch)
+      file(REMOVE ${list_file} ${objects})
+    endif()
+  endif()
+  file(WRITE ${list_file} "${libraries}")
+endblock()
+
+# The targets in this file have the names that the layers link, and so replace the shared libraries.
+foreach(name crypto ssl re2 uring stdc++)
+  find_library(SKEIN_STATIC_${name} lib${name}.a HINTS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} REQUIRED)
+  add_library(${name} STATIC IMPORTED)
+  set_target_properties(${name} PROPERTIES IMPORTED_LOCATION ${SKEIN_STATIC_${name}})
+endforeach()
+target_link_libraries(ssl INTERFACE crypto)
+
+# Debian has no static version of the remaining libraries.
+set(SKEIN_LIBRARY_SOURCES ${CMAKE_BINARY_DIR}/library-sources)
+execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/get-library-sources.sh ${SKEIN_LIBRARY_SOURCES}
+                        libcbor-dev libfmt-dev libsimdjson-dev libspdlog-dev COMMAND_ERROR_IS_FATAL ANY)
+
+# Compiles the files in `directory` that match the remaining arguments, against the library's installed headers.
+function(skein_compile_library name directory)
+  cmake_path(ABSOLUTE_PATH directory BASE_DIRECTORY ${SKEIN_LIBRARY_SOURCES})
+  list(TRANSFORM ARGN PREPEND ${directory}/)
+  file(GLOB_RECURSE sources ${ARGN})
+  add_library(${name} STATIC ${sources})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)
+  target_include_directories(${name} PRIVATE ${directory})
+  target_compile_definitions(${name} PRIVATE NDEBUG)
+  target_compile_options(${name} PRIVATE -w -O2 -ffile-prefix-map=${SKEIN_LIBRARY_SOURCES}/=)
+endfunction()
+
+skein_compile_library(lzf /usr/src/liblzf lzf_c.c lzf_d.c)
+target_include_directories(lzf PRIVATE /usr/include/liblzf)
+skein_compile_library(cbor libcbor-dev/src cbor.c cbor/*.c)
+target_compile_definitions(cbor PRIVATE EIGHT_BYTE_SIZE_T)
+skein_compile_library(simdjson libsimdjson-dev/src simdjson.cpp)
+skein_compile_library(fmt libfmt-dev/src format.cc)
+skein_compile_library(spdlog libspdlog-dev/src spdlog.cpp color_sinks.cpp)
+
+# The imported targets keep their compile definitions, and only point to another file.
+foreach(name fmt spdlog)
+  target_compile_definitions(${name} PRIVATE $<TARGET_PROPERTY:${name}::${name},INTERFACE_COMPILE_DEFINITIONS>)
+  get_target_property(configuration ${name}::${name} IMPORTED_CONFIGURATIONS)
+  set_target_properties(${name}::${name} PROPERTIES IMPORTED_LOCATION_${configuration} ${CMAKE_BINARY_DIR}/lib${name}.a)
+  add_dependencies(${name}::${name} ${name})
+endforeach()
+set(CMAKE_SKIP_RPATH ON)
