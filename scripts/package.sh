@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Makes the Debian packages, for the release of Debian that it runs on.
+# Makes the Debian packages, for the release of Debian that it runs on. scripts/release.sh makes portable ones.
 #
 #   scripts/package.sh                       builds a hardened server, and writes the packages to build/packages
 #   scripts/package.sh <build> <folder>      packages an existing build, with the flags that it was compiled with
 #
-# SKEIN_PACKAGE_SUFFIX is appended to the package version.
+# SKEIN_PACKAGE_SUFFIX is appended to the package version. DEB_HOST_ARCH names the architecture of a cross-build.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 case $# in
@@ -34,7 +34,13 @@ skein ($version) unstable; urgency=medium
 
  -- $(sed -n 's/^Maintainer: //p' debian/control)  $(date -R -r "$build/bin/skein-server")
 END
-SKEIN_BUILD=$build dpkg-buildpackage --build=binary --no-sign >"$stage/log" 2>&1 || { tail -n 30 "$stage/log" >&2; exit 1; }
+if grep -qx SKEIN_PORTABLE:BOOL=ON "$build/CMakeCache.txt"; then
+  cp "$build/LIBRARIES.txt" .
+  echo LIBRARIES.txt >debian/skein-server.docs
+  echo 'skein-server: embedded-library' >debian/skein-server.lintian-overrides
+fi
+SKEIN_BUILD=$build dpkg-buildpackage --build=binary --no-sign ${DEB_HOST_ARCH:+--host-arch "$DEB_HOST_ARCH"} >"$stage/log" 2>&1 ||
+  { tail -n 30 "$stage/log" >&2; exit 1; }
 # Without version and architecture, so that the manual can name them.
 for package in "$stage"/*.deb; do
   name=${package##*/}

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Cross-builds Skein for ARM64 with Debian 13's gcc 14 into build/arm64, and tests it under qemu-user. The tools live in
-# a chroot, so the script needs root. qemu-user does not reproduce ARM's weak memory ordering, io_uring or seccomp.
+# Cross-builds the release's server for ARM64 into build/arm64, and tests it under qemu-user. The tools live in a Debian 12
+# chroot, so the script needs root. qemu-user does not reproduce ARM's weak memory ordering, io_uring or seccomp.
 #
-#   scripts/test-arm64.sh                    runs the next three steps
+#   scripts/test-arm64.sh                    runs the next four steps
 #   scripts/test-arm64.sh prepare            creates or updates the chroot, and configures the build
 #   scripts/test-arm64.sh build [TARGET...]  builds the server, the unit tests and the command tests
 #   scripts/test-arm64.sh test [NAME...]     runs those test programs and "cluster", a failover of real servers
+#   scripts/test-arm64.sh release            writes the release files to build/dist-arm64, and tests the tarball
 #   scripts/test-arm64.sh exec COMMAND...    runs a command in the chroot
 #   scripts/test-arm64.sh kernels            tests only the NEON kernels, without root or a chroot. It needs the packages
 #                                            g++-aarch64-linux-gnu, qemu-user and googletest
@@ -13,7 +14,7 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd -P)
 cd "$root"
 build=$root/build/arm64
-system=$root/build/debian/arm64-cross
+system=$root/build/debian/bookworm-arm64-cross
 
 # These tests compare the stderr of a crashing process, to which qemu adds its own "uncaught target signal" line.
 excluded=OwnProcess.ACrashIsReportedWithTheBuildAndEndsByItsOwnSignal
@@ -37,7 +38,7 @@ in_chroot() {
 
 install_packages() {
   local package
-  local -a packages=(g++-aarch64-linux-gnu qemu-user)
+  local -a packages=(g++-aarch64-linux-gnu qemu-user git)
   while read -r package _; do
     case $package in
       g++ | redis-server | redis-sentinel) ;;
@@ -45,24 +46,27 @@ install_packages() {
       lib*-dev) packages+=("$package:arm64") ;;
       *) packages+=("$package") ;;
     esac
-  done < <(scripts/install-deps.sh --list test)
-  [ "$(cat "$system/installed-packages" 2>/dev/null)" != "${packages[*]}" ] || return 0
-  echo "Installing into $system: ${packages[*]}"
+  done < <(scripts/install-deps.sh --list test && scripts/install-deps.sh --list package)
+  # The server contains the libraries, so each run installs their security updates. debootstrap adds no source for those.
+  # shellcheck disable=SC2016  # apt expands this.
+  apt-get indextargets --format 'deb $(REPO_URI) bookworm-security main' 'Label: Debian-Security' |
+    sort -u >"$system/etc/apt/sources.list.d/security.list"
+  echo "Updating the packages in $system"
   in_chroot dpkg --add-architecture arm64
   in_chroot apt-get -qq update
   in_chroot apt-get -qq -y --no-install-recommends install "${packages[@]}" >"$build/apt.log" 2>&1 ||
     { tail -n 40 "$build/apt.log" >&2; exit 1; }
   in_chroot apt-get clean
-  echo "${packages[*]}" >"$system/installed-packages"
 }
 
 step_prepare() {
   mkdir -p "$build"
   [ -d "$system" ] || TMPDIR=$build PYTHONPATH=tests/integration /usr/bin/python3 -B -c \
-    'import sys; from testbed.debian import Root; Root("trixie").path.rename(sys.argv[1])' "$system"
+    'import sys; from testbed.debian import Root; Root("bookworm").path.rename(sys.argv[1])' "$system"
   install_packages
-  in_chroot cmake --preset release -B "$build" -DSKEIN_WERROR=ON -DSKEIN_TESTS=ON -DCMAKE_SYSTEM_NAME=Linux \
-    -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64
+  in_chroot DEB_HOST_ARCH=arm64 scripts/configure-hardened.sh "$build" -DSKEIN_PORTABLE=ON -DSKEIN_WERROR=ON -DSKEIN_TESTS=ON \
+    -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc \
+    -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64
   printf '#!/bin/bash\nexec qemu-aarch64 %q "$@"\n' "$build/bin/skein-server" >"$build/emulated-server"
   chmod +x "$build/emulated-server"
 }
@@ -101,6 +105,12 @@ step_test() {
   [ ${#failed[@]} = 0 ] || { echo "Failed on ARM64: ${failed[*]}" >&2; exit 1; }
 }
 
+step_release() {
+  step_build skein-server
+  in_chroot DEB_HOST_ARCH=arm64 scripts/release.sh "$build" build/dist-arm64
+  SKEIN_DIST=build/dist-arm64 /usr/bin/python3 -B tests/integration/packaging/release_test.py Arm64
+}
+
 step_kernels() {
   local gtest=/usr/src/googletest/googletest
   local -a compile=(aarch64-linux-gnu-g++ -std=c++20 -Iinclude)
@@ -113,8 +123,8 @@ step_kernels() {
 
 [ "${1:-}" = kernels ] || [ "$(id -u)" = 0 ] || { echo "$0 needs root, because it works in a chroot." >&2; exit 1; }
 case ${1:-} in
-  "") for step in prepare build test; do "step_$step"; done ;;
-  prepare | build | test | kernels) "step_$1" "${@:2}" ;;
+  "") for step in prepare build test release; do "step_$step"; done ;;
+  prepare | build | test | release | kernels) "step_$1" "${@:2}" ;;
   exec) in_chroot "${@:2}" ;;
-  *) echo "usage: $0 [prepare | build [TARGET...] | test [NAME...] | exec COMMAND... | kernels]" >&2; exit 2 ;;
+  *) echo "usage: $0 [prepare | build [TARGET...] | test [NAME...] | release | exec COMMAND... | kernels]" >&2; exit 2 ;;
 esac

@@ -303,13 +303,19 @@ deep_kubernetes() {
     $tests/bed.py "$results/kubernetes" xargs -P 4 -n 1 $tests/operations_test.py
 }
 
+# The release files, on minimal Debian 12 and 13 systems.
+deep_release() {
+  scripts/release.sh
+  /usr/bin/python3 tests/integration/packaging/release_test.py
+}
+
 # The README's two commands on minimal Debian 12 and 13 systems.
 deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py; }
 
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes packages arm64)
+serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64)
 
 # Runs those of the given parts that were requested.
 run_parts() {

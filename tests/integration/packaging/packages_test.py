@@ -46,10 +46,17 @@ class Packages(unittest.TestCase):
         notices = (docs / "copyright").read_text().lower()
         libraries = set(re.findall(r"^ +(?:lib)?([a-z]+)\S*-dev ", run(REPOSITORY / "scripts/install-deps.sh", "--list", "build"), re.MULTILINE))
         self.assertIn("lua", libraries)
-        only_loaded = {"c", "lzf", "ssl"}
-        for library in libraries - only_loaded:
+        listed = (REPOSITORY / "scripts/list-libraries.sh").read_text()
+        for library in libraries - {"c"}:
+            self.assertRegex(listed, rf" (lib)?{library}\S*-dev ")
             self.assertRegex(notices, rf"{library}\S* +copyright")
         self.assertIn("permission is hereby granted", notices)
+
+    def test_a_server_with_shared_libraries_is_not_released(self):
+        build = pathlib.Path(server_binary()).parents[1]
+        with self.assertRaisesRegex(AssertionError, "needs more than glibc: .*libssl"):
+            run(REPOSITORY / "scripts/release.sh", build, self.folder / "dist")
+        self.assertFalse((self.folder / "dist").exists())
 
     def test_only_one_has_files_of_redis(self):
         for package in self.packages:

@@ -160,8 +160,9 @@ class FromSource(unittest.TestCase):
         self.addCleanup(root.remove)
         root.run("test ! -w /proc/sys/vm/max_map_count")
         root.take_sources()
-        root.run(script_of("install", "Build the packages") + script_of("install", "Install the packages") +
-                 script_of("install", "Without packages"), folder="/skein")
+        output = root.run(script_of("install", "Build the packages") + script_of("install", "Install the packages") +
+                          script_of("install", "Without packages"), folder="/skein")
+        self.assertNotRegex(output, r"warning: .*\[-W")
         self.assertIn("Skein server", root.run("/usr/bin/skein-server --version"))
         self.assertEqual([], missing_hardening(root.path / "usr/bin/skein-server"))
 
