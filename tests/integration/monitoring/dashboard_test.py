@@ -195,9 +195,14 @@ class InBrowser(MigrationTest):
         for node in status["nodes"]:
             node["zone"] = "b" if node["host"] == "10.0.0.3" else "a"
         self.open(self.enterContext(Server()), status)
-        self.wait_text("#verdict", r"of a host\?Yes.*of a zone\?NoIf a failed")
+        self.wait_text("#verdict", r"of a host\?Yes.*of a zone\?NoIf zone a failed")
         self.wait_text("#totals", "on 3 hosts in 2 zones")
         self.wait_text("#hosts", "10.0.0.3 · zone b")
+        for node in status["nodes"]:
+            node["health"] = "suspected" if node["zone"] == "b" else "up"
+        self.call("open", f"http://127.0.0.1:{self.port}/", {}, status)
+        self.wait_text("#verdict", r"Unreachable: host 10\.0\.0\.3\.")
+        self.wait_text("#totals", "Nodes up4 of 6")
 
     def test_200_nodes(self):
         self.open(self.enterContext(Server()), made_up_status(100, 20))

@@ -121,7 +121,7 @@ function drawFindings(status) {
   const heading = ({severity, title, name, reporters}) => [
     element(`span.badge.${['critical', 'warning'].includes(severity) ? severity : 'unknown'}`, severity),
     Object.assign(element('strong', title), {title: name}),
-    hasPeers(status) && element('span.note', `reported by ${reporters[0]}`, reporters.length > 1 && ` and ${reporters.length - 1} more`)];
+    hasPeers(status) && element('span.note', `reported by ${listNames(reporters)}`)];
   const rows = mergeFindings(status).map(cause => element('li',
     element('p', ...heading(cause)), ...cause.texts.map(text => element('p', text)),
     ...cause.cures.map(cure => element('p.fix', element('strong', 'Fix: '), cure)),

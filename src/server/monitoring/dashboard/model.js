@@ -160,7 +160,10 @@ export function judgeHealth(status) {
   const findings = mergeFindings(status);
   const critical = findings.filter(({severity}) => severity === 'critical').length;
   const problems = findings.filter(({severity}) => severity !== 'notice');
-  const down = status.nodes.filter(({health}) => health !== 'up').map(({address}) => address);
+  const down = [...groupBy(status.nodes, ({host}) => host)].flatMap(([host, nodes]) => {
+    const silent = nodes.filter(({health}) => health !== 'up');
+    return host && silent.length === nodes.length ? `host ${host}` : silent.map(({address}) => address);
+  });
   const unheard = status.nodes.filter(node => node.health === 'up' && node.problem).map(({address}) => address);
   const served = sum(status.nodes.filter(node => node.health === 'up' && !node.is_shard_down).map(slotCount));
   const stopped = status.nodes.filter(node => node.is_shard_down).map(({address}) => address);
@@ -237,7 +240,7 @@ export function judgeLoss(status, kind) {
   if (fatal.length === 0)
     return {level: 'good', headline: 'Yes', detail: `If any one of the ${alive.length} ${kind}s fails, replicas on the others take over.`};
   const others = fatal.length > 1 ? ` It would not survive the loss of ${listNames(fatal.slice(1))} either.` : '';
-  return {level: 'warning', headline: 'No', detail: `If ${fatal[0]} failed, ${findOutage(status, kind, fatal[0])}.${others}`};
+  return {level: 'warning', headline: 'No', detail: `If ${kind} ${fatal[0]} failed, ${findOutage(status, kind, fatal[0])}.${others}`};
 }
 
 /** Adds up histories of different lengths, aligned at their newest samples. @param {number[][]} histories */
