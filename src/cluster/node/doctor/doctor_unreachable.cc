@@ -50,17 +50,18 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
                is_unreachable(patient.topology.node(patient.topology.find(id)));
       }))
     found.severity = Severity::kWarning;
-  // The hosts and zones in which no node answers.
+  // The hosts and zones in which no node answers. HostNames shows no zones once only one is left, so they
+  // come from the heartbeats.
   std::set<std::string_view> hosts;
   std::set<std::string_view> zones;
   for (const NodeIndex index : silent) {
     hosts.insert(names.of(index));
-    if (!names.zone_of(index).empty()) zones.insert(names.zone_of(index));
+    if (const std::string& zone = patient.health.at(index).zone; !zone.empty()) zones.insert(zone);
   }
   for (const NodeIndex index : all) {
     if (std::ranges::find(silent, index) != silent.end()) continue;
     hosts.erase(names.of(index));
-    zones.erase(names.zone_of(index));
+    zones.erase(patient.health.at(index).zone);
   }
   const std::string nodes = list_nodes(patient, silent);
   const std::string_view them = silent.size() == 1 ? "it" : "them";
