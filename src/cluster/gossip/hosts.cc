@@ -8,6 +8,7 @@ HostNames::HostNames(const Topology& topology, const HealthTable& health)
   bool differ = false;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.has_failed() || node.in_handshake() || health.at(index).hearsay) return;
+    if (node.is_suspected() && health.at(index).data_received == MonoTime{}) return;  // Its zone is unknown.
     all_have_one = all_have_one && !health.at(index).zone.empty();
     differ = differ || health.at(index).zone != health.at(kSelf).zone;
   });

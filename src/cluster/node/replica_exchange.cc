@@ -35,7 +35,7 @@ constexpr std::chrono::hours kLongestExchange{1};
 
 std::vector<NodeIndex> ReplicaExchange::live_replicas(NodeIndex primary) const {
   std::vector<NodeIndex> replicas = topology_.replicas_of(primary);
-  std::erase_if(replicas, [&](NodeIndex index) { return topology_.node(index).has_failed(); });
+  std::erase_if(replicas, [&](NodeIndex index) { return is_gone(index); });
   return replicas;
 }
 
@@ -103,12 +103,12 @@ void ReplicaExchange::announce(Now now) {
   });
 }
 
-// Rule X1. Failed nodes without slots are ignored, because they may never return.
+// Rule X1.
 void ReplicaExchange::watch_cluster(MonoTime now) {
   obstacle_ = {};
   std::size_t live = 0;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.in_handshake() || health_.at(index).hearsay || (node.has_failed() && !node.is_voter())) return;
+    if (node.in_handshake() || health_.at(index).hearsay || is_gone(index)) return;
     ++live;
     State state = node.is_witness ? State::kReady : health_.at(index).exchange.state;
     if (index != kSelf && (node.has_failed() || node.is_suspected() || !links(index).accepts_connections()))
@@ -131,14 +131,14 @@ replica_exchange::Layout ReplicaExchange::read_layout() const {
   replica_exchange::Layout layout;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const ExchangeStatus& status = health_.at(index).exchange;
-    if (!node.is_primary() || node.has_failed() || status.state == State::kExcluded) return;
+    if (!node.is_primary() || node.has_failed() || is_gone(index) || status.state == State::kExcluded) return;
     if (!node.is_voter()) {
       if (status.state == State::kReady) layout.spares.push_back(copy_at(index));
       return;
     }
     replica_exchange::ShardCopies shard{copy_at(index), {}, status.min_replicas};
     for (const NodeIndex replica : replicas_of[index.value]) {
-      if (!topology_.node(replica).has_failed()) shard.replicas.push_back(copy_at(replica));
+      if (!is_gone(replica)) shard.replicas.push_back(copy_at(replica));
     }
     std::ranges::sort(shard.replicas, {}, &Copy::id);
     layout.shards.push_back(std::move(shard));

@@ -60,8 +60,8 @@ class Hosts(PlacementTest):
         self.assertEqual("notice", wait_finding(self.primary, "kSameHost")["severity"])
         self.assertNotIn("kShardOnOneHost", findings(self.primary))
 
-        self.place("aa bb cc")
-        self.place("11 11 22", "availability-zone")
+        self.place("aa bb ca")
+        self.place("11 11 21", "availability-zone")
         wait_locations("a1", "b1", "c2")
         wait_info(self.primary, cluster_replica_exchange_state="blocked")
         wait_until(lambda: "min-sync-replicas" in findings(self.primary)["kShardOnOneHost"]["cure"], 30, "the obstacle")

@@ -169,6 +169,15 @@ void operator_moves_a_replica(ExchangeStage& stage) {
   stage.await_repair(30s);
 }
 
+// The other nodes reach node 8, so node 3 suspects it forever.
+void node_is_never_marked_fail(ExchangeStage& stage) {
+  stage.host(6).kill();
+  stage.host(7).kill();
+  stage.sim.cut(HostId{3}, HostId{8});
+  stage.host(2).configure([](NodeSettings& settings) { settings.min_replicas_to_write = 2; });
+  stage.await_repair(120s);
+}
+
 void slot_is_being_moved(ExchangeStage& stage) {
   const Slot slot{100};
   stage.require(stage.sim.open_slot(slot, HostId{0}, HostId{2}), "the slot did not open");
@@ -295,6 +304,7 @@ std::span<const ExchangeScenario> exchange_scenarios() {
       {"shards_have_two_replicas", "abcabcabc", shards_have_two_replicas},
       {"nodes_keep_restarting", kOneRepair, nodes_keep_restarting},
       {"operator_moves_a_replica", "abcbca", operator_moves_a_replica},
+      {"node_is_never_marked_fail", "abaacbdda", node_is_never_marked_fail},
       {"slot_is_being_moved", kOneRepair, slot_is_being_moved},
       {"one_node_lacks_the_setting", kOneRepair, one_node_lacks_the_setting},
       {"writes_need_the_replica", kOneRepair, writes_need_the_replica},

@@ -122,9 +122,10 @@ bool Failback::is_in_sync() const {
 // being moved. Failed nodes without slots are ignored, because they could prevent failback forever.
 bool Failback::is_cluster_stable() {
   bool is_stable = std::exchange(stable_revision_, topology_.revision()) == topology_.revision() &&
-                   shared_.state == ClusterState::kOk && topology_.census().suspected == 0 &&
-                   topology_.census().failed_owners == 0 && !uses_.mf_state.has_bid();
+                   shared_.state == ClusterState::kOk && topology_.census().failed_owners == 0 &&
+                   !uses_.mf_state.has_bid();
   each_other([&](NodeIndex index) {
+    is_stable = is_stable && (!topology_.node(index).is_suspected() || is_gone(index));
     if (!topology_.node(index).is_voter()) return;
     const NodeLinks& link = links(index);
     is_stable = is_stable && link.accepts_connections() && !link.in.is_none() && link.open_slots.empty();
@@ -147,7 +148,7 @@ std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
   });
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const FailbackMode mode = health_.at(index).failback;
-    if (mode == FailbackMode::kNo || mode > widest || node.has_failed() || hosts.of(index).empty()) return;
+    if (mode == FailbackMode::kNo || mode > widest || is_gone(index) || hosts.of(index).empty()) return;
     if (node.primary.is_none() || !topology_.node(node.primary).is_voter()) return;
     const RoleMove domain{node.id, hosts.domain_of(node.primary), hosts.domain_of(index)};
     const RoleMove host{node.id, hosts.of(node.primary), hosts.of(index)};

@@ -5,6 +5,7 @@
 // before it in member.h.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <span>
@@ -213,6 +214,16 @@ class Part {
   [[nodiscard]] NodeHealth& health(NodeIndex index) { return health_.at(index); }
   [[nodiscard]] NodeLinks& links(NodeIndex index) { return shared_.links[index.value]; }
   [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return shared_.links[index.value]; }
+  // Returns whether a node without slots may never return, so that placement must not wait for it. If most
+  // primaries have never known the node, as after they were replaced, it is suspected forever and never
+  // marked FAIL.
+  [[nodiscard]] bool is_gone(NodeIndex index) const {
+    const Node& node = topology_.node(index);
+    const NodeHealth& heard = health_.at(index);
+    const bool is_long_silent =
+        shared_.last_tick - std::max(heard.data_received, heard.added) > 4 * settings_.node_timeout;
+    return !node.is_voter() && (node.has_failed() || (node.is_suspected() && is_long_silent));
+  }
   // Grows when a claim judged before might be judged otherwise now.
   [[nodiscard]] std::uint64_t claim_stamp() const {
     return topology_.slots_revision() + shared_.epoch_changes;
