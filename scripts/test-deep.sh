@@ -301,6 +301,7 @@ deep_kubernetes() {
   rm -rf --one-file-system "$results/kubernetes"
   sed -n 's/^class \(.*\)(Operations):$/\1/p' $tests/operations_test.py |
     $tests/bed.py "$results/kubernetes" xargs -P 4 -n 1 $tests/operations_test.py
+  $tests/bed.py "$results/kubernetes/failed-resize" $tests/failed_resize_test.py
 }
 
 # The release files, on minimal Debian 12 and 13 systems.
