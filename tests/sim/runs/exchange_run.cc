@@ -188,10 +188,10 @@ void slot_is_being_moved(ExchangeStage& stage) {
 }
 
 void one_node_lacks_the_setting(ExchangeStage& stage) {
-  stage.host(5).configure([](NodeSettings& settings) { settings.replica_exchange = false; });
+  stage.host(2).configure([](NodeSettings& settings) { settings.replica_exchange = false; });
   stage.require(!stage.moves_within(45s), "a replica moved without the setting");
   stage.require_advice("set cluster-replica-exchange yes on");
-  stage.host(5).configure([](NodeSettings& settings) { settings.replica_exchange = true; });
+  stage.host(2).configure([](NodeSettings& settings) { settings.replica_exchange = true; });
   stage.await_repair(60s);
 }
 
