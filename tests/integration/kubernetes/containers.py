@@ -51,16 +51,9 @@ class Container:
 
     def _mount_steps(self, image):
         """Yields the commands that assemble the root file system, in the container's own mount namespace."""
-        layers = self._folder / "layers"
-        root = layers / "root"
-        layers.mkdir(exist_ok=True)
-        yield "mount", "-t", "tmpfs", "none", layers
-        yield "mkdir", root, layers / "upper", layers / "work"
-        yield "mount", "-t", "overlay", "-o", f"lowerdir={self._pod.bed}/base,upperdir={layers}/upper,workdir={layers}/work", "none", root
-        yield "mount", "-t", "proc", "proc", root / "proc"
-        yield "mount", "--bind", "-o", "ro", root / "proc/sys", root / "proc/sys"
-        yield "ln", "-s", "/proc/self/fd", root / "dev/fd"
-        yield "cp", "-P", "/dev/stdin", "/dev/stdout", "/dev/stderr", root / "dev"
+        root, stubs, layers = (self._folder / name for name in ("root", "stubs", "layers"))
+        table = [f"overlay {root} overlay X-mount.mkdir,lowerdir={stubs}:{self._pod.bed}/base,upperdir={layers}/upper,workdir={layers}/work",
+                 f"proc {root}/proc proc rw"]
         mounts = [("/usr/lib", "/usr/lib", True), ("/usr/local/bin", image, True),
                   (self._spec["terminationMessagePath"], self._folder / "message", False),
                   *((f"/dev/{name}", f"/dev/{name}", False) for name in ("null", "urandom")),
@@ -69,8 +62,15 @@ class Container:
             folder, is_read_only = self._pod.volumes[mount["name"]]
             mounts.append((mount["mountPath"], folder / mount.get("subPath", ""), is_read_only or mount.get("readOnly")))
         for target, source, is_read_only in sorted(mounts):
-            yield ("mkdir", "-p", f"{root}{target}") if os.path.isdir(source) else ("install", "-D", "/dev/null", f"{root}{target}")
-            yield "mount", "--bind", "-o", "ro" if is_read_only else "rw", source, f"{root}{target}"
+            if not os.path.isdir(source):
+                (stubs / target[1:]).parent.mkdir(parents=True, exist_ok=True)
+                (stubs / target[1:]).touch()
+            table.append(f"{source} {root}{target} none bind,X-mount.mkdir,{'ro' if is_read_only else 'rw'}")
+        (self._folder / "fstab").write_text("\n".join(table) + "\n")
+        yield "mount", "--no-mtab", "-t", "tmpfs", "-o", "X-mount.mkdir", "none", layers
+        yield "mkdir", layers / "upper", layers / "work"
+        yield "mount", "--no-mtab", "--all", "--fstab", self._folder / "fstab"
+        yield "mount", "--bind", "-o", "ro", root / "proc/sys", root / "proc/sys"
         if self._security.get("readOnlyRootFilesystem"):
             yield "mount", "-o", "remount,bind,ro", root
 
@@ -94,7 +94,7 @@ class Container:
         started = self._folder / "started"
         started.unlink(missing_ok=True)
         steps = [*self._mount_steps(image), ("hostname", pod.hostname), ("touch", started),
-                 ("exec", "chroot", self._folder / "layers/root", *prefix, *(expand(word, own) for word in command))]
+                 ("exec", "chroot", self._folder / "root", *prefix, *(expand(word, own) for word in command))]
         script = "\n".join(shlex.join(map(str, step)) for step in steps)
         with open(self.log, "a") as log:
             self._process = subprocess.Popen(pod.inside("unshare", "--mount", "--uts", "--pid", "--fork", "sh", "-ec", script),

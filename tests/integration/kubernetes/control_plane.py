@@ -34,7 +34,9 @@ def start_control_plane(folder, cleanup):
     """Returns a client once the API server is ready. `cleanup` is an ExitStack. The ports are fixed, so this needs a private network."""
     def start(program, *arguments):
         with open(folder / "logs" / f"{program}.log", "w") as log:
-            process = subprocess.Popen([program, *arguments], cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+            # Less garbage collection saves CPU time.
+            process = subprocess.Popen(["env", "GOGC=400", program, *arguments], cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                       start_new_session=True)
         cleanup.callback(process.wait, 60)
         cleanup.callback(process.kill)
 

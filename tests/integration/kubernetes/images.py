@@ -21,6 +21,8 @@ def make_base(bed):
         (root / name).mkdir(parents=True)
     for name in ("bin", "lib", "lib64"):
         (root / name).symlink_to(f"usr/{name}")
+    for name, target in {"fd": "fd", "stdin": "fd/0", "stdout": "fd/1", "stderr": "fd/2"}.items():
+        (root / "dev" / name).symlink_to(f"/proc/self/{target}")
     if pathlib.Path("/usr/lib64").exists():
         shutil.copytree("/usr/lib64", root / "usr/lib64", symlinks=True)
     named = {word for name, text in stages()[-1] if name == "RUN" for word in text.split()}
