@@ -161,7 +161,9 @@ TEST(SyncReplication, DoctorNamesTheOnlyMemberAndOnlyTakeoverOverridesIt) {
                 testing::AllOf(testing::HasSubstr("Bring back " + stage.primary.ip()),
                                testing::HasSubstr("TAKEOVER")));
   }
-  EXPECT_THAT(finding_at(stage.host(1), "kFailedPrimary"), testing::HasSubstr("refuses FORCE"));
+  EXPECT_THAT(finding_at(stage.host(1), "kFailedPrimary"),
+              testing::AllOf(testing::HasSubstr("FAILOVER TAKEOVER"),
+                             testing::Not(testing::HasSubstr("FORCE"))));
   EXPECT_FALSE(stage.replica.fail_over("force"));
   EXPECT_TRUE(stage.replica.fail_over("takeover"));
   EXPECT_TRUE(stage.await_write(stage.replica, 5s));

@@ -110,7 +110,9 @@ const std::vector<Sick>& all_that_is_known() {
        }},
       {"kPlainBusAccepted", [](NodeCondition& node) { node.plain_bus.emplace(NodeCondition::PlainBus{}); }},
       {"kSecretNotShared",
-       [](NodeCondition& node) { node.bus_secret = {.is_required = true, .members = {{"a"}}}; }},
+       [](NodeCondition& node) {
+         node.bus_secret = {.is_required = true, .members = {{.name = "a", .signs = true}}};
+       }},
       {"kSecretNotRequired",
        [](NodeCondition& node) { node.bus_secret.emplace(NodeCondition::BusSecret{}); }},
       {"kSecretInRotation",
