@@ -41,6 +41,21 @@ class SystemTest(unittest.TestCase):
         self.addCleanup(server.stop)
         return server.start()
 
+    def save_slowly(self, server):
+        """The pid of the child."""
+        server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", 100_000)
+        server.ask("BGSAVE")
+        child = wait_until(lambda: next(iter(children(server.pid)), None), 10, "the child")
+        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "its file")
+        return child
+
+    def wait_saved(self, server):
+        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
+        self.assertEqual("ok", server.info("persistence")["rdb_last_bgsave_status"])
+
+
+class Limited(SystemTest):
     @needs_mounts
     def test_maxmemory_above_the_container_limit_is_reported_until_one_of_them_changes(self):
         files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
@@ -55,19 +70,6 @@ class SystemTest(unittest.TestCase):
         for file in files:
             pathlib.Path(f"/proc/{server.pid}/root{file}").write_text("max\n")
         wait_until(lambda: b"kContainerMemory" not in server.ask("CLUSTER", "DOCTOR", "JSON"))
-
-    def save_slowly(self, server):
-        """The pid of the child."""
-        server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", 100_000)
-        server.ask("BGSAVE")
-        child = wait_until(lambda: next(iter(children(server.pid)), None), 10, "the child")
-        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "its file")
-        return child
-
-    def wait_saved(self, server):
-        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
-        self.assertEqual("ok", server.info("persistence")["rdb_last_bgsave_status"])
 
 
 class Filtered(SystemTest):
