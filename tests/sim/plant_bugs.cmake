@@ -687,6 +687,9 @@ plant(cluster/settings/machine.cc
 
 # The exchange of replicas.
 plant(cluster/node/replica_exchange.cc
+  [[if (!has_waited]]
+  [[if (sim::has_exchange_bug("never_reconnect") || !has_waited]])
+plant(cluster/node/replica_exchange.cc
   [[since != moved_at_]]
   [[since != moved_at_ && !sim::has_exchange_bug("ignore_operator")]])
 plant(cluster/node/replica_exchange.cc

@@ -277,6 +277,7 @@ TEST(PlantedExchangeBug, EachOmittedRuleIsCaught) {
   const std::string_view omissions[][3] = {
       {"no_stable_period", "nodes_keep_restarting", "in a rollout"},
       {"ignore_operator", "operator_moves_a_replica", "got no time"},
+      {"never_reconnect", "full_disks_drop_pings", "not repaired"},
       {"ignore_migration", "slot_is_being_moved", "in a migration"},
       {"ignore_other_versions", "one_node_lacks_the_setting", "without the setting"},
       {"release_before_sync", "first_sync_hangs", "left the partner early"},

@@ -170,8 +170,8 @@ class Member final : private KnowledgeOwner, public Part {
                      write_lease, own_claim, quorum}};
   MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
   ReplicaExchange exchange{owned,
-                           {decisions, forming, heartbeats, in_sync, mf_state, migration_jobs, roles,
-                            records}};
+                           {bus_links, decisions, forming, heartbeats, in_sync, mf_state, migration_jobs,
+                            roles, records}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,

@@ -178,6 +178,15 @@ void node_is_never_marked_fail(ExchangeStage& stage) {
   stage.await_repair(120s);
 }
 
+// Packets wait for the new epoch to be saved, and are dropped after the node timeout.
+void full_disks_drop_pings(ExchangeStage& stage) {
+  for (const std::uint32_t replica : {3U, 4U}) stage.host(replica).fill_disk(true);
+  stage.require(stage.host(2).bump_epoch(), "the epoch did not change");
+  stage.sim.run_for(14s);
+  stage.sim.heal();
+  stage.await_repair(150s);
+}
+
 void slot_is_being_moved(ExchangeStage& stage) {
   const Slot slot{100};
   stage.require(stage.sim.open_slot(slot, HostId{0}, HostId{2}), "the slot did not open");
@@ -305,6 +314,7 @@ std::span<const ExchangeScenario> exchange_scenarios() {
       {"nodes_keep_restarting", kOneRepair, nodes_keep_restarting},
       {"operator_moves_a_replica", "abcbca", operator_moves_a_replica},
       {"node_is_never_marked_fail", "abaacbdda", node_is_never_marked_fail},
+      {"full_disks_drop_pings", kOneRepair, full_disks_drop_pings},
       {"slot_is_being_moved", kOneRepair, slot_is_being_moved},
       {"one_node_lacks_the_setting", kOneRepair, one_node_lacks_the_setting},
       {"writes_need_the_replica", kOneRepair, writes_need_the_replica},
