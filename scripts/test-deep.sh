@@ -299,9 +299,8 @@ deep_kubernetes() {
   run_unskipped packaging/chart_checks.py
   run_unskipped kubernetes/resize_checks.py
   rm -rf --one-file-system "$results/kubernetes"
-  sed -n 's/^class \(.*\)(Operations):$/\1/p' $tests/operations_test.py |
-    $tests/bed.py "$results/kubernetes" xargs -P 4 -n 1 $tests/operations_test.py
-  $tests/bed.py "$results/kubernetes/failed-resize" $tests/failed_resize_test.py
+  awk -F '[ (]' '/^class / && $2 != "Operations" { print FILENAME, $2 }' $tests/*_test.py |
+    $tests/bed.py "$results/kubernetes" xargs -P 4 -L 1 /usr/bin/python3
 }
 
 # The release files, on minimal Debian 12 and 13 systems.

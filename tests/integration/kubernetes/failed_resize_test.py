@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""An upgrade of the Helm chart whose resize job fails. Run it through bed.py."""
+"""Upgrades of the Helm chart that fail during a resize. Run it through bed.py."""
 
 import unittest
 
-from operations_test import Operations, eventually
+from operations_test import TIMEOUT, Operations, eventually
 
 
 class RefusedDrain(Operations):
@@ -26,6 +26,24 @@ class RefusedDrain(Operations):
         self.upgrade("cluster.replicas=0")
         self.verify("fewer replicas")
         eventually(lambda: self.assert_balanced(3, copies=1))
+
+
+class RejectedStatefulSet(Operations):
+    def shrink_with_an_invalid_request(self):
+        """The job empties two pods and Helm applies the ConfigMap, but the StatefulSet keeps its size."""
+        self.assertRaisesRegex(AssertionError, "memory limit", self.upgrade, "cluster.shards=2", "resources.requests.memory=3Gi")
+        self.assertEqual(6, len(self.pods()))
+
+    def test_a_rollback_and_a_corrected_upgrade_work(self):
+        self.deploy()
+        self.shrink_with_an_invalid_request()
+        self.helm("rollback", "skein", "--wait", TIMEOUT)
+        self.verify("rollback")
+        eventually(lambda: self.assert_balanced(3), 30)
+        self.shrink_with_an_invalid_request()
+        self.resize(2)
+        self.kubectl("scale", "statefulset/skein", "--replicas=6")
+        self.assertRaisesRegex(AssertionError, "without Helm", self.upgrade)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,9 @@ if [ "$APPLIED_PODS" -gt "$PODS" ]; then
 elif [ "$APPLIED_REVISION" != "$REVISION" ] && ! has_extra_pods; then
   # An abandoned resize leaves unready pods, which would block the rollout, so try to undo it.
   # A failure is ignored, because this revision may be the fix for a broken cluster.
+  if [ "$APPLIED_PODS" -lt "$PODS" ] && getent hosts "$NAME-$((PODS - 1)).$DOMAIN"; then
+    APPLIED_PODS=$PODS APPLIED_SHARDS=$SHARDS  # The pods still exist, because Kubernetes rejected the smaller StatefulSet.
+  fi
   skein-server --resize "skein-node@$(pods 0 "$APPLIED_PODS")" "$APPLIED_SHARDS" --stall-timeout 15 "$@" ||
     echo "Continuing, because this revision removes no pods"
   exit 0

@@ -54,8 +54,9 @@
   {{- if and .shards (ne (int .shards) (int $.Values.cluster.shards)) (ne (div .pods .shards) (add1 $.Values.cluster.replicas)) }}
     {{- fail "Change cluster.shards and cluster.replicas in separate upgrades" }}
   {{- end }}
-  {{- $running := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name | dig "spec" "replicas" 0 }}
-  {{- if and .shards (gt (int64 $running) (max .pods $pods)) }}
+  {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name }}
+  {{- $running := dig "spec" "replicas" 0 $set }}
+  {{- if and .shards (gt (int64 $running) (max .pods $pods (dig "metadata" "annotations" "skein/pods" 0 $set))) }}
     {{- fail (printf "The StatefulSet was scaled to %v pods without Helm, and they may own slots. First upgrade to that size" $running) }}
   {{- end }}
 {{- end }}

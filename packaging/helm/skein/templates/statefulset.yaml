@@ -8,6 +8,11 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "skein.metadata" (list . "") }}
+  {{- if not $plain }}
+  annotations:
+    # The size that Helm has set. The ConfigMap has another one if Kubernetes rejected the last change of this object.
+    skein/pods: {{ include "skein.pods" . | quote }}
+  {{- end }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ include "skein.pods" . }}
