@@ -86,6 +86,19 @@ class Chart(unittest.TestCase):
         objects = render()
         self.assertIn({"name": "REVISION", "value": objects["ConfigMap"]["data"]["revision"]}, container(objects, "Job-resize")["env"])
 
+    def test_a_failed_resize_stops_exactly_the_upgrades_that_remove_pods(self):
+        programs = {"skein-server": "exit 1", "sleep": "", "getent": 'name=${2%%.*}; [ "${name#*-}" -lt "$RUNNING" ]'}
+        with tempfile.TemporaryDirectory() as folder:
+            for name, body in programs.items():
+                with open(f"{folder}/{name}", "w") as file:
+                    file.write(f"#!/bin/sh\n{body}\n")
+                os.chmod(file.name, 0o755)
+            for applied, running, wanted in (6, 6, 6), (6, 6, 10), (10, 10, 6), (6, 10, 6), (6, 10, 8), (6, 10, 10):
+                variables = (f"NAME=skein DOMAIN=test NODE_PASSWORD=a STALL_SECONDS=1 APPLIED_REVISION=1 REVISION=2 RUNNING={running} "
+                             f"APPLIED_PODS={applied} APPLIED_SHARDS={applied // 2} PODS={wanted} SHARDS={wanted // 2}")
+                done = run("env", f"PATH={folder}:/usr/bin", *variables.split(), "sh", CHART / "files/resize.sh")
+                self.assertEqual((int(wanted < running), ""), (done.returncode, done.stderr), variables)
+
     def test_an_empty_list_of_peers_closes_the_port(self):
         rules = render("networkPolicy.enabled=true", "networkPolicy: {clients: [], metrics: []}")["NetworkPolicy"]["spec"]["ingress"]
         self.assertEqual([[{"podSelector": {"matchLabels": {"app.kubernetes.io/name": name}}}] for name in ("cart-skein", "cart-skein-job")],

@@ -7,7 +7,12 @@ if [ -z "${APPLIED_PODS:-}" ]; then
 fi
 export REDISCLI_AUTH="${NODE_PASSWORD%% *}"
 pods() { seq -s , -f "$NAME-%g.$DOMAIN:6379" "$1" $(($2 - 1)); }
-has_extra_pods() { [ "$APPLIED_PODS" = "$PODS" ] && getent hosts "$NAME-$PODS.$DOMAIN"; }  # As after `kubectl scale`.
+# There can be more pods than the ConfigMap says, after `kubectl scale` or a rejected StatefulSet.
+has_extra_pods() {
+  getent hosts "$NAME-$PODS.$DOMAIN" || return
+  # Before new pods are added, a cached answer about a removed pod would make the job wait for them, so let it expire.
+  [ "$APPLIED_PODS" = "$PODS" ] || { sleep 45 && getent hosts "$NAME-$PODS.$DOMAIN"; }
+}
 
 if [ "$APPLIED_PODS" -gt "$PODS" ]; then
   set -- --remove "$(pods "$PODS" "$APPLIED_PODS")" "$@"
