@@ -205,6 +205,8 @@ class Single(Operations):
         self.drain_each_worker()
         with self.assertRaisesRegex(AssertionError, "cannot change mode"):
             self.upgrade("mode=cluster")
+        with self.assertRaisesRegex(AssertionError, "The Secret typo does not exist"):
+            self.upgrade("auth.existingSecret=typo")
         self.helm("uninstall", "skein", "--wait", "--cascade=foreground", TIMEOUT)
         self.install("mode=single")
         self.endpoint.passwords = self.endpoint_of().passwords

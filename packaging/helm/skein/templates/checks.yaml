@@ -44,6 +44,14 @@
   {{- end }}
 {{- end }}
 
+{{- range $suffix, $replacement := dict "auth" .Values.auth.existingSecret "internal" .Values.auth.internalSecret "tls" .Values.tls.existingSecret }}
+  {{- if and $replacement (lookup "v1" "Secret" $.Release.Namespace (print $name "-" $suffix)) }}
+    {{- if not (lookup "v1" "Secret" $.Release.Namespace $replacement) }}
+      {{- fail (printf "The Secret %s does not exist. Create it first, because Helm would delete %s-%s, which the pods use" $replacement $name $suffix) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- with (lookup "v1" "ConfigMap" .Release.Namespace $name).data }}
   {{- $applied := . }}
   {{- range $key, $value := include "skein.fixedValues" $ | fromYaml }}
