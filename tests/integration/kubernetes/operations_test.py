@@ -207,6 +207,8 @@ class Single(Operations):
             self.upgrade("mode=cluster")
         with self.assertRaisesRegex(AssertionError, "The Secret typo does not exist"):
             self.upgrade("auth.existingSecret=typo")
+        with self.assertRaisesRegex(AssertionError, "Use a copy"):
+            self.upgrade("auth.existingSecret=skein-auth")
         self.helm("uninstall", "skein", "--wait", "--cascade=foreground", TIMEOUT)
         self.install("mode=single")
         self.endpoint.passwords = self.endpoint_of().passwords

@@ -46,7 +46,11 @@
 
 {{- range $suffix, $replacement := dict "auth" .Values.auth.existingSecret "internal" .Values.auth.internalSecret "tls" .Values.tls.existingSecret }}
   {{- if and $replacement (lookup "v1" "Secret" $.Release.Namespace (print $name "-" $suffix)) }}
-    {{- if not (lookup "v1" "Secret" $.Release.Namespace $replacement) }}
+    {{- $found := lookup "v1" "Secret" $.Release.Namespace $replacement }}
+    {{- $isOurs := and (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" $found) $name) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $found) $.Release.Name) }}
+    {{- if and $isOurs (eq $replacement (print $name "-" $suffix)) }}
+      {{- fail (printf "The chart generated the Secret %s, and Helm would now delete it. Use a copy with another name" $replacement) }}
+    {{- else if not $found }}
       {{- fail (printf "The Secret %s does not exist. Create it first, because Helm would delete %s-%s, which the pods use" $replacement $name $suffix) }}
     {{- end }}
   {{- end }}
