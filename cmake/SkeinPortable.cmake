@@ -35,7 +35,7 @@ set(SKEIN_LIBRARY_SOURCES ${CMAKE_BINARY_DIR}/library-sources)
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/get-library-sources.sh ${SKEIN_LIBRARY_SOURCES}
                         libcbor-dev libfmt-dev libsimdjson-dev libspdlog-dev COMMAND_ERROR_IS_FATAL ANY)
 
-# Compiles the files in `directory` that match the remaining arguments, against the library's installed headers.
+# Compiles the files in `directory` that match the remaining arguments.
 function(skein_compile_library name directory)
   cmake_path(ABSOLUTE_PATH directory BASE_DIRECTORY ${SKEIN_LIBRARY_SOURCES})
   list(TRANSFORM ARGN PREPEND ${directory}/)
@@ -52,8 +52,9 @@ target_include_directories(lzf PRIVATE /usr/include/liblzf)
 skein_compile_library(cbor libcbor-dev/src cbor.c cbor/*.c)
 target_compile_definitions(cbor PRIVATE EIGHT_BYTE_SIZE_T)
 skein_compile_library(simdjson libsimdjson-dev/src simdjson.cpp)
+target_include_directories(simdjson PRIVATE ${SKEIN_LIBRARY_SOURCES}/libsimdjson-dev/include)
 skein_compile_library(fmt libfmt-dev/src format.cc)
-skein_compile_library(spdlog libspdlog-dev/src spdlog.cpp color_sinks.cpp)
+skein_compile_library(spdlog libspdlog-dev/src spdlog.cpp async.cpp color_sinks.cpp)
 
 # The imported targets keep their compile definitions, and only point to another file.
 foreach(name fmt spdlog)
