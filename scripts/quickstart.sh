@@ -102,6 +102,7 @@ await() {
 
 stop_all() {
   local port pid
+  [ -e "$folder" ] || { echo "There is nothing to stop: $folder does not exist."; return; }
   for port in "${ports[@]}"; do
     pid=$(pid_of "$port") || continue
     kill "$pid"
@@ -124,10 +125,6 @@ build_server() {
 start_one() {
   local port=$1 options=()
   pid_of "$port" >/dev/null && return
-  if is_in_use "$port"; then
-    echo "$host:$port is in use by another server. Stop that server first." >&2
-    exit 1
-  fi
   mkdir -p "$folder/$port"
   [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
   [ ! -s "$quorum_file" ] || options+=(--cluster-quorum "$(cat "$quorum_file")")
@@ -145,6 +142,12 @@ start_one() {
   "$server" --port "$port" --bind "$host" --cluster-node-timeout 5000 --daemonize yes \
     --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
+}
+
+check_port() {
+  ! pid_of "$1" >/dev/null && is_in_use "$1" || return 0
+  echo "$host:$1 is in use by another server. Stop that server first, or choose other ports with --port." >&2
+  exit 1
 }
 
 # Somebody may have given a node that runs a password.
@@ -264,7 +267,10 @@ if [ -n "$shares_settings" ] && [ "$existing_nodes" != 0 ] && [ ! -s "$secret_fi
   exit 1
 fi
 choose_ports "${first:-${ports[0]:-7000}}"
-for port in "${ports[@]}"; do check_password "$port"; done
+for port in "${ports[@]}"; do
+  check_password "$port"
+  check_port "$port"
+done
 
 if [ -e "$prebuilt_server" ] && [ ! -e "$root/CMakeLists.txt" ]; then server=$prebuilt_server; else build_server; fi
 

@@ -109,7 +109,8 @@ class Guide(unittest.TestCase):
             REDISCLI_AUTH=wrong quickstart 2>&1 | grep 'requires a password'
             REDISCLI_AUTH='pä ss' quickstart | grep 'Six nodes are up'
             mv quickstart other
-            quickstart 2>&1 | grep '7000 is in use'
+            quickstart --port 6998 2>&1 | grep '7000 is in use'
+            quickstart stop | grep 'nothing to stop'
         """)
 
     def test_quickstart_with_cluster_settings(self):
