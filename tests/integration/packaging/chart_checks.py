@@ -122,6 +122,7 @@ class Chart(unittest.TestCase):
             "backup.enabled=true": "needs backup.claimName", "backup.schedule=daily": "schedule", "backup.keep=0": "keep",
             "config.requirepass=a": "config.requirepass is not allowed", "config.cluster-shards=5": "config.cluster-shards is not allowed",
             "config.sync-replication=no": "cluster-quorum=primaries", "service.type=NodePort": "must be ClusterIP",
+            "config.bind=127.0.0.1": "config.bind is not allowed", "config.replicaof=other 6379": "needs mode=single",
             "fullnameOverride=" + "x" * 46: "at most 45",
         }.items():
             with self.subTest(settings):

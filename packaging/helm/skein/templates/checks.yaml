@@ -20,6 +20,9 @@
 {{- if and (ne .Values.mode "single") (ne .Values.service.type "ClusterIP") }}
   {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods" }}
 {{- end }}
+{{- if and (ne .Values.mode "single") (or $config.replicaof $config.slaveof) }}
+  {{- fail "config.replicaof needs mode=single, because the pods of a cluster or group choose their primaries" }}
+{{- end }}
 {{- with .Values.auth }}
   {{- if and .existingSecret (or .password .additionalPassword) }}
     {{- fail "auth.existingSecret cannot be combined with auth.password or auth.additionalPassword" }}
@@ -37,7 +40,7 @@
 {{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
   {{- fail "podLabels cannot set app.kubernetes.io/name, which selects the pods" }}
 {{- end }}
-{{- $reserved := splitList " " "port tls-port cluster-port dir daemonize cluster-enabled group-name aclfile requirepass masteruser masterauth primaryuser primaryauth cluster-secret cluster-secret-file" }}
+{{- $reserved := splitList " " "bind port tls-port cluster-port dir daemonize cluster-enabled group-name aclfile requirepass masteruser masterauth primaryuser primaryauth cluster-secret cluster-secret-file" }}
 {{- range concat $reserved (include "skein.requiredDirectives" . | fromYaml | keys) }}
   {{- if hasKey $config . }}
     {{- fail (printf "config.%s is not allowed, because the chart manages it. See mode, cluster, group, auth, tls and configSecret in values.yaml" .) }}
