@@ -139,7 +139,7 @@ start_one() {
   # The cluster starts without a dashboard if that port is out of range or in use.
   local http_port=$((port + 20000))
   if ((http_port <= 65535)) && ! is_in_use "$http_port"; then options+=(--metrics-port "$http_port"); fi
-  "$server" --port "$port" --bind "$host" --cluster-node-timeout 5000 --daemonize yes \
+  "$server" --port "$port" --bind "$host" --cluster-node-timeout 5000 --repl-diskless-sync-delay 0 --daemonize yes \
     --cluster-seeds "${ports[@]/#/$host:}" "${options[@]}" \
     --dir "$folder/$port" --pidfile "$folder/$port/server.pid" --logfile "$folder/$port/server.log"
 }
