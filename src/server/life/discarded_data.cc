@@ -34,8 +34,8 @@ bool DiscardedData::keeps_copy_if_demoted() const {
 }
 
 bool DiscardedData::loses_writes(const RdbFacts& incoming) const {
-  const SyncOrigin origin{incoming.replication ? incoming.replication->former_id : ReplicationId{},
-                          RecoveryPoints::parse(incoming.recovery_points)};
+  const auto position = incoming.replication.value_or(RdbFacts::Replication{});
+  const SyncOrigin origin{position.id, position.former_id, RecoveryPoints::parse(incoming.recovery_points)};
   Replication& own = parts_.replication;
   if (parts_.role.is_in_cluster())
     return parts_.role.cluster().node().is_discarded_by(own.without_loaded_pings(own.stamp()), origin);

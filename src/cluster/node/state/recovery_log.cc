@@ -68,8 +68,12 @@ bool RecoveryLog::is_discarded_by(DataStamp own, const SyncOrigin& origin) const
   // A primary whose files have no version has given way to a node that does not continue their stream.
   if (is_recovering_ && was_primary_ && !origin.former_id.is_none() && origin.former_id != own.id)
     return true;
-  // Another shard's data and a replica's own changes are not writes of this shard.
-  return !VersionedId::decode(own.id) && !data_.has_diverged && origin.recoveries.skip_writes_of(own);
+  // Another shard's data and a replica's own changes are not writes of this shard. The incoming data
+  // identifies the shard, because this node only guesses its shard ID until a new primary has announced it.
+  const auto held = VersionedId::decode(own.id);
+  const auto incoming = VersionedId::decode(origin.id);
+  const bool is_other_shard = held && (!incoming || held->shard_hash != incoming->shard_hash);
+  return !is_other_shard && !data_.has_diverged && origin.recoveries.skip_writes_of(own);
 }
 
 }  // namespace skein::member

@@ -51,6 +51,7 @@ class RecoveryPoints {
 
 // The origin of a full sync's data, according to its metadata.
 struct SyncOrigin {
+  ReplicationId id;         // The replication ID of the data, or none.
   ReplicationId former_id;  // The sender's previous replication ID, or none.
   RecoveryPoints recoveries;
 };
