@@ -347,8 +347,11 @@ def random_command(rows, random):
     if command[0].upper() == b"CLUSTER":
         # For redis-server these words end at a zero byte, in its error texts too.
         command = [word.replace(b"\x00", b"") for word in command]
-    if b"{o}zset" in command:
-        # SORT has redis keep it as a skip list, where a zero keeps the sign that it loses in a listpack.
+    if command[0].upper() == b"SADD" and b"".join(command[1:2]).startswith((b"set", b"numbers", b"tiny")):
+        # The large sets are sorted with ALPHA, and Redis returns members that are equal up to a zero byte in random order.
+        command = [word.replace(b"\x00", b"") for word in command]
+    if b"{o}zset" in command or command[0].upper() == b"ZADD" and len(command) > 256:
+        # A zero keeps its sign only in a skip list. Redis converts to one for SORT, and Redis 7.4 before a large ZADD.
         command = [b"0" if word == b"-0" else word for word in command]
     return command
 

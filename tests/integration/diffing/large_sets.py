@@ -55,7 +55,10 @@ LARGE_SETS = [
     (8, "SADD", TINY, many(1, 3, number(0, 40))),
     (3, one("SREM", "SMISMEMBER"), ANY_SET, members),
     (5, one("SINTER", "SUNION", "SDIFF"), SET_INPUTS),
-    (4, one("SINTERSTORE", "SUNIONSTORE", "SDIFFSTORE"), SET, SET_INPUTS),
+    (3, one("SINTERSTORE", "SUNIONSTORE"), SET, SET_INPUTS),
+    # With more than two inputs the result's encoding may differ (docs/reference/differences.md), so only its members are compared.
+    (2, "SDIFFSTORE", one(words(SET, many(1, 2, ANY_SET)), words(b"difference", SET_INPUTS))),
+    (2, "SMEMBERS", b"difference"),
     (2, one("SINTERCARD", "ZINTERCARD"), b"2", ANY_SET, ANY_SET, maybe(0.6, "LIMIT", number(0, 40))),
     (1, one("SPOP", "SRANDMEMBER"), ANY_SET, b"100000"),
     (8, "ZADD", ZSET, maybe(0.4, one("NX", "XX", "GT", "LT")), maybe(0.5, "CH"), scored),
