@@ -4,11 +4,13 @@ Node 6 + n is the witness of group n, on the host that has none of its data. It 
 """
 
 import functools
+import re
 import shutil
 import signal
 
 from deployment import data_directory
 from testbed import Server
+from testbed.clusters import own_id
 from testbed.shards import have_node_quorum
 from trial import FIRST_PORT, NODES, REPAIR_SECONDS, SHARDS, Trial, host_of
 
@@ -29,7 +31,19 @@ class GroupTrial(Trial):
         """A group forms from its seeds."""
 
     def replace_nodes(self, host: int) -> None:
-        """A group takes in new nodes without an operator."""
+        """The new nodes join by themselves. The operator then forgets the old ones, or a recovery would wait for them."""
+        self._wait(self._is_healthy, "the new nodes to join")
+        servers = [*self._servers, *self._witness_on.values()]
+        current = {own_id(server) for server in servers}
+
+        def forget_former_nodes(server: Server) -> bool:
+            former = set(re.findall(r"(?m)^[0-9a-f]{40}", (data_directory(server) / "nodes.conf").read_text())) - current
+            with server.connect() as connection:
+                for node in former:
+                    connection.request("CLUSTER", "FORGET", node)  # Another node may have propagated it already.
+            return not former
+
+        self._wait(lambda: all(map(forget_former_nodes, servers)), "the old nodes to be forgotten")
 
     def _have_agreed(self) -> bool:
         return all(have_node_quorum([*self._servers[group::3], self._witness_on[host_of(WITNESSES[group])]]) for group in SHARDS)
