@@ -47,6 +47,9 @@ class Configuration:
         releases = {name: seen_in.lower().replace(" and ", ",").replace(" ", "-").split(",") for name, seen_in in rows}
         self.assertLessEqual(set(sum(releases.values(), [])), {each.name for each in newer_than_reference()} | ONLY_DOCUMENTED)
         with self.release.server() as theirs:
+            if not theirs.ask("COMMAND", "LIST", "FILTERBY", "PATTERN", "cf.*"):
+                # These directives come with Redis's Bloom module, which Debian does not package.
+                releases = {name: seen_in for name, seen_in in releases.items() if not name.startswith("cf-")}
             self.assertEqual([], [name for name, seen_in in releases.items()
                                   if self.release.name in seen_in and not theirs.ask("CONFIG", "GET", name)])
 
