@@ -154,9 +154,8 @@ void ExportLink::on_snapshot_end(const Result<void>& outcome) {
   if (stage_ != Stage::kSnapshot) return;
   stage_ = Stage::kStreaming;
   if (!outcome) return fail("the snapshot failed: " + outcome.error().message());
-  const auto words = link_messages::command_for(LinkMessage::kSnapshotEnd, {});
-  client_->send_command({words.begin(), words.end()});
-  flush();
+  // The buffered writes go first, so that the target has applied them when it asks for the pause.
+  send(LinkMessage::kSnapshotEnd, {});
 }
 
 // Asks the target to save the imported keys, so that data that is in this node's RDB file is also on the

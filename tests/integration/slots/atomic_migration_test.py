@@ -37,8 +37,8 @@ def wait_phase(server, phase):
 
 
 class Steps(MigrationTest):
-    def hold_after_snapshot(self):
-        """Starts a job, and returns when the target has the snapshot and waits for its paused replica."""
+    def hold_before_snapshot(self):
+        """Starts a job, and returns when the target has accepted it. The source and the target's replica are paused."""
         pause(self.replica_of[self.target])
         start_migration(self.source, self.target, 0, 99)
         wait_phase(self.target, "importing")
@@ -46,6 +46,10 @@ class Steps(MigrationTest):
         resume(self.replica_of[self.target])
         wait_until(lambda: jobs(self.target)[0]["state"] == "receiving-snapshot", 30, "the target to accept")
         pause(self.replica_of[self.target])
+
+    def hold_after_snapshot(self):
+        """Starts a job, and returns when the target has the snapshot and waits for its paused replica."""
+        self.hold_before_snapshot()
         resume(self.source)
         wait_phase(self.target, "imported")
 
@@ -117,6 +121,26 @@ class Moving(Steps):
         self.assertEqual([b"2", b"2", b"value-5", None],
                          [value for _, value in self.target.ask("MGET", *(TAG + end for end in ("a", "b", "renamed", ":5")))])
         self.assertEqual((-1, 1003, 2), (self.target.ask("TTL", TAG + "short"), self.target.ask("DBSIZE"), self.source.ask("DBSIZE")))
+
+    def test_the_target_applies_the_writes_made_during_the_snapshot_before_the_pause(self):
+        def write_megabytes(numbers):
+            for number in numbers:
+                self.source.ask("SET", f"{TAG}{number}", os.urandom(1 << 20))
+
+        self.start(**PATIENT)
+        write_megabytes(range(13))  # The snapshot does not fit in the socket buffers.
+        self.hold_before_snapshot()
+        pause(self.target)
+        resume(self.source)
+        wait_until(lambda: self.source.info("persistence")["rdb_bgsave_in_progress"] == "1", 30, "the snapshot to start")
+        write_megabytes(range(13, 60))
+        resume(self.target)
+        # The target stops reading when its paused replica is 16 MiB behind.
+        wait_until(lambda: hidden_keys(self.target) > 14, 30, "the first later writes")
+        self.target.ask("CLUSTER", "SAVECONFIG")
+        self.assertIn(";importing;", (self.target.folder / "nodes.conf").read_text())
+        self.release()
+        self.assertEqual(60, self.target.ask("DBSIZE"))
 
     def test_blocked_watching_tracking_and_subscribed_clients_and_functions(self):
         self.start()
