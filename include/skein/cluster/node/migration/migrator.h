@@ -41,7 +41,7 @@ struct MigrationStep {
   enum class Kind : std::uint8_t {
     kReplicateMarks,  // Append `text` to the replication stream. Replicas pass it to `follow_marks`.
     kConnect,         // Open the link to the target of `current_job`, and send ESTABLISH.
-    kCopy,            // Send a snapshot of the slots, kSnapshotEnd, and then all later writes to them.
+    kCopy,            // Send a snapshot, the writes made meanwhile, kSnapshotEnd, and all later writes.
     kSend,            // Send `message` after all data that is queued for the link.
     kPauseWrites,
     kResumeWrites,
