@@ -410,8 +410,9 @@ class Uncounted(MemoryTest):
                 stack.enter_context(server.connect(timeout=10)).ask("SUBSCRIBE", "news")
             for _ in range(100):
                 server.ask("PUBLISH", "news", "x" * 100_000)
-            # An I/O thread keeps its own copy of what each socket has not accepted (docs/internals/io-threads.md).
-            at_threads = 50 * 100_000 * figure(server, "server", "io_threads_active")
+            # An I/O thread keeps its own copy of what each socket has not accepted. If the thread lags, that is up to
+            # the connection's output window plus one message (docs/internals/io-threads.md).
+            at_threads = 50 * (256 * 1024 + 100_000) * figure(server, "server", "io_threads_active")
             self.assertLess(figure(server, "memory", "mem_not_counted_for_evict"), MIB + at_threads)
 
     def test_telling_clients_of_keys_that_went_costs_no_more_keys(self):
