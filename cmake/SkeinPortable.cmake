@@ -29,6 +29,8 @@ foreach(name crypto ssl re2 uring stdc++)
   set_target_properties(${name} PROPERTIES IMPORTED_LOCATION ${SKEIN_STATIC_${name}})
 endforeach()
 target_link_libraries(ssl INTERFACE crypto)
+# The static libstdc++ also defines operator new, so the linker must find the archive with Skein's definition before it.
+list(PREPEND JEMALLOC_LIBRARY $<TARGET_FILE:$<IF:$<TARGET_EXISTS:skein_units>,skein_units,skein_base>>)
 
 # Debian has no static version of the remaining libraries.
 set(SKEIN_LIBRARY_SOURCES ${CMAKE_BINARY_DIR}/library-sources)
