@@ -29,7 +29,8 @@ make_tarball() {
   mv "$stage/installed/bin" "$tree/bin"
   mv "$stage/installed/share/skein" "$tree/conf"
   cp "$build/LIBRARIES.txt" "$tree"
-  (cd "$root" && cp -rL --parents ./*.md scripts/quickstart.sh packaging/{helm,kubernetes,man} "$tree")
+  (cd "$root" && cp -rL --parents ./*.md scripts/quickstart.sh packaging/{helm,kubernetes,man} \
+    tests/{sim,fuzz}/README.md tests/bench/workload_table.py "$tree")
   archive "$name" "$name.tar.gz"
 }
 

@@ -66,8 +66,9 @@ class Files(unittest.TestCase):
             for name in ("LICENSE", "THIRD-PARTY-LICENSES", "conf/skein.conf", "bin/skein-sentinel", "bin/skein-check-aof"):
                 self.assertTrue((tree / name).exists(), name)
             self.assertRegex((tree / "LIBRARIES.txt").read_text(), r"\nOpenSSL +libssl-dev +3\.\S+ +Apache-2.0\n")
-            for link in re.findall(r"\]\((docs/[^)#]+)", (tree / "README.md").read_text()):
-                self.assertTrue((tree / link).exists(), link)
+            targets = {page.parent / link for page in tree.rglob("*.md") for link in re.findall(r"\]\(([\w./-]+)[)#]", page.read_text())}
+            self.assertIn(tree / "docs/guide/install.md", targets)
+            self.assertEqual([], [target for target in targets if not target.exists()])
 
     def test_the_chart_is_named_as_helm_expects(self):
         archive = only(DIST, "*.tgz")
