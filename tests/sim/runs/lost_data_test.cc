@@ -101,6 +101,35 @@ TEST(LostData, NoReplicaThatIsHeardIsEmptied) {
   EXPECT_GE(sum->count(FaultKind::kEmptyPrimaries), sum->seeds / 2);
 }
 
+// One node of a manually created cluster keeps config epoch 0. After it has handed over and exited, it
+// resembles a new node until it is marked FAIL.
+TEST(LostData, AnEmptyPrimaryWaitsForAPredecessorWithEpochZero) {
+  int handovers = 0;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    Stage stage(seed, {.node_timeout = 5s, .gives_epochs = false});
+    for (std::uint32_t shard = 0; shard < stage.cluster.shape().primaries; ++shard) {
+      Host& predecessor = stage.sim.host(stage.cluster.primary(Shard{shard}));
+      if (predecessor.node().topology().self().config_epoch != Epoch{}) continue;
+      Host& successor = stage.sim.host(stage.cluster.replicas(Shard{shard}).front());
+      ASSERT_TRUE(stage.clients.put_to_rest(kKeysAtRest));
+      stage.sim.run_for(kUntilSaved);
+      predecessor.shut_down();
+      ASSERT_TRUE(stage.await_writes_elsewhere(shard, predecessor, 2s));
+      stage.sim.run_for(200ms);
+      successor.kill();
+      restart(stage.sim, successor, true, 100ms);
+      restart(stage.sim, predecessor, false, 4s);
+      stage.sim.run_for(5s);
+      stage.end();
+      EXPECT_GE(successor.data().data().total_keys(), kKeysAtRest);
+      EXPECT_EQ(stage.sim.violation(), std::nullopt) << "seed " << seed;
+      ++handovers;
+      break;
+    }
+  }
+  EXPECT_GT(handovers, 0);
+}
+
 }  // namespace
 
 }  // namespace skein::sim

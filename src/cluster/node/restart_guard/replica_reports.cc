@@ -36,11 +36,14 @@ bool RestartGuard::is_of_other_shard(NodeIndex index) const {
 
 // Returns whether the node may be the primary that this node replaced just before restarting. That node has
 // all the data, although nodes.conf does not list it as a replica yet. A node with epoch 0 is taken to be new
-// unless it has failed, since one primary of a manually created cluster also has epoch 0. Other primaries
-// without slots match too, but their heartbeats soon rule them out.
+// unless it has failed or has this shard's ID, since one primary of a manually created cluster also has
+// epoch 0. Other primaries without slots match too, but their heartbeats soon rule them out.
 bool RestartGuard::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
-  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed();
+  // If a primary announces no shard ID, its replicas adopt its node ID.
+  const NodeId& announced = health_.at(index).last_shard;
+  const bool has_own_shard_id = (announced.is_none() ? node.id : announced) == shared_.own_shard_id();
+  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed() && !has_own_shard_id;
   return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
          node.config_epoch < self().config_epoch && !is_of_other_shard(index);
 }
