@@ -181,6 +181,7 @@ class Host final : public Peer {
   [[nodiscard]] bool is_saving() const { return save_.has_value(); }
   void jump_wall_clock(milliseconds by) { clocks_.wall_ahead += by; }
   void set_clock_rate(double rate);
+  [[nodiscard]] double clock_rate() const { return clocks_.rate; }
   // Called once, right after the next vote of this member has left.
   void after_next_vote(std::function<void()> action) { after_vote_ = std::move(action); }
 

@@ -203,8 +203,9 @@ void SyncRules::note_timeouts(const Host& winner, const insync::Record& before) 
   const milliseconds timeout = std::max<milliseconds>(setting, seconds{2}) * 99 / 100;
   for (const insync::Member& member : before.members) {
     const Host& other = *cluster_.hosts().at(member.node);
-    if (&other != &winner && cluster_.recoveries().longest_silence(winner, other) >= timeout)
-      given_up_.emplace(&winner, winner.starts(), member.node);
+    // The winner measures the timeout with its own clock, which may be fast or slow.
+    const auto silence = cluster_.recoveries().longest_silence(winner, other) * winner.clock_rate();
+    if (&other != &winner && silence >= timeout) given_up_.emplace(&winner, winner.starts(), member.node);
   }
 }
 
