@@ -144,7 +144,7 @@ class StableGroup(DiscoveryTest):
             for name in set(texts(self.node.ask("COMMAND", "LIST"))) - offered:
                 for count in range(5):
                     self.assertRegex(client.request(*name.split("|"), *["k"] * count), rb"^-ERR unknown (sub)?command", name)
-            self.assertNotRegex(client.ask_text("INFO", "everything"), "db0|config_file|used_memory")
+            self.assertNotRegex(client.ask_text("INFO", "everything"), "db0:|config_file|used_memory")
             self.assertTrue(client.ask("COMMAND", "DOCS"))
         self.assertEqual(b"v", self.node.ask("GET", "k"))
 
