@@ -92,6 +92,12 @@ plant(cluster/gossip/judgement.cc
   [[words < fail_quorum(topology) && !sim::planted.no_quorum_for_fail]])
 
 plant(cluster/node/elections/roles.cc
+  [[uses_.guard_state.has_provisional_data()]]
+  [[uses_.guard_state.has_provisional_data() && !(self().is_primary() ? sim::planted.elect_recovering_primary : sim::planted.elect_provisional_replica)]])
+plant(cluster/node/failover/sync_source.cc
+  [[!uses_.guard_state.has_provisional_data()]]
+  [[(!uses_.guard_state.has_provisional_data() || (sim::planted.elect_recovering_primary && !uses_.guard_state.is_active()))]])
+plant(cluster/node/elections/roles.cc
   [[successor == Successor::kHeir ?]]
   [[successor == Successor::kHeir || sim::planted.keep_data_of_others ?]])
 plant(cluster/node/failover/claims.cc

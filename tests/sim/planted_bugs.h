@@ -64,6 +64,8 @@ struct PlantedBugs {
   // Restart recovery.
   bool close_recovery_at_once = false;
   bool close_recovery_at_sync = false;
+  bool elect_recovering_primary = false;
+  bool elect_provisional_replica = false;
   bool rank_idle_generations = false;
   bool ignore_finished_recovery = false;
   bool ignore_peer_shards = false;

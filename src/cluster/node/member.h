@@ -141,7 +141,7 @@ class Member final : private KnowledgeOwner, public Part {
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats, quorum}};
   StateTracker service{owned, {guard_state, in_sync, versions, quorum}};
-  Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state}};
+  Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state, guard_state}};
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
                          versions, own_claim, quorum}};

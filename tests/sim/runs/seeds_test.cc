@@ -40,12 +40,6 @@ TEST(Seeds, NoRuleIsBrokenAndAllAgreeOnceFaultsEnd) {
   EXPECT_GE(sum->count(EventKind::kElectionWon), kFewestElections);
 }
 
-// In this seed, a primary restarts with old data and gets its write lease before its replica reports. The
-// replica takes over, and stops before the old primary has synced from it.
-TEST(Seeds, APrimaryThatRestartedWithOldDataIsNotElectedBeforeItHasSynced) {
-  EXPECT_EQ(run_seed(Seed{27242129}).broken, std::nullopt);
-}
-
 // Whom a replica follows changes while it can copy from nobody: who stands then holds the data of the place
 // it takes.
 TEST(HeirSeeds, NobodyStandsWithTheDataOfOthers) {

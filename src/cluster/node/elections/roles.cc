@@ -5,6 +5,7 @@
 #include "roles.h"
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
+#include "state/guard_state.h"
 #include "state/manual_failover_state.h"
 #include "state/open_slots.h"
 #include "urgent_gossip.h"
@@ -71,6 +72,7 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
 void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime now) {
   uses_.mf_state.end_failover();
   if (primary != self().primary) {
+    if (uses_.guard_state.has_provisional_data()) data_age_.on_lost();
     successor == Successor::kHeir ? data_age_.on_heir(primary_dead_for(now), now) : data_age_.on_lost();
     // Cancel any election, because votes still in transit are for replacing the previous primary. With those
     // votes this node would take the slots of its new primary, which is up and whose data it does not have.

@@ -8,6 +8,7 @@
 namespace skein::member {
 
 class Elections;
+class GuardState;
 class UnverifiedNodes;
 class OpenSlots;
 class Owners;
@@ -25,6 +26,7 @@ class Roles final : public Editor {
     OpenSlots& open_slots;
     Owners& owners;
     ManualFailoverState& mf_state;
+    const GuardState& guard_state;
   };
   Roles(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 

@@ -64,7 +64,7 @@ void SyncSource::note_data(MonoTime now) {
   } else if (self().is_replica()) {
     // Ignore the link's idle time while it still refers to the previous primary.
     if (!source_is_pending_) data_age_.on_silence(data_.primary_silence, now);
-  } else if (self().slot_count > 0 && !uses_.guard_state.refuses_clients() &&
+  } else if (self().slot_count > 0 && !uses_.guard_state.has_provisional_data() &&
              uses_.write_lease.write_lease_end() > now) {
     data_age_.on_serving(now);
   }

@@ -42,8 +42,8 @@ bool RestartGuard::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
   // If a primary announces no shard ID, its replicas adopt its node ID.
   const NodeId& announced = health_.at(index).last_shard;
-  const bool has_own_shard_id = (announced.is_none() ? node.id : announced) == shared_.own_shard_id();
-  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed() && !has_own_shard_id;
+  const bool is_of_this_shard = (announced.is_none() ? node.id : announced) == shared_.own_shard_id();
+  const bool is_new = node.config_epoch == Epoch{} && !node.has_failed() && !is_of_this_shard;
   return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
          node.config_epoch < self().config_epoch && !is_of_other_shard(index);
 }

@@ -51,9 +51,14 @@ bool GuardState::can_supply_data() const {
 void GuardState::learn_loss(const Arrival& arrival) {
   if (self().primary != arrival.sender) return;
   const std::optional<HeldData>& held = arrival.packet.held_data;
-  if (arrival.packet.type == MessageType::kPing && !arrival.packet.paused &&
-      (held || arrival.packet.data_position))
-    has_reported_ = true;
+  if (arrival.packet.type == MessageType::kPing && !arrival.packet.paused) {
+    if (held || arrival.packet.data_position) {
+      has_reported_ = true;
+      recovering_primary_ = arrival.packet.sender;
+    } else if (arrival.packet.replica_of.is_none()) {
+      recovering_primary_ = {};
+    }
+  }
   if (held && held->is_lost) lost_primary_ = topology_.node(arrival.sender).id;
   // Only a PING without a data loss report clears `lost_primary_`. A PONG may be a broadcast, which never
   // carries that report.
@@ -70,11 +75,10 @@ std::optional<DataPosition> GuardState::position_for(NodeIndex to) const {
 }
 
 void GuardState::on_data(bool is_synced) {
-  if (self().primary.is_none()) {
-    synced_primary_ = {};
-  } else if (is_synced) {
-    synced_primary_ = topology_.node(self().primary).id;
-  }
+  const NodeId primary = self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
+  if (primary.is_none() || is_synced) synced_primary_ = primary;
+  if (primary != recovering_primary_) recovering_primary_ = {};
+  has_synced_in_recovery_ = !recovering_primary_.is_none() && (has_synced_in_recovery_ || is_synced);
 }
 
 // Without versions, a higher offset counts only if this replica continues the replication ID that its primary

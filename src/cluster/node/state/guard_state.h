@@ -35,6 +35,11 @@ class GuardState final : public Part {
   [[nodiscard]] bool is_silent() const { return phase_ == GuardPhase::kSilent; }
   [[nodiscard]] bool has_old_data() const { return is_active() && position_.has_value(); }
   [[nodiscard]] bool refuses_clients() const { return is_active() || phase_ == GuardPhase::kComparing; }
+  // Returns whether this node is a recovering primary, or has synced from one. A node that takes over from
+  // that primary may have much newer data.
+  [[nodiscard]] bool has_provisional_data() const {
+    return phase_ != GuardPhase::kInactive || has_synced_in_recovery_;
+  }
 
   // Returns whether a ping to `to` asks for a report. It then carries one or both of the next two values.
   [[nodiscard]] bool asks(NodeIndex to) const;
@@ -45,7 +50,7 @@ class GuardState final : public Part {
   [[nodiscard]] std::optional<DataPosition> own_position() const;
 
   void on_data(bool is_synced);
-  // Records whether this replica's primary reports in its heartbeat that it has lost data.
+  // Records whether this replica's primary reports in its heartbeat that it is recovering or has lost data.
   void learn_loss(const Arrival& arrival);
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
   [[nodiscard]] bool has_shard_data() const;
@@ -70,6 +75,9 @@ class GuardState final : public Part {
   NodeId lost_primary_;
   bool has_reported_ = false;
   NodeId synced_primary_;  // The primary with which this replica was last in sync.
+  // The ID of this replica's primary while that primary asks for reports; otherwise none.
+  NodeId recovering_primary_;
+  bool has_synced_in_recovery_ = false;
 };
 
 }  // namespace skein::member
