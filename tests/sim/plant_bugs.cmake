@@ -95,6 +95,9 @@ plant(cluster/node/elections/roles.cc
   [[uses_.guard_state.has_provisional_data()]]
   [[uses_.guard_state.has_provisional_data() && !(self().is_primary() ? sim::planted.elect_recovering_primary : sim::planted.elect_provisional_replica)]])
 plant(cluster/node/failover/sync_source.cc
+  [[server_is_primary_ = true;]]
+  [[server_is_primary_ = !sim::planted.serve_syncs_while_demoted;]])
+plant(cluster/node/failover/sync_source.cc
   [[!uses_.guard_state.has_provisional_data()]]
   [[(!uses_.guard_state.has_provisional_data() || (sim::planted.elect_recovering_primary && !uses_.guard_state.is_active()))]])
 plant(cluster/node/elections/roles.cc

@@ -66,6 +66,7 @@ struct PlantedBugs {
   bool close_recovery_at_sync = false;
   bool elect_recovering_primary = false;
   bool elect_provisional_replica = false;
+  bool serve_syncs_while_demoted = false;
   bool rank_idle_generations = false;
   bool ignore_finished_recovery = false;
   bool ignore_peer_shards = false;

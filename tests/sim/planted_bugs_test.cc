@@ -123,6 +123,7 @@ constexpr Regression kRegressions[] = {
     {"recovery_successor_fails_before_a_sync", &PlantedBugs::elect_recovering_primary, "still belongs to B"},
     {"recovery_successor_fails_before_a_sibling_syncs", &PlantedBugs::elect_provisional_replica,
      "still belongs to B"},
+    {"demoted_empty_primary_refuses_syncs", &PlantedBugs::serve_syncs_while_demoted, "is emptied by"},
     {"recovery_keeps_a_restore", &PlantedBugs::ignore_finished_recovery, "A owns shard 0"},
     {"recovery_ignores_other_shards", &PlantedBugs::ignore_peer_shards, "A serves"},
     {"stale_primary_waits_for_failed_predecessor", &PlantedBugs::skip_failed_predecessor,

@@ -135,7 +135,7 @@ void ClusterNode::compare_data(const DataPosition& place, Now now) {
 }
 bool ClusterNode::refuses_replicas() const {
   return member_->guard.refuses_replicas() || member_->records.is_fenced() ||
-         member_->versions.refuses_replicas();
+         member_->versions.refuses_replicas() || member_->following.is_demotion_pending();
 }
 void ClusterNode::on_sync_request(const DataPosition& position, Now now) {
   member_->versions.hear(position.history);

@@ -299,6 +299,12 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).slow_disk(parse_span(words[2]), parse_span(words[2]));
          return std::nullopt;
        }},
+      {R"(an operator turns on sync-replication)",
+       [](Story& story, Words) -> Outcome {
+         for (const auto& host : story.sim_.hosts())
+           host->configure([](NodeSettings& settings) { settings.sync_replication = true; });
+         return std::nullopt;
+       }},
       {R"(an operator bumps the epoch of ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
          return unless(story.named(words[1]).bump_epoch(), "it is refused");

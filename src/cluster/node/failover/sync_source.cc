@@ -30,6 +30,7 @@ void SyncSource::refresh_replication() {
   NodeIndex source = self().is_primary() ? uses_.guard.copies_from() : self().primary;
   if (const auto& copy = uses_.succession.copy_source()) source = topology_.find(copy->node);
   if (self().is_primary() && source.is_none()) {
+    server_is_primary_ = true;
     if (!replicating_) return;
     replicating_.reset();
     outbox_.push(StopReplicating{});
@@ -76,6 +77,7 @@ void SyncSource::on_taken(const Effects& effects) {
     const auto* source = std::get_if<ReplicateFrom>(&effect);
     return source != nullptr && (!replicating_ || source->token == replicating_->token);
   });
+  if (!source_is_pending_ && replicating_) server_is_primary_ = false;
 }
 
 }  // namespace skein::member

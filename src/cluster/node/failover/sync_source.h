@@ -29,6 +29,9 @@ class SyncSource final : public Part {
   void refresh_replication();
   void note_data(MonoTime now);  // Called when the server has reported a new replication status.
   void on_taken(const Effects& effects);
+  // Returns whether this node is a replica whose server still acts as a primary, usually because nodes.conf
+  // is being saved. Its data may be empty or outdated, and no recovery protects the other replicas any more.
+  [[nodiscard]] bool is_demotion_pending() const { return server_is_primary_ && self().is_replica(); }
 
  private:
   [[nodiscard]] SyncToken token_for(const NodeId& source) const;
@@ -38,6 +41,7 @@ class SyncSource final : public Part {
   // The server has not received the latest ReplicateFrom effect, so it still replicates from the previous
   // primary.
   bool source_is_pending_ = false;
+  bool server_is_primary_ = false;
 };
 
 }  // namespace skein::member

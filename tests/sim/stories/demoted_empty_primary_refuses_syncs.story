@@ -1,0 +1,23 @@
+An empty primary refuses syncs until its demotion has taken effect
+==================================================================
+
+The first shard record of B ends the recovery of A. A and C both save nodes.conf before they follow B, and
+until then C keeps asking A for a sync.
+
+    a cluster of 3 primaries with 2 replicas each, node timeout 15s
+    A is the primary of shard 0
+    B is replica 1 of shard 0
+    C is replica 2 of shard 0
+    20 keys are at rest in slot 7
+    kill C
+    20 keys are at rest in slot 8
+    kill A
+    start C
+    1s passes
+    an operator turns on sync-replication
+    the disk of A needs 400ms for each step
+    the disk of C needs 1s for each step
+    start A without its data
+    within 20s A is a replica of B
+    within 60s all agree
+    within 30s all data is where it belongs
