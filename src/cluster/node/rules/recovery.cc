@@ -142,7 +142,19 @@ void Recovery::exclude_stall(MonoTime now) {
   if (stall <= nanoseconds{0}) return;
   begun_ += stall;
   held_at_ += stall;
+  for (auto& [node, presence] : presence_) presence.until += stall;
   stall_ends_ = now + milliseconds{500};
+}
+
+// sync-recovery-timeout counts from when a member was last present. Only its first load counts as presence,
+// or a member that crashes in every load would keep the shard down.
+void Recovery::note_presence(const ShardCopy& copy) {
+  if (copy.state == CopyState::kLoaded || copy.state == CopyState::kLoading) {
+    Presence& presence = presence_[copy.node];
+    if (copy.state == CopyState::kLoaded || !presence.was_interrupted) presence.until = updated_at_;
+  } else if (const auto known = presence_.find(copy.node); known != presence_.end()) {
+    known->second.was_interrupted = true;
+  }
 }
 
 const RecoveryDecision& Recovery::update(const Situation& situation, std::span<const ShardCopy> copies) {
@@ -164,6 +176,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
   if (!situation.has_majority || survey.winner->is_owner) outdated_since_ = situation.now;
   decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof, .owner_is_slow = owner_is_slow};
   for (const ShardCopy& copy : copies) {
+    if (copy.is_member) note_presence(copy);
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }
   decision_.expects_newer =
@@ -203,7 +216,9 @@ bool Recovery::await_copy(const Survey& survey, const ShardCopy& copy) {
 bool Recovery::await_unproven_member(const Survey& survey, const ShardCopy& copy) {
   const milliseconds timeout = std::max(survey.situation.member_timeout, kShortWait);
   const bool may_give_up = survey.situation.member_timeout > milliseconds{0} && survey.has_restarted_member;
-  if (!await(RecoveryWait::kMember, copy, begun_, may_give_up ? std::optional(timeout) : std::nullopt)) {
+  const auto known = presence_.find(copy.node);
+  const MonoTime since = known == presence_.end() ? begun_ : known->second.until;
+  if (!await(RecoveryWait::kMember, copy, since, may_give_up ? std::optional(timeout) : std::nullopt)) {
     decision_.drops_members = true;
     return false;
   }

@@ -143,6 +143,28 @@ TEST_F(RecoveryTest, SynchronousWaits) {
   EXPECT_EQ(wait_for({loaded('a', 1, 100), listed(absent('b'))}), kForever) << "no member has restarted";
 }
 
+TEST_F(RecoveryTest, TheMemberTimeoutCountsFromWhenTheMemberWasLastPresent) {
+  situation.is_synchronous = true;
+  situation.member_timeout = 30s;
+  const auto is_dropped_after = [&](milliseconds span, const ShardCopy& member) {
+    const std::vector copies{listed(blank('a')), listed(member)};
+    for (const MonoTime end = situation.now + span; situation.now < end;) {
+      situation.now += 500ms;
+      recovery.update(situation, copies);
+    }
+    return recovery.decision().drops_members;
+  };
+  const ShardCopy newest = loaded('b', 1, 100);
+  for (const ShardCopy& present : {newest, loading(newest)}) {
+    recovery = Recovery(situation.now = kBegin);
+    EXPECT_FALSE(is_dropped_after(40s, present));
+    EXPECT_FALSE(is_dropped_after(29s, absent('b')));
+    EXPECT_TRUE(is_dropped_after(1s, absent('b')));
+  }
+  EXPECT_FALSE(is_dropped_after(5s, loading(newest)));
+  EXPECT_TRUE(is_dropped_after(1s, absent('b'))) << "a second load does not extend the wait";
+}
+
 TEST_F(RecoveryTest, ProofNeedsAWinnerThatReachesTheSeal) {
   situation.is_synchronous = true;
   const ShardCopy complete = loaded('c', 1, 200);

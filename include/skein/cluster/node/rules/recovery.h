@@ -3,6 +3,7 @@
 // describe the copies and move the primary role. See docs/internals/recovery.md.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -113,8 +114,13 @@ class Recovery {
     DataVersion version;
     MonoTime first_at;
   };
+  struct Presence {
+    MonoTime until;
+    bool was_interrupted = false;
+  };
 
   void exclude_stall(MonoTime now);
+  void note_presence(const ShardCopy& copy);
   // Each of these returns whether recovery still waits for the copy.
   bool await(RecoveryWait reason, const ShardCopy& copy, MonoTime since, std::optional<milliseconds> limit);
   bool await_copy(const Survey& survey, const ShardCopy& copy);
@@ -129,6 +135,7 @@ class Recovery {
   MonoTime stall_ends_{};
   std::optional<MonoTime> unreported_since_;
   std::optional<SyncRequest> request_;
+  std::map<NodeId, Presence> presence_;  // The members that have appeared during this recovery.
   RecoveryDecision decision_;
 };
 
