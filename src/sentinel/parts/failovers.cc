@@ -40,6 +40,15 @@ bool can_be_reconfigured(const Instance& replica) {
   return replica.link->is_open() && replica.has_info() && !replica.membership.is_excluded();
 }
 
+// Returns whether a full sync could empty the replica at any moment. That is the case if it has missed a
+// failover, and the former primary has restarted without its data.
+bool may_be_emptied(const Instance& replica) {
+  return replica.role == Role::kReplica && replica.has_keys &&
+         std::ranges::any_of(replica.shard.replicas, [&](const auto& other) {
+           return other->role == Role::kPrimary && other->lacks_data && replica.follows(other->address);
+         });
+}
+
 }  // namespace
 
 std::string_view step_name(FailoverStep step) {
@@ -195,6 +204,13 @@ void Failovers::choose(Shard& shard) {
   if (!replica->has_info() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
     if (is_late) cancel(shard, "-failover-abort-no-good-slave");
     return;
+  }
+  // Disconnect the replica from the empty server, and check in a new INFO reply that it still has its data.
+  if (shard.primary->is_down && shard.promoted == nullptr && may_be_emptied(*replica)) {
+    shard.promoted = replica;
+    send_role(*replica, &shard.primary->address);
+    state_.emit(Level::kNotice, "+fix-slave-config", *replica);
+    return start_selection(shard);
   }
   state_.emit(Level::kWarning, "+selected-slave", *replica);
   replica->is_promoted = true;

@@ -94,6 +94,24 @@ SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed) {
   return heal_and_finish(world);
 }
 
+SentinelRun run_empty_sync_after_selection(std::uint64_t seed) {
+  SentinelWorld world(seed, {.sentinels = 1, .quorum = 1, .failover_timeout = seconds{60}});
+  world.run_for(seconds{20});
+  for (const std::size_t server : {0U, 2U}) world.kill(server);
+  await_step(world, FailoverStep::kReconfigureReplicas);
+  world.run_for(seconds{6});
+  world.start(0, Server::Left::kNothing);
+  world.start(2);
+  // The full sync arrives after 5 s, while the leader is paused.
+  world.run_for(milliseconds{1500});
+  world.kill(1);
+  world.pause(await_step(world, FailoverStep::kSendPromotion), milliseconds{1500});
+  world.run_for(seconds{10});
+  if (world.primary() != 2 || world.server(2).data().is_empty())
+    world.fail("the replica was not promoted with its data");
+  return heal_and_finish(world);
+}
+
 SentinelRun run_second_candidate(std::uint64_t seed) { return run_competing_election(seed, kThirdSentinel); }
 
 SentinelRun run_voter_as_candidate(std::uint64_t seed) { return run_competing_election(seed, kSharedVoter); }

@@ -46,6 +46,9 @@ plant(sentinel/parts/failovers.cc
   [[!connection.is_active || connection.since > shard.step_since]]
   [[!sim::sentinel_bugs.keep_selection && (!connection.is_active || connection.since > shard.step_since)]])
 plant(sentinel/parts/failovers.cc
+  [[may_be_emptied(*replica)]]
+  [[!sim::sentinel_bugs.keep_empty_source && may_be_emptied(*replica)]])
+plant(sentinel/parts/failovers.cc
   [[is_attempt_forgotten(shard, state_.periods, now)]]
   [[!sim::sentinel_bugs.remember_aborted_attempt && is_attempt_forgotten(shard, state_.periods, now)]])
 plant(sentinel/parts/elections.cc

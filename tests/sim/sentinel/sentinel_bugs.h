@@ -19,6 +19,7 @@ struct SentinelBugs {
   bool vote_for_second_candidate = false;  // right after voting for the first
   bool vote_for_itself_too = false;        // right after voting for another candidate
   bool trust_any_sync = false;             // a sync from any server counts as having the data
+  bool keep_empty_source = false;          // the selected replica still follows an empty server
   bool compare_after_pause = false;        // INFO replies are used after CLIENT PAUSE expired
   bool keep_replaced_primary = false;      // a replaced primary counts as manually promoted
   bool protect_first_to_boot = false;      // a replaced primary that boots first is not demoted

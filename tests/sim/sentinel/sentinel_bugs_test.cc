@@ -60,6 +60,8 @@ INSTANTIATE_TEST_SUITE_P(
                             "two leaders at once"},
                     Planted{"trust_any_sync", &SentinelBugs::trust_any_sync,
                             run_sync_from_empty_former_primary, "no wait for the data"},
+                    Planted{"keep_empty_source", &SentinelBugs::keep_empty_source,
+                            run_empty_sync_after_selection, "no wait for the data"},
                     Planted{"compare_after_pause", &SentinelBugs::compare_after_pause, run_stalled_comparison,
                             "lacks some of its writes"},
                     Planted{"keep_replaced_primary", &SentinelBugs::keep_replaced_primary, run_sentinels,

@@ -100,6 +100,10 @@ TEST(Sentinels, WaitForTheDataWhenAReplicaSyncedFromAnEmptyServer) {
   expect_scenario_passes(run_sync_from_empty_former_primary);
 }
 
+TEST(Sentinels, KeepTheSelectedReplicaFromSyncingFromAnEmptyServer) {
+  expect_scenario_passes(run_empty_sync_after_selection);
+}
+
 TEST(Sentinels, RefuseASecondCandidateAfterVoting) { expect_scenario_passes(run_second_candidate); }
 
 TEST(Sentinels, DoNotVoteForThemselvesAfterVotingForAnother) {
