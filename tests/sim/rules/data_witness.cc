@@ -55,6 +55,7 @@ void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
   overruled_.erase(&host);
+  forced_out_.erase(&host);
 }
 
 void DataWitness::on_ordered(const Host& host) {
@@ -103,6 +104,8 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       broken(host, "was elected though it does not hold the data of the place it takes");
     }
     places_[host.node().id()] = place;
+    const bool is_forced = kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver;
+    forced_out_[&host] = is_forced && !is_offered && !is_chosen ? former : NodeId{};
   }
   overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind);
@@ -139,6 +142,8 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
     return journal_.count_exemption(exemption::kEmptiedAfterMove);
   if (overruled_[&source].contains(replica.node().id()))
     return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
+  if (forced_out_[&source] == replica.node().id())
+    return journal_.count_exemption(exemption::kEmptiedByForce);
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   const auto waited = queue_.now() - source.started_at();

@@ -63,6 +63,7 @@ inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 1
 inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 1}};
 
 inline constexpr Exemption kEmptiedAfterTakeover{"replica emptied: unreachable at TAKEOVER", {.seeds = 1}};
+inline constexpr Exemption kEmptiedByForce{"primary emptied: FORCE or TAKEOVER", {.seeds = 1}};
 inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 1}};
 inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 1}};
 inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 1}};
