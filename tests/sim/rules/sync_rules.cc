@@ -192,7 +192,11 @@ void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
   for (const auto& [id, host] : cluster_.hosts()) {
     if (seen_[host].shard != before.id.shard) continue;
     if (has_unversioned_keys(host->data().data())) return;
-    if (host != &winner) shard.push_back(host);
+    // A restarted primary copies from an intact member without comparing versions. That member can still
+    // receive uncommitted writes of the earlier process. on_new_record() checks the committed ones.
+    const bool is_intact = host->is_up() && before.has(host->node().sync_identity());
+    const bool is_source = is_intact && winner.node_id() == before.primary().node;
+    if (host != &winner && !is_source) shard.push_back(host);
   }
   for (const Host* host : shard) cluster_.recoveries().check_choice(winner, versions_[&winner], *host);
 }

@@ -235,8 +235,12 @@ void Witness::check_promises(const Host& host, const PacketView& packet) {
                              packet.config_epoch().value, held.epoch.value));
   }
   if (claims_any && packet.config_epoch() == held.epoch && !is_subset(packet.slots(), held.slots)) {
-    // The node gained a slot and was demoted between two saves. It restarts as a replica and claims nothing.
-    if (!disk->is_primary && packet.config_epoch() <= record(host).given_up)
+    // The node gained a slot and was replaced between two saves, so it claims nothing after a restart.
+    const insync::Record* shard = node.shard_record();
+    const bool is_replaced_by_record = shard != nullptr && shard->primary().node != node.id() &&
+                                       shard->claim && shard->claim->epoch > held.epoch;
+    if (disk->is_primary ? is_replaced_by_record && disk->slots.empty()
+                         : packet.config_epoch() <= record(host).given_up)
       return journal_.count_exemption(exemption::kQueuedClaim);
     broken(host, "claims slots that its disk does not have");
   }
