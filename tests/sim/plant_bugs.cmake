@@ -228,6 +228,9 @@ plant(cluster/forming/agreement.cc
   [[= proposer.value();]]
   [[= sim::planted.plan_anew ? plan_for(survey, us.wish) : proposer.value();]])
 
+plant(cluster/node/failover/manual_failover.cc
+  [[!is_ahead]]
+  [[(!is_ahead || sim::planted.accept_higher_offset)]])
 plant(cluster/node/rules/takeover.cc
   [[processed < offset_]]
   [[(processed < offset_ && !sim::planted.skip_catch_up)]])

@@ -67,6 +67,7 @@ struct PlantedBugs {
   bool elect_recovering_primary = false;
   bool elect_provisional_replica = false;
   bool serve_syncs_while_demoted = false;
+  bool accept_higher_offset = false;
   bool rank_idle_generations = false;
   bool ignore_finished_recovery = false;
   bool ignore_peer_shards = false;

@@ -134,6 +134,7 @@ constexpr Regression kRegressions[] = {
     {"recovery_skips_an_older_file", &PlantedBugs::await_older_files, "A serves"},
     {"recovery_winner_restarts", &PlantedBugs::accept_earlier_offer, "A owns shard 0"},
     {"manual_failover_to_lagging_replica", &PlantedBugs::skip_catch_up, "lost without a documented cause"},
+    {"manual_failover_after_unnoticed_restart", &PlantedBugs::accept_higher_offset, "A owns shard 0"},
     {"late_offer_after_recovery", &PlantedBugs::accept_late_offer, "A owns shard 0"},
     {"late_offer_after_shutdown", &PlantedBugs::accept_late_offer, "A owns shard 0"},
     {"recovery_keeps_a_takeover", &PlantedBugs::rank_by_offset, "B owns shard 0"},

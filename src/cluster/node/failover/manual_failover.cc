@@ -190,7 +190,12 @@ void ManualFailover::update(Now now) {
 
 // On the replica, starts the election once replication has caught up with the paused primary.
 void ManualFailover::elect_if_caught_up(Now now) {
-  if ((needs_no_data_ || data_.primary_link_up) && uses_.mf_state.bid().on_processed(data_.offset)) {
+  if (self().primary.is_none()) return;
+  // A replica that is ahead of its primary has not noticed yet that the primary restarted with older data.
+  const bool is_ahead =
+      data_.offset > std::max(health_.at(self().primary).offset, DataStatus::kUnknownOffset);
+  if ((needs_no_data_ || (data_.primary_link_up && !is_ahead)) &&
+      uses_.mf_state.bid().on_processed(data_.offset)) {
     uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
                            "All master replication stream processed, manual failover can start.", now);
     uses_.elections.stop();
@@ -254,7 +259,8 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
     return;
   }
   const ReplOffset goal = has_no_data ? ReplOffset{} : arrival.packet.offset;
-  if (!uses_.mf_state.bid().on_paused(goal, offered, arrival.now.mono)) return;
+  if (!uses_.mf_state.bid().on_paused(goal, offered, arrival.now.mono))
+    return elect_if_caught_up(arrival.now);
   needs_no_data_ = has_no_data;
   if (!asked) {
     uses_.decisions.decide(EventLevel::kWarning, "kOffered",
