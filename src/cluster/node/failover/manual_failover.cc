@@ -192,8 +192,7 @@ void ManualFailover::update(Now now) {
 void ManualFailover::elect_if_caught_up(Now now) {
   if (self().primary.is_none()) return;
   // A replica that is ahead of its primary has not noticed yet that the primary restarted with older data.
-  const bool is_ahead =
-      data_.offset > std::max(health_.at(self().primary).offset, DataStatus::kUnknownOffset);
+  const bool is_ahead = data_.offset > health_.at(self().primary).offset;
   if ((needs_no_data_ || (data_.primary_link_up && !is_ahead)) &&
       uses_.mf_state.bid().on_processed(data_.offset)) {
     uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
