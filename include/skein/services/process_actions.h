@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
+#include <skein/base/shutdown_request.h>
 #include <skein/base/time.h>
 #include <skein/doctor/condition.h>
 #include <skein/keyspace/database.h>
@@ -18,15 +19,6 @@
 namespace skein {
 
 class Session;
-
-struct ShutdownRequest {
-  bool save = false;
-  bool nosave = false;
-  bool now = false;
-  bool force = false;
-  bool safe = false;      // Refuses to stop a cluster primary that still owns slots, unless `force` is set.
-  bool failover = false;  // Hands over to a replica in spite of `now`, `force` and the configuration.
-};
 
 class ProcessActions {
  public:

@@ -3,9 +3,8 @@
 
 #include <optional>
 
+#include <skein/replication/ending.h>
 #include <skein/sentinel/address.h>
-
-#include "ending.h"
 
 namespace skein {
 

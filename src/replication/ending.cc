@@ -1,4 +1,4 @@
-#include "ending.h"
+#include <skein/replication/ending.h>
 
 #include <algorithm>
 

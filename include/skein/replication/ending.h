@@ -14,8 +14,8 @@
 
 #include <cstdint>
 
+#include <skein/base/shutdown_request.h>
 #include <skein/base/time.h>
-#include <skein/services/process_actions.h>
 
 namespace skein {
 
