@@ -171,6 +171,7 @@ Result<void> Components::add_sentinel() {
 }
 
 void Components::finish_shutdown() {
+  if (!sync_commit.is_on()) sync_file.before_exit();
   notify_supervisor(process.supervised, "STOPPING=1\n");
   // If a replica has taken over, save nodes.conf before exiting, so that this node restarts as a replica of
   // the new primary.

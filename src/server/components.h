@@ -55,6 +55,7 @@
 #include "life/shutdown.h"
 #include "life/shutdown_state.h"
 #include "life/startup_loader.h"
+#include "life/sync_file.h"
 #include "monitoring/dashboard.h"
 #include "monitoring/http_endpoints.h"
 #include "monitoring/http_server.h"
@@ -188,8 +189,9 @@ struct Components final : private ClosingListener {
 
   // These components start, stop, configure and monitor the node.
   DiscardedData discarded_data{{config, log, keyspace, role, snapshots, replication}};
+  SyncFile sync_file{{config, log, keyspace, role, snapshots}};
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
-                        append_only, sentinels, loaded_keys}};
+                        append_only, sentinels, loaded_keys, sync_file}};
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{

@@ -108,11 +108,18 @@ NodeId ClusterNode::adopted_primary() const {
 }
 void ClusterNode::forget_last_group_primary() { member_->membership.forget_last_primary(); }
 bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
-bool ClusterNode::expects_replica(MonoTime now) const { return member_->spare_search.expects_replica(now); }
+bool ClusterNode::expects_replica(MonoTime now, bool relies_on_rdb) const {
+  return member_->spare_search.expects_replica(now, relies_on_rdb);
+}
 bool ClusterNode::awaits_replacement(MonoTime now) const {
   return member_->spare_search.awaits_replacement(now);
 }
-void ClusterNode::start_spare_search(Now now) { member_->spare_search.start(now); }
+bool ClusterNode::has_just_replaced_stopped_primary() const {
+  return member_->spare_search.has_just_replaced_stopped_primary();
+}
+void ClusterNode::start_spare_search(Now now, bool relies_on_rdb) {
+  member_->spare_search.start(now, relies_on_rdb);
+}
 void ClusterNode::stop_spare_search() { member_->spare_search.stop(); }
 BootstrapOutcome ClusterNode::bootstrap(const BootstrapRequest& order, Now now) {
   return settled(*member_, now, member_->forming.bootstrap(order, now));

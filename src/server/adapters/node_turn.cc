@@ -30,6 +30,7 @@ class NodeTurn final : public Adapter<Turn> {
     if (node_->role.is_on_bus()) node_->role.cluster().on_end_of_turn();
     node_->replication.on_end_of_turn();
     node_->append_only.on_end_of_turn();
+    node_->sync_file.update();
     if (node_->sync_commit.is_on()) node_->sync_commit.on_end_of_turn();
     if (node_->tracking.has_broadcasts()) [[unlikely]]
       node_->tracking.send_broadcasts();

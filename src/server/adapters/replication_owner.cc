@@ -9,7 +9,12 @@ namespace {
 
 class ReplicationAdapter final : public Adapter<ReplicationOwner> {
  public:
-  void on_replication_changed() override { node_->refresh_gates(); }
+  void on_replication_changed() override {
+    if (!node_->role.is_replica() ||
+        (node_->replication.follows_primary() && node_->replication.is_link_up()))
+      node_->sync_file.stop_yielding();
+    node_->refresh_gates();
+  }
 
   void on_following(const PrimaryAddress& primary) override {
     if (node_->role.is_on_bus() && primary != node_->config->replicaof)
@@ -42,7 +47,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
       node_->role.cluster().node().follow_recovery_points(RecoveryPoints::parse(points));
   }
 
-  void before_new_data(const DataReplacement& by) override { node_->append_only.before_new_data(by); }
+  void before_new_data(const DataReplacement& by) override {
+    node_->append_only.before_new_data(by);
+    if (by.is_in_dump) node_->sync_file.on_received();
+  }
 
   void on_stream_restarts() override { node_->append_only.on_stream_restarts(); }
 

@@ -14,8 +14,6 @@
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
 
-#include "lock_record.h"
-
 namespace skein {
 
 namespace {
@@ -180,6 +178,21 @@ std::uint64_t AofDirectory::fingerprint(const Manifest& manifest) const {
   for (const ListedFile& file : manifest.increments())
     text += fmt::format("{} {}\n", file.name, size_of(file));
   return crc64(0, text);
+}
+
+std::uint64_t AofDirectory::stamp(const Manifest& manifest) const {
+  std::uint64_t hash = fingerprint(manifest);
+  const auto add = [&](const ListedFile& file) {
+    hash = crc64(hash, std::to_string(FileStamp::of(path_of(file)).value_or(FileStamp{}).changed));
+  };
+  if (manifest.base()) add(*manifest.base());
+  for (const ListedFile& file : manifest.increments()) add(file);
+  return hash;
+}
+
+std::optional<LockRecord> AofDirectory::peek_record() const {
+  const auto text = read_text(lock_path());
+  return text ? LockRecord::parse(*text) : std::nullopt;
 }
 
 Result<std::string> AofDirectory::keep(const Manifest& manifest, UnixMillis now) const {

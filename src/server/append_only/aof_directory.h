@@ -12,6 +12,8 @@
 #include <skein/config/settings.h>
 #include <skein/disk/lock_file.h>
 
+#include "lock_record.h"
+
 namespace skein {
 
 class AofDirectory {
@@ -38,6 +40,11 @@ class AofDirectory {
   void remove(const std::vector<append_only::ListedFile>& files) const;
   // Returns a hash of the files' names and sizes, which is used to detect later whether they have changed.
   [[nodiscard]] std::uint64_t fingerprint(const append_only::Manifest& manifest) const;
+  // Like fingerprint(), but includes the modification times, so that it also changes with an edit that keeps
+  // the size.
+  [[nodiscard]] std::uint64_t stamp(const append_only::Manifest& manifest) const;
+  // Reads the lock file's record without taking the lock or creating anything.
+  [[nodiscard]] std::optional<LockRecord> peek_record() const;
 
   // Makes a backup copy of the AOF files in `manifest`, and returns the copy's path prefix. The copy consists
   // of hard links, so the caller must have stopped writing the files. The copy has its own manifest, and an

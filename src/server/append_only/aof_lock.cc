@@ -71,8 +71,18 @@ void AofLock::record_rdb() {
   write(record_.replaced.has_value());
 }
 
-bool AofLock::is_outdated(const Manifest& manifest) const {
-  return record_.replaced && record_.replaced->files == dir_->fingerprint(manifest);
+StartupFiles AofLock::describe(const Manifest& manifest) const {
+  const auto rdb = FileStamp::of(snapshots_.path());
+  StartupFiles files{.appendonly = true, .aof = AofState::kCurrent, .has_rdb = rdb && rdb->size > 0};
+  if (record_.replaced && record_.replaced->files == dir_->fingerprint(manifest)) {
+    files.aof = AofState::kReplaced;
+    files.rdb_is_later = record_.replaced->is_in_dump;
+  } else if (record_.continued && record_.continued->is_later &&
+             record_.continued->files == dir_->stamp(manifest)) {
+    files.aof = AofState::kAbandoned;
+    files.rdb_is_later = rdb == record_.continued->rdb;
+  }
+  return files;
 }
 
 void AofLock::mark_outdated(const Manifest& manifest, bool is_in_dump) {
@@ -89,9 +99,10 @@ void AofLock::clear_outdated() {
   if (std::exchange(record_.replaced, std::nullopt)) write(false);
 }
 
-bool AofLock::rdb_has_data() const {
-  const auto dump = FileStamp::of(snapshots_.path());
-  return record_.replaced && record_.replaced->is_in_dump && dump && dump->size > 0;
+void AofLock::mark_continued(const LockRecord::Continued& marker) {
+  record_rdb();
+  record_.continued = marker;
+  write(marker.is_later);
 }
 
 bool AofLock::keep(const Manifest& manifest) {

@@ -8,6 +8,7 @@
 
 #include <skein/append_only/manifest.h>
 #include <skein/disk/lock_file.h>
+#include <skein/replication/startup_choice.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>
 
@@ -23,6 +24,9 @@ class AofLock {
   // Locks the directory and reads the lock file's record. Fails if another server holds the lock.
   [[nodiscard]] Result<void> take(const AofDirectory& folder);
   void release();
+  [[nodiscard]] bool holds(const AofDirectory& folder) const {
+    return lock_ && dir_->path() == folder.path();
+  }
 
   // Allows saves to overwrite, without a backup copy, the RDB file that the lock file records as this
   // server's. If the lock file has no record, this applies to the existing RDB file, because an older Skein
@@ -31,15 +35,15 @@ class AofLock {
   // Records the most recently saved RDB file in the lock file.
   void record_rdb();
 
-  // Returns true if these files are outdated because a full sync replaced the dataset.
-  [[nodiscard]] bool is_outdated(const append_only::Manifest& manifest) const;
+  // Returns what the record says about these AOF files and the RDB file.
+  [[nodiscard]] StartupFiles describe(const append_only::Manifest& manifest) const;
   // Marks the files as outdated and fsyncs the marker. `is_in_dump` means that the RDB file has the new
   // dataset.
   void mark_outdated(const append_only::Manifest& manifest, bool is_in_dump);
   // Clears the outdated marker once the new dataset has its own AOF.
   void clear_outdated();
-  // Returns true if the AOF is outdated and the RDB file contains the new dataset or a later one.
-  [[nodiscard]] bool rdb_has_data() const;
+  // Sets the marker for an RDB file that continues the AOF, and fsyncs it if the AOF is outdated.
+  void mark_continued(const LockRecord::Continued& marker);
 
   // Keeps a backup of the AOF files in `manifest` under other names, unless such a backup already exists.
   void preserve_once(const append_only::Manifest& manifest);

@@ -58,12 +58,19 @@ AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)
     : state_(std::make_unique<State>(parts, std::move(changed))) {}
 AppendOnly::~AppendOnly() = default;
 
-void AppendOnly::load(std::function<void(Loaded)> done) { state_->startup.load(std::move(done)); }
+void AppendOnly::load(bool has_rdb, std::function<void(Loaded)> done) {
+  state_->startup.load(has_rdb, std::move(done));
+}
 Result<void> AppendOnly::begin(const std::string& dump) { return state_->startup.begin(dump); }
+void AppendOnly::on_rdb_loaded() { state_->files.abandoned().resume(); }
 Result<void> AppendOnly::reload_append_only() { return state_->startup.reload(); }
 
 Result<void> AppendOnly::finish(bool allow_loss) {
-  return close_files(state_->files, state_->rewriting, state_->parts.snapshots, allow_loss);
+  AofFiles& files = state_->files;
+  files.abandoned().update();
+  auto closed = close_files(files, state_->rewriting, state_->parts.snapshots, allow_loss);
+  if (closed && state_->is_on()) files.abandoned().on_shutdown(files.folder());
+  return closed;
 }
 
 Result<void> AppendOnly::apply_settings() {
@@ -108,7 +115,10 @@ void AppendOnly::on_stream_restarts() {
 
 void AppendOnly::on_new_data() { state_->rewriting.run(state_->machine().schedule_restart()); }
 
-void AppendOnly::on_end_of_turn() { state_->files.stream().on_end_of_turn(); }
+void AppendOnly::on_end_of_turn() {
+  state_->files.stream().on_end_of_turn();
+  state_->files.abandoned().update();
+}
 
 void AppendOnly::start_fsync() { state_->files.stream().start_fsync(); }
 
@@ -131,6 +141,7 @@ void AppendOnly::flush_if_due(MonoTime now) {
 
 void AppendOnly::on_cron(MonoTime now) {
   flush_if_due(now);
+  state_->files.abandoned().update();
   state_->rewriting.run(state_->machine().on_cron(now, state_->rewriting.facts()));
 }
 

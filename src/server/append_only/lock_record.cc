@@ -24,6 +24,10 @@ std::string sum_of(std::string_view words) { return fmt::format("{:016x}", crc64
 std::string LockRecord::text() const {
   std::string words = fmt::format("{} dump {} {}", kMark, dump ? dump->size : 0, dump ? dump->changed : 0);
   if (replaced) words += fmt::format(" replaced {} {}", replaced->files, replaced->is_in_dump ? 1 : 0);
+  if (continued) {
+    words += fmt::format(" continued {} {} {} {}", continued->files, continued->rdb.size,
+                         continued->rdb.changed, continued->is_later ? 1 : 0);
+  }
   return fmt::format("{:<{}}\n", words + " sum " + sum_of(words), kSize - 1);
 }
 
@@ -44,6 +48,13 @@ std::optional<LockRecord> LockRecord::parse(std::string_view text) {
     const auto files = parse_uint64((*words)[5]);
     if (!files) return std::nullopt;
     note.replaced = Replaced{.files = *files, .is_in_dump = (*words)[6] == "1"};
+  }
+  if (const std::size_t at = note.replaced ? 7 : 4; words->size() >= at + 5 && (*words)[at] == "continued") {
+    const auto files = parse_uint64((*words)[at + 1]);
+    const auto rdb_size = parse_uint64((*words)[at + 2]);
+    const auto rdb_changed = parse_int64((*words)[at + 3]);
+    if (!files || !rdb_size || !rdb_changed) return std::nullopt;
+    note.continued = Continued{*files, {*rdb_size, *rdb_changed}, (*words)[at + 4] == "1"};
   }
   return note;
 }

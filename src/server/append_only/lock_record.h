@@ -23,6 +23,14 @@ struct LockRecord {
     friend bool operator==(const Replaced&, const Replaced&) = default;
   };
   std::optional<Replaced> replaced{};
+  // This marker says that an RDB file continues the data of a closed AOF, without missing any of its writes.
+  struct Continued {
+    std::uint64_t files = 0;  // The marker applies only to AOF files with this AofDirectory::stamp().
+    FileStamp rdb{};
+    bool is_later = false;  // The RDB file was written while the AOF was off.
+    friend bool operator==(const Continued&, const Continued&) = default;
+  };
+  std::optional<Continued> continued{};
 
   [[nodiscard]] std::string text() const;
   // Returns nullopt if the text is not a record or its checksum does not match.

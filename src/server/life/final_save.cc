@@ -66,8 +66,8 @@ Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
 
 Result<void> FinalSave::flush_aof(const ShutdownRequest& request) {
   // During loading there are no new writes to fsync, and a partial dataset must not become the AOF base.
-  if (!parts_.config->appendonly || parts_.loading.is_loading()) return {};
-  parts_.log.notice("Calling fsync() on the AOF file.");
+  if (parts_.loading.is_loading()) return {};
+  if (parts_.config->appendonly) parts_.log.notice("Calling fsync() on the AOF file.");
   const auto finished = parts_.append_only.finish(may_end_unsaved(request, false));
   if (finished) return {};
   const std::uint64_t unwritten = parts_.append_only.aof_status().unwritten_acked;

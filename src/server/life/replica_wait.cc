@@ -18,6 +18,11 @@ milliseconds ReplicaWait::timeout() const {
   return std::chrono::duration_cast<milliseconds>(as_timeout(parts_.settings.shutdown_timeout));
 }
 
+bool ReplicaWait::expects_replica(const ShutdownRequest& request) const {
+  return parts_.role.cluster().node().expects_replica(read_boot_clock(),
+                                                      parts_.final_save.relies_on_rdb(request));
+}
+
 void ReplicaWait::pause_writes(bool on) { parts_.gatekeeper.pause_writes(GateCause::kShutdown, on); }
 
 ShutdownReplicas ReplicaWait::replicas() const {
@@ -34,7 +39,8 @@ void ReplicaWait::begin() {
         "No replica is in sync. Looking for a spare or a connecting replica to hand over to, within "
         "'shutdown-timeout'. SHUTDOWN NOW ends the wait.");
     parts_.replication.replicas().hurry_full_syncs(true);
-    parts_.role.cluster().node().start_spare_search(read_clocks());
+    parts_.role.cluster().node().start_spare_search(read_clocks(), parts_.final_save.relies_on_rdb(
+                                                                       parts_.stopping.ending.request()));
     parts_.role.cluster().carry_out_effects(false);
   }
   const std::size_t without = replicas().count_unsynced();

@@ -42,7 +42,7 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
   parts_.log.warning("User requested shutdown...");
   parts_.stopping.refused_at.reset();
   parts_.wait.require_current_offset();
-  is_failover_requested_ = request.failover;
+  request_ = request;
   const EndingFacts facts = ending_facts();
   if (request.failover && facts.can_hand_over && facts.timeout.count() == 0)
     parts_.log.warning("The shutdown cannot wait for a failover, because shutdown-timeout is 0.");
@@ -77,7 +77,7 @@ bool Shutdown::abort() {
 
 EndingFacts Shutdown::ending_facts() const {
   EndingFacts facts{.replicas_lag = parts_.wait.replicas().any_lags(), .timeout = parts_.wait.timeout()};
-  handover().fill(facts, is_failover_requested_);
+  handover().fill(facts, request_);
   return facts;
 }
 

@@ -55,7 +55,7 @@ class Shutdown {
   Parts parts_;
   ShutdownHandover* begun_handover_ = nullptr;
   std::function<void()> exit_;
-  bool is_failover_requested_ = false;
+  ShutdownRequest request_;
 };
 
 }  // namespace skein

@@ -21,10 +21,10 @@ bool HandoverInCluster::owns_slots() const {
   return parts_.role.is_in_cluster() && parts_.role.cluster().node().topology().self().is_voter();
 }
 
-void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
+void HandoverInCluster::fill(EndingFacts& facts, const ShutdownRequest& request) const {
   facts.is_needed_as_acceptor =
       parts_.role.is_in_cluster() && parts_.role.cluster().node().is_needed_as_acceptor();
-  if (!(parts_.config->cluster_handover_on_shutdown || is_requested) || !owns_slots()) return;
+  if (!(parts_.config->cluster_handover_on_shutdown || request.failover) || !owns_slots()) return;
   ClusterNode& node = parts_.role.cluster().node();
   const bool is_up = node.state() == ClusterState::kOk;
   const bool has_replica = parts_.wait.replicas().any_can_catch_up();
@@ -32,7 +32,7 @@ void HandoverInCluster::fill(EndingFacts& facts, bool is_requested) const {
   // If the node is already waiting for a replica, keep waiting even while the cluster is down, because a
   // failover in another shard takes the cluster down briefly.
   facts.expects_replica = (is_up || parts_.stopping.ending.has_expected_replica()) && !has_replica &&
-                          node.expects_replica(read_boot_clock());
+                          parts_.wait.expects_replica(request);
 }
 
 // Starts the handover after the current event loop iteration, so that all executed writes are in the
@@ -123,7 +123,7 @@ void HandoverInCluster::cancel() {
 
 // Reports whether this primary can ask a Sentinel for a failover. If the write fence is armed, the node has
 // already asked and may have been replaced, so it must not ask again.
-void HandoverViaSentinel::fill(EndingFacts& facts, bool /*is_requested*/) const {
+void HandoverViaSentinel::fill(EndingFacts& facts, const ShutdownRequest& /*request*/) const {
   const bool may_ask = parts_.config->sentinel_handover_on_shutdown &&
                        !parts_.replication.follows_primary() && !parts_.sentinels.write_fence().is_armed();
   facts.can_ask_sentinel =

@@ -24,9 +24,8 @@ class ShutdownHandover {
  public:
   virtual ~ShutdownHandover() = default;
 
-  // Sets the fields of `facts` that say whether a handover is possible. `is_requested` is true for SHUTDOWN
-  // FAILOVER.
-  virtual void fill(EndingFacts& facts, bool is_requested) const = 0;
+  // Sets the fields of `facts` that say whether a handover is possible.
+  virtual void fill(EndingFacts& facts, const ShutdownRequest& request) const = 0;
   virtual void begin() = 0;
   // Stops the current attempt, if there is one. The shutdown continues.
   virtual void abandon() = 0;
@@ -54,7 +53,7 @@ class HandoverInCluster final : public ShutdownHandover {
   };
   explicit HandoverInCluster(Parts parts) : parts_(parts) {}
 
-  void fill(EndingFacts& facts, bool is_requested) const override;
+  void fill(EndingFacts& facts, const ShutdownRequest& request) const override;
   void begin() override;
   void abandon() override;
   void cancel() override;
@@ -88,7 +87,7 @@ class HandoverViaSentinel final : public ShutdownHandover {
   };
   explicit HandoverViaSentinel(Parts parts) : parts_(parts) {}
 
-  void fill(EndingFacts& facts, bool is_requested) const override;
+  void fill(EndingFacts& facts, const ShutdownRequest& request) const override;
   void begin() override;
   void abandon() override;
   void cancel() override;

@@ -27,6 +27,7 @@
 #include "resharding/loaded_keys.h"
 #include "role.h"
 #include "slots_with_keys.h"
+#include "sync_file.h"
 
 namespace skein {
 
@@ -51,12 +52,31 @@ void StartupLoader::load(Done done) {
   done_ = std::move(done);
   if (parts_.role.is_sentinel()) return done_({});
   parts_.sentinels.write_fence().load();
-  if (!parts_.config->appendonly) return load_rdb();
-  // Repair a bind-mounted RDB file whose save was interrupted by a crash, even though the data is loaded from
-  // the AOF.
-  if (!parts_.config->dbfilename.empty()) (void)parts_.snapshots.find_dump();
+  // This also repairs a bind-mounted RDB file whose save was interrupted by a crash.
+  const std::string rdb = parts_.config->dbfilename.empty() ? "" : parts_.snapshots.find_dump();
+  // A file that cannot be examined counts as present, so that loading reports the error.
+  struct stat status {};
+  const bool has_rdb = !rdb.empty() && (::stat(rdb.c_str(), &status) == 0 || errno != ENOENT);
   const MonoTime begun = read_boot_clock();
-  parts_.append_only.load([this, begun](const AppendOnly::Loaded& loaded) { on_aof_loaded(loaded, begun); });
+  parts_.append_only.load(has_rdb, [this, rdb, begun](const AppendOnly::Loaded& loaded) {
+    switch (loaded.source) {
+      case StartupSource::kNothing: return finish({});
+      case StartupSource::kRdb: return load_rdb(rdb);
+      case StartupSource::kAof: return on_aof_loaded(loaded, begun);
+    }
+  });
+}
+
+// Gives the loaded data its rank. `file` needs only what is known from loading.
+void StartupLoader::restore_position(RdbFacts facts, LoadedFile file) {
+  if (facts.position()) file.position = facts.replication ? PositionUse::kResume : PositionUse::kRank;
+  file.as_replica = starts_as_replica();
+  file.has_persistence = parts_.config->appendonly || !parts_.config->save.empty();
+  const StartupRank rank = decide_startup_rank(file);
+  if (rank.yields_to_empty_primary) parts_.sync_file.yield_to_empty_primary();
+  if (rank.position == PositionUse::kRank && facts.replication)
+    facts.unsealed_end = std::exchange(facts.replication, std::nullopt);
+  if (rank.position != PositionUse::kNone) parts_.replication.on_loaded(facts, file.as_replica);
 }
 
 void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime begun) {
@@ -67,9 +87,7 @@ void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime beg
                             loaded.outcome.error().message())));
     return;
   }
-  // If there is no AOF yet, load the RDB file: the operator may have just enabled appendonly.
-  if (!loaded.found) return loaded.is_lost ? finish({}) : load_rdb();
-  parts_.replication.on_loaded(loaded.facts, starts_as_replica());
+  restore_position(loaded.facts, {});
   parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
   if (parts_.keyspace.total_keys() > 0) warn_unloaded_rdb();
@@ -150,11 +168,7 @@ DataStamp StartupLoader::header_stamp() const {
   return position ? DataStamp{position->id, position->offset, position->offset} : DataStamp{};
 }
 
-void StartupLoader::load_rdb() {
-  if (parts_.config->dbfilename.empty()) return finish({});
-  const std::string path = parts_.snapshots.find_dump();
-  struct stat facts {};
-  if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT) return finish({});
+void StartupLoader::load_rdb(const std::string& path) {
   const MonoTime begun = read_boot_clock();
   is_loading_rdb_ = true;
   const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !keeps_expired_keys();
@@ -207,15 +221,12 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
   if (!has_only_expired_keys(loaded) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump, loaded.keys);
   auto& owed = parts_.keyspace.context().owed.removals;
-  const bool as_replica = starts_as_replica();
-  // Restore the replication ID and offset only if a partial resync would be correct. It would not be if
-  // unsupported keys were skipped. On a primary, the backlog must also have space for a DEL of every key that
-  // expired during loading.
-  RdbFacts restored = loaded.facts;
-  if (!as_replica && owed.size() != loaded.expired && restored.replication)
-    restored.unsealed_end = std::exchange(restored.replication, std::nullopt);
-  if (is_whole) parts_.replication.on_loaded(restored, as_replica);
-  as_replica ? owed.clear() : parts_.replication.tell_owed_removals();
+  parts_.sync_file.on_loaded();
+  restore_position(loaded.facts, {.is_whole = is_whole,
+                                  .has_unsent_expiry = owed.size() != loaded.expired,
+                                  .is_outdated_sync_file = parts_.sync_file.is_outdated()});
+  if (is_whole && !parts_.config->appendonly) parts_.append_only.on_rdb_loaded();
+  starts_as_replica() ? owed.clear() : parts_.replication.tell_owed_removals();
   parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
   // An RDB file with trailing bytes cannot become the AOF base, because those bytes would be parsed as

@@ -18,6 +18,7 @@ class Role;
 class SentinelHandover;
 class LoadedKeys;
 class Snapshots;
+class SyncFile;
 class Turn;
 struct NodeFacts;
 
@@ -36,6 +37,7 @@ class StartupLoader {
     AppendOnly& append_only;
     SentinelHandover& sentinels;
     LoadedKeys& loaded_keys;
+    SyncFile& sync_file;
   };
   explicit StartupLoader(Parts parts) : parts_(parts) {}
 
@@ -56,7 +58,8 @@ class StartupLoader {
   [[nodiscard]] bool has_only_expired_keys(const Loading::Loaded& loaded) const;
   void remove_unfinished_dumps(const std::string& folder, std::string_view dump);
   void on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime begun);
-  void load_rdb();
+  void load_rdb(const std::string& path);
+  void restore_position(RdbFacts facts, LoadedFile file);
   void on_loaded(const std::string& dump, const Loading::Loaded& loaded, MonoTime begun);
   void finish(const std::string& dump, bool can_be_base = true);
   void warn_unloaded_data(const std::string& dump);

@@ -88,6 +88,20 @@ class LastCopy(unittest.TestCase):
         for server in self.replicas[1], self.primaries[1], self.primaries[2], self.replicas[2]:
             self.assertEqual(0, server.terminate())
 
+    def test_without_seeds_it_waits_only_if_it_saves_nothing(self):
+        cluster = self.enterContext(Cluster(cluster_node_timeout=600000, shutdown_timeout=600, repl_diskless_sync_delay=0))
+        cluster.create()
+        cluster.wait_replicated()
+        shard = find_shards(cluster.servers)[0]
+        primary, replica = sorted(shard.servers, key=lambda server: server.info()["role"])
+        primary.ask("SET", shard.tag, "before")
+        replica.kill()
+        self.begin_wait(primary)
+        primary.ask("SHUTDOWN", "ABORT")
+        primary.ask("CONFIG", "SET", "save", "3600 1")
+        self.assertEqual(0, primary.terminate())
+        self.assertIn(b"before", (primary.folder / "dump.rdb").read_bytes())
+
     def test_a_wait_ends_when_the_other_nodes_are_stopped_together(self):
         primary, replica = self.form(sync_replication="yes")
         replica.terminate()

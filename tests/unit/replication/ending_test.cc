@@ -26,7 +26,8 @@ TEST(EndingTest, WaitsForReplicasForSoLong) {
 TEST(EndingTest, HandsOverToTheReplicaThatGotItsDataOnlyNow) {
   Ending ending;
   EXPECT_EQ(ending.begin({}, ending_facts(false, true), kStopAt), Step::kWait);
-  EXPECT_EQ(ending.judge(ending_facts(true, true), kStopAt + 1s), Step::kNothing) << "another lacks something yet";
+  EXPECT_EQ(ending.judge(ending_facts(true, true), kStopAt + 1s), Step::kNothing)
+      << "another lacks something yet";
   EXPECT_EQ(ending.judge(ending_facts(true, false), kStopAt + 2s), Step::kHandOver);
   EXPECT_EQ(ending.stage(), Ending::Stage::kHandingOver);
   EXPECT_EQ(ending.on_not_handed_over(ending_facts(true, false), kStopAt + 3s), Step::kEnd);
@@ -51,8 +52,10 @@ TEST(EndingTest, WaitsForAnExpectedReplicaWithinTheTimeout) {
   EXPECT_EQ(ending.judge(expecting, kStopAt + 9s), Step::kNothing);
   EXPECT_EQ(ending.judge(expecting, kStopAt + 10s), Step::kEnd);
   EXPECT_EQ(ending.judge(ending_facts(false, false), kStopAt + 1s), Step::kEnd);
-  EXPECT_EQ(ending.judge(ending_facts(true, true), kStopAt + 2s), Step::kHandOver) << "a dead replica may still lag";
-  EXPECT_EQ(ending.on_not_handed_over(expecting, kStopAt + 3s), Step::kWait) << "that replica has stopped too";
+  EXPECT_EQ(ending.judge(ending_facts(true, true), kStopAt + 2s), Step::kHandOver)
+      << "a dead replica may still lag";
+  EXPECT_EQ(ending.on_not_handed_over(expecting, kStopAt + 3s), Step::kWait)
+      << "that replica has stopped too";
   EXPECT_EQ(ending.judge(ending_facts(true, false), kStopAt + 4s), Step::kHandOver);
   EXPECT_EQ(ending.on_not_handed_over(ending_facts(true, false), kStopAt + 5s), Step::kEnd);
 }

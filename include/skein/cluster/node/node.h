@@ -137,12 +137,16 @@ class ClusterNode {
   void forget_last_group_primary();
 
   // For a primary that is shutting down without a replica in sync. `expects_replica` says whether one may
-  // connect soon. During a search the node asks a spare to become one.
-  [[nodiscard]] bool expects_replica(MonoTime now) const;
-  void start_spare_search(Now now);
+  // connect soon. During a search the node asks a spare to become one. `relies_on_rdb` means that the
+  // shutdown saves an RDB file and that there is no AOF, so writes are paused for the whole wait.
+  [[nodiscard]] bool expects_replica(MonoTime now, bool relies_on_rdb = false) const;
+  void start_spare_search(Now now, bool relies_on_rdb = false);
   void stop_spare_search();
   // Whether the search is waiting for a lost replica to be restarted or replaced.
   [[nodiscard]] bool awaits_replacement(MonoTime now) const;
+  // Whether this node has taken over from a primary that is gone, but not yet for the node timeout. Without
+  // the shutdown handover, it would still be a replica.
+  [[nodiscard]] bool has_just_replaced_stopped_primary() const;
 
   // This node is about to end: its most advanced replica is to take over first. Ends with
   // HandoverEnded, at once when there is nobody to hand over to.

@@ -13,6 +13,7 @@
 #include <asio/io_context.hpp>
 
 #include <skein/dispatch/dispatcher.h>
+#include <skein/replication/startup_choice.h>
 #include <skein/server/replication/replication_owner.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/services/append_only_actions.h>
@@ -52,16 +53,17 @@ class AppendOnly final : public AppendOnlyActions {
 
   struct Loaded {
     Result<void> outcome;
-    bool found = false;    // An AOF exists and is the source of the dataset.
-    bool is_lost = false;  // A full sync made the AOF outdated, and no file contains the new dataset.
+    StartupSource source = StartupSource::kAof;  // With any other value, nothing has been loaded yet.
     RdbFacts facts;
   };
-  // Loads the AOF at startup with `appendonly yes`. Calls `done` once, either directly or from the event
-  // loop.
-  void load(std::function<void(Loaded)> done);
+  // Chooses the source of the data at startup, and loads the AOF if that is chosen. Calls `done` once, either
+  // directly or from the event loop.
+  void load(bool has_rdb, std::function<void(Loaded)> done);
   // Starts appending after the dataset has been loaded. If the dataset came from an RDB file, `dump` is its
   // path, and that file becomes the first base file.
   [[nodiscard]] Result<void> begin(const std::string& dump);
+  // Reports that the whole RDB file has been loaded at startup with `appendonly no`.
+  void on_rdb_loaded();
   // Applies a CONFIG SET of appendonly, appendfsync or another setting that affects the AOF.
   [[nodiscard]] Result<void> apply_settings();
   // Writes and fsyncs all data at shutdown. `allow_loss` means that the caller of SHUTDOWN accepts an

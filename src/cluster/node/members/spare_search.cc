@@ -30,8 +30,8 @@ constexpr seconds kJointStopWindow{1};
 
 }  // namespace
 
-void SpareSearch::start(Now now) {
-  search_ = Search{now.mono, now.mono + kSpareSearchTimeout};
+void SpareSearch::start(Now now, bool relies_on_rdb) {
+  search_ = Search{now.mono, now.mono + kSpareSearchTimeout, relies_on_rdb};
   on_tick(now);
 }
 
@@ -65,7 +65,17 @@ std::vector<NodeIndex> SpareSearch::shard_peers() const {
   return peers;
 }
 
-bool SpareSearch::expects_replacement(MonoTime now) const {
+bool SpareSearch::has_just_replaced_stopped_primary() const {
+  return std::ranges::any_of(shard_peers(), [&](NodeIndex peer) {
+    const Node& node = topology_.node(peer);
+    return node.is_primary() && !node.has_failed() && !node.is_suspected();
+  });
+}
+
+bool SpareSearch::expects_replacement(MonoTime now, bool relies_on_rdb) const {
+  // A node without seeds can return only with its files. Its snapshot is therefore safe, and pausing writes
+  // for a replica would only lengthen the outage.
+  if (relies_on_rdb && settings_.wish.seeds.empty()) return false;
   const std::vector<NodeIndex> peers = shard_peers();
   // A replica that is still loading its files does not count as started: it answers on the bus long before it
   // can replicate.
@@ -111,8 +121,8 @@ std::vector<Diagnosis> SpareSearch::findings(MonoTime now) const {
        "Start its replica, or a new node with cluster-seeds. SHUTDOWN NOW exits without a handover"}};
 }
 
-bool SpareSearch::expects_replica(MonoTime now) const {
-  if (expects_replacement(now)) return true;
+bool SpareSearch::expects_replica(MonoTime now, bool relies_on_rdb) const {
+  if (expects_replacement(now, relies_on_rdb)) return true;
   if (search_ && now >= search_->deadline) return false;
   const bool has_just_begun = !search_ || now < search_->begun + kFirstQueryDelay;
   if (has_just_begun && !settings_.wish.seeds.empty() && keys_.total_keys() > 0) return true;

@@ -25,7 +25,7 @@ class SpareSearch final : public Part {
   };
   SpareSearch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void start(Now now);
+  void start(Now now, bool relies_on_rdb);
   void stop() { search_.reset(); }
   void on_tick(Now now);
   // Notes queries from nodes that are joining the cluster, and handles an empty node's reply to the request
@@ -35,16 +35,20 @@ class SpareSearch final : public Part {
   // Returns whether a replica may connect soon. That is so if a node is joining, an empty node may agree to
   // replicate, an existing replica is reachable on the bus, or a stopped replica is expected to be replaced.
   // May be called before `start`.
-  [[nodiscard]] bool expects_replica(MonoTime now) const;
+  [[nodiscard]] bool expects_replica(MonoTime now, bool relies_on_rdb) const;
   // Returns whether this primary is searching for a replica, and must wait for a stopped replica or its
   // replacement to start.
-  [[nodiscard]] bool awaits_replacement(MonoTime now) const { return search_ && expects_replacement(now); }
+  [[nodiscard]] bool awaits_replacement(MonoTime now) const {
+    return search_ && expects_replacement(now, search_->relies_on_rdb);
+  }
+  [[nodiscard]] bool has_just_replaced_stopped_primary() const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 
  private:
   struct Search {
     MonoTime begun;
     MonoTime deadline;
+    bool relies_on_rdb = false;
     NodeId asked{};
     bool has_agreed = false;  // The node in `asked` has agreed to become a replica.
     std::set<NodeId> declined{};
@@ -52,7 +56,7 @@ class SpareSearch final : public Part {
   };
   [[nodiscard]] bool is_reachable(NodeIndex index, MonoTime now) const;
   [[nodiscard]] std::vector<NodeIndex> shard_peers() const;
-  [[nodiscard]] bool expects_replacement(MonoTime now) const;
+  [[nodiscard]] bool expects_replacement(MonoTime now, bool relies_on_rdb) const;
   [[nodiscard]] bool is_cluster_stopping(MonoTime now) const;
   [[nodiscard]] NodeIndex choose_node_to_ask(MonoTime now) const;
 

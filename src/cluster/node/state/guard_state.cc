@@ -100,6 +100,8 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
       (!loaded && !arrival.packet.held_data))
     return std::nullopt;
   HeldData held = own_held_data();
+  // Without keys, a version still beats older data, but not an empty primary.
+  if (data_.yields_to_empty_primary) held.keys = 0;
   held.is_ahead = loaded && held.is_whole && held.keys > 0 && is_ahead_of_primary(*loaded);
   return held;
 }

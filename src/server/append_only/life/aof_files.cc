@@ -13,6 +13,7 @@ AofFiles::AofFiles(const AppendOnly::Parts& parts, AofWriter& stream)
       config_(parts.config),
       jobs_(parts.jobs),
       lock_(parts.snapshots, parts.logger),
+      abandoned_(parts, lock_),
       stream_(stream) {}
 
 Result<void> AofFiles::lock_directory() {

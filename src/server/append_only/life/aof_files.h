@@ -12,6 +12,7 @@
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/replication/replication.h>
 
+#include "abandoned_aof.h"
 #include "aof_lock.h"
 #include "aof_writer.h"
 
@@ -26,6 +27,7 @@ class AofFiles {
   [[nodiscard]] bool has_directory() const { return dir_.has_value(); }
   [[nodiscard]] const AofDirectory& folder() const { return *dir_; }
   [[nodiscard]] AofLock& lock() { return lock_; }
+  [[nodiscard]] AbandonedAof& abandoned() { return abandoned_; }
   [[nodiscard]] AofWriter& stream() { return stream_; }
   [[nodiscard]] const AofWriter& stream() const { return stream_; }
 
@@ -46,6 +48,7 @@ class AofFiles {
   JobThread& jobs_;
   std::optional<AofDirectory> dir_;
   AofLock lock_;  // This holds the lock while the server uses the directory.
+  AbandonedAof abandoned_;
   ReplicaOnlyRanges skipped_;
   AofWriter& stream_;
   std::uint64_t closed_size_ = 0;

@@ -48,26 +48,31 @@ AofStartup::AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteR
                 .jobs = parts.jobs,
                 .logger = parts.logger}) {}
 
-void AofStartup::load(std::function<void(AppendOnly::Loaded)> done) {
-  if (auto taken = files_.lock_directory(); !taken)
-    return done({.outcome = taken.error(), .found = true, .facts = {}});
+void AofStartup::load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done) {
+  StartupFiles found{.appendonly = parts_.config->appendonly, .has_rdb = has_rdb};
+  if (!found.appendonly) return done({.outcome = {}, .source = choose_startup_source(found), .facts = {}});
+  if (auto taken = files_.lock_directory(); !taken) return done({.outcome = taken.error(), .facts = {}});
   const AofDirectory& folder = files_.folder();
   (void)remove_leftovers(folder.path(), "");
   auto manifest = folder.read();
-  if (!manifest) return done({.outcome = manifest.error(), .found = true, .facts = {}});
+  if (!manifest) return done({.outcome = manifest.error(), .facts = {}});
   files_.lock().adopt_rdb();
-  if (!*manifest) return done({});
-  if (files_.lock().is_outdated(**manifest)) return done(skip_outdated(std::move(**manifest)));
+  if (*manifest) found = files_.lock().describe(**manifest);
+  found.has_rdb = found.has_rdb && has_rdb;
+  if (const StartupSource source = choose_startup_source(found); source != StartupSource::kAof) {
+    if (*manifest) skip_outdated(std::move(**manifest), found.aof, source);
+    return done({.outcome = {}, .source = source, .facts = {}});
+  }
   rewriter_.machine().set_manifest(std::move(**manifest));
-  loading_.begin_at_start(
-      folder, *rewriter_.machine().manifest(), [this, done = std::move(done)](AofLoader::Loaded loaded) {
-        secret_ = loaded.secret;
-        edit_line_ = loaded.edit_line;
-        // Reset the command statistics, which have counted the replayed commands.
-        parts_.stats.reset();
-        if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
-        done({.outcome = std::move(loaded.outcome), .found = true, .facts = std::move(loaded.facts)});
-      });
+  loading_.begin_at_start(folder, *rewriter_.machine().manifest(),
+                          [this, done = std::move(done)](AofLoader::Loaded loaded) {
+                            secret_ = loaded.secret;
+                            edit_line_ = loaded.edit_line;
+                            // Reset the command statistics, which have counted the replayed commands.
+                            parts_.stats.reset();
+                            if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
+                            done({.outcome = std::move(loaded.outcome), .facts = std::move(loaded.facts)});
+                          });
 }
 
 // Makes a backup copy of an AOF whose unsupported keys were skipped during loading. `begin` then creates a
@@ -83,17 +88,20 @@ Result<void> AofStartup::keep_originals() {
   return {};
 }
 
-// Skips loading an AOF that is outdated because a full sync had replaced its dataset.
-AppendOnly::Loaded AofStartup::skip_outdated(Manifest manifest) {
-  const bool is_in_dump = files_.lock().rdb_has_data();
-  parts_.logger.warning(fmt::format(
-      "Not loading the outdated AOF in {}: the server stopped after a full sync, before it had rewritten the AOF. {}",
-      files_.folder().path(),
-      is_in_dump ? "Loading the RDB file instead."
-                 : "The server starts without data. As a replica, it will request another full sync."));
-  if (!is_in_dump) files_.lock().preserve_once(manifest);
+// Logs why the AOF is not loaded. An abandoned AOF is kept, because Redis would have loaded it and the
+// operator may have counted on that.
+void AofStartup::skip_outdated(Manifest manifest, AofState state, StartupSource source) {
+  const bool is_abandoned = state == AofState::kAbandoned;
+  const bool loads_rdb = source == StartupSource::kRdb;
+  parts_.logger.warning(
+      fmt::format("Not loading the outdated AOF in {}: {}. {}", files_.folder().path(),
+                  is_abandoned ? "the server has saved later data while the AOF was off"
+                               : "the server stopped after a full sync, before it had rewritten the AOF",
+                  loads_rdb
+                      ? "Loading the RDB file instead."
+                      : "The server starts without data. As a replica, it will request another full sync."));
+  if (is_abandoned || !loads_rdb) files_.lock().preserve_once(manifest);
   replaced_ = std::move(manifest);
-  return {.outcome = {}, .found = false, .is_lost = !is_in_dump, .facts = {}};
 }
 
 Result<void> AofStartup::begin(const std::string& dump) {

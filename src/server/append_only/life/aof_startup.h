@@ -21,13 +21,13 @@ class AofStartup {
   AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteRunner& rewriting);
 
   // These two functions implement AppendOnly::load and AppendOnly::begin.
-  void load(std::function<void(AppendOnly::Loaded)> done);
+  void load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done);
   [[nodiscard]] Result<void> begin(const std::string& dump);
   // Implements DEBUG LOADAOF.
   [[nodiscard]] Result<void> reload();
 
  private:
-  [[nodiscard]] AppendOnly::Loaded skip_outdated(append_only::Manifest manifest);
+  void skip_outdated(append_only::Manifest manifest, AofState state, StartupSource source);
   [[nodiscard]] Result<void> keep_originals();
   [[nodiscard]] Result<void> resume(append_only::Manifest next);
   [[nodiscard]] Result<void> create_files(const std::string& dump);

@@ -63,10 +63,12 @@ class RewriteRunner::Effects {
   void operator()(const action::CloseDir& effect) {
     owner_.own_files_ =
         effect.written && !lock().preserve_failed() ? folder().fingerprint(*effect.written) : 0;
+    if (effect.written) files_.abandoned().begin(folder(), *effect.written);
     lock().release();
   }
   void operator()(const action::NoteOwnFiles& effect) {
     owner_.own_files_ = folder().fingerprint(effect.written);
+    files_.abandoned().begin(folder(), effect.written);
   }
   void operator()(const action::ReadManifest& effect) {
     read_manifest();
@@ -129,7 +131,10 @@ class RewriteRunner::Effects {
   void operator()(const action::StartOver& effect) {
     stream().restart_in(std::move(owner_.made_), effect.from);
   }
-  void operator()(const action::TrustStream&) { stream().on_base_written(); }
+  void operator()(const action::TrustStream&) {
+    stream().on_base_written();
+    files_.abandoned().end();
+  }
   void operator()(const action::WriteOut& effect) {
     found_.outcome = stream().flush(false);
     found_.has_passed = effect.mark && stream().is_on() && stream().has_passed(*effect.mark);

@@ -82,6 +82,7 @@ struct DataStatus {
   bool is_stopping = false;      // A shutdown has begun.
   // Since the data was loaded, the stream has had more than pings, migration marks, expiry and eviction.
   bool has_client_writes = false;
+  bool yields_to_empty_primary = false;  // See StartupRank.
   // These give the role of a standalone server that may become part of a replica group.
   bool is_replicating = false;
   bool is_failing_over = false;  // The FAILOVER command is in progress.

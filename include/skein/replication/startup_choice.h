@@ -1,0 +1,53 @@
+// Decides which file a server loads at startup, and how the loaded data ranks among the copies of its shard.
+// Does no I/O. See docs/internals/files.md.
+#pragma once
+
+#include <cstdint>
+
+namespace skein {
+
+enum class AofState : std::uint8_t {
+  kMissing,
+  kCurrent,    // Nothing shows that the server has had later data. A restored or edited AOF is in this state.
+  kReplaced,   // A full sync has replaced the data, and the AOF has not been rewritten since.
+  kAbandoned,  // The server has continued the AOF's data with the AOF turned off.
+};
+
+struct StartupFiles {
+  bool appendonly = false;
+  AofState aof = AofState::kMissing;
+  bool has_rdb = false;
+  bool rdb_is_later = false;  // The RDB file has the data that has replaced or continued the AOF's.
+};
+
+enum class StartupSource : std::uint8_t { kNothing, kRdb, kAof };
+
+[[nodiscard]] StartupSource choose_startup_source(const StartupFiles& files);
+
+// What the replication ID and offset of a file are good for.
+enum class PositionUse : std::uint8_t {
+  kNone,
+  kRank,    // They rank the data, but allow no partial resync.
+  kResume,  // They describe the data exactly.
+};
+
+struct LoadedFile {
+  PositionUse position = PositionUse::kNone;  // What the file itself offers.
+  bool as_replica = false;
+  bool is_whole = true;  // No unsupported key was skipped.
+  // Expired keys were dropped while loading, and the backlog has no space for all their DEL commands.
+  bool has_unsent_expiry = false;
+  bool has_persistence = true;  // The server has save points or an AOF.
+  // A full sync left this RDB file, and the server's data changed afterwards.
+  bool is_outdated_sync_file = false;
+};
+
+struct StartupRank {
+  PositionUse position = PositionUse::kNone;
+  // If set, an empty primary that has restarted too stays empty instead of handing over to this replica.
+  bool yields_to_empty_primary = false;
+};
+
+[[nodiscard]] StartupRank decide_startup_rank(const LoadedFile& file);
+
+}  // namespace skein
