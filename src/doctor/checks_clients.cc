@@ -82,7 +82,7 @@ std::optional<Problem> shutting_down(const NodeCondition& node) {
       fmt::format("this server is shutting down: it waits for replicas for up to {} s more, and pauses "
                   "writes while they catch up",
                   whole_seconds(*node.shutdown_in)),
-      "SHUTDOWN ABORT resumes writes; SHUTDOWN NOW exits without waiting for replicas"};
+      "SHUTDOWN ABORT resumes writes; SHUTDOWN NOW exits without waiting for replicas, so a failover loses the writes that they lack"};
 }
 
 std::optional<Problem> shutdown_refused(const NodeCondition& node) {
@@ -92,7 +92,7 @@ std::optional<Problem> shutdown_refused(const NodeCondition& node) {
         fmt::format("a SAFE shutdown was refused {} s ago, because this primary owned slots",
                     whole_seconds(*node.shutdown_refused_ago)),
         "let a replica take over with CLUSTER FAILOVER, or move the slots, and shut down again. SHUTDOWN FORCE "
-        "exits although the slots then have no primary"};
+        "exits although the slots then have no primary, and loses any data that it does not save"};
   }
   return Problem{
       fmt::format("a shutdown was refused {} s ago, since the data could not be saved",

@@ -23,7 +23,7 @@ std::optional<Problem> resigned(const NodeCondition& node) {
       fmt::format(
           "writes are refused (READONLY) for {} ms at most: this primary has asked a Sentinel for a failover",
           node.resigned_for->count()),
-      "none: Sentinel will demote it. If Sentinel still reports it as the primary, REPLICAOF NO ONE resumes writes"};
+      "none: Sentinel will demote it. If Sentinel still reports it as the primary, REPLICAOF NO ONE resumes writes, which are lost if a failover is still in progress"};
 }
 
 std::optional<Problem> stale_reads_refused(const NodeCondition& node) {

@@ -35,7 +35,7 @@ std::optional<Problem> append_only_fails(const NodeCondition& node) {
       fmt::format("the AOF cannot be written, and writes are refused (MISCONF): {}{}", node.aof_error, lacks),
       free_space_advice(node) +
           ", or fix the reported error: writes resume automatically. CONFIG SET appendonly no allows writes "
-          "without an AOF"};
+          "without an AOF, but a restart then loses those that no snapshot has"};
 }
 
 std::optional<Problem> snapshots_fail(const NodeCondition& node) {

@@ -169,7 +169,7 @@ class ShardDoctor {
           shard_.primary->is_down
               ? fmt::format(
                     "start the others or fix the network: the primary may still be serving on their side of a partition. "
-                    "Only after checking on its host that it is stopped: SENTINEL FAILOVER {}",
+                    "Only after checking on its host that it is stopped: SENTINEL FAILOVER {} on one Sentinel, which loses the writes that the promoted replica lacks",
                     shard_.name)
               : fmt::format(
                     "start the others or fix the network. Only after checking on their hosts that they are gone for good, because both sides of a partition could fail over afterwards: SENTINEL RESET {} on one Sentinel at a time",
@@ -210,7 +210,7 @@ class ShardDoctor {
     }
     if (shard_.replicas.empty()) {
       add("kNoReplica", false, "the primary has no replica, so a failover is impossible",
-          "add a replica by running REPLICAOF on another server");
+          "add a replica by running REPLICAOF on another server, which discards the data there");
       return;
     }
     const std::string reasons = describe_replicas(shard_, periods_, now_);

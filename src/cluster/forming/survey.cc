@@ -114,7 +114,7 @@ std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
   if (const SeedList seeds = whose_answer(survey, [](const Answer& its) { return !its.is_free(); })) {
     return SurveyFinding{
         Verdict::kOtherCluster, "these seeds already have slots or know other nodes: " + seeds.text,
-        "remove them from cluster-seeds; or, if their CLUSTER NODES shows no cluster in use, run CLUSTER RESET there"};
+        "remove them from cluster-seeds; or, if their CLUSTER NODES shows no cluster in use, run CLUSTER RESET there, which deletes the keys of a replica"};
   }
   if (const SeedList seeds(survey, [](const SeedView& view) { return view.reply && !view.reply->answer; });
       seeds) {
@@ -129,8 +129,9 @@ std::optional<SurveyFinding> check_eligible(std::span<const SeedView> survey) {
   if (const SeedList seeds(survey,
                            [&](const SeedView& view) { return view.reply && seen[view.reply->id] > 1; });
       seeds) {
-    return SurveyFinding{Verdict::kSameNode, "the same node id answers at " + seeds.text,
-                         "list each node once; if nodes.conf was copied, CLUSTER RESET HARD on the copy"};
+    return SurveyFinding{
+        Verdict::kSameNode, "the same node id answers at " + seeds.text,
+        "list each node once; if nodes.conf was copied, CLUSTER RESET HARD on the copy, which deletes its keys if it is a replica"};
   }
   const auto index_of = [](const SeedReply& reply) {
     return std::pair(reply.address.ip, reply.address.bus_port);

@@ -147,7 +147,7 @@ Result<void> GroupMembership::check_can_dissolve() const {
   });
   if (!absent.empty()) {
     return Error(fmt::format(
-        "ERR The group was not dissolved, because these nodes are not up: {}. Start them, or remove them with CLUSTER FORGET",
+        "ERR The group was not dissolved, because these nodes are not up: {}. Start them, or remove them with CLUSTER FORGET, which gives up their copies of the data",
         absent));
   }
   if (!uses_.records.leads() || shared_.state != ClusterState::kOk || uses_.mf_state.is_yielding())

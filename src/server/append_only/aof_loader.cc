@@ -170,13 +170,14 @@ bool AofLoader::is_last() const {
 // is corrupt, because that tool cannot fix an unsupported command.
 Error AofLoader::refuse_file(const File& file, std::string_view why) const {
   const bool is_repairable = replay_->file().is_damaged();
-  return Error(
-      fmt::format("Bad file format reading the append only file {}: {}{}", file.path, why,
-                  is_repairable
-                      ? fmt::format(". Run 'skein-check-aof --fix {}' to repair it. The tool backs up "
-                                    "the file and keeps everything before the first unreadable command",
-                                    manifest_)
-                      : ""));
+  return Error(fmt::format(
+      "Bad file format reading the append only file {}: {}{}", file.path, why,
+      is_repairable
+          ? fmt::format(
+                ". Run 'skein-check-aof --fix {}' to repair it. The tool backs up "
+                "the file and keeps everything before the first unreadable command. Later writes are lost",
+                manifest_)
+          : ""));
 }
 
 namespace {

@@ -303,7 +303,7 @@ void AofWriter::fail(const Error& error) {
   if (is_new) {
     parts_.logger.warning(fmt::format(
         "Error writing to the AOF file: {}. Writes are refused until it can be written. {} To recover, "
-        "free disk space, run BGREWRITEAOF if only this file is affected, or run CONFIG SET appendonly no.",
+        "free disk space, run BGREWRITEAOF if only this file is affected, or run CONFIG SET appendonly no, after which a restart loses the writes that no snapshot has.",
         error_, describe_wait()));
     update_gate();
     owner_.on_error_changed();

@@ -162,7 +162,7 @@ Result<void> check_saved_role(const SavedState& saved, const Settings& s) {
   };
   if (is_in_use && saved.group.name != s.group_name) {
     return Error(fmt::format(
-        "{} belongs to a node of {}, but this server is configured for {}. Correct group-name, or remove the file to start a new node",
+        "{} belongs to a node of {}, but this server is configured for {}. Correct group-name, or use an empty dir to start a new node",
         s.cluster_config_file, describe_group(saved.group.name), describe_group(s.group_name)));
   }
   const bool has_data_role = topology.self().is_replica() || topology.self().is_voter() ||
@@ -190,7 +190,7 @@ Result<void> check_no_twin(asio::io_context& loop, const SavedState& saved, cons
     return {};
   return Error(
       fmt::format("{} was copied from a node that is running: the one at {}:{} answers with the same id {}. "
-                  "Remove the file to start this node with an identity of its own",
+                  "Use an empty dir to start this node with an identity of its own",
                   file, there->ip, there->port, saved.topology.self().id.view()));
 }
 

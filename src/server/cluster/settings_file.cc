@@ -45,7 +45,7 @@ Result<settings_record::State> load_settings_file(const std::string& nodes_path,
   return Error(fmt::format(
       "Cannot load the cluster-wide settings from {}: {}. Without them, this node could accept revoked passwords. Copy "
       "that file from another node that is up to date, not from a backup, and start again. Or remove it together with "
-      "{} and the data files, add this server as a new node, and remove its old ID with CLUSTER FORGET",
+      "{} and the data files, add this server as a new node, and remove its old ID with CLUSTER FORGET. That loses the writes that only this node has",
       path, state.error().message(), nodes_path));
 }
 

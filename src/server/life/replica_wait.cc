@@ -37,7 +37,7 @@ void ReplicaWait::begin() {
   if (parts_.stopping.ending.has_expected_replica()) {
     parts_.log.notice(
         "No replica is in sync. Looking for a spare or a connecting replica to hand over to, within "
-        "'shutdown-timeout'. SHUTDOWN NOW ends the wait.");
+        "'shutdown-timeout'. SHUTDOWN NOW ends the wait, and loses any data that is not saved.");
     parts_.replication.replicas().hurry_full_syncs(true);
     parts_.role.cluster().node().start_spare_search(read_clocks(), parts_.final_save.relies_on_rdb(
                                                                        parts_.stopping.ending.request()));
@@ -46,10 +46,10 @@ void ReplicaWait::begin() {
   const std::size_t without = replicas().count_unsynced();
   if (without == 0) return;
   parts_.replication.replicas().hurry_full_syncs(true);
-  parts_.log.notice(
-      fmt::format("{} replicas have not completed a full sync. Syncing them now, before shutting down. "
-                  "'shutdown-timeout' bounds the wait, SHUTDOWN NOW ends it.",
-                  without));
+  parts_.log.notice(fmt::format(
+      "{} replicas have not completed a full sync. Syncing them now, before shutting down. "
+      "'shutdown-timeout' bounds the wait, SHUTDOWN NOW ends it and loses any data that is not saved.",
+      without));
 }
 
 // A stopping primary may wait minutes for a replacement replica, so it resumes writes until one connects.

@@ -132,7 +132,7 @@ void RoleChanges::apply_write_fence() {
   parts_.gatekeeper.set_resigned(true);
   parts_.log.warning(fmt::format(
       "This server recently asked a Sentinel for a failover and may have been replaced. It refuses writes until a Sentinel assigns its role, for {} "
-      "seconds at most. Run REPLICAOF NO ONE to accept writes now.",
+      "seconds at most. Run REPLICAOF NO ONE to accept writes now; they are lost if it has been replaced.",
       WriteFence::kRefusesFor.count()));
 }
 

@@ -56,11 +56,11 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
 
 Result<void> Shutdown::check_safe(const ShutdownRequest& request) {
   if (!request.safe || request.force || parts_.stopping.handed_over || !handover().owns_slots()) return {};
-  const std::string reason =
-      fmt::format("this primary still owns slots. {}, or shut down with FORCE or without SAFE.",
-                  parts_.wait.replicas().any_can_catch_up()
-                      ? "Run CLUSTER FAILOVER on one of its replicas first"
-                      : "No replica can take over: start one or move the slots first");
+  const std::string reason = fmt::format(
+      "this primary still owns slots. {}, or shut down with FORCE or without SAFE, which loses any data that is not saved.",
+      parts_.wait.replicas().any_can_catch_up()
+          ? "Run CLUSTER FAILOVER on one of its replicas first"
+          : "No replica can take over: start one or move the slots first");
   parts_.log.warning("Refusing a SAFE shutdown, because " + reason);
   parts_.stopping.refused_at = read_boot_clock();
   parts_.stopping.was_unsafe = true;

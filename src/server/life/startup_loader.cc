@@ -133,7 +133,7 @@ void StartupLoader::warn_unloaded_rdb() {
   parts_.log.warning(fmt::format(
       "{} was not loaded. It was copied here, or saved by another server or with the AOF off, but with "
       "'appendonly yes' the data is loaded from '{}'. To load the RDB file instead, run "
-      "SHUTDOWN NOSAVE, move that directory away, and restart.",
+      "SHUTDOWN NOSAVE, move that directory away, and restart. That discards the current data.",
       dump, parts_.config->appenddirname));
 }
 

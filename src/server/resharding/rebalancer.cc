@@ -296,7 +296,7 @@ std::string Rebalancer::describe_departed_replicas() const {
     if (index.is_none() || topology.node(index).primary == kSelf) continue;
     text += fmt::format(
         ". The replica {} has joined another shard and is still a member. Keep it, or remove it "
-        "with redis-cli --cluster del-node",
+        "with redis-cli --cluster del-node, which deletes its copy of the data",
         name_of(id));
   }
   return text;

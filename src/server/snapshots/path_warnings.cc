@@ -13,7 +13,7 @@ std::vector<std::string> rdb_path_warnings(const Settings& settings, const std::
   if (const std::string folder = DumpTarget(dump).directory();
       !settings.save.empty() && !can_write_directory(folder)) {
     warnings.push_back(fmt::format(
-        "WARNING: {} is not writable, but save points are configured. Writes will be refused once a save fails, and SIGTERM will not stop the server while it has unsaved changes. Make the directory writable (under systemd, also add it to ReadWritePaths=), choose another 'dir', or set 'save \"\"'.",
+        "WARNING: {} is not writable, but save points are configured. Writes will be refused once a save fails, and SIGTERM will not stop the server while it has unsaved changes. Make the directory writable (under systemd, also add it to ReadWritePaths=), choose another 'dir', or set 'save \"\"', which gives up snapshots.",
         folder));
   }
   if (is_shared) {

@@ -148,7 +148,7 @@ class PartCheck {
       return fmt::format("AOF {} has nothing before timestamp {}, aborting...", part_.path, *options_.until);
     if (!part_.is_last) {
       return fmt::format(
-          "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file.\nTo truncate it anyway, delete the later files and their lines in the manifest, and run this again.",
+          "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file.\nTo truncate it anyway and lose the later writes, delete the later files and their lines in the manifest, and run this again.",
           part_.path, *options_.until, *later_at_);
     }
     if (auto trouble = truncate_to(*later_at_)) return trouble;

@@ -30,7 +30,7 @@ Findings own_primary_link(const Patient& p) {
     return {
         {Ailment::kPrimaryLinkDown, "this replica does not know its primary",
          p.settings.is_group()
-             ? "start the other nodes. If they have a primary, run CLUSTER RESET HARD here, which deletes the keys, and then CLUSTER BOOTSTRAP COMMIT"
+             ? "start the other nodes. If they have a primary with the data, run CLUSTER RESET HARD here, which deletes the keys, and then CLUSTER BOOTSTRAP COMMIT"
              : "CLUSTER REPLICATE <id of a primary>, which replaces the keys here: back them up first if no other node has them"}};
   }
   if (p.data.primary_link_up) return {};
@@ -206,7 +206,8 @@ Findings open_slots(const Patient& p) {
            "slots are open at this node: {}. Unless resharding is running, a migration was interrupted",
            fmt::join(parts, "; ")),
        fmt::format(
-           "if no resharding is running: redis-cli --cluster fix {0}. CLUSTER SETSLOT {1} STABLE at both nodes cancels "
+           "if no resharding is running: redis-cli --cluster fix {0}, which moves the keys to one node, even outdated ones from a restored file. "
+           "CLUSTER SETSLOT {1} STABLE at both nodes cancels "
            "the move, but loses keys unless CLUSTER COUNTKEYSINSLOT {1} is 0 at the importing node",
            own_address(p), first)}};
 }
@@ -240,11 +241,14 @@ Findings open_slots_elsewhere(const Patient& p) {
     });
   }
   if (parts.empty()) return {};
-  return {{Ailment::kOpenSlotsElsewhere,
-           fmt::format("a slot migration has been stalled for {}: {}", span_text(since),
-                       list(
-                           parts, [](const std::string& part) { return part; }, "; ")),
-           fmt::format("if no resharding is running: redis-cli --cluster fix {}", own_address(p))}};
+  return {
+      {Ailment::kOpenSlotsElsewhere,
+       fmt::format("a slot migration has been stalled for {}: {}", span_text(since),
+                   list(
+                       parts, [](const std::string& part) { return part; }, "; ")),
+       fmt::format(
+           "if no resharding is running: redis-cli --cluster fix {}, which moves the keys to one node, even outdated ones from a restored file",
+           own_address(p))}};
 }
 
 Findings no_functions(const Patient& p) {

@@ -94,7 +94,8 @@ std::optional<Finding> majority_in_one(const Patient& p, const FailureDomains& d
 std::string spreading_advice(const Patient& p) {
   if (p.topology.voter_count() == 1) return "start a replica on another host";
   if (!p.exchange_advice.empty()) return p.exchange_advice;
-  return "CONFIG SET cluster-replica-exchange yes on every node, or use CLUSTER REPLICATE to swap the primaries of replicas on different hosts";
+  return "CONFIG SET cluster-replica-exchange yes on every node, or use CLUSTER REPLICATE to swap the primaries of replicas on different hosts. "
+         "A moved replica discards its copy, so both primaries must be healthy";
 }
 
 }  // namespace
@@ -139,7 +140,8 @@ Findings shared_hosts(const Patient& p) {
                      find_lost(on_one_host)});
     found.push_back({Ailment::kSameHost,
                      fmt::format("all replicas are on their primary's host: {}", list_nodes(p, on_one_host)),
-                     "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts"});
+                     "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts. "
+                     "A moved replica discards its copy, so both primaries must be healthy"});
   } else if (!on_one_host.empty() && !p.settings.host_name.empty()) {
     // Without host names, a cluster on one machine is usually meant for development.
     found.push_back({Ailment::kSameHost, fmt::format("all nodes are on the host {}", hosts.of(kSelf)),

@@ -184,8 +184,15 @@ Findings unknown_addresses(const Patient& p) {
     std::string cure =
         fmt::format("if it runs: {}, and set its cluster-announce-ip to the address at which others reach it",
                     p.settings.is_group() ? "list it in cluster-seeds" : "CLUSTER MEET <its ip> <its port>");
+    if (!p.settings.is_group()) {
+      cure +=
+          ". Check its CLUSTER MYID first. A node with a new ID has lost nodes.conf, and its slot claims could make "
+          "other nodes delete keys, so follow its own CLUSTER DOCTOR instead";
+    }
     // Forgetting a node leaves its slots without an owner.
-    if (node.slot_count == 0 && !is_heard(p, index)) cure += "; if it is gone: " + forget_everywhere(p, node);
+    if (node.slot_count == 0 && !is_heard(p, index))
+      cure +=
+          "; if this ID is gone for good, with any writes that only it had: " + forget_everywhere(p, node);
     found.push_back({Ailment::kAddressUnknown,
                      fmt::format("the address of {} is unknown: another node answered at its last address",
                                  node.id.view()),

@@ -64,8 +64,8 @@ Findings minority(const Patient& p) {
   if (std::ranges::none_of(gone.away, [&](NodeIndex index) { return is_heard(p, index); })) {
     cure +=
         ". They may still be serving on the other side of a partition. Only after checking on their hosts that "
-        "they are stopped for good: CLUSTER FAILOVER TAKEOVER at the replica of each that has the highest offset "
-        "in INFO replication. Writes that it lacks are lost";
+        "they are stopped for good: CLUSTER FAILOVER TAKEOVER at one replica of each, the one with the newest data. "
+        "Writes that it lacks are lost. Offsets in INFO replication are comparable only if master_replid is the same";
   }
   return {{Ailment::kMinority,
            fmt::format("only {} of {} primaries with slots are reachable, {} are needed; unreachable: {}",
@@ -94,6 +94,20 @@ Findings slots_without_owner(const Patient& p) {
   }
   const std::string text =
       fmt::format("{} slots have no owner: {}", unowned.count(), describe_slots(unowned));
+  // A node that starts with keys but without nodes.conf claims their slots. If it got the other slots too,
+  // and then met its old cluster with a higher epoch, every shard would resync from it.
+  if (p.topology.node_count() == 1) {
+    return {
+        {Ailment::kSlotsWithoutOwner,
+         text + "; this node knows no other node, and may have lost its nodes.conf",
+         fmt::format(
+             "if it was in a cluster, do not assign slots or introduce it yet: its claims could make the other "
+             "nodes delete their keys. If that cluster still serves this shard, stop this node, keep its dir as a "
+             "backup, start it in an empty one and run redis-cli --cluster add-node {0} <a node of the cluster> "
+             "--cluster-slave. If the shard has no other copy, CLUSTER FORGET its old ID on every node, then "
+             "CLUSTER MEET this node, and check again. Only if it is to be a cluster of its own: redis-cli --cluster fix {0}",
+             own_address(p))}};
+  }
   // Gossip does not tell of a primary that has lost its address, so a newcomer knows only its replicas.
   const Nodes orphans =
       nodes_that(p, [](NodeIndex, const Node& n) { return n.is_replica() && n.primary.is_none(); });
@@ -119,8 +133,10 @@ Findings slots_without_owner(const Patient& p) {
   }
   return {
       {Ailment::kSlotsWithoutOwner, text,
-       fmt::format("redis-cli --cluster fix {}, which asks every primary for the slots and their keys first",
-                   own_address(p))}};
+       fmt::format(
+           "redis-cli --cluster fix {}, which asks every primary for the slots and their keys first. "
+           "Before that, make sure that CLUSTER NODES lists every primary: one that joins later can lose its keys",
+           own_address(p))}};
 }
 
 Findings failed_primaries(const Patient& p) {
@@ -173,7 +189,7 @@ Findings holding_back(const Patient& p) {
        fmt::format("{}, so that a replica with the data can take over: {}", head, list_nodes(p, with_data)),
        fmt::format(
            "the failover is automatic once the replicas have loaded their data and most primaries are reachable. If those are stopped for good, and "
-           "no other replica has taken over: {} CLUSTER FAILOVER TAKEOVER",
+           "no other replica has taken over: {} CLUSTER FAILOVER TAKEOVER. Writes that it lacks are lost",
            there)}};
 }
 
@@ -220,8 +236,10 @@ Findings equal_epochs(const Patient& p) {
         {Ailment::kEqualEpochs,
          fmt::format("{} have the same config epoch {}: conflicting slot claims cannot be resolved",
                      list_nodes(p, nodes), epoch.value),
-         fmt::format("this resolves itself once they can communicate; otherwise {} CLUSTER BUMPEPOCH",
-                     cli_at(p.topology.node(nodes.front())))});
+         fmt::format(
+             "this resolves itself once they can communicate; otherwise {} CLUSTER BUMPEPOCH, on that node only. "
+             "Any other node that claims one of its slots then deletes the keys in that slot",
+             cli_at(p.topology.node(nodes.front())))});
   }
   return found;
 }
@@ -260,7 +278,7 @@ Findings failed_nodes_known(const Patient& p) {
   });
   if (failed.empty()) return {};
   return {{Ailment::kFailedNodeKnown, fmt::format("failed nodes still listed: {}", list_nodes(p, failed)),
-           fmt::format("start them again; {}: {}",
+           fmt::format("start them again, because forgetting a node gives up its copy of the data; {}: {}",
                        failed.size() == 1 ? "if it is gone for good" : "for those that are gone for good",
                        forget_all(p, failed)),
            kNoNode, failed}};

@@ -231,10 +231,10 @@ void Elections::tell_standing(StandVerdict verdict, const StandingFacts& facts, 
       say("Currently unable to failover: cluster-replica-no-failover is set.");
       break;
     case StandVerdict::kOutdone:
-      say("Currently unable to failover: this replica has none of its master's data, and another replica has some. If that replica is not elected, check its log or run CLUSTER FAILOVER FORCE on it.");
+      say("Currently unable to failover: this replica has none of its master's data, and another replica has some. If that replica is not elected, check its log or run CLUSTER FAILOVER FORCE on it, which loses the writes that it lacks.");
       break;
     case StandVerdict::kNotInSync:
-      say("Currently unable to failover: this replica has not been in sync with its master since it started or changed masters, so it may lack any amount of data. To promote it anyway, run CLUSTER FAILOVER FORCE or set 'cluster-replica-validity-factor 0'.");
+      say("Currently unable to failover: this replica has not been in sync with its master since it started or changed masters, so it may lack any amount of data. Start the master. If it is gone for good, run CLUSTER FAILOVER FORCE on the one replica that CLUSTER DOCTOR names. Writes that it lacks are lost.");
       break;
     case StandVerdict::kDataTooOld:
       say(fmt::format(

@@ -214,7 +214,7 @@ void ManualFailover::on_mfstart(const Arrival& arrival) {
     return uses_.decisions.decide(
         EventLevel::kWarning, "kNotOffered",
         fmt::format(
-            "Ignoring the manual failover request from {}: this node has lost data and will ask its most up-to-date replica to take over. To override that, run CLUSTER FAILOVER FORCE on the requesting replica",
+            "Ignoring the manual failover request from {}: this node has lost data and will ask its most up-to-date replica to take over. To override that, run CLUSTER FAILOVER FORCE on the requesting replica, which loses the writes that it lacks",
             name_node(topology_.node(replica))),
         arrival.now);
   }

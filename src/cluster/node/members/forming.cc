@@ -249,12 +249,12 @@ void Forming::seek(Now now) {
   if (finding.verdict == SurveyVerdict::kJoin && would_lose_data_by_joining()) {
     finding = {
         SurveyVerdict::kHasData, "this node has keys, so it cannot join " + finding.reason,
-        "restart it without its RDB and AOF files and nodes.conf. skein-server --restore HOST:PORT FILE loads an RDB file into an empty cluster"};
+        "restart it without its RDB and AOF files and nodes.conf, but keep them: keys that the cluster lacks are otherwise lost. skein-server --restore HOST:PORT FILE loads an RDB file into an empty cluster"};
     if (settings_.is_group()) {
       finding.cure =
           "if all data nodes have lost only nodes.conf, keep their data files, and send CLUSTER RESET HARD to the "
           "witnesses and CLUSTER BOOTSTRAP COMMIT to a data node. If the group still has its data on another node, "
-          "restart this one without its RDB and AOF files and nodes.conf";
+          "restart this one without its RDB and AOF files and nodes.conf, which loses the writes that only they have";
     }
   }
   note_obstacle(finding, now);
@@ -384,7 +384,7 @@ std::string Forming::list_missing_primaries() const {
         lacking += " (permanently gone: a new node has its address)";
       } else if (reply->answer && reply->answer->members > 1 && !has_adopted_plan(*reply)) {
         lacking +=
-            " (in a cluster without this node, which can join it after CLUSTER RESET HARD and a restart here; do not reset the other node)";
+            " (in a cluster without this node, which can join it after CLUSTER RESET HARD and a restart here; do not reset the other node, which could lose data)";
       }
     }
   }
@@ -409,7 +409,7 @@ void Forming::apply_plan(Now now) {
     return note_obstacle(
         {{SurveyVerdict::kInProgress, "some planned primaries have not joined:" + lacking,
           "start them with their nodes.conf and open their bus ports; if they are permanently gone, "
-          "redis-cli --cluster fix reassigns their slots"}},
+          "redis-cli --cluster fix reassigns their slots, and any keys that they hold are lost"}},
         now);
   }
   note_obstacle(std::nullopt, now);

@@ -27,7 +27,7 @@ Diagnosis RemovalCheck::finding() const {
       "kRemovedFromCluster", Severity::kWarning,
       "This node has been removed from the cluster, as by CLUSTER DRAIN or CLUSTER FORGET: the primaries "
       "no longer know it. Its shard owns no slots",
-      "Stop it. To use it again, run CLUSTER RESET HARD here, and then either CLUSTER BOOTSTRAP COMMIT, if "
+      "Stop it. To use it again, run CLUSTER RESET HARD here, which deletes any keys on a replica, and then either CLUSTER BOOTSTRAP COMMIT, if "
       "its cluster-seeds names a current member, or redis-cli --cluster add-node"};
 }
 

@@ -118,7 +118,7 @@ std::vector<Diagnosis> SpareSearch::findings(MonoTime now) const {
       {"kAwaitingReplica", Severity::kWarning,
        "This primary is shutting down with the only running copy of its data, and waits for a replica until "
        "'shutdown-timeout'",
-       "Start its replica, or a new node with cluster-seeds. SHUTDOWN NOW exits without a handover"}};
+       "Start its replica, or a new node with cluster-seeds. SHUTDOWN NOW exits without a handover, which loses the data unless it is saved on a disk that stays"}};
 }
 
 bool SpareSearch::expects_replica(MonoTime now, bool relies_on_rdb) const {

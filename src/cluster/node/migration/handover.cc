@@ -378,7 +378,7 @@ std::vector<Diagnosis> Handover::findings(MonoTime now) const {
                    is_blocked ? "These slots are unavailable" : "No other migration can start at this node"),
        fmt::format(
            "restore the other shard or the network, and the migration finishes by itself. If that "
-           "shard is permanently gone, run CLUSTER SETSLOT {} NODE {} here, which settles all these slots",
+           "shard is permanently gone, run CLUSTER SETSLOT {} NODE {} here, which settles all these slots. Do so on one side only: writes that the other shard has accepted for them are lost",
            first_slot(marks.slots).value,
            topology_.node(is_target || owner.is_none() ? kSelf : owner).id.view())}};
 }

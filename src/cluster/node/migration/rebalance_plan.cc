@@ -131,8 +131,9 @@ void warn_of_shared_hosts(const Topology& topology, std::span<const Location> ho
     });
     std::string fix = "Add a replica on another host";
     if (other != pairs.end()) {
-      fix = fmt::format("After the run, send CLUSTER REPLICATE {} to {} and CLUSTER REPLICATE {} to {}",
-                        other->primary.view(), name(own->replica), target.view(), name(other->replica));
+      fix = fmt::format(
+          "After the run, send CLUSTER REPLICATE {} to {} and CLUSTER REPLICATE {} to {}. Both discard their copies and resync",
+          other->primary.view(), name(own->replica), target.view(), name(other->replica));
       std::swap(own->replica, other->replica);
     }
     plan.warnings.push_back(fmt::format(

@@ -165,7 +165,7 @@ void RestartGuard::hold_back(Copies copies, Now now) {
                   "This node is still loading after the node timeout. Asking its replica {}, which has the same data, to take over",
                   name(decision.winner))
             : fmt::format(
-                  "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica",
+                  "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica, which deletes the newer data",
                   name(decision.winner)),
         now);
   }
@@ -322,7 +322,7 @@ void RestartGuard::log_waiting(Now now) {
         wait.fix;
   } else if (decision.wait == RecoveryWait::kNone) {
     text = fmt::format(
-        "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. On that replica, run CLUSTER FAILOVER TAKEOVER to promote it, or CLUSTER RESET to discard the data",
+        "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. Check its log. If no other node has taken over, run CLUSTER FAILOVER TAKEOVER there to promote it, which loses the writes that it lacks, or CLUSTER RESET to discard the data",
         name(decision.winner));
   } else if (!has_majority()) {
     text =

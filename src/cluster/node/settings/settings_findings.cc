@@ -72,7 +72,7 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
       "run CONFIG SET cluster-settings yes there and add it to the configuration file. Upgrade nodes that lack the directive");
   add("kSettingsNotApplied", kCritical,
       "these nodes have the cluster-wide settings of another cluster than this node", census.foreign,
-      "remove the nodes that came from another cluster, run CLUSTER RESET HARD on them, restart them and add them again");
+      "remove the nodes that came from another cluster, run CLUSTER RESET HARD on them, restart them and add them again. Move their slots away first, or those keys are lost");
   add("kSettingsNotApplied", kCritical, "some shared names could not be applied", census.failing,
       "that node's log has the reason. Fix it there, share another value, or list the name in its cluster-settings-ignore");
   add("kSettingsBehind", kWarning,
@@ -82,7 +82,7 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
       census.behind,
       settings_.has_tls() && !settings_.tls_cluster
           ? "set tls-cluster yes on all nodes. A node that uses TLS sends the settings only over TLS"
-          : "start or reconnect those nodes, or CLUSTER FORGET them. For a running node, check its log for disk errors, and "
+          : "start or reconnect those nodes, or CLUSTER FORGET those whose data is lost for good. For a running node, check its log for disk errors, and "
             "that all nodes have tls-cluster yes if any uses TLS",
       behind);
 
@@ -101,7 +101,7 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
         : store.state().record
             ? "start or reconnect them. Only if they or their files are lost for good: CLUSTER SETTINGS TAKEOVER on one "
               "node, which loses the changes that the remaining nodes lack, including revocations"
-            : "start or reconnect them with cluster-settings yes, or CLUSTER FORGET them",
+            : "start or reconnect them with cluster-settings yes, or CLUSTER FORGET those whose data is lost for good",
         {electorate.nodes.begin(), electorate.nodes.end()});
   }
   add("kSettingsIgnored", kNotice, "some nodes keep their own values for shared names", census.ignoring,

@@ -95,7 +95,7 @@ void OpenVotes::log_wait(Now now) {
   uses_.decisions.decide(
       EventLevel::kWarning, "kVotedOut",
       fmt::format(
-          "Writes are blocked: a replica of {} received failover votes, and this node does not know the result. Writes resume when all replicas of that primary, or a majority of the other primaries, respond. Use CLUSTER FORGET on a replica that is permanently gone",
+          "Writes are blocked: a replica of {} received failover votes, and this node does not know the result. Writes resume when all replicas of that primary, or a majority of the other primaries, respond. Use CLUSTER FORGET on a replica that is permanently gone. If it was elected, its writes are lost",
           name_node(topology_.node(lease_.voted_out().front()))),
       now);
 }

@@ -68,7 +68,7 @@ void SyncReport::check_quorum_setting(Findings& found) const {
                                   : "These nodes have not reported the same value: " + names(others)),
        others.empty()
            ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
-           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start or CLUSTER FORGET those that are down"});
+           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start those that are down, or CLUSTER FORGET those whose data is lost for good"});
 }
 
 void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {

@@ -316,7 +316,7 @@ void SyncReport::check_replicas(Findings& found) const {
                      in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
                                   : " Another replica can take over"),
          is_forgotten && settings_.is_group()
-             ? "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER RESET HARD and CLUSTER BOOTSTRAP COMMIT here. To retire it, stop it"
+             ? "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER RESET HARD and CLUSTER BOOTSTRAP COMMIT here, which deletes its data. To retire it, stop it"
          : is_forgotten
              ? fmt::format(
                    "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER MEET {} {} on {}. To retire it, stop it",

@@ -268,7 +268,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       if (!records) {
         return Error(
             "malformed syncRecords. Do not edit this variable or restore the file from a backup, because it holds this node's "
-            "votes. Move the file away, add the server to the cluster as a new node, and remove its old ID with CLUSTER FORGET");
+            "votes. Move it and the data files away, add the server to the cluster as a new node, and remove its old ID with CLUSTER FORGET. The cluster then loses the writes that only this node had");
       }
       vars.sync = std::move(*records);
       continue;
