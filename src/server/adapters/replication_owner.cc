@@ -84,14 +84,17 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->role.cluster().node().id_grant();
   }
 
-  [[nodiscard]] bool refuses_replicas() const override {
+  [[nodiscard]] SyncSourceStatus sync_source_status(const SyncToken& token) const override {
+    const ClusterNode* const member = node_->role.is_in_cluster() ? &node_->role.cluster().node() : nullptr;
     const ServingRole role = node_->facts.group_role;
-    if (role == ServingRole::kWitness || role == ServingRole::kWaiting) return true;
-    return node_->role.is_in_cluster() && node_->role.cluster().node().refuses_replicas();
-  }
-
-  [[nodiscard]] bool syncs_without_link() const override {
-    return node_->role.is_in_cluster() && node_->role.cluster().node().gives_data_to_primary();
+    return {.id = own_id(),
+            .rejects_token = !token.empty() && (member == nullptr || !member->accepts_replica(token)),
+            .is_loading = node_->loading.shuts_gate(),
+            .is_replica = node_->replication.follows_primary(),
+            .is_link_up = node_->replication.is_link_up(),
+            .gives_data_to_primary = member != nullptr && member->gives_data_to_primary(),
+            .has_no_data_role = role == ServingRole::kWitness || role == ServingRole::kWaiting,
+            .may_be_outdated = member != nullptr && member->refuses_replicas()};
   }
 
   [[nodiscard]] NodeId own_id() const override {
@@ -102,10 +105,6 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     if (!node_->role.is_in_cluster()) return {};
     const auto& source = node_->role.cluster().replication_source();
     return source ? source->token : SyncToken{};
-  }
-
-  [[nodiscard]] bool accepts_token(const SyncToken& token) const override {
-    return node_->role.is_in_cluster() && node_->role.cluster().node().accepts_replica(token);
   }
 
   [[nodiscard]] ReplOffset seal_limit(const SyncToken& token) const override {

@@ -58,10 +58,6 @@ void Replication::on_replicas_changed() {
   owner_.on_replication_changed();
 }
 
-bool Replication::has_data() const {
-  return (link_->is_up() || owner_.syncs_without_link()) && !parts_.loading.shuts_gate();
-}
-
 void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
   const bool is_renamed = id != history_.id;
   ids_.on_continued(id, begins_at, log_.end());

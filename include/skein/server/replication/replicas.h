@@ -66,8 +66,6 @@ class Replicas {
     // PSYNC ... FAILOVER came from a replica we are handing over to; false: we are not.
     virtual bool hand_over_to(const SyncRequest& request) = 0;
     [[nodiscard]] virtual bool follows_primary() const = 0;
-    // Asked where we follow one. Without whole data replicas are told to come later.
-    [[nodiscard]] virtual bool has_data() const = 0;
     // No replica has followed for repl-backlog-ttl and the log was closed: a new history begins.
     virtual void on_backlog_freed() = 0;
     // These two may change the replication ID. They are called before a replica is sent that ID.
@@ -147,8 +145,6 @@ class Replicas {
   [[nodiscard]] std::uint64_t count_in_sync(ReplOffset ReplicaSession::*stands, ReplOffset written) const;
   [[nodiscard]] bool take_over(Session& session, const SyncRequest& request);
   void tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict);
-  // Why nobody can be given our data at present, as an error reply; empty: they can.
-  [[nodiscard]] std::string_view why_not_now(const SyncToken& token) const;
   void admit(Follower& follower);
   void turn_away(Follower& follower, std::string_view error);
   [[nodiscard]] bool may_go_on(Follower& follower);

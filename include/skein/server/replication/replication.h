@@ -190,7 +190,6 @@ class Replication final : public ReplicationActions,
 
   void on_replicas_changed() override;
   bool hand_over_to(const SyncRequest& request) override;
-  [[nodiscard]] bool has_data() const override;
   void on_backlog_freed() override;
   void on_backlog_created() override;
   void on_sync_accepted() override { ids_.release(); }

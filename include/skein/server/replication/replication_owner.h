@@ -11,6 +11,7 @@
 #include <skein/base/redis_version.h>
 #include <skein/base/sync_token.h>
 #include <skein/keyspace/database.h>
+#include <skein/replication/sync_admission.h>
 
 namespace skein {
 
@@ -64,16 +65,14 @@ class ReplicationOwner {
   // Returns true during a manual failover or shutdown, when this node must add nothing to the replication
   // stream.
   [[nodiscard]] virtual bool writers_wait() const = 0;
-  // Reports the position from which a replica asks to continue. It is called before refuses_replicas().
+  // Reports the position from which a replica asks to continue. It is called before a sync is admitted.
   virtual void on_sync_request(const ReplicationId& id, ReplOffset offset) = 0;
   // Returns ClusterNode::id_grant(). It is called only in cluster mode.
   [[nodiscard]] virtual const std::optional<IdGrant>& id_grant() const = 0;
   // Returns the offset up to which this replica's seal lets it acknowledge writes on the link with `token`.
   [[nodiscard]] virtual ReplOffset seal_limit(const SyncToken& token) const = 0;
-  // Returns true if this node's data must not be replicated now. Replicas are then told to retry later.
-  [[nodiscard]] virtual bool refuses_replicas() const = 0;
-  // Returns true if this replica may serve a sync even though its link to its primary is down.
-  [[nodiscard]] virtual bool syncs_without_link() const = 0;
+  // Returns this node's state for the admission of a replica that has sent `token`.
+  [[nodiscard]] virtual SyncSourceStatus sync_source_status(const SyncToken& token) const = 0;
   // These return the cluster node IDs of this node and of the node that it should replicate. Both are empty
   // outside cluster mode.
   [[nodiscard]] virtual NodeId own_id() const = 0;
@@ -84,7 +83,6 @@ class ReplicationOwner {
   [[nodiscard]] virtual bool has_left_cluster(const NodeId& /*id*/) const { return false; }
   // Returns the token that this replica must present to its primary. It is empty without sync-replication.
   [[nodiscard]] virtual SyncToken source_token() const = 0;
-  [[nodiscard]] virtual bool accepts_token(const SyncToken& token) const = 0;
   // Returns whether synchronous replication is on. Writes must then advance the replication offset even if no
   // replica is connected.
   [[nodiscard]] virtual bool commits_synchronously() const = 0;

@@ -14,6 +14,14 @@ namespace skein {
 
 using Phase = ReplicaSession::Phase;
 
+namespace {
+
+SyncAdmission admission_of(const ReplicaSession& replica, const ReplicationOwner& node) {
+  return decide_sync_admission(replica.source, node.sync_source_status(replica.token));
+}
+
+}  // namespace
+
 std::string real_ip_of(const Session& session) {
   std::string ip = session.address.substr(0, session.address.rfind(':'));
   if (ip.size() > 2 && ip.front() == '[' && ip.back() == ']') ip = ip.substr(1, ip.size() - 2);
@@ -45,17 +53,14 @@ void Replicas::serve(Session& session, const SyncRequest& request) {
   if (session.replica == nullptr) session.replica = std::make_unique<ReplicaSession>();
   if (session.replica->is_replica()) return;
   ReplyWriter& reply = session.writer();
-  // The replica's shard would be replaced by what this node has, which is nothing if it is new.
-  if (const NodeId& meant = session.replica->source; !meant.is_none() && meant != parts_.node.own_id()) {
-    reply.error(fmt::format("NOMASTERLINK This server is not node {}, which used to have this address",
-                            meant.view()));
-    return;
+  // A request can change this node's role or generation, unless it was intended for another node.
+  if (admission_of(*session.replica, parts_.node) != SyncAdmission::kWrongNode) {
+    if (request.takes_over && !take_over(session, request)) return;
+    if (const auto id = ReplicationId::parse(request.id); id && request.next_byte > 0)
+      parts_.node.on_sync_request(*id, ReplOffset{request.next_byte - 1});
   }
-  if (request.takes_over && !take_over(session, request)) return;
-  if (const auto id = ReplicationId::parse(request.id); id && request.next_byte > 0)
-    parts_.node.on_sync_request(*id, ReplOffset{request.next_byte - 1});
-  if (const std::string_view error = why_not_now(session.replica->token); !error.empty()) {
-    reply.error(error);
+  if (const auto verdict = admission_of(*session.replica, parts_.node); verdict != SyncAdmission::kAdmit) {
+    reply.error(describe_sync_refusal(verdict, session.replica->source));
     return;
   }
   // Replies under way would end up inside the snapshot.
@@ -82,18 +87,10 @@ void Replicas::serve(Session& session, const SyncRequest& request) {
   remove_doomed();
 }
 
-std::string_view Replicas::why_not_now(const SyncToken& token) const {
-  if (!token.empty() && !parts_.node.accepts_token(token))
-    return "NOMASTERLINK This node is not the primary that the replica's shard record names";
-  if (owner_.follows_primary() && !owner_.has_data())
-    return "NOMASTERLINK Can't SYNC while not connected with my master";
-  return parts_.node.refuses_replicas() ? errors::kLoading : std::string_view();
-}
-
 // It is known now what the replica can hold.
 void Replicas::admit(Follower& follower) {
-  if (const std::string_view error = why_not_now(follower.facts().token); !error.empty())
-    return turn_away(follower, error);
+  if (const auto verdict = admission_of(follower.facts(), parts_.node); verdict != SyncAdmission::kAdmit)
+    return turn_away(follower, describe_sync_refusal(verdict, follower.facts().source));
   if (refuse_if_too_old(follower)) return;
   follower.is_admitted = true;
   if (refusal_ && refusal_->replica == name_of_replica(follower.session)) {
