@@ -3,7 +3,7 @@
 if(SKEIN_LARGE_UNITS)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 endif()
-file(GLOB sim_sources CONFIGURE_DEPENDS *.cc machines/*.cc replication/*.cc rules/*.cc runs/*.cc)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.cc machines/*.cc rules/*.cc runs/*.cc)
 set(sim_test_sources ${sim_sources})
 list(FILTER sim_test_sources INCLUDE REGEX "_test\\.cc$")
 list(FILTER sim_sources EXCLUDE REGEX "_test\\.cc$")

@@ -119,6 +119,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.sync_replication = shape.sync_replication;
   settings.min_sync_replicas = shape.min_sync_replicas;
   settings.quorum = shape.quorum;
+  settings.replica_validity_factor = shape.validity_factor;
   if (shape.sync_replication) data_witness_.use_sync_rules();
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
     if (shape.zones > 0)
@@ -130,6 +131,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
     clocks.wall_ahead = milliseconds{static_cast<std::int64_t>(random_.below(400)) - 200};
     hosts_.push_back(std::make_unique<Host>(World{queue_, journal_, network_, witness_, data_witness_},
                                             HostId{i}, address_of(i), settings, clocks, random_.next()));
+    hosts_.back()->set_replication(shape.replication);
   }
 }
 
@@ -142,6 +144,7 @@ Host& Sim::replace_disk(HostId id) {
   hosts_[id.value] =
       std::make_unique<Host>(World{queue_, journal_, network_, witness_, data_witness_}, id, old.ip(),
                              old.settings(), HostClocks{.up_before = 1h}, random_.next());
+  host(id).set_replication(old.replication());
   return host(id);
 }
 

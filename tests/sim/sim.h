@@ -58,6 +58,8 @@ struct ClusterShape {
   // If false, cluster-require-full-coverage is off and each shard has two slots, which is faster to simulate.
   bool has_all_slots = true;
   ClusterQuorum quorum = ClusterQuorum::kPrimaries;
+  int validity_factor = 10;
+  ReplicationSettings replication{};
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };

@@ -8,7 +8,6 @@
 #include <skein/base/random.h>
 #include <skein/cluster/node/node.h>
 #include <skein/replication/commit/commit_machine.h>
-#include <skein/replication/id_keeper.h>
 
 #include <functional>
 #include <list>
@@ -23,6 +22,7 @@
 #include "event_queue.h"
 #include "migration_link.h"
 #include "network.h"
+#include "replication_node.h"
 
 namespace skein::sim {
 
@@ -46,13 +46,13 @@ struct WriteRequest {
   std::optional<MonoTime> arrived{};  // By the node's clock, when it first saw the request.
 };
 
-class DataNode final : public Peer, public SlotKeys {
+class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Owner {
  public:
   DataNode(Host& host, EventQueue& queue, Network& network, MachineId machine, DataWitness& witness,
            std::uint64_t seed);
 
   // The process. `saved` is what its disk holds; see host.h.
-  void start(Dataset saved);
+  void start(Dataset saved, const ReplicationSettings& settings);
   void end();
   void tick();
   // A primary that serves holds what its place holds, however soon it stops again.
@@ -63,6 +63,7 @@ class DataNode final : public Peer, public SlotKeys {
   // What the member asks for.
   void replicate_from(const ReplicateFrom& source);
   void stop_replicating();
+  void drop_source_link();
   void follow_id_grant();
   // Takes no more replication IDs from the cluster state machine.
   void run_standalone(bool as_primary);
@@ -72,7 +73,7 @@ class DataNode final : public Peer, public SlotKeys {
   void resume_writers() { writers_paused_until_ = {}; }
   void ask_to_take_over(const std::string& ip, std::uint16_t port);
   [[nodiscard]] DataStatus facts() const;
-  [[nodiscard]] DataStamp stamp() const { return ids_->stamp(data_.offset(), data_.offset()); }
+  [[nodiscard]] DataStamp stamp() const { return replication_->stamp(); }
 
   // What clients and operators ask for.
   void write(WriteRequest request);
@@ -85,8 +86,11 @@ class DataNode final : public Peer, public SlotKeys {
   // The replication ID and offset at which a data file ends.
   [[nodiscard]] static DataPosition position_of(const Dataset& file);
   // Whether it holds what its primary has sent it since it began to follow.
-  [[nodiscard]] bool is_in_sync() const { return source_ && is_in_sync_; }
-  [[nodiscard]] std::size_t replicas_in_sync() const { return replicas_.size(); }
+  [[nodiscard]] bool is_in_sync() const { return replication_ && replication_->link().is_streaming(); }
+  [[nodiscard]] bool is_loading() const { return replication_ && replication_->is_loading(); }
+  // The process must be up.
+  [[nodiscard]] ReplicationNode& replication() { return *replication_; }
+  [[nodiscard]] const ReplicationNode& replication() const { return *replication_; }
   [[nodiscard]] MachineId machine() const { return machine_; }
 
   [[nodiscard]] std::uint64_t keys_in(Slot slot) const override;
@@ -136,9 +140,36 @@ class DataNode final : public Peer, public SlotKeys {
 
     DataNode& node_;
   };
-  enum class MessageKind : std::uint8_t;
-  struct Message;
+  // The first byte of each packet on the client port.
+  enum class MessageKind : std::uint8_t {
+    kReplication,
+    kRestore,  // MIGRATE's key
+    kRestored,
+    kNotRestored,
+    kTakeOver,  // CLUSTER FAILOVER FORCE, as a client sends it
+    kMigration = MigrationLink::kPacketKind
+  };
 
+  // These implement ReplicationNode::Owner, in data_node_replication.cc.
+  [[nodiscard]] MonoTime now() const override;
+  ConnectionNumber connect(const ReplicationNode::Source& source) override;
+  void close(ConnectionNumber connection) override;
+  void send(ConnectionNumber connection, std::string_view bytes) override;
+  void log(const std::string& line) override;
+  [[nodiscard]] bool is_in_cluster() const override;
+  [[nodiscard]] SyncSourceStatus sync_source_status(const SyncToken& token) const override;
+  [[nodiscard]] SyncMetadata sync_metadata() const override;
+  [[nodiscard]] bool pauses_writes() const override;
+  void on_sync_request(const ReplicationId& id, ReplOffset offset) override;
+  void on_sync_admitted(const ReplicationId& replica_id, bool is_full) override;
+  void on_acknowledged() override;
+  [[nodiscard]] NodeId wanted_node(const ReplicationNode::Source& source) const override;
+  ReplOffset safe_offset(const SyncToken& token) override;
+  void before_flush(const SyncPayload& incoming) override;
+  void on_synced(const ReplicationNode::Source& source, const SyncMetadata& metadata, bool is_full) override;
+  void on_applied(std::span<const Change> changes) override;
+
+  [[nodiscard]] bool is_replica() const { return replication_->is_replica(); }
   [[nodiscard]] Judgement judge(const WriteRequest& request) const;
   [[nodiscard]] bool may_write() const;
   [[nodiscard]] bool is_in_flight(Slot slot, KeyNumber key) const;
@@ -147,22 +178,16 @@ class DataNode final : public Peer, public SlotKeys {
   void answer(const WriteRequest& request, WriteReply reply);
   void change(const Change& change);
 
-  void connect();
-  void drop_source_link();
-  void drop_replicas();
   void end_flights(const std::function<bool(const Flight&)>& which);
-  void on_sync(LinkId replica, const Message& message);
-  void on_full_copy(const Message& message, const std::vector<Change>& contents);
-  void on_restore(LinkId link, const Message& message, const Change& key);
+  void on_restore(LinkId link, const Change& key);
   void land();
   void on_restored(LinkId link, bool is_done);
   void release_restores();
   void update_commit();
-  void send_ack();
   // Returns whether the reply has to wait for the in-sync set, and holds it if so.
   bool hold_uncommitted(const std::shared_ptr<Reply>& reply);
   void release(Commit commit, ReplOffset committed);
-  void send(LinkId link, const Message& message, const std::vector<Change>& changes = {});
+  void send_message(LinkId link, MessageKind kind, const Change& key = {});
   [[nodiscard]] bool may_take_key(Slot slot) const;
 
   Host& host_;
@@ -173,31 +198,18 @@ class DataNode final : public Peer, public SlotKeys {
   Random random_;
 
   Dataset data_;
-  std::optional<IdKeeper> ids_{std::in_place, data_.ids(),
-                               random_};  // It is replaced when the process starts.
+  std::optional<ReplicationNode> replication_;  // It exists while the process is up.
   MigrationLink migration_{host_, *this};
   std::uint64_t last_link_ = 0;
-
-  // As a replica.
-  std::optional<ReplicateFrom> source_;
-  LinkId link_;
-  bool link_is_up_ = false;
-  bool is_in_sync_ = false;
-  bool has_had_data_ = false;
-  bool has_client_writes_ = false;
-  MonoTime link_opened_{};
-  MonoTime last_heard_{};
-  std::optional<ReplOffset> sent_ack_;  // The last acknowledgement on `link_`.
+  LinkId primary_link_;
 
   // As a primary.
-  std::map<LinkId, ReplOffset> replicas_;  // in sync, and what they have acknowledged
   MonoTime writers_paused_until_{};
   std::list<WriteRequest> waiting_;
   HeldReplies<std::shared_ptr<Reply>> held_;
   std::list<Flight> flights_;
-  MonoTime last_ping_{};
   // For synchronous replication.
-  std::map<LinkId, ReplicaAck> acks_;
+  std::vector<ReplicaAck> acks_;
   UncommittedKeys uncommitted_;
   std::optional<Commits> commit_{std::in_place, *this};  // It is replaced when the process ends.
   LinkId takeover_link_;                                 // to the replica that was asked to take over last

@@ -30,37 +30,22 @@ void Dataset::put(const Change& change) {
   if (here->second.empty()) slots_.erase(here);
 }
 
-void Dataset::apply(const Change& change) {
-  put(change);
-  offset_ = offset_ + kChangeBytes;
-  changes_.push_back(change);
-  if (changes_.size() > kKeptChanges) changes_.pop_front();
-}
-
-void Dataset::clear() {
-  slots_.clear();
-  total_ = 0;
-}
-
 bool Dataset::includes(const ReplicationId& history, ReplOffset offset) const {
-  return offset <= offset_ && history_.includes(history, offset);
+  return offset <= stamp_.offset && history_.includes(history, offset);
 }
 
-Dataset Dataset::to_file() const {
+Dataset Dataset::without_position() const {
   Dataset file;
   file.slots_ = slots_;
   file.total_ = total_;
-  file.history_.id = history_.id;
-  file.offset_ = offset_;
   return file;
 }
 
-std::optional<std::vector<Change>> Dataset::changes_since(const ReplicationId& history,
-                                                          ReplOffset offset) const {
-  const std::int64_t behind = offset_ - offset;
-  const auto missing = static_cast<std::size_t>(behind / kChangeBytes);
-  if (!includes(history, offset) || missing > changes_.size()) return std::nullopt;
-  return std::vector<Change>(changes_.end() - static_cast<std::ptrdiff_t>(missing), changes_.end());
+Dataset Dataset::to_file() const {
+  Dataset file = without_position();
+  file.history_.id = stamp_.id;
+  file.set_position(stamp_, database_);
+  return file;
 }
 
 std::vector<Change> Dataset::contents() const {
@@ -71,15 +56,8 @@ std::vector<Change> Dataset::contents() const {
   return all;
 }
 
-void Dataset::replace(const ReplicationId& history, ReplOffset offset, const std::vector<Change>& contents) {
-  *this = {};
-  for (const Change& change : contents) put(change);
-  history_.id = history;
-  offset_ = offset;
-}
-
 std::optional<DataVersion> version_of(const Dataset& data) {
-  const auto id = VersionedId::decode(data.history());
+  const auto id = VersionedId::decode(data.stamp().id);
   return id ? std::optional(DataVersion{id->generation, data.offset()}) : std::nullopt;
 }
 

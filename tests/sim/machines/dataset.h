@@ -1,7 +1,7 @@
 // What a simulated node holds: numbers under keys, by slot, and the history that made them.
 //
 // A history is a name and an offset, as in replication: two nodes with the same pair hold the
-// same keys. The last changes are kept, so that a replica that missed a few need not copy all.
+// same keys.
 #pragma once
 
 #include <skein/base/data_version.h>
@@ -9,7 +9,6 @@
 #include <skein/replication/history.h>
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -28,8 +27,6 @@ struct Change {
 };
 // A change to this slot carries slot migration marks instead of a key. Its value identifies their text.
 inline constexpr Slot kMarksSlot{kSlotCount};
-// How far the offset goes for each change.
-inline constexpr std::int64_t kChangeBytes = 32;
 
 class Dataset {
  public:
@@ -40,41 +37,44 @@ class Dataset {
   [[nodiscard]] std::uint64_t total_keys() const { return total_; }
   [[nodiscard]] const std::map<Slot, Keys>& slots() const { return slots_; }
 
-  void apply(const Change& change);
-  void clear();
+  // Changes a key, but not the position.
+  void put(const Change& change);
 
   [[nodiscard]] const ReplicationId& history() const { return history_.id; }
   [[nodiscard]] ReplicationId former_history() const {
     return history_.former ? history_.former->id : ReplicationId{};
   }
-  [[nodiscard]] ReplOffset offset() const { return offset_; }
+  [[nodiscard]] ReplOffset offset() const { return stamp_.offset; }
+  // The position that a file of this data records. Its ID differs from history() while a replica is catching
+  // up with a new generation.
+  [[nodiscard]] const DataStamp& stamp() const { return stamp_; }
+  // The database that the replication stream has selected at offset(), or -1.
+  [[nodiscard]] int database() const { return database_; }
+  void set_position(const DataStamp& stamp, int database) {
+    stamp_ = stamp;
+    database_ = database;
+  }
   [[nodiscard]] bool is_at_position_of(const Dataset& other) const {
-    return offset_ == other.offset_ && history() == other.history();
+    return offset() == other.offset() && stamp_.id == other.stamp_.id;
   }
   // The replication IDs, which the product's IdKeeper changes.
   [[nodiscard]] History& ids() { return history_; }
   [[nodiscard]] const History& ids() const { return history_; }
   // Whether this dataset has passed through that replication ID and offset.
   [[nodiscard]] bool includes(const ReplicationId& history, ReplOffset offset) const;
-  // What who holds this much is missing; nothing when it must copy all.
-  [[nodiscard]] std::optional<std::vector<Change>> changes_since(const ReplicationId& history,
-                                                                 ReplOffset offset) const;
 
-  // Returns what an RDB or AOF holds: the keys, the replication ID and the offset, but no backlog.
+  // Returns what an RDB or AOF holds: the keys, the replication ID and the offset, but no earlier IDs.
   [[nodiscard]] Dataset to_file() const;
+  // Returns a file that has only the keys, like Redis's AOF.
+  [[nodiscard]] Dataset without_position() const;
   [[nodiscard]] std::vector<Change> contents() const;
-  void replace(const ReplicationId& history, ReplOffset offset, const std::vector<Change>& contents);
 
  private:
-  static constexpr std::size_t kKeptChanges = 2000;
-
-  void put(const Change& change);
-
   std::map<Slot, Keys> slots_;
   std::uint64_t total_ = 0;
   History history_;
-  ReplOffset offset_;
-  std::deque<Change> changes_;  // the last ones, up to offset_
+  DataStamp stamp_;
+  int database_ = -1;
 };
 
 [[nodiscard]] std::optional<DataVersion> version_of(const Dataset& data);

@@ -49,6 +49,10 @@ std::string Host::name() const { return fmt::format("node{}", id_.value); }
 
 void Host::note(const std::string& line) { journal_().note(name() + " " + line); }
 
+void Host::trace(const std::string& line) {
+  if (journal_().is_tracing()) journal_().detail(name() + " says: " + line);
+}
+
 Now Host::now() const {
   const auto world = world_.queue.now().time_since_epoch();
   const auto up = nanoseconds{static_cast<std::int64_t>(static_cast<double>(world.count()) * clocks_.rate)};
@@ -83,7 +87,8 @@ void Host::start() {
   lost_its_data_ = had_keys_ && is_empty;
   world_.data_witness.writes().on_restart(*this, saved_data_);
   is_loading_ = !is_empty && load_time_ > nanoseconds{0};
-  data_.start(saved_data_);
+  data_.start(saved_data_, replication_);
+  data_.replication().set_loading(is_loading_);
   snapshot_ = synced_data_ = saved_data_;
   snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
@@ -113,6 +118,7 @@ void Host::start() {
 void Host::finish_loading() {
   note("has loaded its file");
   is_loading_ = false;
+  data_.replication().set_loading(false);
   report_loaded_data();
   settle();
 }
@@ -163,7 +169,7 @@ void Host::lose_power() {
 
 void Host::shut_down() {
   if (!is_running() || is_shutting_down_) return;
-  if (is_loading_) return kill();
+  if (is_loading()) return kill();
   note("is told to end");
   is_shutting_down_ = true;
   give_data_facts();
@@ -190,7 +196,7 @@ void Host::stop_when_released(nanoseconds delay) {
 }
 
 void Host::stop_cleanly() {
-  if (is_up() && !is_loading_) seal_.on_clean_stop();
+  if (is_up() && !is_loading()) seal_.on_clean_stop();
   kill();
 }
 
@@ -522,8 +528,7 @@ void Host::carry_out(const StateChanged& effect) {
 }
 
 void Host::carry_out(const LogEvent& effect) {
-  const auto line = name() + " says: " + effect.text;
-  effect.level < EventLevel::kNotice ? journal_().detail(line) : journal_().note(line);
+  effect.level < EventLevel::kNotice ? trace(effect.text) : note("says: " + effect.text);
 }
 
 void Host::carry_out(const SaveTopology& effect) {

@@ -90,13 +90,17 @@ class Host final : public Peer {
     saved_data_ = file;
     loads_snapshot_ = true;
   }
-  // Whether the data file is an RDB file, whose version is known while it loads.
-  [[nodiscard]] bool loads_snapshot() const { return loads_snapshot_; }
+  // Whether the process is loading its own RDB file, whose version is known meanwhile.
+  [[nodiscard]] bool loads_snapshot() const { return loads_snapshot_ && is_loading_; }
   // Sets how long each later start takes to load a file that has keys. Meanwhile the node runs its cluster
   // bus, but refuses clients and does not replicate. data().data() already holds the whole file, for the
   // checks.
   void set_load_time(nanoseconds time) { load_time_ = time; }
-  [[nodiscard]] bool is_loading() const { return is_loading_; }
+  // Whether the process is loading its own file or a full sync.
+  [[nodiscard]] bool is_loading() const { return data_.is_loading(); }
+  // These apply from the next start.
+  void set_replication(const ReplicationSettings& settings) { replication_ = settings; }
+  [[nodiscard]] const ReplicationSettings& replication() const { return replication_; }
   // BGSAVE. The host also does this periodically.
   void save_snapshot();
   // CONFIG SET followed by CONFIG REWRITE.
@@ -132,7 +136,10 @@ class Host final : public Peer {
   void data_has_come();
   void on_sync_request(const DataPosition& position);
   // All of it, in a file that is on the disk before the old data goes.
-  void full_copy_is_saved() { snapshot_ = synced_data_ = data_.data().to_file(); }
+  void save_full_sync(const Dataset& data) { snapshot_ = synced_data_ = data.to_file(); }
+  void follow_recovery_points(std::string_view text) {
+    node_->follow_recovery_points(RecoveryPoints::parse(text));
+  }
   // Processes an input to the SlotMigrator, if the run has migrations.
   void settle_migration();
   [[nodiscard]] SlotMigrator& migrator() { return node_->migrator(); }
@@ -191,6 +198,8 @@ class Host final : public Peer {
   void install_conf(const std::string& text);
 
   void note(const std::string& line);
+  // Prints a log line if SKEIN_SIM_TRACE is set.
+  void trace(const std::string& line);
   // What waits in an outbound or inbound link.
   [[nodiscard]] std::size_t link_bytes(LinkId link) const {
     return world_.network.bytes_queued(machine_, link);
@@ -264,6 +273,7 @@ class Host final : public Peer {
   std::string ip_;
   std::map<std::string, std::vector<std::string>> dns_;
   NodeSettings settings_;
+  ReplicationSettings replication_;
   HostClocks clocks_;
   Random random_;
   MachineId machine_;

@@ -119,6 +119,7 @@ class Journal {
   void note(const std::string& line);
   // Worth telling only to who reads every line.
   void detail(const std::string& line);
+  [[nodiscard]] bool is_tracing() const { return tell_all_; }
   // A rule is broken. The first one stands; the run ends with it.
   void violation(std::string what);
 

@@ -22,7 +22,8 @@ void MigrationLink::reset() {
 }
 
 bool MigrationLink::may_write() const {
-  return !data_.source_ && host_.node().id_grant() && host_.now().mono >= data_.writers_paused_until_;
+  return !data_.is_replica() && !data_.is_loading() && host_.node().id_grant() &&
+         host_.now().mono >= data_.writers_paused_until_;
 }
 
 void MigrationLink::advance() {

@@ -33,9 +33,11 @@ void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVe
   if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)
     return;
   const Dataset& data = other.data().data();
-  const auto id = VersionedId::decode(data.history());
+  const auto id = VersionedId::decode(data.stamp().id);
   if (!id || id->shard_hash != hash_shard_id(chooser.node().shard_id()) || data.total_keys() == 0) return;
-  if ((chooser.node().shard_record() != nullptr ? version_of(data) : versions_.ranked_version(data)) > chosen)
+  // Pings after the last write do not make a dataset newer.
+  const std::optional written = DataVersion{id->generation, data.stamp().last_write};
+  if ((chooser.node().shard_record() != nullptr ? written : versions_.ranked_version(data)) > chosen)
     journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
 }
 

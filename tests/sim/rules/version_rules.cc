@@ -31,8 +31,8 @@ void VersionRules::on_id_used(const Host& primary) {
 }
 
 std::optional<DataVersion> VersionRules::ranked_version(const Dataset& data) const {
-  ReplicationId id = data.history();
-  ReplOffset offset = data.offset();
+  ReplicationId id = data.stamp().id;
+  ReplOffset offset = data.stamp().last_write;
   while (open_recoveries_.contains(id) && offset <= open_recoveries_.at(id).idle_until) {
     offset = std::min(offset, open_recoveries_.at(id).loaded_offset);
     id = open_recoveries_.at(id).loaded_id;

@@ -42,6 +42,7 @@ namespace {
 // R1. A replica brings a high generation from another shard, and then the whole shard restarts.
 void replica_has_generation_of_other_shard(VersionStage& stage) {
   Host& moved = stage.sim.host(HostId{4});
+  stage.write(stage.sim.host(HostId{1}), Shard{1});
   stage.restart_and_write(stage.sim.host(HostId{1}), Shard{1});
   stage.sim.run_for(seconds{2});
   stage.cut_replication(stage.primary, moved);

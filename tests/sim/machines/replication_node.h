@@ -1,0 +1,251 @@
+// The replication of one simulated process, as a primary and as a replica. It speaks the real protocol, and
+// the product's PrimaryLinkMachine, ReplicationLog, EffectEncoder, IdKeeper, FullSyncPlan,
+// decide_sync_admission and judge_sync make its decisions. It knows nothing of clusters or Sentinels.
+//
+// A full sync has the server's steps, and a fault can strike between any two: the primary's delay, the
+// transfer, the fsync of the received file, the flush of the old data, and the load.
+#pragma once
+
+#include <skein/base/random.h>
+#include <skein/replication/effect_encoder.h>
+#include <skein/replication/full_sync_plan.h>
+#include <skein/replication/id_keeper.h>
+#include <skein/replication/log.h>
+#include <skein/replication/primary_link_machine.h>
+#include <skein/replication/sync_admission.h>
+#include <skein/resp/request_parser.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataset.h"
+#include "sync_payload.h"
+
+namespace skein::sim {
+
+// Identifies a connection within one process. 0 means none.
+using ConnectionNumber = std::uint64_t;
+
+// With the defaults, a full sync takes no longer than its packets.
+struct ReplicationSettings {
+  std::size_t backlog = std::size_t{64} * 1024;
+  std::size_t value_size = 0;  // Large values make a few writes overflow the backlog.
+  int databases = 1;           // A change's slot selects its database.
+  seconds ping_period{1};
+  seconds timeout{6};
+  FullSyncPolicy full_sync{};
+  nanoseconds transfer_time{0};
+  nanoseconds fsync_time{0};
+  nanoseconds load_time{0};
+};
+
+class ReplicationNode {
+ public:
+  // The primary of a replica. Only cluster nodes have an ID and a token.
+  struct Source {
+    std::string ip;
+    std::uint16_t port = 0;
+    NodeId id{};
+    SyncToken token{};
+  };
+
+  // An inbound connection.
+  struct Replica {
+    enum class Stage : std::uint8_t { kHandshake, kAwaitsSnapshot, kInTransfer, kAwaitsAck, kOnline };
+    Stage stage = Stage::kHandshake;
+    std::string ip;
+    std::uint16_t port = 0;
+    NodeId wanted;
+    SyncToken token;
+    bool has_data = false;  // It has resynced partially, or acknowledged its full sync.
+    ReplOffset acknowledged;
+    std::optional<ReplOffset> safe;  // What it has acknowledged for synchronous replication.
+    MonoTime heard{};
+    std::optional<ReplicationLog::Reader> reader;
+  };
+
+  // The process around the node. The defaults are those of a standalone server.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    [[nodiscard]] virtual MonoTime now() const = 0;
+    // These three must not call back. A connection attempt ends in on_connected() or on_lost().
+    virtual ConnectionNumber connect(const Source& source) = 0;
+    virtual void close(ConnectionNumber connection) = 0;
+    virtual void send(ConnectionNumber connection, std::string_view bytes) = 0;
+    virtual void log(const std::string& /*line*/) {}
+
+    // A cluster node takes its replication IDs from follow_id_grant().
+    [[nodiscard]] virtual bool is_in_cluster() const { return false; }
+
+    // The primary's side. The node adds its role, its link and its loading to the status.
+    [[nodiscard]] virtual SyncSourceStatus sync_source_status(const SyncToken& token) const {
+      return {.rejects_token = !token.empty()};
+    }
+    [[nodiscard]] virtual SyncMetadata sync_metadata() const { return {}; }
+    [[nodiscard]] virtual bool pauses_writes() const { return false; }
+    virtual void on_sync_request(const ReplicationId& /*id*/, ReplOffset /*offset*/) {}
+    virtual void on_sync_admitted(const ReplicationId& /*replica_id*/, bool /*is_full*/) {}
+    virtual void on_acknowledged() {}
+
+    // The replica's side.
+    [[nodiscard]] virtual NodeId wanted_node(const Source& source) const { return source.id; }
+    // Returns the offset to acknowledge on a link with a token.
+    virtual ReplOffset safe_offset(const SyncToken& /*token*/) { return {}; }
+    // The dataset is still the old one, and is replaced when this returns.
+    virtual void before_flush(const SyncPayload& /*incoming*/) {}
+    virtual void on_synced(const Source& /*source*/, const SyncMetadata& /*metadata*/, bool /*is_full*/) {}
+    // A command or a transaction of the stream has been executed. A ping has no changes.
+    virtual void on_applied(std::span<const Change> /*changes*/) {}
+  };
+
+  struct Counters {
+    std::uint64_t failed_syncs = 0;
+    std::uint64_t damaged_streams = 0;
+    std::uint64_t wrong_databases = 0;  // Writes that arrived while another database was selected.
+  };
+
+  // Starts a process that has loaded `data`, which the node keeps up to date from then on. If the data has no
+  // replication ID, it gets a new one. A standalone server must call follow() or promote() next.
+  ReplicationNode(Owner& owner, Dataset& data, Random& random, const ReplicationSettings& settings,
+                  std::string ip, std::uint16_t port);
+  ReplicationNode(const ReplicationNode&) = delete;
+  ReplicationNode& operator=(const ReplicationNode&) = delete;
+
+  // While the node is loading, a change of its role waits for the end of the load.
+  void follow(const Source& source);
+  void promote();
+  // Reports whether the process is loading its own file.
+  void set_loading(bool is_loading);
+  void follow_id_grant(const std::optional<IdGrant>& grant);
+  void leave_cluster();
+
+  // Executes changes on a primary. Several form a transaction.
+  void write(std::span<const Change> changes);
+  void write(const Change& change) { write({&change, 1}); }
+  void request_acks();
+  // Starts full syncs without their delay from now on, as a shutdown does.
+  void hurry_full_syncs() { settings_.full_sync.delay = {}; }
+  // On a link with a token, acknowledges the safe offset if it has changed.
+  void acknowledge_progress();
+  // Call this about every 100 ms.
+  void tick();
+
+  void on_connected(ConnectionNumber connection);
+  void on_lost(ConnectionNumber connection);
+  // A connection that connect() has not returned is a replica's, whose sends must arrive unsplit. Do not pass
+  // on the bytes of a closed connection.
+  void on_bytes(ConnectionNumber connection, std::string_view bytes);
+
+  [[nodiscard]] const std::optional<Source>& source() const { return source_; }
+  [[nodiscard]] bool is_replica() const { return source_.has_value(); }
+  [[nodiscard]] bool is_loading() const { return loads_file_ || is_loading_sync(); }
+  // The dataset is already the new one during the load, because the file has replaced the old one.
+  [[nodiscard]] bool is_loading_sync() const { return incoming_ && incoming_->is_flushed; }
+  [[nodiscard]] const PrimaryLinkMachine& link() const { return link_; }
+  // Returns max() if the replica has not synced since it began to follow its primary.
+  [[nodiscard]] milliseconds primary_silence() const;
+  [[nodiscard]] const std::map<ConnectionNumber, Replica>& replicas() const { return replicas_; }
+  [[nodiscard]] const ReplicationLog& log() const { return log_; }
+  [[nodiscard]] const IdKeeper& ids() const { return ids_; }
+  [[nodiscard]] DataStamp stamp() const { return ids_.stamp(log_.end(), log_.last_write()); }
+  [[nodiscard]] const Counters& counters() const { return counters_; }
+
+ private:
+  // The snapshot that a primary is writing or sending.
+  struct Outgoing {
+    std::string head;  // What a replica gets at once.
+    std::string rest;
+    MonoTime done_at;
+  };
+  // The full sync that a replica is receiving or loading.
+  struct Incoming {
+    ReplicationId id;
+    ReplOffset offset;
+    std::string bytes{};
+    std::optional<SyncPayload> payload{};  // It is set once the transfer is complete.
+    bool is_flushed = false;
+    MonoTime next_step_at{};
+  };
+
+  void apply_deferred_role();
+  void update_position();
+  [[nodiscard]] int database_of(const Change& change) const {
+    return change.slot.value % settings_.databases;
+  }
+
+  // These are in replication_primary.cc.
+  void propagate_bare(std::initializer_list<std::string_view> words);
+  void feed_replicas();
+  void tick_replicas(MonoTime now);
+  void on_requests(ConnectionNumber connection, std::string_view bytes);
+  void on_ack(Replica& replica, const Arguments& words);
+  [[nodiscard]] SyncAdmission admission_of(const Replica& replica) const;
+  void on_psync(ConnectionNumber connection, std::string_view id, std::int64_t next_byte);
+  void advance_snapshot();
+  void start_snapshot(const FullSyncPlan::Start& start);
+  void attach(ConnectionNumber connection);
+  void drop_replica(ConnectionNumber connection);
+  void drop_replicas();
+
+  // These are in replication_replica.cc.
+  void handle(const PrimaryLinkMachine::Effects& effects);
+  void carry_out(const link_effect::Connect& effect);
+  void carry_out(const link_effect::Close& effect);
+  void carry_out(const link_effect::Send& effect);
+  void carry_out(const link_effect::BeginFullSync& effect);
+  void carry_out(const link_effect::Payload& effect) { incoming_->bytes += effect.bytes; }
+  void carry_out(const link_effect::PayloadComplete& effect);
+  void carry_out(const link_effect::AbandonFullSync& /*effect*/) { incoming_.reset(); }
+  void carry_out(const link_effect::Continue& effect);
+  void carry_out(const link_effect::Stream& effect);
+  void carry_out(const link_effect::Acknowledge& effect);
+  void carry_out(const link_effect::TakeOverAnswered& /*effect*/) {}
+  void carry_out(const link_effect::Say& effect) { owner_.log(effect.text); }
+  void send_ack();
+  void advance_full_sync();
+  void flush_old_data();
+  // Executes the next command or transaction, and returns false if there is no complete one.
+  bool execute_next();
+  void abandon_stream();
+
+  Owner& owner_;
+  Dataset& data_;
+  Random& random_;
+  ReplicationSettings settings_;
+  std::string value_;
+  ReplicationLog log_;
+  EffectEncoder encoder_{log_};  // On a replica, it only records the selected database.
+  IdKeeper ids_;
+  DataStamp loaded_;
+  bool loads_file_ = false;
+  Counters counters_;
+
+  std::map<ConnectionNumber, Replica> replicas_;
+  FullSyncPlan plan_;
+  std::optional<Outgoing> outgoing_;
+  MonoTime pinged_at_{};
+  MonoTime checked_at_{};
+  std::vector<std::string_view> pieces_;
+
+  std::optional<Source> source_;
+  std::optional<Source> next_source_;
+  bool is_role_deferred_ = false;
+  PrimaryLinkMachine link_;
+  ConnectionNumber connection_ = 0;
+  std::optional<Incoming> incoming_;
+  std::string stream_;  // Received, but not executed yet.
+  Arguments command_;
+  std::vector<Change> unit_;
+  std::uint64_t role_changes_ = 0;
+  bool was_streaming_ = false;
+  std::optional<MonoTime> down_since_;
+  std::optional<ReplOffset> sent_safe_;
+};
+
+}  // namespace skein::sim

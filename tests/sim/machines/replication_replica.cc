@@ -1,0 +1,164 @@
+// The side of ReplicationNode that follows a primary, as the server's PrimaryLink and FullSync classes do.
+#include <skein/base/text.h>
+#include <skein/resp/request_text.h>
+
+#include <utility>
+
+#include "replication_node.h"
+
+namespace skein::sim {
+
+void ReplicationNode::handle(const PrimaryLinkMachine::Effects& effects) {
+  if (std::exchange(was_streaming_, link_.is_streaming()) && !was_streaming_) down_since_ = owner_.now();
+  // The owner can change the node's role in a callback, which voids the remaining effects.
+  const std::uint64_t role = role_changes_;
+  for (const LinkEffect& effect : effects) {
+    if (role != role_changes_) return;
+    std::visit([this](const auto& one) { carry_out(one); }, effect);
+  }
+}
+
+milliseconds ReplicationNode::primary_silence() const {
+  const std::optional<MonoTime> since = link_.is_streaming() ? link_.heard() : down_since_;
+  return since ? std::chrono::duration_cast<milliseconds>(owner_.now() - *since) : milliseconds::max();
+}
+
+void ReplicationNode::carry_out(const link_effect::Connect& /*effect*/) {
+  connection_ = owner_.connect(*source_);
+}
+
+void ReplicationNode::carry_out(const link_effect::Close& /*effect*/) {
+  if (connection_ != 0) owner_.close(std::exchange(connection_, 0));
+  stream_.clear();
+  sent_safe_.reset();
+}
+
+void ReplicationNode::carry_out(const link_effect::Send& effect) {
+  if (connection_ != 0) owner_.send(connection_, effect.bytes);
+}
+
+void ReplicationNode::carry_out(const link_effect::Acknowledge& /*effect*/) {
+  if (!source_->token.empty()) sent_safe_ = owner_.safe_offset(source_->token);
+  send_ack();
+}
+
+void ReplicationNode::acknowledge_progress() {
+  if (!link_.is_streaming() || source_->token.empty()) return;
+  const ReplOffset safe = owner_.safe_offset(source_->token);
+  if (std::exchange(sent_safe_, safe) != safe) send_ack();
+}
+
+void ReplicationNode::send_ack() {
+  const Digits offset(log_.end().value);
+  link_effect::Send request;
+  request.bytes.reserve(96);
+  if (sent_safe_) {
+    request_text::append(request.bytes, {"REPLCONF", "ACK", offset, "SACK", Digits(sent_safe_->value)});
+  } else {
+    request_text::append(request.bytes, {"REPLCONF", "ACK", offset});
+  }
+  carry_out(request);
+}
+
+void ReplicationNode::carry_out(const link_effect::Continue& effect) {
+  ids_.on_continued(effect.id.value_or(data_.history()), effect.begins_at, log_.end());
+  update_position();
+  if (effect.id) drop_replicas();
+  owner_.on_synced(Source(*source_), {effect.recovery_points}, false);
+}
+
+void ReplicationNode::carry_out(const link_effect::BeginFullSync& effect) {
+  incoming_ = Incoming{*effect.id, effect.offset};
+}
+
+void ReplicationNode::carry_out(const link_effect::PayloadComplete& /*effect*/) {
+  incoming_->payload = decode_payload(incoming_->bytes);
+  incoming_->next_step_at = owner_.now() + settings_.fsync_time;
+  if (incoming_->payload) return;
+  ++counters_.failed_syncs;
+  handle(link_.on_sync_failed(SyncFailure::kDamaged, "the checksum does not match", owner_.now()));
+}
+
+void ReplicationNode::advance_full_sync() {
+  if (!incoming_ || !incoming_->payload) return;
+  const MonoTime now = owner_.now();
+  if (!incoming_->is_flushed && now >= incoming_->next_step_at) flush_old_data();
+  if (now < incoming_->next_step_at) return;
+  const SyncMetadata metadata = std::move(incoming_->payload->metadata);
+  incoming_.reset();
+  if (!down_since_) down_since_ = link_.heard();
+  const std::uint64_t role = role_changes_;
+  const PrimaryLinkMachine::Effects effects = link_.on_installed(now);
+  owner_.on_synced(Source(*source_), metadata, true);
+  if (role == role_changes_) handle(effects);
+  apply_deferred_role();
+}
+
+void ReplicationNode::flush_old_data() {
+  owner_.before_flush(*incoming_->payload);
+  drop_replicas();
+  data_ = incoming_->payload->data;
+  encoder_.set_database(data_.database());
+  ids_.on_replaced(incoming_->id);
+  log_.restart(incoming_->offset);
+  loaded_ = {};
+  update_position();
+  incoming_->is_flushed = true;
+  if (data_.total_keys() > 0) incoming_->next_step_at = owner_.now() + settings_.load_time;
+}
+
+void ReplicationNode::carry_out(const link_effect::Stream& effect) {
+  stream_ += effect.bytes;
+  while (!stream_.empty() && execute_next()) owner_.on_applied(unit_);
+  acknowledge_progress();
+}
+
+bool ReplicationNode::execute_next() {
+  std::string_view rest = stream_;
+  int database = encoder_.database();
+  bool is_in_multi = false;
+  unit_.clear();
+  do {
+    if (rest.empty()) return false;
+    RequestParser parser;
+    command_.clear();
+    const auto status =
+        rest.starts_with('*') ? parser.parse(rest, {}, command_) : RequestParser::Status::kError;
+    if (status == RequestParser::Status::kNeedMore) return false;
+    const std::string_view name = status == RequestParser::Status::kRequest ? command_[0] : "";
+    if (const auto change = name == "SET" ? decode_change(command_[1]) : std::nullopt) {
+      if (change->slot != kMarksSlot && database_of(*change) != database) ++counters_.wrong_databases;
+      unit_.push_back(*change);
+    } else if (const auto number = name == "SELECT" ? parse_int64(command_[1]) : std::nullopt) {
+      database = static_cast<int>(*number);
+    } else if (name == "MULTI" || name == "EXEC") {
+      is_in_multi = name == "MULTI";
+    } else if (name != "PING" && name != "REPLCONF") {
+      abandon_stream();
+      return false;
+    }
+    rest.remove_prefix(parser.consumed());
+  } while (is_in_multi);
+
+  const bool wants_ack = command_[0] == "REPLCONF";
+  const ReplOffset begin = log_.end();
+  log_.append({stream_.data(), stream_.size() - rest.size()});
+  if (unit_.empty() ? command_[0] != "SELECT" : unit_.front().slot == kMarksSlot)
+    log_.note_no_writes(begin, log_.end());
+  stream_.erase(0, stream_.size() - rest.size());
+  encoder_.set_database(database);
+  for (const Change& change : unit_) data_.put(change);
+  feed_replicas();
+  if (wants_ack) carry_out(link_effect::Acknowledge{});
+  return true;
+}
+
+void ReplicationNode::abandon_stream() {
+  ++counters_.damaged_streams;
+  drop_replicas();
+  ids_.on_replaced(make_unversioned_id(random_));
+  update_position();
+  handle(link_.on_stream_broken("protocol error", owner_.now()));
+}
+
+}  // namespace skein::sim

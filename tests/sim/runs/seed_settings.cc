@@ -1,0 +1,30 @@
+#include "runs/seed_settings.h"
+
+#include "machines/event_queue.h"
+
+namespace skein::sim {
+
+using namespace std::chrono_literals;
+
+ReplicationSettings draw_replication_settings(Random& random) {
+  ReplicationSettings settings;
+  // The smallest backlog holds about 16 of the large values.
+  settings.backlog = std::size_t{16384} << (3 * random.below(3));
+  if (random.one_in(3)) settings.value_size = 1000;
+  if (random.one_in(2)) {
+    settings.ping_period = 10s;
+    settings.timeout = 60s;
+  }
+  settings.full_sync.diskless = !random.one_in(4);
+  constexpr seconds kDelays[] = {0s, 0s, 1s, 5s};
+  settings.full_sync.delay = kDelays[random.below(std::size(kDelays))];
+  const auto draw_step = [&](nanoseconds longest) {
+    return random.one_in(2) ? 0ns : draw_between(random, 0ns, longest);
+  };
+  settings.transfer_time = draw_step(1s);
+  settings.fsync_time = draw_step(300ms);
+  settings.load_time = draw_step(2s);
+  return settings;
+}
+
+}  // namespace skein::sim
