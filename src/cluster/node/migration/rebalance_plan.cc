@@ -132,7 +132,7 @@ void warn_of_shared_hosts(const Topology& topology, std::span<const Location> ho
     std::string fix = "Add a replica on another host";
     if (other != pairs.end()) {
       fix = fmt::format(
-          "After the run, send CLUSTER REPLICATE {} to {} and CLUSTER REPLICATE {} to {}. Both discard their copies and resync",
+          "After the run, send CLUSTER REPLICATE {} to {} and CLUSTER REPLICATE {} to {}, which discards their copies",
           other->primary.view(), name(own->replica), target.view(), name(other->replica));
       std::swap(own->replica, other->replica);
     }

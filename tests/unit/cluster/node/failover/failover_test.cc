@@ -259,7 +259,7 @@ TEST(Failover, AReplicaOfAnotherShardDoesNotStandBeforeItIsInSync) {
   net.kill(1);
   EXPECT_FALSE(net.run_finely(6s, [&] { return net.serves(6, 1); }));
   EXPECT_EQ(net.times_logged(6, "kNotInSync"), 1u);
-  EXPECT_TRUE(net.logged(6, "'cluster-replica-validity-factor 0'"));
+  EXPECT_TRUE(net.logged(6, "Writes that it lacks are lost"));
 }
 
 // The owner still copies from the former primary until the change is saved and it is told.
