@@ -88,4 +88,4 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} kept an old data file instead of overwriting it. Inspect it, and delete it if you do not need it."
+          summary: "{{ $labels.instance }} kept a data file that may be the last copy of some writes. CLUSTER DOCTOR names it."

@@ -25,6 +25,12 @@ constexpr std::string_view kMark = ".kept-";
 constexpr int kMaxScannedFiles = 200'000;
 constexpr std::string_view kTimeForm = "dddddddd-dddddd";
 
+std::size_t max_copies_of(CopyKind kind) {
+  // Placed files have a limit only because a script may put one in place at every start.
+  if (kind == CopyKind::kPlacedFile) return 8;
+  return kind == CopyKind::kTail ? 1 : 2;
+}
+
 bool is_time(std::string_view text) {
   return text.size() == kTimeForm.size() &&
          std::equal(text.begin(), text.end(), kTimeForm.begin(),
@@ -33,7 +39,7 @@ bool is_time(std::string_view text) {
 
 UnixMillis time_of_copy(const std::string& name) {
   std::tm utc{};
-  ::strptime(name.c_str() + name.size() - kTimeForm.size(), "%Y%m%d-%H%M%S", &utc);
+  ::strptime(name.c_str() + name.rfind(kMark) + kMark.size(), "%Y%m%d-%H%M%S", &utc);
   return {std::int64_t{::timegm(&utc)} * 1000};
 }
 
@@ -70,10 +76,6 @@ Result<void> copy_mounted(const std::string& path, const std::string& copy) {
 
 }  // namespace
 
-bool has_more_data(const DataSize& one, const DataSize& other) {
-  return one.keys && other.keys ? *one.keys > *other.keys : one.bytes > other.bytes;
-}
-
 std::string name_of_copy(std::string_view file, UnixMillis now) {
   const std::time_t time = now.value / 1000;
   std::tm utc{};
@@ -86,16 +88,20 @@ std::string_view copy_of(std::string_view name, std::string_view file) {
   const std::size_t size = file.size() + kMark.size() + kTimeForm.size();
   const bool is_copy = !file.empty() && name.size() >= size && name.starts_with(file) &&
                        name.substr(file.size()).starts_with(kMark) &&
-                       is_time(name.substr(file.size() + kMark.size(), kTimeForm.size())) &&
-                       is_copy_suffix(name.substr(size));
-  return is_copy ? name.substr(0, size) : std::string_view();
+                       is_time(name.substr(file.size() + kMark.size(), kTimeForm.size()));
+  if (!is_copy) return {};
+  const std::string_view copy = name.substr(0, name.find('.', size));
+  return copy.substr(size) == suffix_of(kind_of_copy(copy)) && is_copy_suffix(name.substr(copy.size()))
+             ? copy
+             : std::string_view();
 }
 
-std::vector<KeptCopy> choose_copies_to_delete(std::vector<KeptCopy> copies) {
-  if (copies.size() <= 2) return {};
+std::vector<KeptCopy> choose_copies_to_delete(std::vector<KeptCopy> copies, CopyKind kind) {
+  std::erase_if(copies, [&](const KeptCopy& copy) { return kind_of_copy(copy.name) != kind; });
+  if (copies.size() <= max_copies_of(kind)) return {};
   copies.pop_back();
-  copies.erase(std::max_element(copies.begin(), copies.end(),
-                                [](const KeptCopy& a, const KeptCopy& b) { return a.bytes < b.bytes; }));
+  for (std::size_t kept = 1; kept < max_copies_of(kind); ++kept)
+    copies.erase(std::ranges::max_element(copies, {}, &KeptCopy::bytes));
   return copies;
 }
 
@@ -112,40 +118,44 @@ std::vector<KeptCopy> find_copies(const std::string& path) {
   return copies;
 }
 
-std::string new_copy_name(const std::string& path, UnixMillis now) {
+std::string new_copy_name(const std::string& path, UnixMillis now, CopyKind kind) {
   const std::vector<KeptCopy> copies = find_copies(path);
   const std::string file = fs::path(path).filename().string();
   std::string name = name_of_copy(file, now);
-  if (copies.empty() || name > copies.back().name) return name;
+  if (copies.empty() || name > copies.back().name) return name.append(suffix_of(kind));
   // A copy was already made in this second, or the clock went back. The new name must still sort last, or the
   // copy could be deleted as an old one.
-  return name_of_copy(file, time_of_copy(copies.back().name) + std::chrono::seconds{1});
+  return name_of_copy(file, time_of_copy(copies.back().name) + std::chrono::seconds{1})
+      .append(suffix_of(kind));
 }
 
-void limit_copies(const std::string& path) {
-  const std::vector<KeptCopy> superfluous = choose_copies_to_delete(find_copies(path));
-  if (superfluous.empty()) return;
+void limit_copies(const std::string& path, CopyKind kind) {
+  for (const KeptCopy& copy : choose_copies_to_delete(find_copies(path), kind))
+    delete_copy(fs::path(path).replace_filename(copy.name));
+}
+
+void delete_copy(const std::string& copy) {
+  const std::string name = fs::path(copy).filename();
   std::vector<fs::path> parts;
-  for_each_part(path, [&](std::string_view copy, const fs::directory_entry& part) {
-    if (std::any_of(superfluous.begin(), superfluous.end(),
-                    [&](const KeptCopy& one) { return one.name == copy; }))
-      parts.push_back(part.path());
-  });
+  for_each_part(copy.substr(0, copy.rfind(kMark)),
+                [&](std::string_view found, const fs::directory_entry& part) {
+                  if (found == name) parts.push_back(part.path());
+                });
   std::error_code ignored;
   for (const fs::path& part : parts) fs::remove(part, ignored);
 }
 
-Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now) {
+Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now, CopyKind kind) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) || info.st_size == 0)
     return std::optional<std::string>();
   const fs::path directory = fs::path(path).parent_path();
   std::error_code gone;
   for (const KeptCopy& copy : find_copies(path)) {
-    if (fs::equivalent(directory / copy.name, path, gone))
+    if (kind_of_copy(copy.name) >= kind && fs::equivalent(directory / copy.name, path, gone))
       return std::optional((directory / copy.name).string());
   }
-  const std::string copy = (directory / new_copy_name(path, now)).string();
+  const std::string copy = (directory / new_copy_name(path, now, kind)).string();
   if (::link(path.c_str(), copy.c_str()) != 0 && ::rename(path.c_str(), copy.c_str()) != 0) {
     const auto copied = errno == EBUSY ? copy_mounted(path, copy) : system_error("rename");
     if (!copied) return copied.error().within(copy);
@@ -153,7 +163,7 @@ Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis
   // Fsync the directory before the caller replaces the original file. Otherwise a power failure could lose
   // both the original and the copy.
   if (auto synced = sync_folder_of(path); !synced) return synced.error();
-  limit_copies(path);
+  limit_copies(path, kind);
   return std::optional(copy);
 }
 

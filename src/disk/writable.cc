@@ -31,4 +31,9 @@ bool lacks_disk_space(const std::string& path, std::uint64_t bytes) {
   return (disk.f_blocks > 0 && blocks * disk.f_frsize < bytes) || (disk.f_files > 0 && disk.f_ffree == 0);
 }
 
+bool mentions_full_disk(const std::string& error) {
+  return error.find(std::strerror(ENOSPC)) != std::string::npos ||
+         error.find(std::strerror(EDQUOT)) != std::string::npos;
+}
+
 }  // namespace skein

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <skein/base/copy_kind.h>
+
 #include "checks.h"
 
 namespace skein::doctor {
@@ -113,21 +115,47 @@ std::optional<Problem> kept_copy_is_unwritten(const NodeCondition& node) {
   if (node.kept_copy_error.empty()) return std::nullopt;
   return Problem{
       fmt::format(
-          "a copy of loaded keys whose slots this shard has lost cannot be written, so they wait in memory: {}",
+          "a copy of keys whose slots this shard has lost cannot be written, so they wait in memory: {}",
           node.kept_copy_error),
       fmt::format("free disk space in {}, or make it writable; the copy is retried automatically",
                   node.folder)};
 }
 
+std::string describe_discarded(const NodeCondition::DiscardedKeys& loss) {
+  return fmt::format("{}, so writes may be lost; this node's {} keys {}", loss.cause, loss.keys,
+                     loss.copy.empty() ? "were not copied: " + loss.error : "are kept in " + loss.copy);
+}
+
+constexpr const char* kUseKeptCopy =
+    "load the copy into a separate server and restore the keys that you need; then move it away, or delete it to discard the rest";
+
 std::optional<Problem> newer_data_was_discarded(const NodeCondition& node) {
   if (!node.discarded) return std::nullopt;
-  const auto& [keys, copy, error, cause] = *node.discarded;
+  return Problem{describe_discarded(*node.discarded),
+                 node.discarded->copy.empty()
+                     ? "restore the missing writes from a backup, or from the files that kKeptCopies lists"
+                     : kUseKeptCopy};
+}
+
+std::optional<Problem> tail_was_discarded(const NodeCondition& node) {
+  if (!node.discarded_tail) return std::nullopt;
   return Problem{
-      fmt::format("after a restart, {}, so writes may be lost; this node's {} keys {}", cause, keys,
-                  copy.empty() ? "could not be copied: " + error : "are kept in " + copy),
-      copy.empty()
-          ? "restore the missing writes from a backup, or from the files that kKeptCopies lists"
-          : "load the copy into a separate server, restore the keys that you need, and then move or delete it"};
+      describe_discarded(*node.discarded_tail),
+      node.discarded_tail->copy.empty()
+          ? "none is needed; only with sync-replication does a failover keep every acknowledged write"
+          : kUseKeptCopy};
+}
+
+std::optional<Problem> restored_file_is_not_served(const NodeCondition& node) {
+  std::vector<std::string> placed = node.kept_copies;
+  std::erase_if(placed, [](const std::string& copy) { return kind_of_copy(copy) != CopyKind::kPlacedFile; });
+  if (placed.empty()) return std::nullopt;
+  return Problem{
+      fmt::format(
+          "a data file was put in place here, but some or all of its data has been replaced; it is kept as {}",
+          fmt::join(placed, ", ")),
+      fmt::format("if the current data is right, move the copy away. To finish the restore, {}",
+                  kFinishRestore)};
 }
 
 std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
@@ -151,6 +179,8 @@ constexpr Check kStorageChecks[] = {
     {"kLastSnapshotFailed", Severity::kWarning, last_snapshot_failed},
     {"kKeptCopyUnwritten", Severity::kWarning, kept_copy_is_unwritten},
     {"kNewerDataDiscarded", Severity::kWarning, newer_data_was_discarded},
+    {"kRestoreOverridden", Severity::kWarning, restored_file_is_not_served},
+    {"kTailDiscarded", Severity::kNotice, tail_was_discarded},
     {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},
 };

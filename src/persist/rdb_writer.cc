@@ -53,6 +53,10 @@ void write_facts(Encoder& out, const RdbFacts& facts) {
   if (!facts.slot_migration.empty()) write_aux(out, "skein-slot-migration", facts.slot_migration);
   if (!facts.recovery_points.empty()) write_aux(out, "skein-recoveries", facts.recovery_points);
   if (facts.last_write) write_aux(out, "skein-last-write", facts.last_write->value);
+  std::string ancestry;
+  for (const auto& [id, until, ended_by_promotion] : facts.ancestry)
+    ancestry += id.str() + (ended_by_promotion ? '>' : ':') + std::to_string(until.value) + ',';
+  if (!ancestry.empty()) write_aux(out, "skein-ancestry", ancestry);
 }
 
 void write_functions(Encoder& out, const RdbFacts& facts) {

@@ -1,6 +1,7 @@
 #include <skein/replication/history.h>
 
 #include <algorithm>
+#include <utility>
 
 #include <skein/base/data_version.h>
 
@@ -8,7 +9,10 @@ namespace skein {
 
 History History::begin(Random& random) { return {.id = make_unversioned_id(random), .former = std::nullopt}; }
 
-void History::branch(Random& random, ReplOffset at) { rename(make_unversioned_id(random), at); }
+void History::branch(Random& random, ReplOffset at) {
+  rename(make_unversioned_id(random), at);
+  ancestry.back().ended_by_promotion = true;
+}
 
 void History::rename(const ReplicationId& new_name, ReplOffset at) {
   if (new_name == id) return;
@@ -17,7 +21,26 @@ void History::rename(const ReplicationId& new_name, ReplOffset at) {
     earlier.push_back(*former);
   }
   former = Former{id, at};
+  add_ancestor({id, at});
   id = new_name;
+}
+
+void History::add_ancestor(const DatasetPosition::Ancestor& ancestor) {
+  while (ancestry.size() >= kMaxAncestry) ancestry.erase(ancestry.begin());
+  ancestry.push_back(ancestor);
+}
+
+void History::forget_former_ids() {
+  former.reset();
+  earlier.clear();
+}
+
+DatasetPosition History::position_at(const DataStamp& stamp) const {
+  std::vector<DatasetPosition::Ancestor> ancestors;
+  ancestors.reserve(earlier.size() + 1);
+  for (const Former& one : earlier) ancestors.push_back({one.id, one.until});
+  if (former) ancestors.push_back({former->id, former->until});
+  return DatasetPosition::of(stamp, std::move(ancestors));
 }
 
 bool History::includes(const ReplicationId& other, ReplOffset at) const {

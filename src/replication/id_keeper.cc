@@ -42,7 +42,7 @@ void IdKeeper::release() {
   // Recovery has not finished, but commands without keys, such as FLUSHALL, and the loss of a slot still
   // change the data. The node keeps reporting its loaded position, so that these changes do not affect its
   // rank.
-  if (history_.id != unversioned_) history_.branch(random_, *held_at_);
+  if (history_.id != unversioned_) history_.rename(make_unversioned_id(random_), *held_at_);
   unversioned_ = history_.id;
   held_at_.reset();
   catching_up_.reset();
@@ -76,14 +76,18 @@ void IdKeeper::on_replaced(const ReplicationId& id) {
   catching_up_.reset();
 }
 
-void IdKeeper::randomize() { history_ = {.id = same_generation(history_.id), .former = std::nullopt}; }
+void IdKeeper::randomize(ReplOffset end) {
+  history_.rename(same_generation(history_.id), end);
+  history_.forget_former_ids();
+}
 
-void IdKeeper::advance() {
+void IdKeeper::advance(ReplOffset end) {
   // An asynchronous series belongs to one process, which can therefore use its numbers without saving them.
   auto decoded = VersionedId::decode(history_.id);
-  if (!decoded || decoded->generation.is_synchronous() || !uses_granted_id()) return randomize();
+  if (!decoded || decoded->generation.is_synchronous() || !uses_granted_id()) return randomize(end);
   ++decoded->generation.number;
-  on_replaced(decoded->encode(random_));
+  history_.rename(decoded->encode(random_), end);
+  history_.forget_former_ids();
 }
 
 const ReplicationId& IdKeeper::file_id(ReplOffset end) const {

@@ -177,6 +177,7 @@ void Components::finish_shutdown() {
   // the new primary.
   if (stopping.handed_over) role.cluster().carry_out_effects(true);
   seal.finish();
+  loaded_files.on_shutdown();
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");
   log.warning(role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."

@@ -45,9 +45,11 @@
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
+#include "life/copy_space.h"
 #include "life/discarded_data.h"
 #include "life/final_save.h"
 #include "life/group_gate.h"
+#include "life/loaded_files.h"
 #include "life/role.h"
 #include "life/role_changes.h"
 #include "life/seal_keeper.h"
@@ -172,12 +174,19 @@ struct Components final : private ClosingListener {
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping}};
 
+  // These components keep copies of data that the node discards.
+  LoadedFiles loaded_files{{config.settings(), keyspace, role, snapshots, replication, append_only}};
+  SyncFile sync_file{{config, log, keyspace, role, snapshots}};
+  CopySpace copy_space{{config.settings(), log, snapshots, append_only}};
+  DiscardedData discarded_data{{config.settings(), log, keyspace, role, snapshots, replication, append_only,
+                                loaded_files, sync_file, copy_space}};
+
   // These components move slots with atomic slot migration.
   MigrationCheck migration_check{{config.settings(), keyspace, role, scripts.functions, snapshots,
                                   replication, append_only, memory_limit}};
   DryRuns dry_runs{{loop, config.settings(), role, turn, migration_check}};
   Rebalancer rebalancer{{loop, config.settings(), log, role, dry_runs}};
-  LoadedKeys loaded_keys{{config.settings(), log, role, keyspace, snapshots}};
+  LoadedKeys loaded_keys{{config.settings(), log, role, keyspace, snapshots, loaded_files, discarded_data}};
   LeftoverKeys leftover_keys{{loop, keyspace, facts, dispatcher, turn, loaded_keys}};
   ImportSaver import_saver{
       {loop, config.settings(), log, keyspace, loading, snapshots, replication, append_only}};
@@ -188,10 +197,8 @@ struct Components final : private ClosingListener {
                                   import_saver, leftover_keys}};
 
   // These components start, stop, configure and monitor the node.
-  DiscardedData discarded_data{{config, log, keyspace, role, snapshots, replication}};
-  SyncFile sync_file{{config, log, keyspace, role, snapshots}};
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
-                        append_only, sentinels, loaded_keys, sync_file}};
+                        append_only, sentinels, loaded_files, loaded_keys, sync_file}};
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{

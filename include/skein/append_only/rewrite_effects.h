@@ -11,6 +11,7 @@
 
 #include <skein/append_only/manifest.h>
 #include <skein/append_only/rewrite_pace.h>
+#include <skein/base/copy_kind.h>
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
@@ -46,8 +47,7 @@ struct RewriteInputs {
 // Describes the dataset from a full sync that is about to replace this node's data.
 struct NewData {
   bool is_in_dump = false;
-  // The new dataset is smaller than the one in the AOF, so a copy of the old AOF is kept.
-  bool is_emptier = false;
+  std::optional<CopyKind> aof_copy{};  // Set if the old AOF must be kept.
 };
 
 // The result of the child process that ForkBase started.

@@ -17,6 +17,9 @@ struct DatasetPosition {
   struct Ancestor {
     ReplicationId id;
     ReplOffset until;
+    bool ended_by_promotion = false;  // A replica is known to have left the stream here to become a primary.
+
+    friend bool operator==(const Ancestor&, const Ancestor&) = default;
   };
 
   ReplicationId id{};  // None if the replication ID is unknown.

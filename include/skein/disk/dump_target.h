@@ -31,6 +31,7 @@ class DumpTarget {
   explicit DumpTarget(std::string name);
 
   [[nodiscard]] Kind kind() const { return kind_; }
+  [[nodiscard]] const std::string& name() const { return name_; }
   // file() returns the path that a new RDB file replaces. directory() returns that path's directory, which is
   // empty or ends with '/'.
   [[nodiscard]] const std::string& file() const { return file_; }
@@ -41,6 +42,7 @@ class DumpTarget {
   // Records that this server wrote the file at `path`, so that a later save may replace it through a symlink.
   // Call this before renaming the file to file().
   void mark_as_own(const std::string& path) const;
+  [[nodiscard]] bool is_marked(const std::string& target) const;
 
   // Returns the path of the complete copy from which a bind-mounted RDB file is repaired after an interrupted
   // save.
@@ -52,7 +54,6 @@ class DumpTarget {
  private:
   [[nodiscard]] std::string marker_path(const std::string& target) const;
   [[nodiscard]] std::string marker_attribute() const;
-  [[nodiscard]] bool is_marked(const std::string& target) const;
 
   std::string name_;
   std::string file_;

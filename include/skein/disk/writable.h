@@ -14,5 +14,7 @@ namespace skein {
 [[nodiscard]] Result<void> check_writable(const std::string& path);
 // Returns true if the file system of `path` reports that this process could not add a file of `bytes`.
 [[nodiscard]] bool lacks_disk_space(const std::string& path, std::uint64_t bytes);
+// Returns whether an error message reports a full disk or an exceeded quota.
+[[nodiscard]] bool mentions_full_disk(const std::string& error);
 
 }  // namespace skein

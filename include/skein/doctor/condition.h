@@ -19,6 +19,12 @@
 
 namespace skein {
 
+// The advice of the log and DOCTOR for a restored file that is not being served.
+inline constexpr const char* kFinishRestore =
+    "stop the replicas and move their data files away, stop the primary with SHUTDOWN NOSAVE NOW, replace its "
+    "data files with the copy, and start it first. This discards the shard's current data. If slots have moved "
+    "since the backup, load the files of all shards into an empty cluster with skein-server --restore instead";
+
 // The state that DOCTOR checks. The default values describe a healthy node.
 struct NodeCondition {
   std::uint16_t port = 0;
@@ -37,7 +43,7 @@ struct NodeCondition {
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
   // The error from writing a backup of loaded keys whose slots this shard has lost, or empty.
   std::string kept_copy_error;
-  // Set if a full sync has discarded writes because of a restart.
+  // Keys that a full sync or the loss of slots has removed, although no other node may have their writes.
   struct DiscardedKeys {
     std::uint64_t keys = 0;
     std::string copy;   // The path of the kept copy.
@@ -45,6 +51,7 @@ struct NodeCondition {
     std::string cause{};
   };
   std::optional<DiscardedKeys> discarded;
+  std::optional<DiscardedKeys> discarded_tail;
 
   // The name of the key that marks an unfinished --restore. Empty if this node has no such key.
   std::string restore_marker;

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/dataset_order.h>
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/result.h>
@@ -50,6 +51,7 @@ struct RdbFacts {
   std::string recovery_points{};  // The shard's latest recoveries, for a replica's full sync.
   // If set, the stream has no writes between this offset and that of `replication`.
   std::optional<ReplOffset> last_write{};
+  std::vector<DatasetPosition::Ancestor> ancestry{};  // See History::ancestry.
 };
 
 struct RdbWriteOptions {

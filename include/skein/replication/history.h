@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include <skein/base/dataset_order.h>
 #include <skein/base/ids.h>
 
 namespace skein {
@@ -26,6 +27,10 @@ struct History {
   // keeps a few, or a replica that was away would need a full sync where Redis needs none.
   std::vector<Former> earlier{};
   static constexpr std::size_t kMaxEarlier = 8;
+  // The latest streams that the data descends from, oldest first. Unlike the IDs above, they allow no partial
+  // resync, so they outlast the backlog, and RDB files and full syncs carry them.
+  std::vector<DatasetPosition::Ancestor> ancestry{};
+  static constexpr std::size_t kMaxAncestry = 16;
 
   // A history of its own, with nothing before it.
   static History begin(Random& random);
@@ -35,6 +40,13 @@ struct History {
   void branch(Random& random, ReplOffset at);
   // The primary tells a new name for the history that we both have up to `at`.
   void rename(const ReplicationId& id, ReplOffset at);
+  void add_ancestor(const DatasetPosition::Ancestor& ancestor);
+  // Ends partial resyncs from the previous IDs.
+  void forget_former_ids();
+
+  // Returns the position of this node's data, for deciding whether another dataset has all its writes. It
+  // leaves `ancestry` out, because writes without a backlog do not advance the offset.
+  [[nodiscard]] DatasetPosition position_at(const DataStamp& stamp) const;
 
   // Whether someone who is at `at` in the history `id` holds a prefix of this one.
   [[nodiscard]] bool includes(const ReplicationId& id, ReplOffset at) const;

@@ -40,10 +40,10 @@ class IdKeeper {
   // Reports that the data no longer continues its history, for example after a full sync.
   void on_replaced(const ReplicationId& id);
   // Takes another ID of the same generation, which prevents partial resyncs.
-  void randomize();
+  void randomize(ReplOffset end);
   // Like randomize(), but the version rises. Writes do not advance the offset of a primary without a backlog,
   // so call this function when the backlog is created or freed.
-  void advance();
+  void advance(ReplOffset end);
 
   [[nodiscard]] bool is_holding() const { return held_at_.has_value(); }
   // Returns whether writes must advance the offset even without a backlog, so that the first one is noticed.

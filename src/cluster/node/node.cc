@@ -151,9 +151,7 @@ void ClusterNode::on_sync_request(const DataPosition& position, Now now) {
 }
 const std::optional<IdGrant>& ClusterNode::id_grant() const { return member_->versions.grant(); }
 RecoveryPoints ClusterNode::recovery_points() const { return member_->recovery_log.points(); }
-bool ClusterNode::is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const {
-  return member_->recovery_log.is_discarded_by(own, origin);
-}
+bool ClusterNode::is_data_held_elsewhere() const { return member_->recovery_log.is_data_held_elsewhere(); }
 void ClusterNode::follow_recovery_points(RecoveryPoints points) {
   member_->recovery_log.replace(std::move(points));
 }

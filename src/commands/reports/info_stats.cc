@@ -3,6 +3,7 @@
 
 #include "info.h"
 
+#include <skein/base/copy_kind.h>
 #include <skein/command/node_facts.h>
 #include <skein/config/config.h>
 #include <skein/pubsub/channels.h>
@@ -112,9 +113,14 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   to.field("rdb_last_load_keys_expired", facts.last_load_expired, gauge("redis_rdb_last_load_expired_keys"));
   to.field("rdb_last_load_keys_loaded", facts.last_load_loaded, gauge("redis_rdb_last_load_loaded_keys"));
   const AofStatus append_only = from.services.append_only.aof_status();
-  const auto& kept = append_only.kept.empty() ? facts.kept : append_only.kept;
-  to.field("kept_copies", facts.kept.size() + append_only.kept.size(), gauge("skein_kept_copies"));
+  std::vector<std::string> kept = facts.kept;
+  kept.insert(kept.end(), append_only.kept.begin(), append_only.kept.end());
+  // Tails are counted apart, because alert rules watch kept_copies.
+  const std::size_t tails =
+      std::erase_if(kept, [](const std::string& copy) { return kind_of_copy(copy) == CopyKind::kTail; });
+  to.field("kept_copies", kept.size(), gauge("skein_kept_copies"));
   if (!kept.empty()) to.field("kept_copy", kept.back());
+  if (tails > 0) to.field("kept_tails", tails);
   if (const std::string& error = from.facts.kept_copy_error; !error.empty())
     to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
   if (from.facts.keeps_copy_if_demoted) to.field("keeps_copy_if_demoted", 1);

@@ -18,6 +18,23 @@ std::optional<std::int64_t> offset_of(std::string_view text) {
   return offset && *offset >= 0 && *offset <= kMaxOffset ? offset : std::nullopt;
 }
 
+// Parses entries up to the first malformed one. Without them, a node merely keeps a copy more often.
+std::vector<DatasetPosition::Ancestor> parse_ancestry(std::string_view text) {
+  constexpr std::size_t kMaxEntries = 64;
+  constexpr std::size_t kIdSize = ReplicationId::kSize;
+  std::vector<DatasetPosition::Ancestor> ancestry;
+  while (ancestry.size() < kMaxEntries) {
+    const std::size_t end = text.find(',', kIdSize + 1);
+    if (end == std::string_view::npos) break;
+    const auto id = ReplicationId::parse(text.substr(0, kIdSize));
+    const auto until = offset_of(text.substr(kIdSize + 1, end - kIdSize - 1));
+    if (!id || !until) break;
+    ancestry.push_back({*id, ReplOffset{*until}, text[kIdSize] == '>'});
+    text.remove_prefix(end + 1);
+  }
+  return ancestry;
+}
+
 }  // namespace
 
 void FileMetadata::take_aux(std::string_view name, std::string_view value, std::uint64_t databases) {
@@ -50,6 +67,8 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
     if (id && offset) facts_.unsealed_end = RdbFacts::Replication{*id, ReplOffset{*offset}};
   } else if (name == "skein-recoveries") {
     facts_.recovery_points = value;
+  } else if (name == "skein-ancestry") {
+    facts_.ancestry = parse_ancestry(value);
   } else if (name == "skein-last-write") {
     if (const auto offset = offset_of(value)) facts_.last_write = ReplOffset{*offset};
   } else if (name == "skein-slot-migration") {

@@ -127,6 +127,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
            node_->replication.history().includes(place.history, place.offset);
   }
 
+  void on_slots_taken(const std::vector<Slot>& slots) override { node_->loaded_keys.on_slots_taken(slots); }
+
   void on_slot_lost(Slot slot) override {
     node_->loaded_keys.before_slot_is_emptied(slot);
     node_->replication.tell_removal_of(slot);

@@ -48,6 +48,8 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime) { expiry.sweep(cron.hz()); });
   cron.add(kEveryTick, [this](MonoTime now) { defrag.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime now) { loaded_keys.on_cron(now); });
+  cron.add(kEveryTick, [this](MonoTime) { loaded_files.on_cron(); });
+  cron.add(kEverySecond, [this](MonoTime) { copy_space.update(); });
   cron.add(kEveryTick, [this](MonoTime now) { snapshots.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { replication.on_cron(facts.now); });
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });

@@ -30,13 +30,17 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   void on_acknowledged() override { node_->shutdown.update(); }
 
-  [[nodiscard]] bool needs_snapshot(const RdbFacts& incoming) const override {
-    return node_->discarded_data.needs_snapshot(incoming);
+  bool plan_replacement(const ReceivedSync& sync) override {
+    return node_->discarded_data.plan_replacement(sync);
   }
 
-  MissedWrites keep_newer_data(const RdbFacts& incoming, const std::string& snapshot) override {
-    return node_->discarded_data.before_full_sync(incoming, snapshot);
+  Result<void> keep_old_data(const std::string& snapshot) override {
+    return node_->discarded_data.keep_old_data(snapshot);
   }
+
+  void before_partial_resync() override { node_->discarded_data.before_partial_resync(); }
+
+  [[nodiscard]] bool copies_fill_disk() const override { return node_->copy_space.fills_disk(); }
 
   [[nodiscard]] std::string recovery_points() const override {
     return node_->role.is_in_cluster() ? node_->role.cluster().node().recovery_points().text() : "";
@@ -48,7 +52,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   }
 
   void before_new_data(const DataReplacement& by) override {
-    node_->append_only.before_new_data(by);
+    node_->discarded_data.before_new_data(by);
     if (by.is_in_dump) node_->sync_file.on_received();
   }
 

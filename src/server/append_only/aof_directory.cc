@@ -195,9 +195,9 @@ std::optional<LockRecord> AofDirectory::peek_record() const {
   return text ? LockRecord::parse(*text) : std::nullopt;
 }
 
-Result<std::string> AofDirectory::keep(const Manifest& manifest, UnixMillis now) const {
+Result<std::string> AofDirectory::keep(const Manifest& manifest, UnixMillis now, CopyKind kind) const {
   AofDirectory copy = *this;
-  copy.name_ = new_copy_name(path_ + name_, now);
+  copy.name_ = new_copy_name(path_ + name_, now, kind);
   Manifest listed = copy.empty_manifest();
   const auto link = [&](const ListedFile& from, const ListedFile& to) -> Result<void> {
     std::error_code failed;
@@ -218,7 +218,7 @@ Result<std::string> AofDirectory::keep(const Manifest& manifest, UnixMillis now)
     copy.remove(listed.increments());
     return done.error();
   }
-  limit_copies(path_ + name_);
+  limit_copies(path_ + name_, kind);
   return path_ + copy.name_;
 }
 

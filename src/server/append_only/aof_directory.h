@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <skein/append_only/manifest.h>
+#include <skein/base/copy_kind.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/config/settings.h>
@@ -49,7 +50,8 @@ class AofDirectory {
   // Makes a backup copy of the AOF files in `manifest`, and returns the copy's path prefix. The copy consists
   // of hard links, so the caller must have stopped writing the files. The copy has its own manifest, and an
   // operator can load it by setting `appendfilename` (skein/disk/kept_copies.h).
-  [[nodiscard]] Result<std::string> keep(const append_only::Manifest& manifest, UnixMillis now) const;
+  [[nodiscard]] Result<std::string> keep(const append_only::Manifest& manifest, UnixMillis now,
+                                         CopyKind kind = CopyKind::kLastCopy) const;
   [[nodiscard]] bool is_kept(const append_only::Manifest& manifest) const;
   // Returns the path prefixes of all preserved copies, oldest first.
   [[nodiscard]] std::vector<std::string> kept() const;

@@ -57,7 +57,7 @@ void AofLock::write(bool sync) {
 }
 
 void AofLock::adopt_rdb() {
-  if (!has_record_) snapshots_.dumps().note(snapshots_.path(), std::nullopt);
+  if (!has_record_) snapshots_.dumps().note(snapshots_.path());
   if (record_.dump) snapshots_.dumps().note(*record_.dump);
   record_.dump = snapshots_.dumps().last();
   write(record_.replaced.has_value());
@@ -106,12 +106,13 @@ void AofLock::mark_continued(const LockRecord::Continued& marker) {
 }
 
 bool AofLock::keep(const Manifest& manifest) {
-  const auto copy = dir_->keep(manifest, read_wall_clock());
+  const auto copy = dir_->keep(manifest, read_wall_clock(), kind_);
   kept_ = dir_->kept();
   if (!copy) {
     logger_.warning(fmt::format("Can't keep a copy of the previous AOF: {}", copy.error().message()));
     return false;
   }
+  if (kind_ == CopyKind::kTail) return true;  // The notice about the tail names the copy.
   logger_.warning(
       fmt::format("The previous AOF is kept as {}.*. Start a server with 'appendfilename "
                   "{}' to recover its data, or delete these files if you do not need it.",
@@ -119,9 +120,10 @@ bool AofLock::keep(const Manifest& manifest) {
   return true;
 }
 
-void AofLock::preserve_once(const Manifest& manifest) {
+void AofLock::preserve_once(const Manifest& manifest, CopyKind kind) {
+  kind_ = kind;
   unpreserved_.reset();
-  if (!dir_->is_kept(manifest) && !keep(manifest)) unpreserved_ = manifest;
+  if (!dir_->is_kept(manifest) && !keep(manifest) && kind != CopyKind::kTail) unpreserved_ = manifest;
 }
 
 void AofLock::retry_preserve(Manifest& next) {

@@ -46,7 +46,7 @@ class AofLock {
   void mark_continued(const LockRecord::Continued& marker);
 
   // Keeps a backup of the AOF files in `manifest` under other names, unless such a backup already exists.
-  void preserve_once(const append_only::Manifest& manifest);
+  void preserve_once(const append_only::Manifest& manifest, CopyKind kind = CopyKind::kLastCopy);
   // Returns true if an attempt to preserve the files has failed, usually because the disk is full.
   [[nodiscard]] bool preserve_failed() const { return unpreserved_.has_value(); }
   // Retries a failed `preserve_once`, just before the manifest `next` replaces the old one. If the retry
@@ -69,6 +69,7 @@ class AofLock {
   LockRecord record_;
   std::vector<std::string> kept_;
   std::optional<append_only::Manifest> unpreserved_;
+  CopyKind kind_ = CopyKind::kLastCopy;  // The kind that `preserve_once` was last called with.
 };
 
 }  // namespace skein

@@ -105,7 +105,7 @@ Result<void> AppendOnly::apply_settings() {
 }
 
 void AppendOnly::before_new_data(const DataReplacement& by) {
-  const append_only::NewData data{.is_in_dump = by.is_in_dump, .is_emptier = by.is_emptier};
+  const append_only::NewData data{.is_in_dump = by.is_in_dump, .aof_copy = by.aof_copy};
   state_->rewriting.run(state_->machine().before_new_data(data, state_->rewriting.facts()));
 }
 
@@ -168,6 +168,17 @@ const std::string& AppendOnly::write_error() const {
 bool AppendOnly::refuses_dirty_reads() const { return state_->files.stream().refuses_dirty_reads(); }
 
 bool AppendOnly::is_being_replaced() const { return state_->machine().status().is_being_replaced; }
+
+bool AppendOnly::has_all_data() const {
+  return state_->machine().status().phase == RewriteMachine::Phase::kOn && write_error().empty();
+}
+
+AppendOnly::Extent AppendOnly::extent() const {
+  const auto& manifest = state_->machine().manifest();
+  if (!manifest || manifest->increments().empty()) return {};
+  const append_only::ListedFile& last = manifest->increments().back();
+  return {static_cast<std::uint64_t>(last.seq), state_->files.folder().size_of(last)};
+}
 
 AofStatus AppendOnly::aof_status() {
   const RewriteMachine::Status status = state_->machine().status();

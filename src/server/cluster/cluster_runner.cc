@@ -366,6 +366,7 @@ void ClusterRunner::carry_out(const SlotsLost& effect) {
   if (!config_->cluster_enabled) return;  // The keys of a replica group are in no slot.
   // The load may bring more keys of these slots. When it ends, the slots are marked as importing.
   if (owner_.data_facts().is_loading) return;
+  if (effect.was_serving) owner_.on_slots_taken(effect.slots);
   std::size_t keys = 0;
   for (const Slot slot : effect.slots) {
     owner_.on_slot_lost(slot);

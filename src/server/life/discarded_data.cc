@@ -1,82 +1,202 @@
 #include "discarded_data.h"
 
+#include <utility>
+
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
 #include <skein/disk/file_stamp.h>
+#include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "copy_space.h"
+#include "loaded_files.h"
 #include "role.h"
+#include "sync_file.h"
 
 namespace skein {
 
-// Returns false if the operator has configured this node to leave no data on its disk, even after a full
-// sync.
+namespace {
+
+IncomingData describe_sync(const ReceivedSync& sync) {
+  std::vector<DatasetPosition::Ancestor> ancestry = sync.facts.ancestry;
+  // Skein before 0.3.0 names only its previous ID.
+  if (const auto& sent = sync.facts.replication; ancestry.empty() && sent && !sent->former_id.is_none())
+    ancestry.push_back({sent->former_id, sent->former_until});
+  return {.position = DatasetPosition::of(DataStamp{sync.id, sync.offset, sync.offset}, std::move(ancestry)),
+          .keys = sync.keys,
+          .recoveries = RecoveryPoints::parse(sync.facts.recovery_points)};
+}
+
+std::string describe_loss(CopyKind kind) {
+  if (kind == CopyKind::kTail)
+    return "the former primary had not replicated its last writes before the failover";
+  if (kind == CopyKind::kPlacedFile)
+    return "this node has loaded a restored file, but its primary's data takes precedence";
+  return "the primary has continued from older data than this node had, or from unrelated data";
+}
+
+void set_outcome_of_copy(NodeCondition::DiscardedKeys& loss, const Result<std::string>& copy) {
+  loss.copy = copy ? *copy : "";
+  loss.error = copy ? "" : copy.error().message();
+}
+
+}  // namespace
+
+std::optional<CopyKind> copy_kind_for(Replacement replacement) {
+  switch (replacement) {
+    case Replacement::kTail: return CopyKind::kTail;
+    case Replacement::kLastCopy: return CopyKind::kLastCopy;
+    case Replacement::kPlacedFile: return CopyKind::kPlacedFile;
+    case Replacement::kNoCopy: break;
+  }
+  return std::nullopt;
+}
+
 bool DiscardedData::may_use_disk() const {
-  const Settings& settings = parts_.config.settings();
+  const Settings& settings = parts_.settings;
   if (settings.appendonly) return true;
   const bool keeps_sync_files =
       settings.repl_diskless_load != DisklessLoad::kSwapdb && !settings.rdb_del_sync_files;
   return !settings.dbfilename.empty() && (!settings.save.empty() || keeps_sync_files);
 }
 
-bool DiscardedData::is_all_in_rdb() const {
-  const auto file = FileStamp::of(parts_.snapshots.path());
-  return !parts_.config->appendonly && parts_.keyspace.context().unsaved.count() == 0 && file &&
-         file == parts_.snapshots.dumps().last();
-}
-
 bool DiscardedData::keeps_copy_if_demoted() const {
-  return parts_.replication.is_restarted_primary() && may_use_disk();
+  return !parts_.role.is_in_cluster() && parts_.replication.loaded_position() && may_use_disk();
 }
 
-bool DiscardedData::loses_writes(const RdbFacts& incoming) const {
-  const auto position = incoming.replication.value_or(RdbFacts::Replication{});
-  const SyncOrigin origin{position.id, position.former_id, RecoveryPoints::parse(incoming.recovery_points)};
-  Replication& own = parts_.replication;
-  if (parts_.role.is_in_cluster())
-    return parts_.role.cluster().node().is_discarded_by(own.without_loaded_pings(own.stamp()), origin);
-  // After an ordinary failover, the new primary continues this server's replication ID.
-  return own.is_restarted_primary() && own.has_changed_since_load() && origin.former_id != own.history().id;
+bool DiscardedData::is_all_in_rdb() const {
+  if (parts_.keyspace.context().unsaved.count() > 0) return false;
+  // Data that was loaded from the AOF counts as saved, although the RDB file may be much older.
+  if (parts_.loaded_files.is_from_aof() && parts_.snapshots.completed_saves() == 0) return false;
+  const auto file = FileStamp::of(parts_.snapshots.path());
+  return file && file == parts_.snapshots.dumps().last();
 }
 
-bool DiscardedData::needs_snapshot(const RdbFacts& incoming) const {
-  return loses_writes(incoming) && may_use_disk() && !is_all_in_rdb();
+OutgoingData DiscardedData::describe_own_data() const {
+  OutgoingData own{.position = parts_.replication.outgoing_position(),
+                   .keys = parts_.keyspace.total_keys(),
+                   .is_placed_file = parts_.loaded_files.is_placed(),
+                   .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary()};
+  if (!parts_.role.is_in_cluster()) return own;
+  // Another shard serves the keys that a slot migration has left here.
+  for (const Slot slot : parts_.keyspace.context().hidden.all())
+    own.keys -= parts_.keyspace.db(0).count_in_slot(slot);
+  const ClusterNode& node = parts_.role.cluster().node();
+  own.recoveries = node.recovery_points();
+  own.is_outdated_cache = parts_.sync_file.yields_to_empty_primary();
+  own.is_held_elsewhere = node.is_data_held_elsewhere();
+  return own;
 }
 
-Result<std::string> DiscardedData::make_copy(const std::string& snapshot) {
-  if (!may_use_disk()) return Error("this node has no data files");
-  if (!snapshot.empty()) {
-    if (auto kept = parts_.snapshots.keep_file(snapshot)) return kept;
+std::optional<DiscardedData::Plan> DiscardedData::make_plan(const IncomingData& incoming) const {
+  const OutgoingData own = describe_own_data();
+  const auto kind = copy_kind_for(decide_replacement(own, incoming));
+  if (!kind) return std::nullopt;
+  Plan plan{*kind, Source::kNone, {own.keys, "", "", describe_loss(*kind)}};
+  if (kind == CopyKind::kTail && !parts_.space.has_space_for_tail()) {
+    plan.loss.error = "disk space is short";
+  } else if (is_all_in_rdb()) {
+    plan.source = Source::kRdb;
+  } else if (parts_.append_only.has_all_data()) {
+    plan.source = Source::kAof;
+  } else if (kind == CopyKind::kTail) {
+    plan.loss.error = "the last writes were only in memory";
+  } else if (may_use_disk()) {
+    plan.source = Source::kSnapshot;
+  } else {
+    plan.loss.error = "this node has no data files";
   }
-  return parts_.snapshots.keep_slots({}, is_all_in_rdb(), {});
+  return plan;
 }
 
-MissedWrites DiscardedData::before_full_sync(const RdbFacts& incoming, const std::string& snapshot) {
-  if (!loses_writes(incoming)) return MissedWrites::kNone;
-  const Result<std::string> copy = make_copy(snapshot);
-  const std::uint64_t keys = parts_.keyspace.total_keys();
-  const std::string_view cause =
-      parts_.role.is_in_cluster()
-          ? "this shard has continued from older data than this node had"
-          : "this server has accepted writes as a primary that its new primary may lack";
-  last_ = NodeCondition::DiscardedKeys{keys, copy ? *copy : "", copy ? "" : copy.error().message(),
-                                       std::string(cause)};
-  last_at_ = read_boot_clock();
-  parts_.log.warning(fmt::format(
-      "After a restart, {}, so writes may be lost. A full sync is replacing this node's {} keys. {}", cause,
-      keys, copy ? "A copy is kept as " + *copy : "They could not be copied: " + copy.error().message()));
-  return copy ? MissedWrites::kCopied : MissedWrites::kNotCopied;
+bool DiscardedData::plan_replacement(const ReceivedSync& sync) {
+  plan_ = make_plan(describe_sync(sync));
+  return plan_ && plan_->source == Source::kSnapshot;
 }
 
-std::optional<NodeCondition::DiscardedKeys> DiscardedData::condition() const {
-  if (!last_) return std::nullopt;
-  const bool is_current = last_->copy.empty() ? read_boot_clock() - last_at_ < std::chrono::hours{24}
-                                              : FileStamp::of(last_->copy).has_value();
-  return is_current ? last_ : std::nullopt;
+Result<std::string> DiscardedData::copy_as_rdb(const Plan& plan, const std::string& snapshot) {
+  if (plan.kind == CopyKind::kTail) {
+    auto linked = parts_.snapshots.keep_dump(plan.kind);
+    if (linked && linked->empty()) return Error("the RDB file is not a regular file");
+    return linked;
+  }
+  if (!snapshot.empty()) {
+    if (auto kept = parts_.snapshots.keep_file(snapshot, plan.kind)) return kept;
+  }
+  return parts_.snapshots.keep_slots({}, plan.source == Source::kRdb, {}, plan.kind);
+}
+
+Result<void> DiscardedData::keep_old_data(const std::string& snapshot) {
+  if (!plan_) return {};
+  Plan& plan = *plan_;
+  if (plan.source == Source::kRdb || plan.source == Source::kSnapshot)
+    set_outcome_of_copy(plan.loss, copy_as_rdb(plan, snapshot));
+  // Without a complete copy, keep whatever the files have. That needs no free disk space.
+  const bool lacks_copy = plan.kind != CopyKind::kTail && !plan.loss.error.empty();
+  plan.keeps_aof = plan.source == Source::kAof || lacks_copy;
+  // Clients may have deleted some of a placed file's keys, so a snapshot is no substitute for it.
+  if (!lacks_copy && !(plan.kind == CopyKind::kPlacedFile && parts_.loaded_files.is_rdb_in_place()))
+    return {};
+  const auto linked = parts_.snapshots.keep_dump(plan.kind);
+  return linked ? Result<void>() : linked.error();
+}
+
+void DiscardedData::before_new_data(DataReplacement by) {
+  std::optional<Plan> plan = std::exchange(plan_, std::nullopt);
+  if (plan && plan->keeps_aof) by.aof_copy = plan->kind;
+  const std::vector<std::string> earlier = parts_.append_only.aof_status().kept;
+  parts_.append_only.before_new_data(by);
+  if (plan && plan->source == Source::kAof) {
+    const std::vector<std::string> kept = parts_.append_only.aof_status().kept;
+    set_outcome_of_copy(plan->loss,
+                        kept.empty() || kept == earlier
+                            ? Result<std::string>(Error("the AOF could not be linked; see the log"))
+                            : kept.back());
+  }
+  if (plan) announce(*plan);
+  parts_.loaded_files.on_replaced();
+}
+
+// A partial resync discards no write, but it undoes a restore by replaying the writes since the backup.
+void DiscardedData::before_partial_resync() {
+  if (auto plan = make_plan(
+          {.position = parts_.replication.outgoing_position(), .keys = parts_.keyspace.total_keys()})) {
+    // The AOF cannot be linked, because the stream will be appended to it.
+    set_outcome_of_copy(plan->loss, copy_as_rdb(*plan, ""));
+    announce(*plan);
+  }
+  parts_.loaded_files.adopt();
+}
+
+void DiscardedData::announce(const Plan& plan) {
+  const auto& [keys, copy, error, cause] = plan.loss;
+  std::string line =
+      fmt::format("A sync is replacing this node's {} keys, and writes may be lost: {}. {}", keys, cause,
+                  copy.empty() ? "No complete copy is kept: " + error : "A copy is kept as " + copy);
+  if (plan.kind == CopyKind::kPlacedFile) line += fmt::format(". To finish the restore, {}", kFinishRestore);
+  plan.kind == CopyKind::kTail ? parts_.log.notice(line) : parts_.log.warning(line);
+  record(plan.kind, plan.loss);
+}
+
+void DiscardedData::record(CopyKind kind, NodeCondition::DiscardedKeys loss) {
+  parts_.space.update();
+  // DOCTOR recognizes the copy of a placed file by its name.
+  if (kind_of_copy(loss.copy) == CopyKind::kPlacedFile) return;
+  (kind == CopyKind::kTail ? tail_ : last_copy_) = Report{std::move(loss), read_boot_clock()};
+}
+
+void DiscardedData::fill(NodeCondition& node) const {
+  const auto is_current = [](const Report& report) {
+    const std::string& copy = report.loss.copy;
+    if (copy.empty()) return read_boot_clock() - report.at < std::chrono::hours{24};
+    return FileStamp::of(copy) || FileStamp::of(copy + ".manifest");
+  };
+  if (last_copy_ && is_current(*last_copy_)) node.discarded = last_copy_->loss;
+  if (tail_ && is_current(*tail_)) node.discarded_tail = tail_->loss;
 }
 
 }  // namespace skein

@@ -24,6 +24,7 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "loaded_files.h"
 #include "resharding/loaded_keys.h"
 #include "role.h"
 #include "slots_with_keys.h"
@@ -87,6 +88,7 @@ void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime beg
                             loaded.outcome.error().message())));
     return;
   }
+  parts_.loaded_files.on_aof_loaded(loaded.was_edited);
   restore_position(loaded.facts, {});
   parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
@@ -111,6 +113,7 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
       outcome = Error(
           fmt::format("Fatal error opening the AOF for writing: {}. Exiting.", begun.error().message()));
   }
+  if (outcome) parts_.loaded_files.on_loaded();
   if (outcome && parts_.role.is_in_cluster() && parts_.config->cluster_enabled)
     parts_.loaded_keys.on_loaded(dump);
   done_(outcome);
@@ -170,6 +173,7 @@ DataStamp StartupLoader::header_stamp() const {
 
 void StartupLoader::load_rdb(const std::string& path) {
   const MonoTime begun = read_boot_clock();
+  parts_.loaded_files.before_rdb_loads();
   is_loading_rdb_ = true;
   const bool drops_expired = parts_.keyspace.context().rules.delete_expired && !keeps_expired_keys();
   parts_.loading.load_file(path,
@@ -219,7 +223,7 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
   // Mark the RDB file as safe to overwrite, unless all its keys had expired or it has a lot of trailing data.
   // In those cases the next save keeps a backup copy, which the operator can inspect.
   if (!has_only_expired_keys(loaded) && loaded.scraps <= RdbLoadOptions::kFewScraps)
-    parts_.snapshots.dumps().note(dump, loaded.keys);
+    parts_.snapshots.dumps().note(dump);
   auto& owed = parts_.keyspace.context().owed.removals;
   parts_.sync_file.on_loaded();
   restore_position(loaded.facts, {.is_whole = is_whole,

@@ -16,6 +16,7 @@ class Log;
 class Replication;
 class Role;
 class SentinelHandover;
+class LoadedFiles;
 class LoadedKeys;
 class Snapshots;
 class SyncFile;
@@ -36,6 +37,7 @@ class StartupLoader {
     Replication& replication;
     AppendOnly& append_only;
     SentinelHandover& sentinels;
+    LoadedFiles& loaded_files;
     LoadedKeys& loaded_keys;
     SyncFile& sync_file;
   };

@@ -59,6 +59,8 @@ void Replication::on_replicas_changed() {
 }
 
 void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
+  owner_.before_partial_resync();
+  remembered_.reset();
   const bool is_renamed = id != history_.id;
   ids_.on_continued(id, begins_at, log_.end());
   if (!is_renamed) return;
@@ -67,7 +69,6 @@ void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
 }
 
 void Replication::start() {
-  changes_at_load_ = parts_.keyspace.context().unsaved.total();
   const PrimaryAddress& primary = parts_.config->replicaof;
   if (!primary.host.empty()) (void)follow(primary.host, primary.port);
 }
@@ -78,6 +79,12 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     log_.restart(position->offset);
     ids_.on_loaded(position->id, position->offset, facts.replication.has_value());
     refresh_feed();
+  }
+  if (const auto& end = facts.position()) {
+    adopt_ancestry(facts);
+    if (!is_in_cluster() && !(as_replica && facts.replication)) history_.add_ancestor({end->id, end->offset});
+    const ReplOffset last = facts.replication ? facts.last_write.value_or(end->offset) : end->offset;
+    remember_position(DatasetPosition::of(DataStamp{end->id, end->offset, last}));
   }
   if (!facts.replication) return;
   const auto& stood = *facts.replication;
@@ -90,7 +97,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     resumed_db_ = stood.selected_db;
   }
   if (as_replica) {
-    history_ = {.id = stood.id, .former = std::nullopt};
+    history_.id = stood.id;
   } else if (!is_in_cluster()) {
     // This node's writes from here on are a history of their own: others may have seen more of the old one
     // than was saved. A replica that saw no more may go on.
@@ -99,13 +106,37 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
   refresh_feed();
 }
 
+void Replication::adopt_ancestry(const RdbFacts& facts) {
+  has_history_ = true;
+  for (const DatasetPosition::Ancestor& ancestor : facts.ancestry) history_.add_ancestor(ancestor);
+}
+
+void Replication::remember_position(DatasetPosition position) {
+  remembered_ = RememberedPosition{std::move(position), parts_.keyspace.context().unsaved.total()};
+}
+
+DatasetPosition Replication::outgoing_position() {
+  if (remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total())
+    return remembered_->position;
+  ids_.update(log_.end());
+  const DataStamp position = without_loaded_pings(ids_.stamp(log_.end(), log_.last_write()));
+  return has_history_ || VersionedId::decode(position.id) ? history_.position_at(position)
+                                                          : DatasetPosition{};
+}
+
+void Replication::on_sync_accepted() {
+  has_history_ = true;
+  remembered_.reset();
+  ids_.release();
+}
+
 void Replication::follow_id_grant() {
   if (follows_primary() || parts_.turn.is_held() || !is_in_cluster()) return;
   const bool is_renamed = ids_.follow_grant(owner_.id_grant(), log_.end());
   const std::pair hold(ids_.is_holding(), ids_.may_expire_keys());
   if (std::exchange(applied_hold_, hold) == hold && !is_renamed) return;
   // No replica can continue from an earlier ID without a backlog.
-  if (!log_.is_open()) history_ = {.id = history_.id, .former = std::nullopt};
+  if (!log_.is_open()) history_.forget_former_ids();
   // A synchronous primary needs every write to advance its version, even before its first replica connects.
   const auto decoded = VersionedId::decode(history_.id);
   if (is_renamed && decoded && decoded->generation.is_synchronous()) log_.open();
@@ -168,17 +199,18 @@ void Replication::on_stream_left() {
 
 void Replication::on_history_lost() {
   replicas_.disconnect_all("the replication history was discarded");
+  remember_position(outgoing_position());
   ids_.on_replaced(make_unversioned_id(random_));
   refresh_feed();
 }
 
-void Replication::on_backlog_freed() { ids_.advance(); }
+void Replication::on_backlog_freed() { ids_.advance(log_.end()); }
 
 void Replication::on_backlog_created() {
-  if (is_in_cluster()) ids_.advance();
+  if (is_in_cluster()) ids_.advance(log_.end());
 }
 
-void Replication::change_id() { ids_.randomize(); }
+void Replication::change_id() { ids_.randomize(log_.end()); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
   discards_after_loading_ = false;
@@ -243,6 +275,8 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   replicas_.disconnect_all("a full sync replaced this node's dataset");
   owner_.on_stream_restarts();
   ids_.on_replaced(id);
+  adopt_ancestry(facts);
+  remembered_.reset();
   primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
   log_.open();
@@ -428,11 +462,11 @@ void Replication::describe_snapshot(RdbFacts& facts) {
   }
   if (log_.is_open()) {
     facts.replication = position;
-    if (is_in_cluster())
-      facts.last_write = without_loaded_pings({position.id, position.offset, log_.last_write()}).last_write;
+    facts.last_write = without_loaded_pings({position.id, position.offset, log_.last_write()}).last_write;
   } else if (is_in_cluster()) {
     facts.unsealed_end = position;
   }
+  if (facts.position()) facts.ancestry = history_.ancestry;
 }
 
 ReplicationFacts Replication::replication_facts() {

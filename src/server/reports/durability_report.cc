@@ -1,9 +1,8 @@
 // Collects the state of persistence and replication for INFO and DOCTOR.
-#include <cerrno>
-#include <cstring>
 
 #include <fmt/format.h>
 
+#include <skein/disk/writable.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/clients/gates/read_lease_gate.h>
 #include <skein/server/clients/gates/sync_commit.h>
@@ -42,8 +41,7 @@ void DurabilityReport::fill(NodeCondition& node) const {
   const std::string errors = node.aof_error + node.kept_copy_error + parts_.snapshots.last_error() +
                              (node.lost_primary ? node.lost_primary->trouble : "") +
                              (node.cluster_state_unsaved ? parts_.role.cluster().save_error() : "");
-  node.is_disk_full = errors.find(std::strerror(ENOSPC)) != std::string::npos ||
-                      errors.find(std::strerror(EDQUOT)) != std::string::npos;
+  node.is_disk_full = mentions_full_disk(errors);
 }
 
 void DurabilityReport::fill_replication(NodeCondition& node) const {

@@ -83,7 +83,7 @@ void KeyspaceReport::fill(InfoFacts& facts, unsigned wanted) {
 void KeyspaceReport::fill(NodeCondition& node) const {
   if (const std::uint64_t maxmemory = parts_.config->maxmemory; maxmemory != 0)
     node.container_memory = {.limit = container_limit(), .maxmemory = maxmemory};
-  node.discarded = parts_.discarded_data.condition();
+  parts_.discarded_data.fill(node);
   node.kept_copy_error = parts_.loaded_keys.error();
   if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
     node.restore_marker = backup::kRestoreMarker;

@@ -8,6 +8,8 @@
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "life/discarded_data.h"
+#include "life/loaded_files.h"
 #include "life/role.h"
 
 namespace skein {
@@ -26,6 +28,11 @@ void LoadedKeys::on_loaded(const std::string& rdb_path) {
   if (!keep(leftovers) && parts_.role.is_replica()) buffer(leftovers);
 }
 
+void LoadedKeys::on_slots_taken(const std::vector<Slot>& slots) {
+  for (const Slot slot : slots) unkept_.set(slot);
+  if (parts_.files.has_changed()) rdb_.reset();
+}
+
 void LoadedKeys::release(const SlotBitmap& slots) { unkept_ = unkept_ - slots; }
 
 bool LoadedKeys::is_rdb_unchanged() const { return rdb_ && rdb_ == FileStamp::of(parts_.snapshots.path()); }
@@ -37,15 +44,25 @@ LoadedKeys::Copy LoadedKeys::plan_copy(const SlotBitmap& slots) const {
     copy.slots.push_back(slot);
     copy.keys += parts_.keyspace.db(0).count_in_slot(slot);
   });
-  if (copy.keys == 0) return copy;
+  copy.kind =
+      copy_kind_for(decide_replacement({.keys = copy.keys, .is_placed_file = parts_.files.is_placed()}, {}));
+  if (!copy.kind) return copy;
   copy.description =
-      fmt::format("{} keys that were loaded from disk, in slots that this shard does not own ({})", copy.keys,
-                  describe_slots(wanted));
+      fmt::format("{} keys in slots that this shard does not own ({})", copy.keys, describe_slots(wanted));
   return copy;
 }
 
 bool LoadedKeys::write(const Copy& copy) {
-  const auto path = parts_.snapshots.keep_slots(copy.slots, is_rdb_unchanged(), copy.encoded);
+  const CopyKind kind = copy.kind.value_or(CopyKind::kLastCopy);
+  NodeCondition::DiscardedKeys loss{copy.keys, "", "",
+                                    "another shard owns slots in which this node had keys"};
+  if (!has_loaded_any_ && !parts_.discarded.may_use_disk()) {
+    loss.error = "this node has no data files";
+    parts_.log.warning(fmt::format("Discarding {}. No copy is kept: {}", copy.description, loss.error));
+    parts_.discarded.record(kind, std::move(loss));
+    return true;
+  }
+  const auto path = parts_.snapshots.keep_slots(copy.slots, is_rdb_unchanged(), copy.encoded, kind);
   if (!path) {
     backoff_.on_failure(read_boot_clock());
     error_ = path.error().message();
@@ -58,12 +75,14 @@ bool LoadedKeys::write(const Copy& copy) {
   parts_.log.warning(
       fmt::format("Discarding {}. A copy is kept as {}. Delete it if the owner of these slots has the keys",
                   copy.description, *path));
+  loss.copy = *path;
+  parts_.discarded.record(kind, std::move(loss));
   return true;
 }
 
 bool LoadedKeys::keep(const SlotBitmap& slots) {
   const Copy copy = plan_copy(slots);
-  const bool is_kept = copy.keys == 0 || (read_boot_clock() >= backoff_.retry_at() && write(copy));
+  const bool is_kept = !copy.kind || (read_boot_clock() >= backoff_.retry_at() && write(copy));
   if (is_kept) release(slots);
   failed_ = slots & unkept_;
   return is_kept;
@@ -72,7 +91,7 @@ bool LoadedKeys::keep(const SlotBitmap& slots) {
 void LoadedKeys::buffer(const SlotBitmap& slots) {
   Copy copy = plan_copy(slots);
   release(slots);
-  if (copy.keys == 0) return;
+  if (!copy.kind) return;
   copy.encoded = parts_.snapshots.encode_slots(copy.slots);
   parts_.log.warning(fmt::format("Holding a copy of {} in memory until it can be written", copy.description));
   buffered_.push_back(std::move(copy));

@@ -1,6 +1,6 @@
-// Backs up keys that were loaded at startup, before this node deletes them because another shard owns their
-// slots. The keys may exist nowhere else: the other shard may have lost them, or the loaded file may be a
-// backup from before the slots moved.
+// Keeps a copy of keys that this node deletes because another shard owns their slots, unless that shard is
+// known to have them. That is unknown for keys that were loaded at startup, because the file may be a backup
+// from before the slots moved, and for slots that were taken without a migration.
 #pragma once
 
 #include <deque>
@@ -9,12 +9,15 @@
 #include <vector>
 
 #include <skein/base/backoff.h>
+#include <skein/base/copy_kind.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/disk/file_stamp.h>
 
 namespace skein {
 
+class DiscardedData;
 class Keyspace;
+class LoadedFiles;
 class Log;
 class Role;
 class Snapshots;
@@ -28,12 +31,15 @@ class LoadedKeys {
     const Role& role;
     const Keyspace& keyspace;
     Snapshots& snapshots;
+    const LoadedFiles& files;
+    DiscardedData& discarded;
   };
   explicit LoadedKeys(Parts parts) : parts_(parts) {}
 
   // Records which slots have keys after loading. `rdb_path` is the loaded RDB file, or empty if the AOF was
   // loaded.
   void on_loaded(const std::string& rdb_path);
+  void on_slots_taken(const std::vector<Slot>& slots);
   // Returns whether a restart would bring back some of this node's keys.
   [[nodiscard]] bool has_data_on_disk() const;
   // Backs up the loaded keys of a slot that this node no longer owns. Call it before deleting the slot's
@@ -67,6 +73,7 @@ class LoadedKeys {
   struct Copy {
     std::vector<Slot> slots;
     std::size_t keys = 0;
+    std::optional<CopyKind> kind;  // Unset if no copy is needed.
     std::string description;
     // The serialized keys of a buffered copy. Empty if the keys are still in the keyspace.
     std::vector<std::string> encoded;

@@ -12,6 +12,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/disk/kept_copies.h>
+#include <skein/disk/save_record.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/loading.h>
 
@@ -33,11 +34,10 @@ std::vector<std::string> DumpFile::kept_copies() const {
   return there;
 }
 
-Result<void> DumpFile::make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
-  if (keeper_.check(path, keys, by) == OldDump::kReplaceable) return {};
-  const auto kept = keep_copy(path, read_wall_clock());
-  if (!kept) return kept.error();
-  log_copies(path, "which a full sync replaces, has more keys than the new dataset or was not written here");
+Result<void> DumpFile::make_room(const std::string& path) {
+  if (keeper_.check(path) == OldDump::kReplaceable) return {};
+  if (auto kept = keeper_.make_room(path); !kept) return kept;
+  log_copies(path, "which a full sync replaces, was not written by this server");
   return {};
 }
 
@@ -104,13 +104,15 @@ void DumpFile::repair_mounted_dump() {
   const DumpTarget place(path());
   if (!place.is_half_written()) return;
   const auto mended = place.copy_in();
-  keeper_.note(path(), std::nullopt);
+  keeper_.note(path());
   if (!mended)
     log_.warning(fmt::format("Cannot repair the incomplete {}: {}", path(), mended.error().message()));
 }
 
-void DumpFile::note_saved(const std::string& path, std::uint64_t keys) {
-  keeper_.note(path, keys);
+void DumpFile::note_saved(const std::string& path) {
+  keeper_.note(path);
+  // `dbfilename` may have changed while a child was saving.
+  record_dump(DumpTarget(this->path()).file() == path ? this->path() : path, DumpOrigin::kSave);
   log_copies(path,
              "which a save has replaced, was not written by this server or contained only expired keys");
 }

@@ -4,6 +4,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/disk/kept_copies.h>
+#include <skein/disk/save_record.h>
 
 namespace skein {
 
@@ -15,43 +16,31 @@ constexpr std::size_t kMaxKnown = 200;
 
 }  // namespace
 
-void DumpKeeper::note(const std::string& path, std::optional<std::uint64_t> keys) {
-  if (const auto file = FileStamp::of(path)) add({*file, keys});
+void DumpKeeper::note(const std::string& path) {
+  if (const auto file = FileStamp::of(path)) note(*file);
 }
 
-void DumpKeeper::add(const Known& known) {
-  std::erase_if(known_, [&](const Known& one) { return one.file == known.file; });
+void DumpKeeper::note(const FileStamp& file) {
+  std::erase(known_, file);
   if (known_.size() == kMaxKnown) known_.erase(known_.begin());
-  known_.push_back(known);
+  known_.push_back(file);
 }
 
 std::optional<FileStamp> DumpKeeper::last() const {
-  return known_.empty() ? std::nullopt : std::optional(known_.back().file);
-}
-
-const DumpKeeper::Known* DumpKeeper::find(const std::string& path) const {
-  const auto file = FileStamp::of(path);
-  const auto found =
-      std::find_if(known_.begin(), known_.end(), [&](const Known& one) { return one.file == file; });
-  return found == known_.end() ? nullptr : &*found;
+  return known_.empty() ? std::nullopt : std::optional(known_.back());
 }
 
 OldDump DumpKeeper::check(const std::string& path) const {
   const auto file = FileStamp::of(path);
-  return !file || file->size == 0 || find(path) != nullptr ? OldDump::kReplaceable : OldDump::kForeign;
-}
-
-OldDump DumpKeeper::check(const std::string& path, std::uint64_t keys, const NewDataSet& by) const {
-  if (const OldDump own = check(path); own != OldDump::kReplaceable) return own;
-  const Known* known = find(path);
-  if (known == nullptr || by.has_ours) return OldDump::kReplaceable;
-  const std::uint64_t most = std::max(keys, known->keys.value_or(0));
-  return has_more_data({.keys = most}, {.keys = by.keys}) ? OldDump::kHasMoreKeys : OldDump::kReplaceable;
+  return !file || file->size == 0 || std::ranges::find(known_, *file) != known_.end() ? OldDump::kReplaceable
+                                                                                      : OldDump::kForeign;
 }
 
 Result<void> DumpKeeper::make_room(const std::string& path) const {
   if (check(path) == OldDump::kReplaceable) return {};
-  const auto kept = keep_copy(path, read_wall_clock());
+  const bool is_placed = find_dump_origin(path) == DumpOrigin::kPlaced;
+  const auto kept =
+      keep_copy(path, read_wall_clock(), is_placed ? CopyKind::kPlacedFile : CopyKind::kLastCopy);
   return kept ? Result<void>() : kept.error();
 }
 

@@ -104,32 +104,40 @@ DumpTarget Snapshots::target_of_copies() const {
   return DumpTarget(config_->dbfilename.empty() ? dump_.folder() + "dump.rdb" : dump_.path());
 }
 
-Result<std::string> Snapshots::keep_file(const std::string& path) {
+Result<std::string> Snapshots::keep_dump(CopyKind kind) {
+  if (config_->dbfilename.empty()) return std::string();
+  const auto linked = keep_copy(target_of_copies().file(), read_wall_clock(), kind);
+  if (!linked) return linked.error();
+  std::string copy = linked->value_or("");
+  if (!copy.empty()) dump_.note_copy(copy);
+  return copy;
+}
+
+Result<std::string> Snapshots::keep_file(const std::string& path, CopyKind kind) {
   const DumpTarget place = target_of_copies();
-  const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock());
+  const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock(), kind);
   if (std::rename(path.c_str(), copy.c_str()) != 0) return system_error(copy);
   if (auto synced = sync_folder_of(copy); !synced) return synced.error();
-  limit_copies(place.file());
+  limit_copies(place.file(), kind);
   dump_.note_copy(copy);
   return copy;
 }
 
 Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_in_rdb,
-                                          std::span<const std::string> encoded) {
+                                          std::span<const std::string> encoded, CopyKind kind) {
   const DumpTarget place = target_of_copies();
   // Making the link may need a save, which requires a complete dataset.
   if (is_in_rdb &&
       (encoded.empty() || !(loading_.is_loading() || keyspace_.context().rules.is_call_suspended))) {
-    const auto linked = keep_copy(place.file(), read_wall_clock());
-    if (!linked) return linked.error();
-    if (const std::optional<std::string>& copy = *linked) {
-      dump_.note_copy(*copy);
+    auto linked = keep_dump(kind);
+    if (!linked) return linked;
+    if (!linked->empty()) {
       // On a file system without hard links, the RDB file has been renamed. A failed save is logged.
       if (::access(place.file().c_str(), F_OK) != 0) (void)save_now();
-      return *copy;
+      return linked;
     }
   }
-  const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock());
+  const std::string copy = place.directory() + new_copy_name(place.file(), read_wall_clock(), kind);
   // A retry must not fill the disk, which the AOF and nodes.conf also need.
   std::uint64_t bytes = 0;
   for (const std::string& chunk : encoded) bytes += chunk.size();
@@ -137,8 +145,13 @@ Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_i
   SnapshotPlan partial = plan_slots(slots);
   partial.encoded = encoded;
   if (auto written = write_snapshot_file(partial, copy); !written) return written.error();
-  // The copies of one process have different slots, so one must not displace another.
-  if (slots.empty() || !std::exchange(has_kept_slots_, true)) limit_copies(place.file());
+  // Copies of different slots must not displace each other.
+  if (slots.empty() || kept_slots_.none() ||
+      std::ranges::any_of(slots, [&](Slot slot) { return kept_slots_.test(slot.value); })) {
+    limit_copies(place.file(), kind);
+    kept_slots_.reset();
+  }
+  for (const Slot slot : slots) kept_slots_.set(slot.value);
   dump_.note_copy(copy);
   return copy;
 }
@@ -179,7 +192,7 @@ Result<void> Snapshots::save_now() {
   keyspace_.context().unsaved.on_all_saved();
   last_save_ = read_clocks();
   ++completed_saves_;
-  dump_.note_saved(place.file(), keyspace_.total_keys());
+  dump_.note_saved(place.file());
   set_outcome({});
   return {};
 }
@@ -336,7 +349,7 @@ Result<void> Snapshots::reload(const Reload& how) {
     loaded = read.outcome;
     if (loaded && !how.merge && std::ranges::find_first_of(had, read.facts.functions) != had.end())
       loaded = Error("a function library in the RDB file already exists");
-    if (loaded) dump_.keeper().note(dump_.path(), std::nullopt);
+    if (loaded) dump_.keeper().note(dump_.path());
     if (how.flush) keyspace_.context().unsaved.on_all_saved();
   }
   if (!loaded) {
@@ -481,7 +494,7 @@ void Snapshots::on_end(Child::Ending ending) {
       keyspace_.context().unsaved.on_saved(job.dirty);
       last_save_ = read_clocks();
       ++completed_saves_;
-      dump_.note_saved(job.child->path(), job.keys);
+      dump_.note_saved(job.child->path());
     } else {
       dump_.repair_mounted_dump();
     }

@@ -2,6 +2,7 @@
 """The versions in a cluster node's replication IDs and files, and the copy of data that a recovery has missed."""
 
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -98,12 +99,13 @@ class DatasetVersions(unittest.TestCase):
 
     def check_kept_copy(self, value):
         self.wait_synced()
-        [copy] = self.replica.folder.glob("dump.rdb.kept-*")
+        copy = pathlib.Path(self.replica.info()["kept_copy"])
         self.assertRegex(self.replica.log(), f"continued from older data.*{copy.name}")
         self.assertIn(copy.name, findings(self.replica)["kNewerDataDiscarded"]["text"])
-        reader = Server(server_binary())
+        reader = Server(server_binary(), dbfilename=copy.name) if copy.exists() else Server(server_binary(), appendonly="yes", appendfilename=copy.name)
         self.addCleanup(reader.stop)
-        shutil.move(copy, reader.folder / "dump.rdb")
+        for file in list(copy.parent.glob(copy.name + "*")):
+            os.renames(file, reader.folder / file.relative_to(self.replica.folder))
         reader.start()
         self.assertEqual(value, reader.ask_text("GET", "key"))
         self.assertNotIn("kNewerDataDiscarded", findings(self.replica))

@@ -4,6 +4,7 @@ import os
 import pathlib
 import resource
 import shutil
+import subprocess
 import sys
 import unittest
 
@@ -19,6 +20,14 @@ IGNORE_LIMIT = ["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"]
 
 def copies(server, name="dump.rdb"):
     return sorted(each.name for each in server.folder.rglob(f"{name}.kept-*"))
+
+
+def is_kept(server, value, kind=""):
+    return any(value in each.read_bytes() for each in server.folder.rglob(f"*.kept-*[0-9]{kind}*"))
+
+
+def losses(server):
+    return set(findings(server)) & {"kNewerDataDiscarded", "kTailDiscarded", "kRestoreOverridden"}
 
 
 class Kept(unittest.TestCase):
@@ -252,7 +261,7 @@ class FullSyncs(Kept):
             follow(replica, self.start(10, "new"))
             self.assertEqual(len(copies(replica)), 1, replica.log())
             self.assertEqual(self.keys_in(replica.folder, reference_binary(), dbfilename=copies(replica)[0]), 100)
-            self.assertIn("replacing this replica's 100 keys with 10 keys", replica.log())
+            self.assertIn("replacing this node's 100 keys", replica.log())
             replica.ask("SAVE")
             self.assertEqual(self.keys_in(replica.folder), 10)
 
@@ -263,14 +272,38 @@ class FullSyncs(Kept):
             follow(replica, self.start(keys))
         self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [100, 30])
 
-    def test_one_that_is_no_fuller_goes(self):
+    def test_key_counts_decide_only_for_data_without_a_history(self):
         replica = self.start(10)
         replica.ask("SAVE")
         follow(replica, self.start(10))
-        follow(replica, self.start(11))
         self.assertEqual(copies(replica), [])
+        follow(replica, self.start(11))
+        self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [10])
 
-    def test_and_so_does_an_earlier_state_of_the_same_data(self):
+    def test_a_replica_that_was_away_for_several_ids_keeps_no_copy(self):
+        primary, replica, successor = self.start(10), self.start(), self.start(save="3600 1")
+        follow(replica, primary)
+        replica.kill()
+        primary.ask("CONFIG", "SET", "repl-backlog-ttl", 1)
+        wait_until(lambda: primary.info()["repl_backlog_active"] == "0", 20, "the backlog to be freed")
+        follow(successor, primary)
+        successor.ask("REPLICAOF", "NO", "ONE")
+        successor.ask("DEL", "key1")
+        follow(replica.start(), self.again(successor))
+        self.assertEqual((9, [], set()), (replica.ask("DBSIZE"), copies(replica), losses(replica)))
+
+    def test_a_primary_that_restarts_with_old_values_leaves_a_copy_on_its_replica(self):
+        primary, replica = self.start(3), self.start()
+        follow(replica, primary)
+        primary.ask("SAVE")
+        primary.ask("SET", "key1", "precious")
+        wait_until(lambda: replica.ask("GET", "key1") == b"precious", 20, "the write")
+        primary.kill()
+        primary.start()
+        wait_until(lambda: losses(replica) == {"kNewerDataDiscarded"}, 20, "the warning")
+        self.assertTrue(is_kept(replica, b"precious"))
+
+    def test_an_earlier_state_of_the_same_data_is_not_kept(self):
         primary = self.start(100, save="3600 1000000")
         replica = self.start()
         follow(replica, primary)
@@ -421,10 +454,10 @@ class ReplacedPrimary(Kept):
         for options in ({}, {"appendonly": "yes", "repl_diskless_load": "swapdb"}):
             old, new = self.restart_replaced(**options)
             follow(self.fill(old, 1, "after the restart"), new)
-            [name] = copies(old)
-            self.assertRegex(old.log(), f"accepted writes as a primary.*{name}")
-            self.assertIn(name, findings(old)["kNewerDataDiscarded"]["text"])
-            self.assertEqual(3, self.keys_in(old.folder, dbfilename=name))
+            copy = old.info()["kept_copy"]
+            self.assertRegex(old.log(), f"writes may be lost.*{copy}")
+            self.assertIn(copy, findings(old)["kNewerDataDiscarded"]["text"])
+            self.assertTrue(is_kept(old, b"after the restart"))
 
     def test_it_responds_while_it_writes_the_copy(self):
         old, new = self.restart_replaced()
@@ -435,10 +468,11 @@ class ReplacedPrimary(Kept):
         old.ask("CONFIG", "SET", "save", "3600 1")
         self.assertEqual(3, self.again(old).ask("DBSIZE"), "a shutdown must not complete the sync")
 
-    def test_no_copy_is_kept_without_such_writes(self):
-        old, new = self.restart_replaced()
+    def test_what_it_had_not_replicated_at_a_clean_stop_is_no_tail(self):
+        old, new = self.restart_replaced(save="3600 1")
         follow(old, new)
-        self.assertEqual([], copies(old))
+        self.assertEqual({"kNewerDataDiscarded"}, losses(old))
+        self.assertTrue(is_kept(old, b"unreplicated"))
 
     def test_a_later_failover_keeps_no_copy(self):
         old, new = self.restart_replaced()
@@ -446,6 +480,107 @@ class ReplacedPrimary(Kept):
         new.ask("REPLICAOF", "NO", "ONE")
         follow(self.fill(old, 3), self.fill(new, 10))
         self.assertEqual([], copies(old))
+
+
+class Tails(Kept):
+    def fail_over(self, old):
+        new = self.start()
+        follow(new, old)
+        new.ask("REPLICAOF", "NO", "ONE")
+        self.fill(old, 1, "unreplicated")
+        return new
+
+    def test_a_tail_is_kept_only_if_a_file_has_it_and_raises_no_alert(self):
+        for file in ("aof", "rdb", None):
+            with self.subTest(file):
+                old = self.start(3, appendonly="yes" if file == "aof" else "no")
+                new = self.fail_over(old)
+                if file == "rdb":
+                    old.ask("SAVE")
+                if file:
+                    old.kill()
+                    old.start()
+                follow(old, new)
+                self.assertEqual(({"kTailDiscarded"}, "notice"), (losses(old), findings(old)["kTailDiscarded"]["severity"]))
+                self.assertEqual(bool(file), is_kept(old, b"unreplicated", "-tail"))
+                found = old.info()
+                self.assertEqual(("0", "0", file and "1"), (found["rdb_saves"], found["kept_copies"], found.get("kept_tails")))
+
+    def start_on_small_volume(self, megabytes):
+        """The server has saved 1 MB."""
+        mount = f'mkdir v && mount -t tmpfs -o size={int(megabytes * 1024)}k none v && exec "$@" --dir "$PWD/v"'
+        if subprocess.run(["unshare", "-m", "true"], capture_output=True, check=False).returncode:
+            self.skipTest("mounting a small volume needs root")
+        server = self.start(prefix=["unshare", "-m", "sh", "-c", mount, "sh"], rdbcompression="no", save="3600 1000", shutdown_on_sigterm="nosave")
+        server.ask("SET", "large", os.urandom(1 << 20))
+        server.ask("SAVE")
+        return server
+
+    def test_a_tail_gives_way_when_space_is_short(self):
+        for megabytes, tails in (2.5, None), (5.5, "1"):
+            old = self.start_on_small_volume(megabytes)
+            new = self.fail_over(old)
+            old.ask("SAVE")
+            follow(old, new)
+            self.assertEqual(({"kTailDiscarded"}, tails), (losses(old), old.info().get("kept_tails")))
+            old.ask("SAVE")
+        new.ask("SET", "more", os.urandom(1 << 20))
+        wait_until(lambda: old.ask("EXISTS", "more"), 20, "the write")
+        old.ask("SAVE")
+        wait_until(lambda: "kept_tails" not in old.info(), 20, "the copy to be deleted")
+
+    def test_a_last_copy_stays_on_a_full_disk_and_the_replica_keeps_running(self):
+        replica, primary = self.fill(self.start_on_small_volume(2.5), 1), self.start()
+        replica.ask("SAVE")
+        primary.ask("SET", "other", os.urandom(1 << 20))
+        follow(replica, primary)
+        self.background(replica)
+        self.fill(primary, 3)
+        wait_until(lambda: replica.ask("DBSIZE") == 4, 20, "the writes")
+        self.assertIn("kDiskFull", findings(replica))
+        os.unlink(f"/proc/{replica.pid}/root{replica.info()['kept_copy']}")
+        self.background(replica)
+        self.assertEqual("ok", replica.info()["rdb_last_bgsave_status"])
+
+
+class PlacedFiles(Kept):
+    def restore_after_flush(self, name, **options):
+        """Returns a primary that has restarted from a backup, and its former replica, which is empty."""
+        old, new = self.start(3, "precious", save="3600 1000", **options), self.start()
+        follow(new, old)
+        old.ask("SAVE")
+        (shutil.copy if name == "dump.rdb" else shutil.copytree)(old.folder / name, old.folder / "backup")
+        old.ask("FLUSHALL")
+        wait_until(lambda: new.ask("DBSIZE") == 0, 20, "the flush")
+        new.ask("REPLICAOF", "NO", "ONE")
+        old.terminate()
+        shutil.rmtree(old.folder / "appendonlydir", ignore_errors=True)
+        (old.folder / "backup").rename(old.folder / name)
+        return old, new
+
+    def test_no_kind_of_sync_loses_a_backup(self):
+        for name, appendonly in ("dump.rdb", "no"), ("dump.rdb", "yes"), ("appendonlydir", "yes"):
+            for as_replica in (False, True):
+                with self.subTest(name, appendonly=appendonly, as_replica=as_replica):
+                    old, new = self.restore_after_flush(name, appendonly=appendonly)
+                    if as_replica:
+                        old.options["replicaof"] = [new.host, new.port]
+                        old.start()
+                    else:
+                        follow(self.again(old.start()), new)
+                    wait_until(lambda old=old: old.ask("DBSIZE") == 0, 20, "the sync")
+                    self.assertIn("To finish the restore", old.log())
+                    self.assertEqual({"kRestoreOverridden"}, losses(self.again(old)))
+                    self.assertTrue(is_kept(old, b"precious", "-placed"))
+
+    def test_a_restore_that_has_reached_a_replica_is_finished(self):
+        old, new = self.restore_after_flush("dump.rdb")
+        follow(new, old.start())
+        old.ask("CONFIG", "SET", "shutdown-on-sigterm", "nosave")
+        old.terminate()
+        new.ask("REPLICAOF", "NO", "ONE")
+        follow(old.start(), new)
+        self.assertEqual((3, [], set()), (old.ask("DBSIZE"), copies(old), losses(old)))
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Server, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
-from testbed.migration import MigrationTest, Router, fill, hidden_keys, jobs, start_migration, wait_finished  # noqa: E402
+from testbed.migration import MigrationTest, Router, fill, hidden_keys, jobs, own_slots, start_migration, wait_finished  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.sync import pause, request, resume, wait_reply  # noqa: E402
 
@@ -136,7 +136,29 @@ class Durability(MigrationTest):
         self.assertNotIn("kKeptCopies", findings(self.source))
         self.target.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(self.source))
         self.target.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(self.target))
-        self.assert_kept(self.source, 10, 1010)
+        self.assert_kept(self.source, 10, 10)
+
+    def test_keys_that_were_never_saved_are_kept_if_a_claim_takes_their_slot(self):
+        self.start(replicas=0)
+        fill(self.source, 10, range(10))
+        self.target.ask("CLUSTER", "SETSLOT", 5, "IMPORTING", own_id(self.source))
+        self.target.ask("CLUSTER", "SETSLOT", 5, "NODE", own_id(self.target))
+        self.assert_kept(self.source, 10, 10)
+        self.assertIn("kNewerDataDiscarded", findings(self.source))
+
+    def test_nodes_that_change_shards_keep_no_copy_of_keys_that_are_still_served(self):
+        self.start_with_saved_keys(replicas=1)
+        third = self.primaries[2]
+        fill(third, 1)
+        moved = self.replica_of[third]
+        wait_until(lambda: moved.ask("DBSIZE") == third.ask("DBSIZE"), 30, "the keys")
+        moved.ask("CONFIG", "SET", "cluster-allow-replica-migration", "no")
+        moved.ask("CLUSTER", "REPLICATE", own_id(self.target))
+        slots = sorted(own_slots(self.source))
+        self.migrate(slots[0], slots[-1])
+        for server in (moved, self.source, self.replica_of[self.source]):
+            wait_until(lambda server=server: server.info()["master_replid"] in (each.info()["master_replid"] for each in (self.target, third)), 30, "the sync")
+            self.assertFalse({"kKeptCopies", "kNewerDataDiscarded"} & set(findings(server)), server.log())
 
     def lose_keys_without_a_copy(self):
         # This name is too long for the suffix of a copy.

@@ -8,6 +8,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include <skein/disk/dump_target.h>
+#include <skein/disk/save_record.h>
+
 namespace skein {
 namespace {
 
@@ -21,17 +24,6 @@ std::vector<std::string> superfluous(std::vector<KeptCopy> copies) {
   std::vector<std::string> names;
   for (const KeptCopy& copy : choose_copies_to_delete(std::move(copies))) names.push_back(copy.name);
   return names;
-}
-
-TEST(KeptCopies, FullerIsWhatHasMoreKeys) {
-  EXPECT_TRUE(has_more_data({.keys = 2, .bytes = 10}, {.keys = 1, .bytes = 99}));
-  EXPECT_FALSE(has_more_data({.keys = 1, .bytes = 99}, {.keys = 1, .bytes = 10}));
-  EXPECT_FALSE(has_more_data({.keys = 0, .bytes = 99}, {.keys = 1, .bytes = 10}));
-}
-
-TEST(KeptCopies, WhereKeysAreNotKnownBytesCount) {
-  EXPECT_TRUE(has_more_data({.keys = std::nullopt, .bytes = 99}, {.keys = 1000, .bytes = 10}));
-  EXPECT_FALSE(has_more_data({.keys = 1000, .bytes = 10}, {.keys = std::nullopt, .bytes = 10}));
 }
 
 TEST(KeptCopies, NamesTellTheTime) {
@@ -109,6 +101,33 @@ TEST_F(KeptFiles, TheLastOneStaysAlsoWhereTheClockWasSetBackByDays) {
   replace("3");
   ASSERT_TRUE(keep_copy(dump_path(), kNow));
   EXPECT_THAT(contents(), ElementsAre("fullest", "3"));
+}
+
+TEST_F(KeptFiles, ACopyDisplacesOnlyItsOwnKind) {
+  const auto keep = [&](CopyKind kind, std::initializer_list<const char*> texts) {
+    for (const char* text : texts) {
+      replace(text);
+      ASSERT_TRUE(keep_copy(dump_path(), kNow, kind));
+    }
+  };
+  keep(CopyKind::kPlacedFile, {"a", "b", "c"});
+  keep(CopyKind::kLastCopy, {"largest", "older", "newest"});
+  keep(CopyKind::kTail, {"a very large tail", "the last tail"});
+  EXPECT_THAT(contents(), ElementsAre("a", "b", "c", "largest", "newest", "the last tail"));
+}
+
+TEST_F(KeptFiles, AFileIsPlacedOnlyIfItDiffersFromTheRecord) {
+  put("first");
+  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kUnknown);
+  record_dump(dump_path(), DumpOrigin::kFullSync);
+  replace("first");
+  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kFullSync);
+  replace("other");
+  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kPlaced);
+  // An older release leaves only this marker, and so does a crash before the record is written.
+  DumpTarget(dump_path()).mark_as_own(dump_path());
+  EXPECT_EQ(find_dump_origin(dump_path()) == DumpOrigin::kUnknown,
+            DumpTarget(dump_path()).is_marked(dump_path()));
 }
 
 TEST_F(KeptFiles, OneFileIsKeptOnce) {

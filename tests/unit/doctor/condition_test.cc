@@ -41,6 +41,10 @@ const std::vector<Sick>& all_that_is_known() {
        [](NodeCondition& node) {
          node.discarded = {{3, "dump.rdb.kept-20261223-101500", ""}};
        }},
+      {"kTailDiscarded",
+       [](NodeCondition& node) {
+         node.discarded_tail = {{3, "", "disk space is short"}};
+       }},
       {"kKeptCopyUnwritten", [](NodeCondition& node) { node.kept_copy_error = "the disk is full"; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},
@@ -165,6 +169,12 @@ TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCureAndItsPageInTheManual) {
       EXPECT_THAT(manual_of(finding.severity), HasSubstr("\n### " + sick.finding + "\n"));
     }
   }
+}
+
+TEST(NodeCondition, OnlyTheCopyOfAPlacedFileIsAWarningByItself) {
+  EXPECT_THAT(names({.kept_copies = {"dump.rdb.kept-20261223-101500-tail"}}), ElementsAre("kKeptCopies"));
+  EXPECT_THAT(names({.kept_copies = {"dump.rdb.kept-20261223-101500-placed"}}),
+              ElementsAre("kRestoreOverridden", "kKeptCopies"));
 }
 
 TEST(NodeCondition, ACopyUnderWayIsNoFindingUnlessOneWasInVain) {

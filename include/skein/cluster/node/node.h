@@ -192,10 +192,10 @@ class ClusterNode {
   // Returns the replication ID for this primary's writes. The owner checks it after each input, and when it
   // stops replicating. Without a grant, a primary keeps its ID and expires no keys.
   [[nodiscard]] const std::optional<IdGrant>& id_grant() const;
-  // A full sync carries the sender's recovery points. The receiver first asks whether its own data has writes
-  // that a recovery has missed, and then adopts the points.
+  // A full sync carries the sender's recovery points. The receiver first calls decide_replacement(), with
+  // these two results in its OutgoingData, and then adopts the points.
   [[nodiscard]] RecoveryPoints recovery_points() const;
-  [[nodiscard]] bool is_discarded_by(const DataStamp& own, const SyncOrigin& origin) const;
+  [[nodiscard]] bool is_data_held_elsewhere() const;
   void follow_recovery_points(RecoveryPoints points);
   // This node holds back now: no replica is served, no client's keys.
   [[nodiscard]] bool is_holding_back() const;

@@ -55,6 +55,7 @@ class AppendOnly final : public AppendOnlyActions {
     Result<void> outcome;
     StartupSource source = StartupSource::kAof;  // With any other value, nothing has been loaded yet.
     RdbFacts facts;
+    bool was_edited = false;
   };
   // Chooses the source of the data at startup, and loads the AOF if that is chosen. Calls `done` once, either
   // directly or from the event loop.
@@ -74,8 +75,7 @@ class AppendOnly final : public AppendOnlyActions {
   [[nodiscard]] bool is_stuck() const;
 
   // Marks the AOF as outdated, so that a restart does not load it. Call this function just before a full sync
-  // replaces the dataset. If the new dataset has fewer keys and an unrelated replication ID, a backup copy of
-  // the old AOF files is also made.
+  // replaces the dataset.
   void before_new_data(const DataReplacement& by);
   // Replication calls these two functions when a full sync has replaced the dataset.
   void on_stream_restarts();
@@ -100,6 +100,11 @@ class AppendOnly final : public AppendOnlyActions {
   [[nodiscard]] bool refuses_dirty_reads() const;
   // Returns true if a rewrite is replacing an unusable AOF and has not failed so far.
   [[nodiscard]] bool is_being_replaced() const;
+  // Returns true if the AOF is on, has its base file and is being written.
+  [[nodiscard]] bool has_all_data() const;
+  // The sequence number and the size of the last incremental file. No server lets this pair decrease.
+  using Extent = std::pair<std::uint64_t, std::uint64_t>;
+  [[nodiscard]] Extent extent() const;
 
   [[nodiscard]] AofStatus aof_status() override;
   Rewrite rewrite(bool later) override;

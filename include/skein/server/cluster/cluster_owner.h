@@ -37,6 +37,8 @@ class ClusterOwner {
   [[nodiscard]] virtual bool continues_from(const DataPosition& place) const = 0;
   // Called just before deleting the keys of a slot that this node no longer owns.
   virtual void on_slot_lost(Slot slot) = 0;
+  // Called before on_slot_lost() if the new owner may lack the keys (SlotsLost::was_serving).
+  virtual void on_slots_taken(const std::vector<Slot>& slots) = 0;
   // Deletes all keys and functions, in memory and on disk. Called when CLUSTER RESET makes this replica a
   // primary.
   virtual void discard_data() = 0;

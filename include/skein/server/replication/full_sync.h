@@ -60,9 +60,8 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   struct Source {
     std::optional<std::uint64_t> length;  // in bytes
     ReplicationId id;                     // of the history that it is announced with
-    // Where the old data stands in which history, if it has one.
-    std::optional<History> ours;
-    ReplOffset at;
+    ReplOffset offset;
+    bool is_same_history = false;  // The old data is an earlier state of the new, and is served meanwhile.
   };
   FullSync(Parts parts, const Source& source, UnixMillis now);
   // Given up unless it was installed: nothing of it stays.
@@ -84,13 +83,11 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
 
   [[nodiscard]] Result<void> open_file();
   [[nodiscard]] Result<void> write(std::string_view bytes);
-  [[nodiscard]] bool may_discard_writes() const;
   void on_old_data_saved();
   void install();
   void sync_file();
   void on_synced(const Result<void>& synced);
   [[nodiscard]] Result<void> rename_file();
-  [[nodiscard]] bool has_old_data() const;
   [[nodiscard]] Result<void> keep_old_files(const std::string& dump);
   void sync_name();
   void replace_data();
@@ -106,8 +103,6 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
 
   Parts parts_;
   Source source_;
-  // The old data is an earlier state of what comes, and is served meanwhile.
-  bool same_history_;
   UnixMillis now_;
   DumpTarget place_;
   Way way_;
@@ -116,7 +111,6 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
   bool began_foreign_ = false;  // the gate is ours, not of a file being loaded
   std::unique_ptr<Keyspace> beside_;
   std::unique_ptr<RdbLoader> loader_;
-  bool is_emptier_ = false;  // than the old data, which it does not go on with
   std::function<void(Installed)> done_;
   std::string directory_;
   std::string temporary_;

@@ -42,6 +42,7 @@ class PrimaryCalls final : public Peer {
     ReplicationLog& log;
     NodeFacts& facts;
     Log& logger;
+    std::function<bool()> copies_fill_disk;  // See ReplicationOwner.
   };
   // `closed`: a command (CLIENT KILL) has closed the session outside its own turn.
   PrimaryCalls(Parts parts, std::function<void()> closed);

@@ -68,9 +68,8 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool uses_granted_id() const { return ids_.uses_granted_id(); }
   // Returns the position by which a cluster ranks this node's data (DataStatus::stamp).
   [[nodiscard]] DataStamp stamp();
-  // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
-  // their stream ended with pings.
-  [[nodiscard]] DataStamp without_loaded_pings(DataStamp position) const;
+  // Returns the position for OutgoingData, which is empty if the data has no replication history.
+  [[nodiscard]] DatasetPosition outgoing_position();
   // Returns the replication ID for a data file that ends at `offset`.
   [[nodiscard]] ReplicationId file_id(ReplOffset offset);
 
@@ -166,14 +165,6 @@ class Replication final : public ReplicationActions,
   void acknowledge_progress() { link_->acknowledge_progress(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
   [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
-  // Returns whether this standalone server has restarted as a primary from files with a replication ID, and
-  // has neither synced nor changed its ID since. Another server may have replaced it meanwhile.
-  [[nodiscard]] bool is_restarted_primary() const {
-    return !is_in_cluster() && loaded_position_ && history_.former == loaded_position_;
-  }
-  [[nodiscard]] bool has_changed_since_load() const {
-    return parts_.keyspace.context().unsaved.total() != changes_at_load_;
-  }
   // Adds the replication ID and the offset to a snapshot's metadata.
   void describe_snapshot(RdbFacts& facts);
 
@@ -181,6 +172,11 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool tells_effects() const;
   [[nodiscard]] bool is_in_cluster() const { return !owner_.own_id().is_none(); }
   [[nodiscard]] bool has_lost_version() const { return link_->has_diverged() && !link_->token().empty(); }
+  // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
+  // their stream ended with pings.
+  [[nodiscard]] DataStamp without_loaded_pings(DataStamp position) const;
+  void remember_position(DatasetPosition position);
+  void adopt_ancestry(const RdbFacts& facts);
   void refresh_feed();
   void overwrite_own_dump();
   void end_failover(std::string_view why);
@@ -192,7 +188,7 @@ class Replication final : public ReplicationActions,
   bool hand_over_to(const SyncRequest& request) override;
   void on_backlog_freed() override;
   void on_backlog_created() override;
-  void on_sync_accepted() override { ids_.release(); }
+  void on_sync_accepted() override;
   [[nodiscard]] bool stream_is_held() const override;
 
   void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
@@ -220,7 +216,15 @@ class Replication final : public ReplicationActions,
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;
   DataStamp loaded_stamp_;
-  std::uint64_t changes_at_load_ = 0;
+  // The position of the data when it was loaded or its stream broke. It holds until a client writes or a sync
+  // begins, even if keys expire or the ID changes.
+  struct RememberedPosition {
+    DatasetPosition position;
+    std::uint64_t changes = 0;
+  };
+  std::optional<RememberedPosition> remembered_;
+  bool has_history_ =
+      false;  // The data came from a sync or from a file with a position, or has had a replica.
   Handover handover_;
   bool discards_after_loading_ = false;
   Rate input_rate_;

@@ -6,9 +6,11 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/copy_kind.h>
 #include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
+#include <skein/base/result.h>
 #include <skein/base/sync_token.h>
 #include <skein/keyspace/database.h>
 #include <skein/replication/sync_admission.h>
@@ -20,14 +22,17 @@ struct RdbFacts;
 
 // Describes a full sync that is about to replace this node's dataset.
 struct DataReplacement {
-  bool is_in_dump = false;  // True if the new dataset is already stored in `dbfilename`.
-  // True if the new dataset has fewer keys than the current one and does not continue this node's replication
-  // history.
-  bool is_emptier = false;
+  bool is_in_dump = false;             // True if the new dataset is already stored in `dbfilename`.
+  std::optional<CopyKind> aof_copy{};  // Set if the old AOF must be kept.
 };
 
-// Says whether the dataset that a full sync replaces has writes that are lost because of a restart.
-enum class MissedWrites : std::uint8_t { kNone, kCopied, kNotCopied };
+// A full sync that has been received completely.
+struct ReceivedSync {
+  ReplicationId id;
+  ReplOffset offset;
+  std::uint64_t keys = 0;
+  const RdbFacts& facts;
+};
 
 class ReplicationOwner {
  public:
@@ -42,13 +47,15 @@ class ReplicationOwner {
   // Called when a replica acknowledges a replication offset.
   virtual void on_acknowledged() = 0;
 
-  // These two are called when a full sync with the metadata `incoming` has been received, while the old keys
-  // are still in memory. keep_newer_data() keeps a copy of them if they have writes that are lost because of
-  // a restart. If needs_snapshot() is true, it blocks to write that copy, unless `snapshot` names a file with
-  // all keys.
-  [[nodiscard]] virtual bool needs_snapshot(const RdbFacts& incoming) const = 0;
-  [[nodiscard]] virtual MissedWrites keep_newer_data(const RdbFacts& incoming,
-                                                     const std::string& snapshot) = 0;
+  // A full sync calls these two in order while the old keys and files are still there. The first decides what
+  // must be kept, and returns true if that needs a snapshot. keep_old_data() blocks to write it, unless
+  // `snapshot` names a file with all keys. After an error, the RDB file must not be replaced.
+  [[nodiscard]] virtual bool plan_replacement(const ReceivedSync& sync) = 0;
+  [[nodiscard]] virtual Result<void> keep_old_data(const std::string& snapshot) = 0;
+  // Called when a partial resync is accepted, before its stream changes the data.
+  virtual void before_partial_resync() = 0;
+  // Returns true if this node cannot write its files because the disk is full, and has kept copies on it.
+  [[nodiscard]] virtual bool copies_fill_disk() const = 0;
   // A partial resync passes the shard's encoded recovery points on. The text is empty outside cluster mode.
   [[nodiscard]] virtual std::string recovery_points() const = 0;
   virtual void follow_recovery_points(std::string_view points) = 0;

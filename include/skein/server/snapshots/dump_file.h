@@ -32,7 +32,7 @@ class DumpFile {
   // The next four functions implement the Snapshots functions of the same names; see snapshots.h.
   void look_at_place();
   [[nodiscard]] std::string find_dump();
-  [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by);
+  [[nodiscard]] Result<void> make_room(const std::string& path);
   [[nodiscard]] Result<void> keep_original(const std::string& path);
   // Adds `path` to kept_copies(). The caller has already created and logged this backup copy.
   void note_copy(const std::string& path);
@@ -41,7 +41,7 @@ class DumpFile {
 
   // Returns the destination of the next save, and logs a warning if the save will replace a symbolic link.
   [[nodiscard]] DumpTarget place_of_next_dump() const;
-  void note_saved(const std::string& path, std::uint64_t keys);
+  void note_saved(const std::string& path);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
   // If an interrupted save has left a bind-mounted RDB file partly overwritten, repairs that file from the
   // complete copy next to it. Relying on the copy alone would be unsafe, because its directory may disappear

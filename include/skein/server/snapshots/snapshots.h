@@ -3,6 +3,7 @@
 // Owns the child process; there is at most one. The format of a snapshot is left to `persist`.
 #pragma once
 
+#include <bitset>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/copy_kind.h>
 #include <skein/persist/rdb_writer.h>
 #include <skein/server/snapshots/dump_file.h>
 #include <skein/server/snapshots/snapshot_child.h>
@@ -110,20 +112,19 @@ class Snapshots final : public SnapshotActions {
   [[nodiscard]] bool is_child(pid_t process) const;
   // The DumpKeeper knows which dumps are this server's own.
   [[nodiscard]] DumpKeeper& dumps() { return dump_.keeper(); }
-  // Before another data set takes the place of this node's `keys` keys: a dump at `path` that belongs to more
-  // than comes, or is somebody else's, stays under another name.
-  [[nodiscard]] Result<void> make_room(const std::string& path, std::uint64_t keys, const NewDataSet& by) {
-    return dump_.make_room(path, keys, by);
-  }
+  // Keeps a copy of the RDB file at `path`, which a full sync replaces, unless it is this server's own.
+  [[nodiscard]] Result<void> make_room(const std::string& path) { return dump_.make_room(path); }
+  // Links the RDB file as a kept copy. Returns the copy's path, which is empty if there is no regular file.
+  [[nodiscard]] Result<std::string> keep_dump(CopyKind kind);
   // The dump at `path` has been loaded in part: it stays under another name.
   [[nodiscard]] Result<void> keep_original(const std::string& path);
   // Makes a kept copy with the keys of these slots, and returns its path. If `is_in_rdb`, the copy is a link
   // to the RDB file. Otherwise the keys are written to a new file before this function returns. If they have
   // been deleted, `encoded` must be the earlier result of `encode_slots`. Without slots, all keys are kept.
   [[nodiscard]] Result<std::string> keep_slots(std::span<const Slot> slots, bool is_in_rdb,
-                                               std::span<const std::string> encoded);
+                                               std::span<const std::string> encoded, CopyKind kind);
   // Turns a temporary file of snapshot_to_file() into a kept copy, and returns its new path.
-  [[nodiscard]] Result<std::string> keep_file(const std::string& path);
+  [[nodiscard]] Result<std::string> keep_file(const std::string& path, CopyKind kind);
   [[nodiscard]] RdbWriteOptions own_form() const;
   [[nodiscard]] std::vector<std::string> encode_slots(std::span<const Slot> slots);
   void reset_statistics();
@@ -160,7 +161,7 @@ class Snapshots final : public SnapshotActions {
   bool last_ok_ = true;
   std::string last_error_;
   bool scheduled_ = false;
-  bool has_kept_slots_ = false;
+  std::bitset<kSlotCount> kept_slots_;  // The slots that were copied since older copies were last deleted.
   MonoTime save_points_deferred_until_{};
   std::uint64_t completed_saves_ = 0;
   std::int64_t last_seconds_ = -1;

@@ -233,7 +233,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   }
   uses_.moves.keep_keys(open_with_keys, claim.claimant);
   if (!follow_above(claim, is_successor) && !lost_with_keys.empty())
-    outbox_.push(SlotsLost{std::move(lost_with_keys)});
+    outbox_.push(SlotsLost{std::move(lost_with_keys), /*was_serving=*/true});
 }
 
 // Called when this shard has lost its last slot. Returns true if this node becomes a replica of the new owner

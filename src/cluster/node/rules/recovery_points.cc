@@ -28,25 +28,6 @@ DataStamp RecoveryPoints::ranked(DataStamp data) const {
   return data;
 }
 
-bool RecoveryPoints::include(const DataStamp& data) const {
-  return std::ranges::any_of(points_, [&](const Point& point) {
-    return point.id == data.id && data.last_write <= point.offset;
-  });
-}
-
-bool RecoveryPoints::skip_writes_of(const DataStamp& data) const {
-  const auto own = VersionedId::decode(data.id);
-  if (!own) return !empty() && !include(data);
-  // The point that would decide may have been dropped.
-  if (points_.size() == kMaxPoints && own->generation < points_.front().next && !include(data)) return true;
-  return std::ranges::any_of(points_, [&](const Point& point) {
-    if (own->generation >= point.next) return false;
-    const auto winner = VersionedId::decode(point.id);
-    return !winner || winner->shard_hash != own->shard_hash ||
-           DataVersion{own->generation, data.last_write} > DataVersion{winner->generation, point.offset};
-  });
-}
-
 std::string RecoveryPoints::text() const {
   std::string encoded;
   for (const Point& point : points_) {

@@ -7,11 +7,10 @@ namespace skein::member {
 void RecoveryLog::restore(const RecoveryPoints& saved) {
   points_ = saved;
   is_recovering_ = true;
-  was_primary_ = self().is_primary();
 }
 
 void RecoveryLog::on_shard_recovers() {
-  if (self().is_replica() && !std::exchange(is_recovering_, true)) was_primary_ = false;
+  if (self().is_replica()) is_recovering_ = true;
 }
 
 void RecoveryLog::replace(RecoveryPoints points) {
@@ -39,10 +38,11 @@ void RecoveryLog::update(RecoveryProgress progress) {
     if (self().is_voter() && points_.set_idle_until(*open_, std::nullopt)) save_lazily();
     open_.reset();
   }
-  if (!is_recovering_) return;
-  const auto& chosen = uses_.versions.chosen();
   const bool has_synced =
       self().is_replica() && data_.primary_link_up && data_.primary_silence != milliseconds::max();
+  track_source(has_synced);
+  if (!is_recovering_) return;
+  const auto& chosen = uses_.versions.chosen();
   if (has_synced || chosen == Generation{}) {
     pending_.reset();
     is_recovering_ = false;
@@ -61,19 +61,27 @@ RecoveryPoints RecoveryLog::points() const {
   return all;
 }
 
-bool RecoveryLog::is_discarded_by(DataStamp own, const SyncOrigin& origin) const {
-  own = origin.recoveries.ranked(points_.ranked(own));
-  if (uses_.versions.generation_of(own.id)) return origin.recoveries.skip_writes_of(own);
-  if (points_.include(own) || origin.recoveries.include(own)) return false;
-  // A primary whose files have no version has given way to a node that does not continue their stream.
-  if (is_recovering_ && was_primary_ && !origin.former_id.is_none() && origin.former_id != own.id)
-    return true;
-  // Another shard's data and a replica's own changes are not writes of this shard. The incoming data
-  // identifies the shard, because this node only guesses its shard ID until a new primary has announced it.
-  const auto held = VersionedId::decode(own.id);
-  const auto incoming = VersionedId::decode(origin.id);
-  const bool is_other_shard = held && (!incoming || held->shard_hash != incoming->shard_hash);
-  return !is_other_shard && !data_.has_diverged && origin.recoveries.skip_writes_of(own);
+void RecoveryLog::track_source(bool has_synced) {
+  // Just after a change of primary, the link's status is still that of the previous link.
+  const bool has_new_link = has_synced && !was_synced_;
+  was_synced_ = has_synced;
+  if (self().primary.is_none()) {
+    source_ = {};
+  } else if (has_new_link) {
+    source_ = topology_.node(self().primary).id;
+    source_offset_ = {};
+  }
+  const NodeIndex source = source_.is_none() ? kNoNode : topology_.find(source_);
+  if (source.is_none() || !topology_.node(source).is_primary()) return;
+  const ReplOffset offset = health(source).offset;
+  if (std::exchange(source_offset_, offset) > offset && !has_synced) source_ = {};
+}
+
+bool RecoveryLog::is_data_held_elsewhere() const {
+  const NodeIndex source = topology_.find(source_);
+  if (source.is_none() || source == self().primary) return false;
+  const Node& node = topology_.node(source);
+  return !node.has_failed() && !node.is_suspected() && node.primary != self().primary;
 }
 
 }  // namespace skein::member

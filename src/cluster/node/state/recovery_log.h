@@ -1,5 +1,5 @@
-// Records from which data this shard's recoveries have continued, and decides whether a full sync discards
-// writes that one of them has missed. The server then keeps a copy of the discarded data.
+// Records from which data this shard's recoveries have continued, and from which node this replica has its
+// data. Both show whether a full sync discards writes (rules/replacement.h).
 #pragma once
 
 #include <optional>
@@ -29,11 +29,12 @@ class RecoveryLog final : public Part {
   void on_data();
 
   [[nodiscard]] RecoveryPoints points() const;
-  // Returns whether the data at `own` may have writes that are lost because of a recovery, if a full sync
-  // replaces it. Writes that an ordinary failover has lost do not count.
-  [[nodiscard]] bool is_discarded_by(DataStamp own, const SyncOrigin& origin) const;
+  // Returns whether this replica has moved to another shard, and the source of its data is still healthy.
+  [[nodiscard]] bool is_data_held_elsewhere() const;
 
  private:
+  void track_source(bool has_synced);
+
   const Uses uses_;
   RecoveryPoints points_;
   // This node's own recovery, until it has taken the generation. An open recovery can still be abandoned.
@@ -43,7 +44,9 @@ class RecoveryLog final : public Part {
   // Since its restart or the start of its shard's recovery, this node has neither taken a generation nor
   // synced as a replica.
   bool is_recovering_ = false;
-  bool was_primary_ = false;
+  bool was_synced_ = false;
+  NodeId source_;  // The primary that this replica has last synced from, unless that has lost data since.
+  ReplOffset source_offset_;  // The offset in its latest heartbeat.
 };
 
 }  // namespace skein::member

@@ -71,7 +71,9 @@ void AofStartup::load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done
                             // Reset the command statistics, which have counted the replayed commands.
                             parts_.stats.reset();
                             if (loaded.outcome && !loaded.is_whole) loaded.outcome = keep_originals();
-                            done({.outcome = std::move(loaded.outcome), .facts = std::move(loaded.facts)});
+                            done({.outcome = std::move(loaded.outcome),
+                                  .facts = std::move(loaded.facts),
+                                  .was_edited = !edit_line_.empty()});
                           });
 }
 

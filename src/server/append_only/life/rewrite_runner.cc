@@ -106,7 +106,7 @@ class RewriteRunner::Effects {
   void operator()(const action::MarkOutdated& effect) {
     read_manifest();
     if (!found_.manifest) return;
-    if (effect.by.is_emptier) lock().preserve_once(*found_.manifest);
+    if (effect.by.aof_copy) lock().preserve_once(*found_.manifest, *effect.by.aof_copy);
     lock().mark_outdated(*found_.manifest, effect.by.is_in_dump);
   }
   void operator()(const action::ClearOutdated&) { lock().clear_outdated(); }

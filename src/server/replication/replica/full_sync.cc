@@ -11,8 +11,8 @@
 
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
-#include <skein/disk/kept_copies.h>
 #include <skein/disk/leftovers.h>
+#include <skein/disk/save_record.h>
 #include <skein/disk/write_out.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/log/log.h>
@@ -55,7 +55,6 @@ std::string refuse_file(const DumpTarget& place) {
 FullSync::FullSync(Parts parts, const Source& source, UnixMillis now)
     : parts_(parts),
       source_(source),
-      same_history_(source.ours && source.ours->id == source.id),
       now_(now),
       place_(parts_.snapshots.path()),
       way_(choose_way(parts_.config->repl_diskless_load, parts_.keyspace)) {}
@@ -110,7 +109,7 @@ Result<void> FullSync::begin() {
   if (way_ != Way::kFile) {
     parts_.logger.notice("MASTER <-> REPLICA sync: Loading DB in memory");
     began_foreign_ = true;
-    parts_.loading.begin_foreign(way_ == Way::kBeside && same_history_, source_.length.value_or(0));
+    parts_.loading.begin_foreign(way_ == Way::kBeside && source_.is_same_history, source_.length.value_or(0));
   }
   return {};
 }
@@ -139,7 +138,9 @@ void FullSync::complete(std::function<void(Installed)> done) {
     end({.outcome = why, .facts = {}, .trouble = trouble_});
     return;
   }
-  if (!may_discard_writes() || !parts_.node.needs_snapshot(loader_->facts())) return install();
+  if (way_ == Way::kEmpty ||
+      !parts_.node.plan_replacement({source_.id, source_.offset, loader_->loaded(), loader_->facts()}))
+    return install();
   parts_.logger.notice("Saving a copy of this node's data before the full sync replaces it.");
   end_snapshot();
   const auto on_saved = [self = weak_from_this()](const Snapshots::FileOutcome& saved) {
@@ -171,7 +172,7 @@ void FullSync::install() {
   // Saved over later, the old dump would be known as this server's own.
   if (auto kept = keep_old_files(DumpTarget(parts_.snapshots.path()).file()); !kept)
     parts_.logger.warning(kept.error().message());
-  parts_.node.before_new_data({.is_in_dump = false, .is_emptier = is_emptier_});
+  parts_.node.before_new_data({.is_in_dump = false});
   if (way_ == Way::kBeside) swap_in();
   // Nothing on disk knows of these keys yet.
   parts_.keyspace.context().unsaved.on_received(loader_->loaded());
@@ -265,45 +266,11 @@ void FullSync::on_synced(const Result<void>& synced) {
   replace_data();
 }
 
-// Whether all that the old data holds is among the new one.
-bool FullSync::has_old_data() const {
-  if (same_history_ || !source_.ours) return same_history_;
-  History theirs{.id = source_.id, .former = std::nullopt};
-  const auto& stood = loader_->facts().replication;
-  if (stood && !stood->former_id.is_none())
-    theirs.former = History::Former{stood->former_id, stood->former_until};
-  // A replica that was started as a primary has written nothing of its own yet.
-  const auto& former = source_.ours->former;
-  return theirs.includes(source_.ours->id, source_.at) ||
-         (former && former->until == source_.at && theirs.includes(former->id, source_.at));
-}
-
-bool FullSync::may_discard_writes() const {
-  return way_ != Way::kEmpty && parts_.keyspace.total_keys() > 0 && source_.ours && !has_old_data();
-}
-
-// The old files may be the only copy of a fuller data set.
 Result<void> FullSync::keep_old_files(const std::string& dump) {
-  NewDataSet fresh{.keys = loader_->loaded(), .has_ours = has_old_data()};
-  const std::uint64_t keys = way_ == Way::kEmpty ? 0 : parts_.keyspace.total_keys();
-  is_emptier_ = !fresh.has_ours && has_more_data({.keys = keys}, {.keys = fresh.keys});
-  const MissedWrites newer =
-      may_discard_writes() ? parts_.node.keep_newer_data(loader_->facts(), old_data_) : MissedWrites::kNone;
-  if (is_emptier_) {
-    parts_.logger.warning(fmt::format(
-        "A full sync is replacing this replica's {} keys with {} keys from a different replication history.{}",
-        keys, fresh.keys,
-        newer == MissedWrites::kCopied ? "" : " Old data that was not saved to disk is lost."));
+  if (way_ != Way::kEmpty) {
+    if (auto kept = parts_.node.keep_old_data(old_data_); !kept) return kept;
   }
-  // A copy of the older RDB file could displace the complete copy.
-  if (newer == MissedWrites::kCopied) fresh.has_ours = true;
-  // Without a complete copy, keep the files whatever the key counts. That takes no free disk space.
-  if (newer == MissedWrites::kNotCopied) {
-    fresh.keys = 0;
-    is_emptier_ = true;
-  }
-  if (parts_.config->dbfilename.empty()) return {};
-  return parts_.snapshots.make_room(dump, keys, fresh);
+  return parts_.config->dbfilename.empty() ? Result<void>() : parts_.snapshots.make_room(dump);
 }
 
 Result<void> FullSync::rename_file() {
@@ -319,7 +286,8 @@ Result<void> FullSync::rename_file() {
     if (old >= 0) ::close(old);
   });
   if (!renamed) return error;
-  parts_.snapshots.dumps().note(dump_, loader_->loaded());
+  parts_.snapshots.dumps().note(dump_);
+  record_dump(place_.name(), DumpOrigin::kFullSync);
   temporary_.clear();
   sync_name();
   return {};
@@ -344,7 +312,7 @@ void FullSync::sync_name() {
 // that there is memory for both, or the new data is small, loading waits for that; nobody sees the empty
 // keyspace.
 void FullSync::replace_data() {
-  parts_.node.before_new_data({.is_in_dump = dump_ != temporary_, .is_emptier = is_emptier_});
+  parts_.node.before_new_data({.is_in_dump = dump_ != temporary_});
   loader_.reset();
   parts_.logger.notice("MASTER <-> REPLICA sync: Flushing old data");
   auto old = empty_keyspace();

@@ -28,10 +28,10 @@ constexpr seconds kFailsAgainWithin{3600};
 }  // namespace
 
 PrimaryCalls::PrimaryCalls(Parts parts, std::function<void()> closed)
-    : parts_(parts),
+    : parts_(std::move(parts)),
       closed_(std::move(closed)),
       session_(std::make_unique<Session>(0, this)),
-      batch_(parts.keyspace, parts.facts) {
+      batch_(parts_.keyspace, parts_.facts) {
   parts_.facts.primary_keeps_emptied_root = [this](std::string_view key) { return keep_emptied_root(key); };
 }
 
@@ -319,7 +319,8 @@ void PrimaryCalls::judge_unkept() {
   if (!writes) return;
   const std::string why =
       parts_.facts.file_trouble.empty() ? "the last snapshot has failed" : parts_.facts.file_trouble;
-  if (!parts_.settings.replica_ignore_disk_write_errors) {
+  // Redis keeps no copies, so it would have had the space.
+  if (!parts_.settings.replica_ignore_disk_write_errors && !parts_.copies_fill_disk()) {
     parts_.logger.warning(
         fmt::format("This replica cannot persist its primary's writes: {}. Exiting because "
                     "'replica-ignore-disk-write-errors' is no.",

@@ -38,7 +38,8 @@ PrimaryLink::PrimaryLink(Parts parts, Owner& owner)
                .dispatcher = parts.dispatcher,
                .log = parts.log,
                .facts = parts.facts,
-               .logger = parts.logger},
+               .logger = parts.logger,
+               .copies_fill_disk = [&node = parts.node] { return node.copies_fill_disk(); }},
               [this] { close_later(); }) {}
 
 PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
@@ -286,9 +287,9 @@ void PrimaryLink::carry_out(const link_effect::BeginFullSync& effect) {
                                                      .turn = parts_.turn},
                                      FullSync::Source{.length = effect.length,
                                                       .id = sync_id_,
-                                                      .ours = place() ? std::optional(parts_.history)
-                                                                      : std::nullopt,
-                                                      .at = parts_.log.end()},
+                                                      .offset = sync_offset_,
+                                                      .is_same_history =
+                                                          place() && parts_.history.id == sync_id_},
                                      read_wall_clock());
   if (const auto begun = sync_->begin(); !begun)
     fail_sync(SyncFailure::kInterrupted, begun.error().message());

@@ -11,33 +11,10 @@ namespace {
 class RecoveredFrom : public testing::Test {
  protected:
   ReplicationId id_in_epoch(std::uint32_t epoch) { return VersionedId{7, {epoch}}.encode(random_); }
-  // The data has 50 bytes of pings after its last write.
-  bool skips(const ReplicationId& id, std::int64_t last_write) {
-    return points_.skip_writes_of({id, {last_write + 50}, {last_write}});
-  }
 
   Random random_{1};
   RecoveryPoints points_;
 };
-
-TEST_F(RecoveredFrom, OnlyVersionsBetweenTheWinnerAndItsNextGenerationAreSkipped) {
-  points_.add({id_in_epoch(2), {100}, {4}});
-  EXPECT_FALSE(skips(id_in_epoch(1), 500));
-  EXPECT_FALSE(skips(id_in_epoch(2), 100));
-  EXPECT_TRUE(skips(id_in_epoch(2), 101));
-  EXPECT_TRUE(skips(id_in_epoch(3), 1));
-  EXPECT_FALSE(skips(id_in_epoch(4), 500));
-}
-
-TEST_F(RecoveredFrom, UnversionedDataIsComparedOnlyWithinOneId) {
-  const ReplicationId winner = make_unversioned_id(random_);
-  EXPECT_FALSE(skips(winner, 101));
-  points_.add({winner, {100}, {4}});
-  EXPECT_FALSE(skips(winner, 100));
-  EXPECT_TRUE(skips(winner, 101));
-  EXPECT_TRUE(skips(make_unversioned_id(random_), 1));
-  EXPECT_TRUE(skips(id_in_epoch(3), 1));
-}
 
 TEST_F(RecoveredFrom, OpenRecoveriesRankAsTheLoadedDataUntilAClientWrites) {
   const DataStamp loaded{id_in_epoch(2), {100}, {100}};
@@ -56,13 +33,6 @@ TEST_F(RecoveredFrom, ParsingKeepsTheNewestValidPoints) {
   for (std::uint32_t i = 0; i < RecoveryPoints::kMaxPoints; ++i)
     points_.add({id_in_epoch(i), {100}, {i + 1}});
   EXPECT_EQ(RecoveryPoints::parse(points_.text() + points_.text() + "x,,y,z"), points_);
-}
-
-TEST_F(RecoveredFrom, DataThatPredatesADroppedPointMayBeSkipped) {
-  for (std::uint32_t i = 0; i <= RecoveryPoints::kMaxPoints; ++i)
-    points_.add({id_in_epoch(i), {100}, {i + 1}});
-  EXPECT_TRUE(skips(id_in_epoch(0), 101));
-  EXPECT_FALSE(skips(id_in_epoch(2), 100));
 }
 
 }  // namespace

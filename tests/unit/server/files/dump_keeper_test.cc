@@ -32,23 +32,12 @@ class DumpKeepers : public testing::Test {
 TEST_F(DumpKeepers, ItsOwnDumpMayGoUntilSomebodyWritesToIt) {
   EXPECT_EQ(keeper_.check(dump_), OldDump::kReplaceable);
   put("written by this server");
-  keeper_.note(dump_, 5);
+  keeper_.note(dump_);
   EXPECT_EQ(keeper_.check(dump_), OldDump::kReplaceable);
   put("a backup");
   EXPECT_EQ(keeper_.check(dump_), OldDump::kForeign);
   ASSERT_TRUE(keeper_.make_room(dump_));
   EXPECT_EQ(find_copies(dump_).size(), 1U);
-}
-
-TEST_F(DumpKeepers, AnotherDataSetTakesThePlaceOfAFullerOne) {
-  put("written by this server");
-  keeper_.note(dump_, 5);
-  EXPECT_EQ(keeper_.check(dump_, 9, {.keys = 8}), OldDump::kHasMoreKeys) << "memory has more";
-  EXPECT_EQ(keeper_.check(dump_, 0, {.keys = 4}), OldDump::kHasMoreKeys) << "the dump has more";
-  EXPECT_EQ(keeper_.check(dump_, 5, {.keys = 5}), OldDump::kReplaceable);
-  EXPECT_EQ(keeper_.check(dump_, 9, {.keys = 0, .has_ours = true}), OldDump::kReplaceable);
-  put("a backup");
-  EXPECT_EQ(keeper_.check(dump_, 0, {.keys = 9, .has_ours = true}), OldDump::kForeign);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ class PrimaryStreamTest : public CommandTest {
   ReplicationLog log_{1024 * 1024};
   Log logger_;
   int closed_ = 0;
-  PrimaryCalls stream_{{config.settings(), keyspace, dispatcher, log_, facts, logger_},
+  PrimaryCalls stream_{{config.settings(), keyspace, dispatcher, log_, facts, logger_, [] { return false; }},
                        [this] { ++closed_; }};
 };
 

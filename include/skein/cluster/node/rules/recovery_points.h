@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,16 +29,13 @@ class RecoveryPoints {
   // Adds the newest point, and drops the oldest if there are too many.
   void add(const Point& point);
   [[nodiscard]] bool empty() const { return points_.empty(); }
+  [[nodiscard]] std::span<const Point> all() const { return points_; }  // Oldest first.
   // Updates the point that led to `next`, and returns whether it has changed.
   bool set_idle_until(const Generation& next, std::optional<ReplOffset> offset);
 
   // Returns the position by which a recovery ranks `data`. Data from an open recovery has the position that
   // it was loaded with, until a client has written.
   [[nodiscard]] DataStamp ranked(DataStamp data) const;
-  // Returns whether a recovery has continued from data that has all writes of `data`.
-  [[nodiscard]] bool include(const DataStamp& data) const;
-  // Returns whether `data` predates a recovery whose winner had a lower version, or could not be compared.
-  [[nodiscard]] bool skip_writes_of(const DataStamp& data) const;
 
   // The text has no spaces. parse() skips malformed points, because a node can run without them.
   [[nodiscard]] std::string text() const;
@@ -47,13 +45,6 @@ class RecoveryPoints {
 
  private:
   std::vector<Point> points_;
-};
-
-// The origin of a full sync's data, according to its metadata.
-struct SyncOrigin {
-  ReplicationId id;         // The replication ID of the data, or none.
-  ReplicationId former_id;  // The sender's previous replication ID, or none.
-  RecoveryPoints recoveries;
 };
 
 }  // namespace skein

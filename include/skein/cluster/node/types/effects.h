@@ -96,6 +96,7 @@ struct SaveTopology {
 // These slots belong to another node now: delete their keys, at once, before the next command.
 struct SlotsLost {
   std::vector<Slot> slots;
+  bool was_serving = false;  // The new owner has taken them from this node without migrating the keys.
 };
 
 // This node is a replica: copy from there, and drop a connection to anywhere else.

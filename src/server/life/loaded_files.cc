@@ -1,0 +1,123 @@
+#include "loaded_files.h"
+
+#include <sstream>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/disk/save_record.h>
+#include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/replication/replication.h>
+#include <skein/server/snapshots/snapshots.h>
+
+#include "role.h"
+
+namespace skein {
+
+namespace {
+
+// The state that one process leaves to the next. After a crash, only `is_placed` can be set.
+struct FilesState {
+  bool is_placed = false;  // The data is still that of a placed file, even if it has been saved again.
+  bool was_primary = false;
+  AppendOnly::Extent aof{};
+
+  static FilesState read(const std::string& path) {
+    FilesState state;
+    std::istringstream(read_save_record(path)) >> state.is_placed >> state.was_primary >> state.aof.first >>
+        state.aof.second;
+    return state;
+  }
+  void write(const std::string& path) const {
+    write_save_record(path, fmt::format("{:d} {:d} {} {}", is_placed, was_primary, aof.first, aof.second));
+  }
+};
+
+}  // namespace
+
+std::string LoadedFiles::state_path() const {
+  return fmt::format("{}.{}", parts_.snapshots.path(), parts_.settings.appendfilename);
+}
+
+// A standalone server without persistence must leave nothing in its working directory.
+bool LoadedFiles::needs_records() const {
+  return !parts_.settings.save.empty() || parts_.settings.appendonly || parts_.role.is_in_cluster() || rdb_;
+}
+
+bool LoadedFiles::has_changed() const {
+  return changes_at_load_ && changes_at_load_ != parts_.keyspace.context().unsaved.total();
+}
+
+bool LoadedFiles::is_rdb_in_place() const {
+  return rdb_ && parts_.snapshots.completed_saves() == 0 && rdb_ == FileStamp::of(parts_.snapshots.path());
+}
+
+void LoadedFiles::before_rdb_loads() {
+  const std::string path = parts_.snapshots.path();
+  rdb_ = FileStamp::of(path);
+  is_placed_ = find_dump_origin(path) == DumpOrigin::kPlaced || FilesState::read(state_path()).is_placed;
+}
+
+// A longer AOF is no sign of a restore, because Redis or an older release may have appended to it.
+void LoadedFiles::on_aof_loaded(bool was_edited) {
+  const FilesState state = FilesState::read(state_path());
+  is_from_aof_ = true;
+  is_placed_ = was_edited || state.is_placed || parts_.append_only.extent() < state.aof;
+}
+
+void LoadedFiles::on_loaded() {
+  changes_at_load_ = parts_.keyspace.context().unsaved.total();
+  if (!needs_records()) return;
+  is_from_stopped_primary_ = FilesState::read(state_path()).was_primary;
+  FilesState{.is_placed = is_placed_}.write(state_path());
+  // Without a record, a file that is placed before the first save would not be recognized.
+  const std::string path = parts_.snapshots.path();
+  if (!parts_.settings.dbfilename.empty() && (!FileStamp::of(path) || read_save_record(path).empty()))
+    record_dump(path, DumpOrigin::kSave);
+}
+
+void LoadedFiles::adopt() {
+  is_from_stopped_primary_ = false;
+  if (std::exchange(is_placed_, false)) {
+    const std::string path = parts_.snapshots.path();
+    if (is_rdb_in_place() && find_dump_origin(path) == DumpOrigin::kPlaced)
+      record_dump(path, DumpOrigin::kSave);
+    FilesState{}.write(state_path());
+  }
+  rdb_.reset();
+}
+
+void LoadedFiles::on_replaced() {
+  is_from_aof_ = false;
+  adopt();
+}
+
+// Returns whether a replica has this primary's data, and no open recovery can still undo that.
+bool LoadedFiles::has_spread() const {
+  Replication& replication = parts_.replication;
+  if (parts_.role.is_replica() || replication.replicas().count() <= replication.replicas_syncing())
+    return false;
+  if (!parts_.role.is_in_cluster()) return true;
+  const auto& grant = parts_.role.cluster().node().id_grant();
+  return grant && !grant->is_deferred;
+}
+
+void LoadedFiles::on_cron() {
+  if (!is_placed_ || !changes_at_load_) return;
+  // Once the files have later writes too, they are no longer the operator's.
+  if (has_spread() ||
+      (has_changed() && (parts_.settings.appendonly || parts_.snapshots.completed_saves() > 0)))
+    adopt();
+}
+
+void LoadedFiles::on_shutdown() {
+  if (!changes_at_load_ || !needs_records()) return;
+  on_cron();
+  FilesState{.is_placed = is_placed_,
+             .was_primary = !parts_.role.is_replica() || is_from_stopped_primary(),
+             .aof = parts_.append_only.extent()}
+      .write(state_path());
+}
+
+}  // namespace skein
