@@ -87,6 +87,7 @@ integration_test(encryption/hostile_tls_test 180 SERIAL)
 integration_test(encryption/tls_nodes_test 300 EXTRA_TOOLS)
 integration_test(encryption/tls_test 180 QUICK)
 
+integration_test(failover/best_candidate_test 120)
 integration_test(failover/failback_test 120)
 integration_test(failover/failover_test 240 QUICK)
 integration_test(failover/faults_test 300 ARGS --faults 5)

@@ -93,13 +93,14 @@ plant(cluster/gossip/judgement.cc
 
 plant(cluster/node/elections/roles.cc
   [[uses_.guard_state.has_provisional_data()]]
-  [[uses_.guard_state.has_provisional_data() && !(self().is_primary() ? sim::planted.elect_recovering_primary : sim::planted.elect_provisional_replica)]])
+  [[uses_.guard_state.has_provisional_data() && !(self().is_primary() ? sim::planted.elect_recovering_primary || sim::planted.elect_comparing_primary : sim::planted.elect_provisional_replica)]])
 plant(cluster/node/failover/sync_source.cc
   [[server_is_primary_ = true;]]
   [[server_is_primary_ = !sim::planted.serve_syncs_while_demoted;]])
 plant(cluster/node/failover/sync_source.cc
   [[!uses_.guard_state.has_provisional_data()]]
-  [[(!uses_.guard_state.has_provisional_data() || (sim::planted.elect_recovering_primary && !uses_.guard_state.is_active()))]])
+  [[(!uses_.guard_state.has_provisional_data() || (sim::planted.elect_recovering_primary && uses_.guard_state.phase() == GuardPhase::kOpen) ||
+    (sim::planted.elect_comparing_primary && uses_.guard_state.phase() == GuardPhase::kComparing))]])
 plant(cluster/node/elections/roles.cc
   [[successor == Successor::kHeir ?]]
   [[successor == Successor::kHeir || sim::planted.keep_data_of_others ?]])
@@ -107,9 +108,28 @@ plant(cluster/node/failover/claims.cc
   [[if (!is_newer(claim, slot)) return;]]
   [[if (!is_newer(claim, slot) || (sim::planted.ignore_newer_config_epoch && owner == kSelf)) return;]])
 
-plant(cluster/node/elections/elections.cc
-  [[.data_age = data_age_.at(now)]]
-  [[.data_age = sim::planted.stand_without_data ? milliseconds{0} : data_age_.at(now)]])
+plant(cluster/node/state/datasets.cc
+  [[data_age_.for_election(now)]]
+  [[sim::planted.stand_without_data ? milliseconds{0} : sim::planted.elect_replaced_primary ? data_age_.at(now) : data_age_.for_election(now)]])
+plant(cluster/node/state/datasets.cc
+  [[DatasetRank Datasets::rank_of(NodeIndex index) const {]]
+  [[DatasetRank Datasets::rank_of(NodeIndex index) const {
+  if (sim::planted.elect_by_offset && index == kSelf) return DatasetRank::of(shown_offset());]])
+plant(cluster/node/state/datasets.cc
+  [[return is_foreign ?]]
+  [[return is_foreign && !sim::planted.count_foreign_offset ?]])
+plant(cluster/node/state/datasets.cc
+  [[if (!data_.is_whole) return {};]]
+  [[if (!data_.is_whole || (sim::planted.count_foreign_offset && !uses_.versions.own())) return {};]])
+plant(cluster/node/state/datasets.cc
+  [[= !is_migrating]]
+  [[= !sim::planted.pass_over_restarted_replica && !is_migrating]])
+plant(cluster/node/state/guard_state.cc
+  [[if (!stale_link_) return;]]
+  [[if (!stale_link_ || sim::planted.keep_stale_link) return;]])
+plant(cluster/node/replica_exchange.cc
+  [[if (shared_.exchange_partner.is_none())]]
+  [[if (shared_.exchange_partner.is_none() || sim::has_exchange_bug("abandon_lender"))]])
 plant(cluster/node/elections/elections.cc
   [[const std::size_t needed = topology_.voter_count() / 2 + 1;]]
   [[const std::size_t needed = sim::planted.elect_without_majority ? 1 : topology_.voter_count() / 2 + 1;]])
@@ -229,8 +249,8 @@ plant(cluster/forming/agreement.cc
   [[= sim::planted.plan_anew ? plan_for(survey, us.wish) : proposer.value();]])
 
 plant(cluster/node/failover/manual_failover.cc
-  [[!is_ahead]]
-  [[(!is_ahead || sim::planted.accept_higher_offset)]])
+  [[uses_.datasets.is_prefix_of_primary()]]
+  [[(uses_.datasets.is_prefix_of_primary() || sim::planted.accept_higher_offset)]])
 plant(cluster/node/rules/takeover.cc
   [[processed < offset_]]
   [[(processed < offset_ && !sim::planted.skip_catch_up)]])
@@ -488,8 +508,12 @@ plant(cluster/node/rules/recovery.cc
   [[if (version.offset <= ReplOffset{})]]
   [[if (version.offset <= ReplOffset{} || sim::planted.ignore_version_in_psync)]])
 plant(cluster/node/rules/recovery.cc
-  [[is_newer_data(*copy.version, copy.last_write, *other.version)]]
-  [[(sim::planted.rank_by_offset ? copy.version->offset > other.version->offset : is_newer_data(*copy.version, copy.last_write, *other.version))]])
+  [[return has_newer_data(]]
+  [[if (sim::planted.rank_by_offset && rank.position) return copy.version->offset > other.version->offset;
+  return has_newer_data(]])
+plant(cluster/node/failover/manual_failover.cc
+  [[!uses_.datasets.includes(]]
+  [[!sim::planted.accept_earlier_offer && !uses_.datasets.includes(]])
 plant(cluster/node/rules/recovery.cc
   [[copy->is_owner,]]
   [[copy->is_owner != sim::planted.owner_loses_ties,]])

@@ -68,6 +68,12 @@ struct PlantedBugs {
   bool elect_provisional_replica = false;
   bool serve_syncs_while_demoted = false;
   bool accept_higher_offset = false;
+  bool elect_comparing_primary = false;
+  bool elect_replaced_primary = false;
+  bool elect_by_offset = false;
+  bool count_foreign_offset = false;
+  bool pass_over_restarted_replica = false;
+  bool keep_stale_link = false;
   bool rank_idle_generations = false;
   bool ignore_finished_recovery = false;
   bool ignore_peer_shards = false;

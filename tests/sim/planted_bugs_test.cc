@@ -16,6 +16,7 @@
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
 #include "runs/lease_scenarios.h"
+#include "runs/promotion_run.h"
 #include "runs/quorum_scenarios.h"
 #include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
@@ -97,6 +98,37 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"reuse_election_epoch", &PlantedBugs::reuse_election_epoch}),
     [](const auto& test) { return std::string(test.param.name); });
 
+// These bugs were in released code. Finding them shows that short random runs are still effective.
+class PlantedPromotionBug : public testing::TestWithParam<Planted> {};
+
+TEST_P(PlantedPromotionBug, IsFoundByRandomSeeds) {
+  constexpr std::uint64_t kMostPromotionSeeds = 2000;
+  const std::uint64_t first = first_seed(1);
+  for (std::uint64_t seed = first; seed < first + kMostPromotionSeeds; ++seed) {
+    const SeedRun run = [&] {
+      const Planting mistake(GetParam().bug);
+      return run_promotion_seed(Seed{seed}, false);
+    }();
+    if (!run.broken) continue;
+    fmt::print("{}: found after {} seeds: {}\n", GetParam().name, seed - first + 1, *run.broken);
+    EXPECT_FALSE(run_promotion_seed(Seed{seed}, false).broken)
+        << "seed " << seed << " fails without the bug too";
+    return;
+  }
+  FAIL() << GetParam().name << " is not found by " << kMostPromotionSeeds << " seeds";
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Each, PlantedPromotionBug,
+    testing::Values(Planted{"elect_comparing_primary", &PlantedBugs::elect_comparing_primary},
+                    Planted{"elect_recovering_primary", &PlantedBugs::elect_recovering_primary},
+                    Planted{"serve_syncs_while_demoted", &PlantedBugs::serve_syncs_while_demoted},
+                    Planted{"accept_higher_offset", &PlantedBugs::accept_higher_offset},
+                    Planted{"elect_replaced_primary", &PlantedBugs::elect_replaced_primary},
+                    Planted{"elect_by_offset", &PlantedBugs::elect_by_offset},
+                    Planted{"count_foreign_offset", &PlantedBugs::count_foreign_offset}),
+    [](const auto& test) { return std::string(test.param.name); });
+
 // A scenario that passes in sim_tests and must fail with the bug.
 struct Regression {
   const char* story;
@@ -119,10 +151,18 @@ constexpr Regression kRegressions[] = {
     {"recovery_stays_open", &PlantedBugs::close_recovery_at_once, "A is a replica of B"},
     {"recovery_stays_open_after_a_sync", &PlantedBugs::close_recovery_at_sync, "A is a replica of B"},
     {"recovery_stays_open_after_a_restart", &PlantedBugs::rank_idle_generations, "A is a replica of B"},
-    {"stale_restart_successor_fails", &PlantedBugs::elect_recovering_primary, "still belongs to B"},
-    {"recovery_successor_fails_before_a_sync", &PlantedBugs::elect_recovering_primary, "still belongs to B"},
+    {"stale_restart_successor_fails", &PlantedBugs::elect_comparing_primary, "before it has synced"},
+    {"recovery_successor_fails_before_a_sync", &PlantedBugs::elect_recovering_primary,
+     "before it has synced"},
     {"recovery_successor_fails_before_a_sibling_syncs", &PlantedBugs::elect_provisional_replica,
-     "still belongs to B"},
+     "before it has synced"},
+    {"replaced_primary_waits_for_its_successor", &PlantedBugs::elect_replaced_primary,
+     "before it has synced"},
+    {"election_ignores_an_abandoned_history", &PlantedBugs::elect_by_offset, "is the best candidate"},
+    {"election_ignores_another_shards_offset", &PlantedBugs::count_foreign_offset, "is the best candidate"},
+    {"restarted_replica_with_newer_data_is_elected", &PlantedBugs::pass_over_restarted_replica,
+     "is the best candidate"},
+    {"report_waits_for_the_old_stream", &PlantedBugs::keep_stale_link, "belongs to B"},
     {"demoted_empty_primary_refuses_syncs", &PlantedBugs::serve_syncs_while_demoted, "is emptied by"},
     {"recovery_keeps_a_restore", &PlantedBugs::ignore_finished_recovery, "A owns shard 0"},
     {"recovery_ignores_other_shards", &PlantedBugs::ignore_peer_shards, "A serves"},
@@ -294,6 +334,7 @@ TEST(PlantedExchangeBug, EachOmittedRuleIsCaught) {
       {"migrate_to_lender", "first_sync_hangs", "left the partner early"},
       {"stop_without_replica", "setting_is_turned_off_midway", "would not wait"},
       {"never_go_back", "first_sync_hangs", "did not go back"},
+      {"abandon_lender", "lender_crashes", "did not take over"},
       {"always_go_back", "setting_is_turned_off_midway", "last replica"},
       {"no_backoff", "first_sync_hangs", "came early"}};
   for (const auto& [bug, name, symptom] : omissions) {

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "rules/promotion_rules.h"
 #include "rules/write_rules.h"
 
 namespace skein::sim {
@@ -97,6 +98,7 @@ std::optional<std::string> Sim::take_violation() {
 
 void Sim::look_around() {
   data_witness_.writes().review_migrations();
+  data_witness_.promotions().observe(network_);
   if (watches_isolation_) isolation_.look(hosts_, network_, queue_.now(), journal_);
   // One link each way with every member, and what handshakes and reopening leave for a moment. With seeds
   // one more each way, for the questions.

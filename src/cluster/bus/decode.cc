@@ -16,6 +16,21 @@ namespace skein {
 
 namespace {
 
+DatasetReport decode_dataset(const wire::Dataset& value) {
+  const auto id = [](const auto& field) {
+    return ReplicationId::parse(wire::text(field)).value_or(ReplicationId{});
+  };
+  const auto offset = [](const auto& field) {
+    return ReplOffset{static_cast<std::int64_t>(wire::number(field))};
+  };
+  const std::uint64_t flags = wire::number(value.flags);
+  return {.stamp = {id(value.id), offset(value.offset), offset(value.last_write)},
+          .former_id = id(value.former_id),
+          .is_from_primary = (flags & wire::kIsFromPrimary) != 0,
+          .is_candidate = (flags & wire::kIsCandidate) != 0,
+          .qualifies_newer = (flags & wire::kQualifiesNewer) != 0};
+}
+
 // A channel and a message are each at most what a client can send (proto-max-bulk-len), and
 // a heartbeat at most its 65,535 entries with generous extensions.
 constexpr std::uint64_t kMaxPublish = kHeaderBytes + (std::uint64_t{1} << 30);
@@ -200,7 +215,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
                                 .is_current = (flags & wire::kDataIsCurrent) != 0,
                                 .is_ahead = (flags & wire::kDataIsAhead) != 0,
                                 .is_loading = (flags & wire::kDataIsLoading) != 0,
-                                .keys = wire::number(held.keys)};
+                                .keys = wire::number(held.keys),
+                                .is_placed = (flags & wire::kDataIsPlaced) != 0};
     if ((flags & wire::kDataHasLastWrite) != 0)
       packet.held_data->last_write = ReplOffset{static_cast<std::int64_t>(wire::number(held.last_write))};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPosition)) {
@@ -214,6 +230,9 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     if (offset > kMaxPosition || running > kMaxPosition) return false;
     packet.data_position = {*history, ReplOffset{static_cast<std::int64_t>(offset)},
                             milliseconds{static_cast<std::int64_t>(running)}};
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataset)) {
+    if (value.size() < sizeof(wire::Dataset)) return false;
+    packet.dataset = decode_dataset(wire::view<wire::Dataset>(value));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kHeirQuestion)) {
     if (value.size() < sizeof(wire::HeirQuestion)) return false;
     const auto& question = wire::view<wire::HeirQuestion>(value);

@@ -12,6 +12,18 @@ namespace skein {
 
 namespace {
 
+wire::Dataset encode_dataset(const DatasetReport& report) {
+  wire::Dataset value{};
+  wire::set_text(value.id, report.stamp.id.view());
+  wire::set_text(value.former_id, report.former_id.view());
+  wire::set_number(value.flags, (report.is_from_primary ? wire::kIsFromPrimary : 0U) |
+                                    (report.is_candidate ? wire::kIsCandidate : 0U) |
+                                    (report.qualifies_newer ? wire::kQualifiesNewer : 0U));
+  wire::set_number(value.offset, static_cast<std::uint64_t>(report.stamp.offset.value));
+  wire::set_number(value.last_write, static_cast<std::uint64_t>(report.stamp.last_write.value));
+  return value;
+}
+
 template <typename T>
 T& writable(std::string& bytes, std::size_t at = 0) {
   return *reinterpret_cast<T*>(bytes.data() + at);
@@ -282,7 +294,8 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     const unsigned flags =
         (held.is_lost ? wire::kDataIsLost : 0u) | (held.is_whole ? wire::kDataIsWhole : 0u) |
         (held.is_current ? wire::kDataIsCurrent : 0u) | (held.is_ahead ? wire::kDataIsAhead : 0u) |
-        (held.is_loading ? wire::kDataIsLoading : 0U) | (held.last_write ? wire::kDataHasLastWrite : 0U);
+        (held.is_loading ? wire::kDataIsLoading : 0U) | (held.last_write ? wire::kDataHasLastWrite : 0U) |
+        (held.is_placed ? wire::kDataIsPlaced : 0U);
     wire::set_number(value.last_write,
                      static_cast<std::uint64_t>(held.last_write.value_or(ReplOffset{}).value));
     wire::set_number(value.flags, flags);
@@ -297,6 +310,10 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     wire::set_number(value.offset, static_cast<std::uint64_t>(extensions.data_position->offset.value));
     wire::set_number(value.running_ms, static_cast<std::uint64_t>(extensions.data_position->running.count()));
     append_extension_of(bytes, wire::Extension::kDataPosition, value);
+    ++count;
+  }
+  if (extensions.dataset) {
+    append_extension_of(bytes, wire::Extension::kDataset, encode_dataset(*extensions.dataset));
     ++count;
   }
   return count + append_open_slots(bytes, extensions.open_slots);

@@ -146,6 +146,16 @@ struct DataPosition {
 };
 static_assert(sizeof(DataPosition) == 56);
 
+struct Dataset {
+  Bytes<40> id;
+  Bytes<40> former_id;
+  Bytes<1> flags;
+  Bytes<7> offset;
+  Bytes<1> unused;
+  Bytes<7> last_write;
+};
+static_assert(sizeof(Dataset) == 96);
+
 struct HeirQuestion {
   Bytes<8> number;
   Bytes<8> electorate;
@@ -237,6 +247,7 @@ enum class Extension : std::uint16_t {
   kGroup = 0x5312,
   kSettings = 0x530c,
   kFingerprint = 0x5313,
+  kDataset = 0x5314,
   kOutage = 0x5310,
   kFault = 0x5320,
   kDiscovery = 0x5311
@@ -272,6 +283,11 @@ inline constexpr std::uint8_t kDataIsCurrent = 4;
 inline constexpr std::uint8_t kDataIsAhead = 8;
 inline constexpr std::uint8_t kDataIsLoading = 16;
 inline constexpr std::uint8_t kDataHasLastWrite = 32;
+inline constexpr std::uint8_t kDataIsPlaced = 64;
+// Bits of Dataset's flags.
+inline constexpr std::uint8_t kIsFromPrimary = 1;
+inline constexpr std::uint8_t kIsCandidate = 2;
+inline constexpr std::uint8_t kQualifiesNewer = 4;
 // Bits of an answer about heirs.
 inline constexpr std::uint8_t kKnowsHeir = 1;
 inline constexpr std::uint8_t kStands = 2;

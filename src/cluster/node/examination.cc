@@ -10,6 +10,7 @@
 #include "restart_guard/restart_guard.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
+#include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
 #include "sync/sync_report.h"
@@ -31,7 +32,7 @@ template <typename Look>
 auto Examination::look_at_self(MonoTime now, Look&& look) const {
   DataStatus data = data_;
   // A link that is new, to another primary perhaps, says nothing of how old the data is.
-  if (self().is_replica()) data.primary_silence = data_age_.at(now);
+  if (self().is_replica()) data.primary_silence = data_age_.for_election(now);
   return look(Patient{.topology = topology_,
                       .health = health_,
                       .settings = settings_,
@@ -55,7 +56,8 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .exchange_advice = uses_.exchange.advice(),
                       .shard_id = shared_.shard_id,
                       .refuses_force =
-                          [this](NodeIndex replica) { return uses_.sync_report.is_outside_set(replica); }});
+                          [this](NodeIndex replica) { return uses_.sync_report.is_outside_set(replica); },
+                      .own_rank = uses_.datasets.rank_of(kSelf)});
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {

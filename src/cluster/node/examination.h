@@ -10,6 +10,7 @@
 namespace skein::member {
 
 class GuardState;
+class Datasets;
 class Decisions;
 class Drift;
 class Forming;
@@ -40,6 +41,7 @@ class Examination final : public Part {
     const SettingsExchange& settings_exchange;
     const Drift& drift;
     const ReplicaExchange& exchange;
+    const Datasets& datasets;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -67,6 +67,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   marks.restore(saved);
   settings_exchange.restore(saved.has_settings_file);
   failback.restore(saved);
+  shared_.exchange_partner = saved.exchange_partner;
   forming.restore(saved.forming, now);
   rows.resume(now);
   for (const auto& [id, shard] : saved.peer_shards) {
@@ -98,6 +99,7 @@ void Member::on_tick(Now now) {
   failback.on_tick(now);
   exchange.on_tick(now);
   guard.update(now);
+  guard_state.close_stale_link();
   examination.watch_ports(now);
   outages.on_tick([&] { return examination.findings(now.mono); }, now);
   messages.on_tick(now);
@@ -196,6 +198,7 @@ void Member::follow_shard_id() {
 
 void Member::settle_input(Now now) {
   membership.update(now);
+  exchange.protect_former_shard(now);
   follow_shard_id();
   forgetting.finish_deferred(now.mono);
   update_sync_replication(now);
@@ -234,6 +237,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                         epochs.votes_to_save(), shared_.highest_generation},
                        {}};
   unsaved.state.group = shared_.group;
+  unsaved.state.exchange_partner = shared_.exchange_partner;
   unsaved.state.has_settings_file = settings_exchange.has_file();
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());

@@ -52,6 +52,7 @@
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
 #include "state/bans.h"
+#include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
 #include "state/guard_state.h"
@@ -110,6 +111,7 @@ class Member final : private KnowledgeOwner, public Part {
   Versions versions{owned, {records}};
   RecoveryLog recovery_log{owned, {versions}};
   GuardState guard_state{owned, {versions}};
+  Datasets datasets{owned, {guard_state, mf_state, marks, recovery_log, versions}};
   Decisions decisions{owned, {open_slots}};
   Epochs epochs{owned, {mf_state, own_claim}};
   OwnAddress own_address{owned, {rows}};
@@ -118,7 +120,8 @@ class Member final : private KnowledgeOwner, public Part {
   Addresses addresses{owned, {bus_links, decisions, own_address, rows}};
   UnverifiedNodes unverified{owned, {bus_links}};
   Heartbeats heartbeats{owned,
-                        {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks}};
+                        {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks,
+                         datasets}};
   Proposals proposals{owned, {heartbeats, records, quorum}};
   LeaseGrants lease_grants{owned, {records}};
   InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants, own_claim, quorum}};
@@ -137,14 +140,14 @@ class Member final : private KnowledgeOwner, public Part {
   RestartGuard guard{owned,
                      {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records, versions,
                       recovery_log}};
-  Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records}};
+  Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records, datasets}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats, quorum}};
   StateTracker service{owned, {guard_state, in_sync, versions, quorum}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state, guard_state}};
   Succession succession{owned,
                         {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
-                         versions, own_claim, quorum}};
+                         versions, own_claim, quorum, guard_state}};
   SyncReport sync_report{owned, {decisions, in_sync, read_lease, proposals, records, succession, quorum}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
@@ -175,10 +178,11 @@ class Member final : private KnowledgeOwner, public Part {
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
-                           removal_check, spare_search, outages, quorum, settings_exchange, drift, exchange}};
+                           removal_check, spare_search, outages, quorum, settings_exchange, drift, exchange,
+                           datasets}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
-                                  roles, mf_state, write_lease, in_sync, records, own_claim}};
+                                  roles, mf_state, write_lease, in_sync, records, own_claim, datasets}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Commands commands{owned, {bans,       decisions, epochs,    following, forgetting, forming,  unverified,

@@ -40,6 +40,8 @@ void Member::register_packet_handlers() {
   packets.on(kHeartbeat, records, &ShardRecords::on_heartbeat);
   packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
   packets.on(kHeartbeat, read_lease, &ReadLease::on_heartbeat);
+  packets.on(kHeartbeat, datasets, &Datasets::on_heartbeat);
+  packets.on(kHeartbeat, guard_state, &GuardState::check_primary_link);
   packets.on(kHeartbeat, *this, &Member::answer_ping);
   packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
   packets.on(kHeartbeat, settings_exchange, &SettingsExchange::on_heartbeat);

@@ -172,6 +172,9 @@ void ReplicaExchange::on_tick(Now now) {
   if (is_check_due || data_.is_stopping) health(kSelf).released_replica = {};
   if (!is_check_due) return;
   review_lending(now.mono);
+  // Without these pings, a lent replica would notice a power loss of its former primary too late.
+  if (const NodeIndex partner = topology_.find(shared_.exchange_partner); !partner.is_none())
+    ping(partner, now);
   const std::optional<Move> way_back = review_departure(now.mono);
   is_going_back_ = way_back.has_value();
   announce(now);
@@ -235,7 +238,10 @@ void ReplicaExchange::take_part(const Move& move, Now now) {
   const bool is_last = !source.is_none() && live_replicas(source).size() == 1;
   if (source == kSelf) {
     health(kSelf).released_replica = move.node;
-    if (is_last) lent_at_ = now.mono;
+    if (is_last) {
+      lent_at_ = now.mono;
+      set_partner(move.node);
+    }
     return announce(now);
   }
   if (!source.is_none() && health(source).released_replica != self().id) return;
@@ -243,7 +249,8 @@ void ReplicaExchange::take_part(const Move& move, Now now) {
       "Becoming a replica of {} to spread the copies of each shard across hosts (cluster-replica-exchange)",
       name_node(topology_.node(target)));
   if (is_last) {
-    departure_ = Departure{topology_.node(source).id, now.mono, now.mono};
+    departure_ = Departure{topology_.node(source).id, now.mono, now.mono, data_age_};
+    set_partner(departure_->origin);
     text += fmt::format(
         ". {} has no replica until this node has synced and another has moved there. A spare node would avoid that",
         name_node(topology_.node(source)));
@@ -258,6 +265,42 @@ void ReplicaExchange::change_primary(NodeIndex primary, Now now) {
   moved_at_ = health(kSelf).follows_since;
   due_.reset();
   announce(now);
+}
+
+void ReplicaExchange::set_partner(const NodeId& partner) {
+  if (std::exchange(shared_.exchange_partner, partner) != partner) save_lazily();
+}
+
+void ReplicaExchange::protect_former_shard(Now now) {
+  if (shared_.exchange_partner.is_none()) return;
+  const NodeIndex partner = topology_.find(shared_.exchange_partner);
+  if (partner.is_none() || partner == kSelf) return set_partner({});
+  if (self().is_primary()) {
+    const bool has_moved =
+        topology_.node(partner).primary != kSelf && health(partner).offset > DataStatus::kUnknownOffset;
+    const bool has_replica = !lent_at_ && shared_.has_served && !live_replicas(kSelf).empty();
+    if (has_moved || has_replica || !self().is_voter()) set_partner({});
+    return;
+  }
+  if (self().primary == partner || !topology_.node(partner).is_voter() || has_copy(now.mono) ||
+      !data_.is_whole)
+    return set_partner({});
+  const NodeHealth& heard = health(partner);
+  const bool is_silent = heard.ping_pending() && now.mono - heard.ping_sent > kExchangeMoveDelay;
+  // Without a departure, this node has restarted.
+  if (departure_ && links(partner).out_lost <= departure_->at && !is_silent) return;
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kReplicaExchangeUndone",
+      fmt::format("Becoming a replica of {} again, because this node may have the last copy of its data",
+                  name_node(topology_.node(partner))),
+      now);
+  change_primary(partner, now);
+  if (departure_) {
+    data_age_ = departure_->data_age;
+    data_age_.on_new_link();
+  }
+  departure_.reset();
+  set_partner({});
 }
 
 // Ends this primary's wait once it has a replica again, and backs off if that replica is on its host (rule
@@ -286,6 +329,7 @@ std::optional<replica_exchange::Move> ReplicaExchange::review_departure(MonoTime
   const NodeIndex origin = topology_.find(departure.origin);
   if (origin.is_none() || !topology_.node(origin).is_voter() || !live_replicas(origin).empty() ||
       self().primary.is_none()) {
+    set_partner({});
     departure_.reset();
     return std::nullopt;
   }

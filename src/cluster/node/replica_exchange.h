@@ -44,6 +44,9 @@ class ReplicaExchange final : public Part {
 
   void on_tick(Now now);
   void on_answer(const Arrival& arrival);
+  // Returns a lent replica to its former primary if either has failed, before a full sync can overwrite what
+  // may be the last copy (rule X9). Called after each input.
+  void protect_former_shard(Now now);
 
   // The value of `cluster_replica_exchange_state` in INFO.
   [[nodiscard]] std::string_view state_name() const;
@@ -65,6 +68,7 @@ class ReplicaExchange final : public Part {
     NodeId origin;
     MonoTime at;
     MonoTime progress_at;
+    DataAge data_age;
     bool has_synced = false;
     bool has_sync_failed = false;
   };
@@ -84,6 +88,7 @@ class ReplicaExchange final : public Part {
   [[nodiscard]] bool confirm_shard(NodeIndex primary, Now now);
   void take_part(const Move& move, Now now);
   void change_primary(NodeIndex primary, Now now);
+  void set_partner(const NodeId& partner);
   void review_lending(MonoTime now);
   [[nodiscard]] std::optional<Move> review_departure(MonoTime now);
   void go_back(NodeIndex origin, bool has_synced, Now now);

@@ -136,6 +136,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void discard_data() override { node_->replication.discard_data(); }
 
+  void close_primary_link() override { node_->replication.close_link("the primary has restarted"); }
+
   void pause_writers(MonoTime until) override { node_->gatekeeper.pause_for_manual_failover(until); }
 
   void resume_writers() override { node_->gatekeeper.pause_writes(GateCause::kManualFailover, false); }

@@ -35,8 +35,8 @@ bool changes_data_or_role(const Effect& effect) {
   return std::visit(
       []<typename Kind>(const Kind&) {
         return (std::is_same_v<Kind, SlotsLost> || std::is_same_v<Kind, ReplicateFrom> ||
-                std::is_same_v<Kind, StopReplicating> || std::is_same_v<Kind, EmptyDataset> ||
-                std::is_same_v<Kind, HandoverEnded>);
+                std::is_same_v<Kind, StopReplicating> || std::is_same_v<Kind, ClosePrimaryLink> ||
+                std::is_same_v<Kind, EmptyDataset> || std::is_same_v<Kind, HandoverEnded>);
       },
       effect);
 }
@@ -392,6 +392,8 @@ void ClusterRunner::follow_source() {
   owner_.on_source_changed();
   changed_ = true;
 }
+
+void ClusterRunner::carry_out(const ClosePrimaryLink&) { owner_.close_primary_link(); }
 
 void ClusterRunner::carry_out(const EmptyDataset&) { owner_.discard_data(); }
 

@@ -40,8 +40,10 @@ void RoleChanges::guard_against_data_loss() {
   parts_.role.cluster().node().on_data(parts_.role.cluster().data_facts(), read_clocks());
   if (parts_.keyspace.total_keys() == 0 && !(loaded && VersionedId::decode(loaded->id))) {
     parts_.role.cluster().node().hold_back_without_data(read_clocks());
-  } else if (loaded) {
-    parts_.role.cluster().node().compare_data({loaded->id, loaded->until}, read_clocks());
+  } else {
+    // A file without an offset, such as a standalone server's dump, counts as the start of a new stream.
+    const auto end = loaded.value_or(History::Former{parts_.replication.history().id, {}});
+    parts_.role.cluster().node().compare_data({end.id, end.until}, read_clocks());
   }
   // A primary that need not wait for other nodes has chosen its generation. Save it before the first client
   // can write.

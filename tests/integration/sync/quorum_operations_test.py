@@ -132,6 +132,27 @@ class NodeQuorum(SyncTest):
             server.start()
         wait_info(self.primary, sync_acceptors_reachable=3, sync_replicas_in_sync=1)
 
+    def test_takeover_by_a_writable_replica_survives_a_higher_epoch_of_the_old_primary(self):
+        self.start_voting()
+        old_side = [self.primary, *self.voters]
+        self.replica.ask("CONFIG", "SET", "replica-read-only", "no")
+        wait_info(self.primary, sync_replicas_in_sync=0)
+        wait_reply(self.primary, "SET a before", OK)
+        for server in old_side:
+            server.kill()
+        self.replica.ask("CONFIG", "SET", "cluster-require-full-coverage", "no")
+        self.replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")
+        wait_reply(self.replica, "SET a new", OK)
+        pause(self.replica)
+        for server in old_side:
+            server.start()
+        wait_reply(self.primary, "SET a old", OK)
+        for server in old_side[::-1] * 2:
+            wait_until(lambda: request(server, "CLUSTER", "BUMPEPOCH").startswith(b"+"), 20, "a new epoch")
+        resume(self.replica)
+        wait_info(self.primary, master_link_status="up")
+        wait_reply(self.replica, "GET a", b"$3\r\nnew\r\n")
+
     def test_writes_continue_after_half_of_the_primaries_are_forgotten(self):
         self.start_voting(voters=3)
         configure(self.servers, "cluster-require-full-coverage", "no")

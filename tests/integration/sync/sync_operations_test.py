@@ -157,6 +157,7 @@ class Upgrades(SyncTest):
         self.launch([os.environ["SKEIN_PREVIOUS"]] * 4, save=[3600, 1], cluster_node_timeout=60_000)
         self.form()
         self.wait_in_sync()
+        has_read_lease = "sync_read_lease" in self.primary.info()
         with self.counting() as counter:
             # Each failover changes the shard record, with old and new nodes as its proposers and voters.
             for server in (self.replica, self.voters[0], self.voters[1], self.primary):
@@ -165,7 +166,7 @@ class Upgrades(SyncTest):
                 self.fail_over()
                 self.wait_in_sync()
                 counter.wait_progress()
-                if server is self.voters[1]:  # The primary is upgraded, but its replica is not.
+                if server is self.voters[1] and not has_read_lease:  # The primary is upgraded, but its replica is not.
                     wait_info(self.primary, sync_read_lease="unsupported")
                     self.assertIn(self.replica.address, wait_finding(self.primary, "kSyncLeaseUnsupported")["text"])
                     wait_log(self.primary, "serves without a read lease")

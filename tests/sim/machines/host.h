@@ -185,6 +185,7 @@ class Host final : public Peer {
   // The disk and the clock.
   void slow_disk(nanoseconds least, nanoseconds most);
   void fill_disk(bool is_full) { is_disk_full_ = is_full; }
+  [[nodiscard]] bool has_disk_fault() const { return is_disk_full_ || most_disk_wait_ > milliseconds{20}; }
   [[nodiscard]] bool is_saving() const { return save_.has_value(); }
   void jump_wall_clock(milliseconds by) { clocks_.wall_ahead += by; }
   void set_clock_rate(double rate);
@@ -255,6 +256,7 @@ class Host final : public Peer {
   void carry_out(const SlotsLost& effect) { data_.lose_slots(effect.slots); }
   void carry_out(const ReplicateFrom& effect) { follow_source(effect); }
   void carry_out(const StopReplicating&) { follow_source(std::nullopt); }
+  void carry_out(const ClosePrimaryLink&) { data_.drop_source_link(); }
   void carry_out(const EmptyDataset&) { data_.empty(); }
   void carry_out(const PauseWriters& effect) { data_.pause_writers(effect.until); }
   void carry_out(const ResumeWriters&) { data_.resume_writers(); }

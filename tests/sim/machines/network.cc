@@ -322,7 +322,21 @@ void Network::forget_if_over(ConnectionId id) {
   }
 }
 
+std::vector<std::pair<MachineId, MachineId>> Network::faulty_paths() const {
+  std::vector<std::pair<MachineId, MachineId>> paths;
+  for (const auto& entry : cuts_) paths.push_back(entry.first);
+  for (const auto& entry : firewall_) paths.push_back(entry.first);
+  for (const Machine& machine : machines_) {
+    const Weather& own = machine.weather;
+    if (machine.disturbed_until > queue_.now() || own.most_delay > Weather{}.most_delay ||
+        own.corrupt_one_in > 0)
+      paths.emplace_back(machine.body, machine.body);
+  }
+  return paths;
+}
+
 void Network::break_links(MachineId machine) {
+  at(machine).disturbed_until = std::max(at(machine).disturbed_until, queue_.now() + seconds{1});
   for (const auto port : at(machine).ports) break_links(port);
   std::vector<EndRef> refs;
   for (const auto& [link, ref] : at(machine).ends) refs.push_back(ref);
@@ -340,6 +354,7 @@ void Network::inject(MachineId to, std::string from_ip, PacketBytes bytes, bool 
 }
 
 void Network::stall_links(MachineId machine, nanoseconds span) {
+  at(machine).disturbed_until = std::max(at(machine).disturbed_until, queue_.now() + span + seconds{1});
   for (const auto port : at(machine).ports) stall_links(port, span);
   for (const auto& [link, ref] : at(machine).ends) {
     if (!random_.one_in(2)) continue;

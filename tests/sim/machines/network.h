@@ -99,6 +99,9 @@ class Network {
   [[nodiscard]] bool is_cut(MachineId from, MachineId to) const { return cuts_.contains({from, to}); }
   // Whether bytes get from one machine to the other now.
   [[nodiscard]] bool is_passable(MachineId from, MachineId to) const;
+  // Returns the pairs of machines with a fault between them. A machine whose links are all affected is paired
+  // with itself.
+  [[nodiscard]] std::vector<std::pair<MachineId, MachineId>> faulty_paths() const;
   // How long bytes from there would be on their way.
   [[nodiscard]] nanoseconds draw_delay(MachineId from);
   void break_links(MachineId machine);
@@ -150,6 +153,7 @@ class Network {
     bool has_address = true;
     std::uint64_t next_inbound = 1;
     Weather weather;
+    WorldTime disturbed_until{};
     std::map<LinkId, EndRef> ends;
     std::map<MachineId, PacketBytes> last_sent;  // kept only while packets are repeated
   };

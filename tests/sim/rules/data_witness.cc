@@ -6,6 +6,7 @@
 
 #include "exemptions.h"
 #include "machines/host.h"
+#include "rules/promotion_rules.h"
 #include "rules/sync_rules.h"
 #include "write_rules.h"
 
@@ -22,7 +23,10 @@ constexpr seconds kOfferHolds{6};
 }  // namespace
 
 DataWitness::DataWitness(const EventQueue& queue, Journal& journal)
-    : queue_(queue), journal_(journal), writes_(std::make_unique<WriteRules>(*this, queue, journal)) {}
+    : queue_(queue),
+      journal_(journal),
+      writes_(std::make_unique<WriteRules>(*this, queue, journal)),
+      promotions_(std::make_unique<PromotionRules>(*this, writes_->ledger(), queue, journal)) {}
 
 DataWitness::~DataWitness() = default;
 
@@ -54,6 +58,7 @@ void DataWitness::broken(const Host& host, const std::string& what) {
 void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
+  promotions_->on_started(host);
   overruled_.erase(&host);
   forced_out_.erase(&host);
 }
@@ -77,6 +82,8 @@ void DataWitness::on_holds_own(const Host& host) { data_of_[&host] = place_of(ho
 void DataWitness::on_holds_that_of(const Host& host, const NodeId& primary) {
   data_of_[&host] = place_of(primary);
   writes_->on_synced(host);
+  if (const auto source = hosts_.find(primary); source != hosts_.end())
+    promotions_->on_synced(host, *source->second);
 }
 
 bool DataWitness::somebody_has_data_of(const NodeId& place) const {
@@ -88,6 +95,7 @@ bool DataWitness::somebody_has_data_of(const NodeId& place) const {
 }
 
 void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
+  const bool may_lack_writes = kind != PromotionKind::kElected || promotions_->may_lack_writes(host);
   if (const NodeId& former = host.followed(); !former.is_none()) {
     const NodeId place = place_of(former);
     const auto holds = data_of_.find(&host);
@@ -100,15 +108,21 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     // SyncRules checks the data of a primary that a shard record has chosen.
     const bool is_chosen = host.node().shard_record(host.node_id()) != nullptr;
     if (!is_chosen && (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) &&
-        !is_offered && (holds == data_of_.end() || holds->second != place)) {
+        !is_offered && (holds == data_of_.end() || holds->second != place) &&
+        (kind != PromotionKind::kElected || !promotions_->needs_no_sync(host))) {
       broken(host, "was elected though it does not hold the data of the place it takes");
+    }
+    if (const auto replaced = hosts_.find(former); replaced != hosts_.end()) {
+      const Host& primary = *replaced->second;
+      if (kind == PromotionKind::kElected && !sync_) promotions_->check_election(host, primary);
+      promotions_->on_replaced(primary, host, primary.is_up() && primary.node().is_yielding(), is_offered);
     }
     places_[host.node().id()] = place;
     const bool is_forced = kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver;
     forced_out_[&host] = is_forced && !is_offered && !is_chosen ? former : NodeId{};
   }
   overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
-  sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind);
+  sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind, may_lack_writes);
 }
 
 void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {

@@ -33,6 +33,7 @@ namespace skein::sim {
 
 class Host;
 struct WriteRequest;
+class PromotionRules;
 class SyncRules;
 class WriteRules;
 
@@ -51,6 +52,7 @@ class DataWitness {
   [[nodiscard]] WriteRules& writes() { return *writes_; }
   // Checks writes against the guarantee of synchronous replication (sync_rules.h) instead of write_rules.h.
   void use_sync_rules();
+  [[nodiscard]] PromotionRules& promotions() const { return *promotions_; }
   [[nodiscard]] RecoveryRules& recoveries() { return recoveries_; }
   [[nodiscard]] const RecoveryRules& recoveries() const { return recoveries_; }
   [[nodiscard]] SyncRules* sync_rules() { return sync_.get(); }
@@ -119,6 +121,7 @@ class DataWitness {
   const EventQueue& queue_;
   Journal& journal_;
   std::unique_ptr<WriteRules> writes_;
+  std::unique_ptr<PromotionRules> promotions_;
   std::unique_ptr<SyncRules> sync_;
   VersionRules versions_{journal_};
   RecoveryRules recoveries_{queue_, journal_, versions_};

@@ -80,7 +80,7 @@ void WriteRules::on_acknowledged(const Host& host, KeyValue value) {
   check_single_writer(host, value);
 }
 
-void WriteRules::on_promoted(const Host& host, PromotionKind kind) {
+void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes) {
   const Topology& topology = host.node().topology();
   const SlotBitmap slots = owned_or_importing(topology);
   promotions_.push_back({&host, host.followed(), shard_of(host), topology.self().config_epoch, slots,
@@ -93,7 +93,7 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind) {
   if (kind != PromotionKind::kCoordinated || !host.settings().mark_packets) interrupt_migrations(host);
   if (kind == PromotionKind::kCoordinated) {
     review_restart(*cluster_.hosts().at(host.followed()), host);
-  } else {
+  } else if (may_lack_writes) {
     exempt_missing_writes(host, exemption::kNotReplicated);
   }
 }

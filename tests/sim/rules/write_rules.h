@@ -33,7 +33,7 @@ class WriteRules {
   void on_serving(const Host& host) { review_restart(host, host); }
   void on_synced(const Host& host);
 
-  void on_promoted(const Host& host, PromotionKind kind);
+  void on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes);
   void on_durable(const Host& host);
   // A primary with the config epoch `own` asks the voters to confirm it in the epoch `round`.
   void on_confirmation_request(const Host& primary, Epoch own, Epoch round);

@@ -243,6 +243,21 @@ void partner_fails_over_midway(ExchangeStage& stage) {
   stage.await_repair(30s);
 }
 
+// The lent replica has the last copy, because the lender has not saved.
+void crash_the_lender(ExchangeStage& stage, bool with_its_host) {
+  block_first_sync(stage);
+  await_departure(stage);
+  stage.sim.run_for(1500ms);
+  if (with_its_host) stage.host(3).kill();
+  stage.host(0).kill();
+  stage.host(0).lose_data();
+  stage.host(0).start();
+  stage.sim.run_for(4s);
+  stage.sim.heal();
+  stage.require(stage.sim.run_until([&] { return stage.cluster.primary(Shard{0}) == HostId{3}; }, 30s),
+                "the lent replica did not take over");
+}
+
 // The failed replicas make node 0 a target for Redis's replica migration.
 void first_sync_hangs(ExchangeStage& stage) {
   for (const std::uint32_t number : {6U, 7U, 8U}) stage.host(number).kill();
@@ -321,6 +336,8 @@ std::span<const ExchangeScenario> exchange_scenarios() {
       {"partner_hangs_unnoticed", kOneRepair, partner_hangs_unnoticed},
       {"other_node_restarts_midway", kOneRepair, other_node_restarts_midway},
       {"partner_fails_over_midway", kOneRepair, partner_fails_over_midway},
+      {"lender_crashes", kOneRepair, [](ExchangeStage& stage) { crash_the_lender(stage, false); }},
+      {"host_of_the_lender_crashes", kOneRepair, [](ExchangeStage& stage) { crash_the_lender(stage, true); }},
       {"first_sync_hangs", "abcacaddd", first_sync_hangs},
       {"setting_is_turned_off_midway", kOneRepair, setting_is_turned_off_midway}};
   return kScenarios;

@@ -299,6 +299,12 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).slow_disk(parse_span(words[2]), parse_span(words[2]));
          return std::nullopt;
        }},
+      {R"(an operator sets the validity factor to 0)",
+       [](Story& story, Words) -> Outcome {
+         for (const auto& host : story.sim_.hosts())
+           host->configure([](NodeSettings& settings) { settings.replica_validity_factor = 0; });
+         return std::nullopt;
+       }},
       {R"(an operator turns on sync-replication)",
        [](Story& story, Words) -> Outcome {
          for (const auto& host : story.sim_.hosts())

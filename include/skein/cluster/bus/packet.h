@@ -20,6 +20,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/message_type.h>
+#include <skein/cluster/topology/dataset_report.h>
 #include <skein/cluster/topology/node_flags.h>
 #include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
@@ -110,6 +111,7 @@ struct HeldData {
   bool is_loading = false;                 // The replica cannot compare its data until it has loaded it.
   std::uint64_t keys = 0;                  // in the shard's slots
   std::optional<ReplOffset> last_write{};  // As in DataStamp. Older releases do not send it.
+  bool is_placed = false;                  // The data is from a file that an operator has put in place.
   friend bool operator==(const HeldData&, const HeldData&) = default;
 };
 
@@ -218,6 +220,7 @@ struct Packet : PacketHeader {
   PublicIdentity identity;
   std::optional<HeldData> held_data;
   std::optional<DataPosition> data_position;
+  std::optional<DatasetReport> dataset;
   std::optional<HeirQuestion> heir_question;
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
@@ -286,6 +289,7 @@ struct Extensions {
   std::string_view migration{};
   std::string_view settings{};
   std::string_view fingerprint{};
+  std::optional<DatasetReport> dataset{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

@@ -13,6 +13,7 @@
 #include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/topology/dataset_report.h>
 #include <skein/cluster/topology/placement.h>
 #include <skein/cluster/topology/topology.h>
 
@@ -74,6 +75,9 @@ struct NodeHealth {
     MonoTime since;
   };
   std::optional<UnverifiedSource> unverified_source;
+  // The report in its newest heartbeat that could have carried one, and when that heartbeat arrived.
+  std::optional<DatasetReport> dataset;
+  MonoTime dataset_at{};
 
   [[nodiscard]] bool ping_pending() const { return ping_sent != MonoTime{}; }
 };

@@ -172,6 +172,7 @@ class ClusterRunner final : public ClusterActions,
   void carry_out(const SlotsLost& effect);
   void carry_out(const ReplicateFrom& effect);
   void carry_out(const StopReplicating& effect);
+  void carry_out(const ClosePrimaryLink& effect);
   void carry_out(const EmptyDataset& effect);
   void carry_out(const PauseWriters& effect);
   void carry_out(const ResumeWriters& effect);

@@ -137,6 +137,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   [[nodiscard]] const SyncToken& token() const { return link_.token(); }
   // Closes a synchronous link, so that the primary's writers do not wait for a long final save.
   void leave_in_sync_set();
+  // Closes the link if it is streaming. It is opened again as after any other disconnect.
+  void close_stream(const char* reason);
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;

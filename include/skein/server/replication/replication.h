@@ -161,6 +161,7 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] ReplOffset last_write() const { return log_.last_write(); }
   [[nodiscard]] bool lacks_writes() const { return link_->lacks_writes(); }
   [[nodiscard]] bool has_diverged() const { return link_->has_diverged(); }
+  void close_link(const char* reason) { link_->close_stream(reason); }
   void leave_in_sync_set() { link_->leave_in_sync_set(); }
   void acknowledge_progress() { link_->acknowledge_progress(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.

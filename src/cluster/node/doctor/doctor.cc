@@ -63,11 +63,21 @@ ReplOffset offset_of(const Patient& p, NodeIndex index) {
   return index == kSelf ? p.data.offset : p.health.at(index).offset;
 }
 
-Nodes replicas_by_offset(const Patient& p, NodeIndex primary) {
+Nodes replicas_by_data(const Patient& p, NodeIndex primary) {
   Nodes replicas = p.topology.replicas_of(primary);
   std::erase_if(replicas, [&](NodeIndex replica) { return is_unreachable(p.topology.node(replica)); });
-  std::ranges::stable_sort(replicas,
-                           [&](NodeIndex a, NodeIndex b) { return offset_of(p, a) > offset_of(p, b); });
+  const auto rank = [&](NodeIndex index) {
+    return index == kSelf ? p.own_rank
+                          : DatasetRank::of(p.health.at(index).offset, p.health.at(index).dataset);
+  };
+  // Ties go by ID, so that all nodes advise the same replica. This is a selection sort, because the order is
+  // not transitive if only some replicas report their versions.
+  const auto is_better = [&](NodeIndex a, NodeIndex b) {
+    const auto order = compare_candidates(rank(a), rank(b));
+    return std::is_eq(order) ? p.topology.node(a).id < p.topology.node(b).id : std::is_gt(order);
+  };
+  for (auto next = replicas.begin(); next != replicas.end(); ++next)
+    std::iter_swap(next, std::min_element(next, replicas.end(), is_better));
   return replicas;
 }
 
@@ -75,7 +85,7 @@ std::string failover_advice(const Patient& p, NodeIndex primary) {
   const Node& node = p.topology.node(primary);
   if (is_heard(p, primary))
     return "the primary is running: wait for the other nodes to reach it, or fix the network between them";
-  const Nodes replicas = replicas_by_offset(p, primary);
+  const Nodes replicas = replicas_by_data(p, primary);
   if (replicas.empty() && p.settings.is_group())
     return "start it again, or one of its replicas. If the files of all of them are lost, form a new group from empty nodes and restore a backup";
   if (replicas.empty()) {

@@ -62,7 +62,7 @@ struct VotersAway {
 [[nodiscard]] Nodes lost_from_shard(const Patient& p, NodeIndex primary, Nodes silent);
 [[nodiscard]] ReplOffset offset_of(const Patient& p, NodeIndex index);
 // Returns the reachable replicas of `primary`, the one with the most data first.
-[[nodiscard]] Nodes replicas_by_offset(const Patient& p, NodeIndex primary);
+[[nodiscard]] Nodes replicas_by_data(const Patient& p, NodeIndex primary);
 // Returns the advice for an unreachable primary. It includes a command that can lose data only
 // if there is no sign that the primary runs, and says what to check first and what is lost.
 [[nodiscard]] std::string failover_advice(const Patient& p, NodeIndex primary);

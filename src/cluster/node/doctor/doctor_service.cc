@@ -144,7 +144,7 @@ Findings failed_primaries(const Patient& p) {
   for (const NodeIndex index :
        nodes_that(p, [](NodeIndex, const Node& n) { return n.has_failed() && n.slot_count > 0; })) {
     const Node& node = p.topology.node(index);
-    const Nodes successors = replicas_by_offset(p, index);
+    const Nodes successors = replicas_by_data(p, index);
     const auto since = p.health.at(index).failed_at;
     const std::string head =
         fmt::format("{} has failed{} and still owns {} slots", name_node(node),
@@ -162,7 +162,7 @@ Findings failed_primaries(const Patient& p) {
 
 Findings holding_back(const Patient& p) {
   if (!p.holding_back) return {};
-  Nodes with_data = replicas_by_offset(p, kSelf);
+  Nodes with_data = replicas_by_data(p, kSelf);
   std::erase_if(with_data, [&](NodeIndex replica) { return offset_of(p, replica) == ReplOffset{}; });
   const std::string head = p.has_old_data
                                ? "this primary has started with older data than a replica and refuses clients"

@@ -8,6 +8,7 @@
 #include "elections.h"
 #include "links/heartbeats.h"
 #include "slots/slot_moves.h"
+#include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
 #include "state/manual_failover_state.h"
@@ -22,11 +23,14 @@ constexpr std::size_t kMaxEpochGap = 16;
 // A silent primary counts as failed this much before its time when candidates take turns: its
 // FAIL is about to come.
 constexpr milliseconds kFailingSoon = 2 * kClusterTick;
+// During an election, the replicas exchange reports this often. One that misses two is not waited for.
+constexpr milliseconds kCandidateReportInterval{500};
 
 std::string_view name_of(Election::Step step) {
   switch (step) {
     case Election::Step::kRest: return "kRest";
     case Election::Step::kWaitForRank: return "kWaitForRank";
+    case Election::Step::kWaitForNewerData: return "kWaitForNewerData";
     case Election::Step::kWaitForOffsets: return "kWaitForOffsets";
     case Election::Step::kWaitForTurn: return "kWaitForTurn";
     case Election::Step::kWaitToRetry: return "kWaitToRetry";
@@ -52,23 +56,16 @@ bool Elections::is_election_due(const Arrival& arrival) const {
   return topology_.node(arrival.sender).primary == self().primary;
 }
 
-NodeIndex Elections::rival_with_data() const {
-  const std::vector<NodeIndex> rivals = rival_replicas(topology_);
-  const auto found = std::find_if(rivals.begin(), rivals.end(),
-                                  [&](NodeIndex index) { return health_.at(index).offset.value > 0; });
-  return found == rivals.end() ? kNoNode : *found;
+StandingFacts Elections::standing_facts(MonoTime now) const {
+  StandingFacts facts = uses_.datasets.eligibility(now);
+  facts.is_chosen = uses_.records.is_on() ? std::optional(is_forced()) : std::nullopt;
+  facts.slots_arrive = uses_.moves.has_arriving_slots_shown();
+  facts.by_request = is_forced();
+  return facts;
 }
 
-StandingFacts Elections::standing_facts(MonoTime now) const {
-  return {.is_chosen = uses_.records.is_on() ? std::optional(is_forced()) : std::nullopt,
-          .slots_arrive = uses_.moves.has_arriving_slots_shown(),
-          .by_request = is_forced(),
-          .told_not_to = settings_.replica_no_failover,
-          .is_outdone = data_.offset.value == 0 && !rival_with_data().is_none(),
-          .node_timeout = settings_.node_timeout,
-          .validity_factor = settings_.replica_validity_factor,
-          .ping_period = settings_.replica_ping_period,
-          .data_age = data_age_.at(now)};
+bool Elections::may_win(MonoTime now) const {
+  return is_forced() || check_eligibility(uses_.datasets.eligibility(now)) == StandVerdict::kStand;
 }
 
 // The primary that a shard record has chosen asks for forced votes. Voters need not wait for the old
@@ -93,7 +90,8 @@ void Elections::run_election(Now now) {
     if (!election_.is_resting()) end_election();
     return;
   }
-  if (election_.is_resting() && now.mono - rivals_asked_ > settings_.node_timeout) ask_rivals(now.mono);
+  if (election_.is_resting() && now.mono - rivals_asked_ > kCandidateReportInterval) ask_rivals(now.mono);
+  if (!facts.by_request && now.mono - rivals_pinged_ > kCandidateReportInterval) ping_rivals(now.mono);
   const auto situation = election_situation(now);
   const auto step = election_.step(situation, now.mono, random_);
   tell_election(step, situation, now);
@@ -117,12 +115,22 @@ Election::Situation Elections::election_situation(Now now) {
                                 .current_epoch = voter_.current_epoch};
   if (situation.by_request) return situation;
   rivals_ = rival_replicas(topology_);
-  situation.rank = rank_among(rivals_, topology_, {data_.offset, data_.disk_fails}, [&](NodeIndex index) {
-    return Merit{health(index).offset, health(index).disk_fails};
+  situation.offsets_known = std::ranges::all_of(rivals_, [&](NodeIndex index) {
+    return (health(index).dataset ? health(index).dataset_at : health(index).data_received) >= rivals_asked_;
   });
-  situation.offsets_known = std::all_of(rivals_.begin(), rivals_.end(), [&](NodeIndex index) {
-    return health(index).data_received >= rivals_asked_;
+  const Merit own{uses_.datasets.rank_of(kSelf), data_.disk_fails};
+  situation.rank = rank_among(rivals_, topology_, own, [&](NodeIndex index) {
+    return Merit{uses_.datasets.rank_of(index), health(index).disk_fails};
   });
+  situation.has_majority = reaches_majority();
+  const auto newer = std::ranges::find_if(rivals_, [&](NodeIndex index) {
+    const NodeHealth& heard = health(index);
+    return heard.dataset && (heard.dataset->is_candidate || !situation.has_majority) &&
+           now.mono - heard.dataset_at < 3 * kCandidateReportInterval && links(index).accepts_connections() &&
+           has_newer_data(uses_.datasets.rank_of(index), own.data);
+  });
+  situation.has_newer_candidate = newer != rivals_.end();
+  newer_candidate_ = situation.has_newer_candidate ? *newer : kNoNode;
   const auto seems_failed = [&](NodeIndex index) {
     const Node& node = topology_.node(index);
     return node.has_failed() || node.is_suspected() ||
@@ -140,6 +148,11 @@ Election::Situation Elections::election_situation(Now now) {
 // The rivals' answers say how far they are, and the question says it of this node.
 void Elections::ask_rivals(MonoTime now) {
   rivals_asked_ = now;
+  ping_rivals(now);
+}
+
+void Elections::ping_rivals(MonoTime now) {
+  rivals_pinged_ = now;
   const Now both{now, {}};
   for (const NodeIndex rival : rival_replicas(topology_)) {
     if (links(rival).can_send()) uses_.heartbeats.send_gossip(MessageType::kPing, rival, {}, both);
@@ -154,7 +167,8 @@ void Elections::ask_for_votes(Now now) {
   const std::size_t gap = is_forced() ? 0 : std::min(others, kMaxEpochGap);
   uses_.epochs.begin_election(gap);
   election_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
-  const bool is_without_data = data_.offset.value == 0 && health(self().primary).offset.value > 0;
+  const bool is_without_data =
+      uses_.datasets.shown_offset().value == 0 && health(self().primary).offset.value > 0;
   uses_.decisions.decide(
       EventLevel::kWarning, "kAsk",
       fmt::format(
@@ -203,7 +217,7 @@ std::optional<Epoch> Elections::count_vote(const Arrival& arrival) {
   if (!election_.on_vote(arrival.sender, arrival.packet.current_epoch, arrival.now.mono, lasts))
     return std::nullopt;
   const std::size_t needed = topology_.voter_count() / 2 + 1;
-  if (election_.votes(arrival.now.mono) < needed) return std::nullopt;
+  if (election_.votes(arrival.now.mono) < needed || !may_win(arrival.now.mono)) return std::nullopt;
   uses_.decisions.decide(EventLevel::kWarning, "kWon", "Failover election won: I'm the new master.",
                          arrival.now);
   lease_.on_elected(election_.round_begun());
@@ -263,6 +277,12 @@ void Elections::tell_election(Election::Step step, const Election::Situation& si
           fmt::format("Start of election delayed for {} milliseconds (rank #{}, offset {}).",
                       (election_.waits_until(situation.rank) - now.mono) / milliseconds{1}, situation.rank,
                       data_.offset.value));
+      break;
+    case Election::Step::kWaitForNewerData:
+      say(EventLevel::kWarning,
+          fmt::format(
+              "Start of election delayed because replica {} has newer data. This replica starts its own if that one has not won within two node timeouts.",
+              topology_.node(newer_candidate_).id.view()));
       break;
     case Election::Step::kWaitForOffsets:
       say(EventLevel::kNotice,

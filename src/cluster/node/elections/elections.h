@@ -9,6 +9,7 @@
 
 namespace skein::member {
 
+class Datasets;
 class Decisions;
 class Epochs;
 class Heartbeats;
@@ -25,6 +26,7 @@ class Elections final : public Part {
     const SlotMoves& moves;
     const ManualFailoverState& mf_state;
     const ShardRecords& records;
+    const Datasets& datasets;
   };
   Elections(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -39,13 +41,14 @@ class Elections final : public Part {
   [[nodiscard]] bool is_asking() const { return election_.round().has_value(); }
   [[nodiscard]] bool is_election_due(const Arrival& arrival) const;
   void ask_rivals(MonoTime now);  // for their offsets
-  // Another replica of the same primary that is up and has its data; none: there is no such.
-  [[nodiscard]] NodeIndex rival_with_data() const;
+  // Returns whether this replica's data allows its promotion by the votes that it has requested.
+  [[nodiscard]] bool may_win(MonoTime now) const;
 
  private:
   [[nodiscard]] bool is_forced() const;
   [[nodiscard]] StandingFacts standing_facts(MonoTime now) const;
   [[nodiscard]] Election::Situation election_situation(Now now);
+  void ping_rivals(MonoTime now);
   void ask_for_votes(Now now);
   void repeat_request(Now now);
   void send_request(NodeIndex to, MonoTime now);
@@ -59,6 +62,8 @@ class Elections final : public Part {
   MonoTime wakes_at_{};  // for its turn, as asked for last
   std::vector<NodeIndex> rivals_;
   MonoTime rivals_asked_{};
+  MonoTime rivals_pinged_{};
+  NodeIndex newer_candidate_ = kNoNode;
   std::uint64_t election_revision_ = 0;  // of the topology, when the election was last looked at
   StandVerdict told_standing_ = StandVerdict::kNotAReplica;
   Election::Step told_step_ = Election::Step::kRest;

@@ -70,6 +70,7 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
 }
 
 void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime now) {
+  if (self().is_primary() && !uses_.mf_state.yield().has_offered_role(primary, now)) data_age_.on_replaced();
   uses_.mf_state.end_failover();
   if (primary != self().primary) {
     if (uses_.guard_state.has_provisional_data()) data_age_.on_lost();

@@ -15,6 +15,7 @@
 #include "links/heartbeats.h"
 #include "links/links.h"
 #include "restart_guard/restart_guard.h"
+#include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
 #include "state/guard_state.h"
@@ -57,7 +58,7 @@ Result<void> ManualFailover::failover(Args options, Now now) {
   if (!force && is_primary_down())
     return refusal("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   // Refuse to promote an empty replica if another has the data, because that one would resync and lose it.
-  const NodeIndex sibling = uses_.elections.rival_with_data();
+  const NodeIndex sibling = uses_.datasets.sibling_with_data();
   const bool was_in_sync = data_.offset.value != 0 && data_age_.at(now.mono) != milliseconds::max();
   const bool has_nothing = !was_in_sync && !uses_.records.is_member() && !uses_.guard_state.has_shard_data();
   if (force && has_nothing && !sibling.is_none()) {
@@ -190,10 +191,9 @@ void ManualFailover::update(Now now) {
 
 // On the replica, starts the election once replication has caught up with the paused primary.
 void ManualFailover::elect_if_caught_up(Now now) {
-  if (self().primary.is_none()) return;
-  // A replica that is ahead of its primary has not noticed yet that the primary restarted with older data.
-  const bool is_ahead = data_.offset > health_.at(self().primary).offset;
-  if ((needs_no_data_ || (data_.primary_link_up && !is_ahead)) &&
+  if (self().primary.is_none() || !uses_.mf_state.bid().is_catching_up()) return;
+  // The link can still lead to an earlier process of the primary, whose stream has other writes.
+  if ((needs_no_data_ || (data_.primary_link_up && uses_.datasets.is_prefix_of_primary())) &&
       uses_.mf_state.bid().on_processed(data_.offset)) {
     uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
                            "All master replication stream processed, manual failover can start.", now);
@@ -248,6 +248,9 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
   // Ignore the offer if this replica has no data either, because it cannot catch up from an empty primary.
   if (has_no_data && !uses_.guard_state.may_accept_offer()) return;
+  if (const auto& required = arrival.packet.dataset;
+      has_no_data && required && !required->stamp.id.is_none() && !uses_.datasets.includes(required->stamp))
+    return;
   // Redis sets PAUSED in packets to every node. Skein sets it only for the chosen replica, so from Skein the
   // flag is an offer to take over.
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
@@ -320,15 +323,16 @@ void ManualFailover::choose_handover_target(Now now) {
     if (!uses_.guard.may_yield_to(index) || !uses_.in_sync.may_hand_over_to(topology_.node(index).id))
       continue;
     const NodeAddress& address = topology_.node(index).address;
-    ReplOffset offset = health(index).offset;
+    DatasetRank rank = uses_.datasets.rank_of(index);
     for (const AcknowledgedOffset& known : acknowledged) {
       const bool same_port = known.port == address.port || known.port == address.other_port;
       if (!same_port || known.ip != address.ip) continue;
       // An acknowledged offset of 0 means that the replica has not synced from this node. The offset in its
       // heartbeats then belongs to another replication ID and is ignored.
-      offset = known.offset.value == 0 ? known.offset : std::max(offset, known.offset);
+      const DatasetRank by_link = uses_.datasets.rank_in_own_stream(known.offset);
+      if (!by_link.fallback || !has_newer_data(rank, by_link)) rank = by_link;
     }
-    replicas.push_back({index, is_reachable_candidate(shared_, index), health(index).marks_packets, offset,
+    replicas.push_back({index, is_reachable_candidate(shared_, index), health(index).marks_packets, rank,
                         health(index).disk_fails});
   }
   const auto choice = choose_successor(topology_, replicas);

@@ -8,6 +8,7 @@ namespace skein::member {
 
 class RestartGuard;
 class GuardState;
+class Datasets;
 class Decisions;
 class Elections;
 class Epochs;
@@ -35,6 +36,7 @@ class ManualFailover final : public Part {
     const InSyncSet& in_sync;
     ShardRecords& records;
     const OwnClaim& own_claim;
+    const Datasets& datasets;
   };
   ManualFailover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -29,6 +29,7 @@ void Promotion::on_vote(const Arrival& arrival) {
 
 // Takes over the primary's role and slots. Packets that announce this are held until nodes.conf is saved.
 void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
+  SKEIN_ASSERT(!epoch || uses_.elections.may_win(now.mono));
   const SlotBitmap slots =
       uses_.records.has_claim() ? uses_.own_claim.inherited_slots() : topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();

@@ -37,6 +37,9 @@ void SyncSource::refresh_replication() {
     return;
   }
   if (source.is_none() || (shared_.awaits_settings && !replicating_)) return;
+  // After a TAKEOVER, a claim of the old series can demote the record's primary until it has taken a higher
+  // epoch. It must not become a replica meanwhile, because a writable replica leaves the in-sync set.
+  if (!replicating_ && uses_.records.may_claim_slots()) return;
   const Node& primary = topology_.node(source);
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;

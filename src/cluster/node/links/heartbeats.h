@@ -6,6 +6,7 @@
 
 namespace skein::member {
 
+class Datasets;
 class GuardState;
 class OpenSlots;
 class OpenVotes;
@@ -35,6 +36,7 @@ class Heartbeats final : public Part {
     const ManualFailoverState& mf_state;
     ShardRecords& records;
     const MarkStore& marks;
+    const Datasets& datasets;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

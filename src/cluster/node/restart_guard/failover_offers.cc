@@ -96,7 +96,8 @@ void RestartGuard::offer_failover(const NodeId& winner, Now now) {
                                      name_node(node)),
                          now);
   offered_to_ = winner;
-  uses_.mf_state.offer_failover(index, now);
+  const DataPosition position = peers_[winner].position.value_or(DataPosition{});
+  uses_.mf_state.offer_failover(index, {position.history, position.offset, position.offset}, now);
   if (reported) return;
   const std::uint16_t port = node.address.port_for(settings_.replication_port_kind());
   outbox_.push(AskToTakeOver{node.id, node.address.ip, port});

@@ -52,6 +52,7 @@ bool RestartGuard::may_be_predecessor(NodeIndex index) const {
 // primary that this node replaced, and that primary's replicas.
 bool RestartGuard::may_be_of_shard(NodeIndex index) const {
   if (index == kSelf) return false;
+  if (topology_.node(index).id == shared_.exchange_partner) return true;
   // The walk is bounded because stale heartbeats can make the replica-of relation cyclic.
   for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
     if (index == kSelf || may_be_predecessor(index)) return true;
@@ -67,6 +68,9 @@ bool RestartGuard::was_heard(NodeIndex index) const {
 // Returns whether the node is, or replicates from, another primary with a valid slot claim.
 bool RestartGuard::has_left(NodeIndex index) const {
   const Node& node = topology_.node(index);
+  // A lent replica comes back, unless it has begun to load its new shard's data.
+  if (node.id == shared_.exchange_partner && node.is_replica() && health_.at(index).offset == ReplOffset{})
+    return false;
   const NodeIndex primary = node.is_primary() ? index : node.primary;
   if (!was_heard(index) || primary.is_none() || primary == kSelf || !was_heard(primary)) return false;
   return topology_.node(primary).is_primary() && links(primary).claim_stamp != 0;
@@ -114,6 +118,7 @@ ShardCopy RestartGuard::own_copy() const {
   if (!data_.is_whole && !data_.is_loading) return own;
   const auto& loaded = uses_.guard_state.position();
   own.has_data = loaded.has_value();
+  own.is_placed = data_.is_placed_file;
   const DataPosition position = loaded.value_or(DataPosition{data_.stamp.id, data_.stamp.offset});
   own.version = ranked_version(position, position.offset);
   if (own.version) own.last_write = own.version->offset;
@@ -143,6 +148,7 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.has_reported = !is_loading;
     copy.has_data = held.is_whole && held.keys > 0;
     copy.is_synced = held.is_current;
+    copy.is_placed = held.is_placed;
     if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {
       copy.version = ranked_version(*peer.position, held.last_write.value_or(peer.position->offset));
       copy.last_write =
@@ -150,9 +156,8 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     }
     const bool has_own_data =
         data_.uses_granted_id && peer.position && peer.position->history == data_.stamp.id;
-    const bool is_ahead = copy.version && own.version
-                              ? is_newer_data(*copy.version, copy.last_write, *own.version)
-                              : held.is_ahead && !has_own_data;
+    const bool is_ahead = copy.version && own.version ? has_newer_data(copy.rank(), own.rank())
+                                                      : held.is_ahead && !has_own_data;
     if (is_ahead || !own.has_data)
       copy.fallback = {held.is_current ? kTrustInSyncedReplica : kTrustInNewerFile, heard.offset, held.keys};
   } else {
@@ -160,8 +165,8 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     // have any data, and not even that once this node has sent them pings. They also refuse to sync their
     // primary.
     const bool never_reports =
-        !can_report(index) ||
-        (peer.asked_since && lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
+        !can_report(index) || (!heard.dataset && peer.asked_since &&
+                               lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
     copy.has_data = !own.has_data && heard.offset != ReplOffset{} && !data_.uses_granted_id;
     copy.has_reported = never_reports || (!own.has_data && heard.offset == ReplOffset{});
     copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;

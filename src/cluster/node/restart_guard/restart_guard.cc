@@ -30,10 +30,6 @@ constexpr seconds kWaitLogInterval{60};
 
 bool RestartGuard::has_slots() const { return self().is_voter() || uses_.moves.has_only_arrived_keys(); }
 
-bool RestartGuard::has_majority() const {
-  return topology_.census().reachable_voters > topology_.census().voters / 2;
-}
-
 std::string RestartGuard::name(const NodeId& node) const {
   const NodeIndex index = topology_.find(node);
   return index.is_none() ? node.str() : name_node(topology_.node(index));
@@ -124,7 +120,7 @@ void RestartGuard::update(Now now) {
   const RecoveryDecision& decision =
       recovery_->update({.now = now.mono,
                          .node_timeout = settings_.node_timeout,
-                         .has_majority = has_majority(),
+                         .has_majority = reaches_majority(),
                          .is_owner_loading = data_.is_loading && copies_from_.is_none()},
                         copies);
   if (!state.is_silent()) ask_replicas(now);
@@ -324,7 +320,7 @@ void RestartGuard::log_waiting(Now now) {
     text = fmt::format(
         "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. Check its log. If no other node has taken over, run CLUSTER FAILOVER TAKEOVER there to promote it, which loses the writes that it lacks, or CLUSTER RESET to discard the data",
         name(decision.winner));
-  } else if (!has_majority()) {
+  } else if (!reaches_majority()) {
     text =
         "This node has restarted and is still refusing clients: too few primaries are reachable to determine whether it was replaced. Start the other primaries";
   }

@@ -87,7 +87,6 @@ class RestartGuard final : public Part {
 
   // restart_guard.cc
   [[nodiscard]] bool has_slots() const;
-  [[nodiscard]] bool has_majority() const;
   [[nodiscard]] bool expects_report() const;
   [[nodiscard]] std::string name(const NodeId& node) const;
   [[nodiscard]] milliseconds longest_silence(Copies copies) const;

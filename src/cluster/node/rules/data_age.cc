@@ -7,6 +7,7 @@ namespace skein {
 
 void DataAge::on_serving(MonoTime now) {
   current_at_ = now;
+  was_replaced_ = false;
   in_step_ = false;
 }
 
@@ -14,6 +15,7 @@ void DataAge::on_silence(milliseconds silence, MonoTime now) {
   if (silence != milliseconds::max()) {
     current_at_ = now - silence;
     in_step_ = true;
+    was_replaced_ = false;
   } else if (in_step_) {
     on_lost();
   }

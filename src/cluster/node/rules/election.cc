@@ -69,11 +69,14 @@ StandVerdict judge_standing(const Topology& topology, const StandingFacts& facts
   if (facts.is_chosen == false) return StandVerdict::kNotChosen;
   if (!primary.has_failed() && !facts.by_request) return StandVerdict::kPrimaryUp;
   if (primary.slot_count == 0 && !facts.slots_arrive) return StandVerdict::kNothingToTake;
-  if (facts.by_request) return StandVerdict::kStand;
+  return facts.by_request ? StandVerdict::kStand : check_eligibility(facts);
+}
+
+StandVerdict check_eligibility(const StandingFacts& facts) {
   if (facts.told_not_to) return StandVerdict::kToldNotTo;
   // Whatever age of data is allowed, none is older than any.
   if (facts.is_outdone) return StandVerdict::kOutdone;
-  if (facts.data_age <= oldest_data(facts)) return StandVerdict::kStand;
+  if (facts.data_age <= oldest_data(facts) || facts.is_qualified_by_sibling) return StandVerdict::kStand;
   return facts.data_age == milliseconds::max() ? StandVerdict::kNotInSync : StandVerdict::kDataTooOld;
 }
 
@@ -85,11 +88,12 @@ std::vector<NodeIndex> rival_replicas(const Topology& topology) {
   return rivals;
 }
 
-int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, Merit own,
+int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, const Merit& own,
                const MeritOf& merit_of) {
   return static_cast<int>(std::count_if(rivals.begin(), rivals.end(), [&](NodeIndex rival) {
     const Merit other = merit_of(rival);
-    if (other.offset != own.offset) return other.offset > own.offset;
+    if (const auto order = compare_candidates(other.data, own.data); std::is_neq(order))
+      return std::is_gt(order);
     if (other.disk_fails != own.disk_fails) return own.disk_fails;
     return topology.node(rival).id < topology.self().id;
   }));
@@ -99,7 +103,15 @@ Election::Step Election::step(const Situation& situation, MonoTime now, Random& 
   const auto draw_jitter = [&] {
     return milliseconds{static_cast<std::int64_t>(random.below(kMaxJitterMs))};
   };
+  if (is_resting() || !situation.has_majority) defers_since_ = now;
   if (is_resting()) phase_ = Waiting{now, draw_jitter()};
+  // The delay for the rank is not enough if the voters refuse at first: both candidates would then be asking,
+  // and chance would decide. The wait has a limit, because the other candidate may be unable to win.
+  if (situation.has_newer_candidate &&
+      now - defers_since_ < round_length(situation.node_timeout) + kPerRank) {
+    if (round()) phase_ = Waiting{now, draw_jitter(), {}, true};
+    return Step::kWaitForNewerData;
+  }
   if (auto* asking = std::get_if<Asking>(&phase_)) {
     if (now > asking->ends) {
       const MonoTime retry = situation.by_request ? now : asking->ends + (asking->ends - asking->since);

@@ -25,15 +25,16 @@ bool is_versioned(const ShardCopy& copy) {
 
 bool has_unversioned_data(const ShardCopy& copy) { return copy.has_data && !copy.version; }
 
-std::optional<ShardCopy::Fallback> fallback_rank(const ShardCopy& copy) {
+std::optional<DatasetRank::Fallback> fallback_rank(const ShardCopy& copy) {
   return holds_data(copy) ? std::optional(copy.fallback) : std::nullopt;
 }
 
 bool outranks(const ShardCopy& copy, const ShardCopy& other, bool uses_versions) {
-  if (uses_versions && is_versioned(copy) && is_versioned(other))
-    return (holds_data(copy) || holds_data(other)) &&
-           is_newer_data(*copy.version, copy.last_write, *other.version);
-  return fallback_rank(copy) > fallback_rank(other);
+  // A dataset that writes have emptied beats older keys, unless an operator has restored those.
+  if (!holds_data(copy) && (!holds_data(other) || other.is_placed)) return false;
+  DatasetRank rank = copy.rank();
+  if (!uses_versions || !is_versioned(copy) || !is_versioned(other)) rank.position.reset();
+  return has_newer_data(rank, other.rank());
 }
 
 // Applies R5. Versions rule out every copy that another has superseded. The versioned copies that remain have
@@ -70,6 +71,11 @@ const ShardCopy& choose_working_copy(CopyList copies, bool uses_versions) {
 }
 
 }  // namespace
+
+DatasetRank ShardCopy::rank() const {
+  return {version ? std::optional(DatasetPosition::of(*version, last_write)) : std::nullopt,
+          fallback_rank(*this)};
+}
 
 // The result of comparing the copies. It does not depend on any timer.
 struct Recovery::Survey {

@@ -101,10 +101,11 @@ HandoverChoice choose_successor(const Topology& topology, const std::vector<Repl
     if (choice.verdict == HandoverVerdict::kNoReplica) choice.verdict = HandoverVerdict::kNotReachable;
     if (node.has_failed() || node.is_suspected() || !facts.link_is_up) continue;
     choice.verdict = HandoverVerdict::kNoData;
-    if (facts.offset.value <= 0) continue;
+    if (!facts.data.fallback) continue;
     const auto is_better = [&](const ReplicaFacts& other) {
       if (facts.disk_fails != other.disk_fails) return other.disk_fails;
-      if (facts.offset != other.offset) return facts.offset > other.offset;
+      if (const auto order = compare_candidates(facts.data, other.data); std::is_neq(order))
+        return std::is_gt(order);
       if (facts.is_skein != other.is_skein) return facts.is_skein;
       return node.id < topology.node(other.index).id;
     };

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <skein/cluster/node/rules/recovery.h>
+#include <skein/base/dataset_order.h>
 
 #include "guard_state.h"
 #include "versions.h"
@@ -11,6 +11,8 @@ namespace {
 
 // A primary that is down for the node timeout plus this long has normally been replaced.
 constexpr seconds kLongestAbsence{10};
+// This is counted in ticks, so that a replica reads its socket after a stall of its own.
+constexpr int kIdleTicksOfStaleLink = 3;
 
 }  // namespace
 
@@ -23,26 +25,29 @@ std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
   return is_active() && asks(to) ? std::optional(HeldData{.is_lost = true}) : std::nullopt;
 }
 
-// Counts only keys in the primary's slots, because a replica that changed shards may still hold other keys.
-HeldData GuardState::own_held_data() const {
-  std::uint64_t keys = 0;
-  if (const NodeIndex primary = self().primary;
-      topology_.node(primary).slot_count == 0 || topology_.node(primary).slot_count == kSlotCount) {
-    keys = keys_.total_keys();
-  } else {
-    topology_.slots_of(primary).for_each([&](Slot slot) { keys += keys_.keys_in(slot); });
+std::uint64_t GuardState::count_shard_keys() const {
+  const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
+  const std::size_t slots = topology_.node(owner).slot_count;
+  // A replica group owns all slots, and does not count its keys by slot.
+  if (slots == 0 || slots == kSlotCount || keys_.total_keys() == 0) return keys_.total_keys();
+  if (const std::tuple now(topology_.revision(), keys_.total_keys(), data_.stamp);
+      std::exchange(counted_at_, now) != now) {
+    shard_keys_ = 0;
+    topology_.slots_of(owner).for_each([&](Slot slot) { shard_keys_ += keys_.keys_in(slot); });
   }
+  return shard_keys_;
+}
+
+HeldData GuardState::own_held_data() const {
   return {.is_whole = data_.is_whole,
           .is_current = data_age_.at(shared_.last_tick) != milliseconds::max(),
           .is_loading = data_.is_loading && !data_.is_whole,
-          .keys = keys,
-          .last_write = data_.stamp.last_write};
+          .keys = count_shard_keys(),
+          .last_write = data_.stamp.last_write,
+          .is_placed = data_.is_placed_file};
 }
 
-bool GuardState::has_shard_data() const {
-  const HeldData held = own_held_data();
-  return held.is_whole && held.keys > 0;
-}
+bool GuardState::has_shard_data() const { return data_.is_whole && count_shard_keys() > 0; }
 
 bool GuardState::can_supply_data() const {
   return has_shard_data() || (data_.is_whole && uses_.versions.own());
@@ -74,21 +79,43 @@ std::optional<DataPosition> GuardState::position_for(NodeIndex to) const {
   return loaded;
 }
 
+void GuardState::check_primary_link(const Arrival& arrival) {
+  const Packet& ping = arrival.packet;
+  if (!arrival.sender_is_settled || self().primary != arrival.sender || ping.type != MessageType::kPing ||
+      ping.paused || !ping.dataset || (!ping.held_data && !ping.data_position))
+    return;
+  // A primary takes its generation before it serves a sync.
+  const bool is_current = ping.dataset->is_from_primary && ping.dataset->stamp.id == data_.replication_id;
+  if (!is_current && !stale_link_ && data_.is_replicating && data_.primary_link_up)
+    stale_link_ = StaleLink{data_.offset};
+}
+
+void GuardState::close_stale_link() {
+  if (!stale_link_) return;
+  if (stale_link_->offset != data_.offset) stale_link_ = StaleLink{data_.offset};
+  if (++stale_link_->idle_ticks < kIdleTicksOfStaleLink) return;
+  outbox_.push(ClosePrimaryLink{});
+  stale_link_.reset();
+}
+
 void GuardState::on_data(bool is_synced) {
+  if (!data_.primary_link_up || !data_.is_replicating) stale_link_.reset();
   const NodeId primary = self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
   if (primary.is_none() || is_synced) synced_primary_ = primary;
   if (primary != recovering_primary_) recovering_primary_ = {};
-  has_synced_in_recovery_ = !recovering_primary_.is_none() && (has_synced_in_recovery_ || is_synced);
+  has_synced_in_recovery_ =
+      !recovering_primary_.is_none() && (has_synced_in_recovery_ || (is_synced && !stale_link_));
 }
 
 // Without versions, a higher offset counts only if this replica continues the replication ID that its primary
 // has loaded, or was replicating from that primary until the restart.
 bool GuardState::is_ahead_of_primary(const DataPosition& loaded) const {
-  const auto own = uses_.versions.own();
-  if (const auto theirs = uses_.versions.version_of(loaded.history, loaded.offset); own && theirs)
-    return is_newer_data(*own, data_.stamp.last_write, *theirs);
+  if (uses_.versions.own() && uses_.versions.generation_of(loaded.history)) {
+    return is_newer(compare_datasets(DatasetPosition::of(data_.stamp),
+                                     DatasetPosition::of({loaded.history, loaded.offset, loaded.offset})));
+  }
   const bool was_replicating =
-      synced_primary_ == topology_.node(self().primary).id &&
+      has_synced_from_primary() &&
       data_age_.at(shared_.last_tick) - loaded.running <= settings_.node_timeout + kLongestAbsence;
   return keys_.is_ahead_of(loaded) ||
          (was_replicating && data_.last_write.value_or(data_.offset) > loaded.offset);
@@ -97,7 +124,7 @@ bool GuardState::is_ahead_of_primary(const DataPosition& loaded) const {
 std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) const {
   const auto& loaded = arrival.packet.data_position;
   if (!arrival.sender_is_settled || self().primary != arrival.sender || !settings_.mark_packets ||
-      (!loaded && !arrival.packet.held_data))
+      (!loaded && !arrival.packet.held_data) || stale_link_)
     return std::nullopt;
   HeldData held = own_held_data();
   // Without keys, a version still beats older data, but not an empty primary.

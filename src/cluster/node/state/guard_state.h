@@ -2,6 +2,8 @@
 // describe their data. Heartbeats, voting and the write lease read this state; restart_guard.h drives it.
 #pragma once
 
+#include <tuple>
+
 #include "member_part.h"
 
 namespace skein::member {
@@ -50,6 +52,16 @@ class GuardState final : public Part {
   [[nodiscard]] std::optional<DataPosition> own_position() const;
 
   void on_data(bool is_synced);
+  [[nodiscard]] bool has_synced_from_primary() const {
+    return !self().primary.is_none() && synced_primary_ == topology_.node(self().primary).id;
+  }
+  // A report must be final. If a recovering primary asks for one while the link to its earlier process is
+  // still open, this replica first applies the rest of that stream. It closes the link when the stream has
+  // stopped.
+  void check_primary_link(const Arrival& arrival);
+  void close_stale_link();  // Called at each tick.
+  // Counts only keys in the shard's slots, because a replica that changed shards may still hold other keys.
+  [[nodiscard]] std::uint64_t count_shard_keys() const;
   // Records whether this replica's primary reports in its heartbeat that it is recovering or has lost data.
   void learn_loss(const Arrival& arrival);
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
@@ -62,6 +74,11 @@ class GuardState final : public Part {
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && can_supply_data(); }
 
  private:
+  struct StaleLink {
+    ReplOffset offset;
+    int idle_ticks = 0;
+  };
+
   [[nodiscard]] bool is_primary_lost() const {
     return !self().primary.is_none() && topology_.node(self().primary).id == lost_primary_;
   }
@@ -78,6 +95,10 @@ class GuardState final : public Part {
   // The ID of this replica's primary while that primary asks for reports; otherwise none.
   NodeId recovering_primary_;
   bool has_synced_in_recovery_ = false;
+  std::optional<StaleLink> stale_link_;
+  // The result of count_shard_keys(), and the topology revision, key count and position for which it holds.
+  mutable std::uint64_t shard_keys_ = 0;
+  mutable std::tuple<std::uint64_t, std::uint64_t, DataStamp> counted_at_;
 };
 
 }  // namespace skein::member

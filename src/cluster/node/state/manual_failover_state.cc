@@ -4,7 +4,8 @@
 
 namespace skein::member {
 
-void ManualFailoverState::offer_failover(NodeIndex replica, Now now) {
+void ManualFailoverState::offer_failover(NodeIndex replica, const DataStamp& reported, Now now) {
+  offered_position_ = reported;
   yield_.begin(replica, false, voter_.current_epoch, now.mono);
 }
 

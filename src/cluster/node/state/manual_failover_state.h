@@ -15,8 +15,10 @@ class ManualFailoverState final : public Part {
   [[nodiscard]] TakeoverBid& bid() { return bid_; }
   [[nodiscard]] TakeoverYield& yield() { return yield_; }
 
-  // Starts a manual failover from this primary, which has lost data, to `replica`. No catch-up is needed.
-  void offer_failover(NodeIndex replica, Now now);
+  // Starts a manual failover from this primary, which has lost data, to `replica`. No catch-up is needed,
+  // but the replica must still have the data that it has reported.
+  void offer_failover(NodeIndex replica, const DataStamp& reported, Now now);
+  [[nodiscard]] const DataStamp& offered_position() const { return offered_position_; }
   void on_asked(NodeIndex candidate) { yield_.on_asked(candidate); }
   // Completes a shutdown handover once `claimant` has taken all of this node's slots.
   void on_all_slots_lost_to(NodeIndex claimant);
@@ -44,6 +46,7 @@ class ManualFailoverState final : public Part {
   TakeoverBid bid_;
   TakeoverYield yield_;
   NodeId successor_;
+  DataStamp offered_position_;
 };
 
 }  // namespace skein::member

@@ -155,6 +155,9 @@ struct Knowledge {
   std::string fingerprint;
   bool awaits_settings = false;  // This node must get no data, because it lacks the settings record.
 
+  // While a lent replica still has its former shard's data, it and its former primary name each other here.
+  NodeId exchange_partner;
+
   SavedGroup group;
   GroupState group_state = GroupState::kMember;
   bool wants_dissolution = false;  // CLUSTER DISSOLVE asks this primary to end its series of records.
@@ -223,6 +226,9 @@ class Part {
     const bool is_long_silent =
         shared_.last_tick - std::max(heard.data_received, heard.added) > 4 * settings_.node_timeout;
     return !node.is_voter() && (node.has_failed() || (node.is_suspected() && is_long_silent));
+  }
+  [[nodiscard]] bool reaches_majority() const {
+    return topology_.census().reachable_voters > topology_.census().voters / 2;
   }
   // Grows when a claim judged before might be judged otherwise now.
   [[nodiscard]] std::uint64_t claim_stamp() const {

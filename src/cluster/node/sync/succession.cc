@@ -1,7 +1,6 @@
 #include "succession.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include <fmt/format.h>
 
@@ -128,17 +127,7 @@ std::optional<Succession::Candidate> Succession::candidate(const NodeId& node) c
 insync::Candidacy Succession::own_candidacy(MonoTime now) {
   const ShardRecords& records = uses_.records;
   const insync::Record& record = *records.record();
-  // Count only keys in this shard's slots, because a replica that has changed shards may still have the other
-  // shard's keys.
-  if (const std::pair stamp(topology_.revision(), keys_.total_keys());
-      std::exchange(keys_stamp_, stamp) != stamp) {
-    const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
-    // A replica group owns all slots, and does not count its keys by slot.
-    const std::size_t slots = topology_.node(owner).slot_count;
-    has_shard_keys_ = (!topology_.node(owner).is_voter() || slots == kSlotCount) && keys_.total_keys() > 0;
-    topology_.slots_of(owner).for_each(
-        [&](Slot slot) { has_shard_keys_ = has_shard_keys_ || keys_.keys_in(slot) > 0; });
-  }
+  const bool has_shard_keys = uses_.guard_state.count_shard_keys() > 0;
   // A restarted primary reports the offset that it loaded from disk. Its current offset can be higher merely
   // because it has propagated the deletion of expired keys.
   const auto& loaded = records.loaded_position();
@@ -163,16 +152,25 @@ insync::Candidacy Succession::own_candidacy(MonoTime now) {
       own.is_comparable = true;
   }
   own.is_comparable = own.is_comparable && !data_.has_diverged && !records.has_abandoned_data() &&
-                      (has_shard_keys_ || !records.has_foreign_data());
+                      (has_shard_keys || !records.has_foreign_data());
   const bool is_of_shard = own.is_comparable || records.version_report().stamp;
-  own.has_data = data_.is_whole && (has_shard_keys_ || (is_of_shard && own.offset != ReplOffset{}));
+  own.has_data = data_.is_whole && (has_shard_keys || (is_of_shard && own.offset != ReplOffset{}));
   return own;
 }
 
 Succession::Action Succession::choose_among_members(Now now) {
   const ShardRecords& records = uses_.records;
-  const auto merit = [](const Candidate& one) {
-    return std::tuple(one.data.can_be_elected && !one.data.is_loading, one.data.offset, one.member.node);
+  const auto rank = [&](const Candidate& one) {
+    const auto report =
+        one.member.node == self().id ? records.version_report() : records.peer(one.member.node).version;
+    return DatasetRank::of(one.data.offset,
+                           DatasetReport{.stamp = report && report->stamp ? *report->stamp : DataStamp{}});
+  };
+  const auto is_ready = [](const Candidate& one) { return one.data.can_be_elected && !one.data.is_loading; };
+  const auto is_better = [&](const Candidate& one, const Candidate& other) {
+    if (is_ready(one) != is_ready(other)) return is_ready(one);
+    const auto order = compare_candidates(rank(one), rank(other));
+    return std::is_eq(order) ? one.member.node > other.member.node : std::is_gt(order);
   };
   const Candidate own{records.me(), *records.candidacy()};
   std::optional<Candidate> best_other;
@@ -185,8 +183,8 @@ Succession::Action Succession::choose_among_members(Now now) {
       delay = std::max(delay, kMemberOffsetWait);
       continue;
     }
-    if (merit(*other) > merit(own)) delay += kMemberRankDelay;
-    if (!best_other || merit(*other) > merit(*best_other)) best_other = other;
+    if (is_better(*other, own)) delay += kMemberRankDelay;
+    if (!best_other || is_better(*other, *best_other)) best_other = other;
   }
   if (now.mono - *vacant_since_ < delay) return Action::kWait;
   if (records.is_member() && own.data.can_be_elected && data_.is_whole) return Action::kFailOver;

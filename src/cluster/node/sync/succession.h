@@ -14,6 +14,7 @@
 #include "slots/slot_moves.h"
 #include "state/bans.h"
 #include "state/decisions.h"
+#include "state/guard_state.h"
 #include "state/node_quorum.h"
 #include "state/own_claim.h"
 #include "state/versions.h"
@@ -35,6 +36,7 @@ class Succession final : public Part {
     const Versions& versions;
     const OwnClaim& own_claim;
     const NodeQuorum& quorum;
+    const GuardState& guard_state;
   };
   Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -91,9 +93,6 @@ class Succession final : public Part {
   // expire before the shard has a new primary.
   std::set<NodeId> forgotten_;
   bool was_claiming_ = false;
-  bool has_shard_keys_ = false;
-  std::optional<std::pair<std::uint64_t, std::uint64_t>>
-      keys_stamp_;  // The topology revision and key count when `has_shard_keys_` was last computed.
 };
 
 }  // namespace skein::member

@@ -83,6 +83,8 @@ std::string UnsavedState::text() const {
   if (!state.handed_over_to.is_none())
     text += fmt::format(" {} {}", state.was_replaced ? "replacedBy" : "handedOverTo",
                         state.handed_over_to.view());
+  if (!state.exchange_partner.is_none())
+    text += fmt::format(" exchangePartner {}", state.exchange_partner.view());
   if (!state.shard_id.is_none()) text += fmt::format(" shardId {}", state.shard_id.view());
   if (!state.peer_shards.empty()) text += " peerShards ";
   for (const auto& [node, shard] : state.peer_shards)

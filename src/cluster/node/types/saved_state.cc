@@ -183,6 +183,7 @@ struct Vars {
   std::optional<Epoch> sure_epoch;
   forming::FormingState forming;
   NodeId handed_over_to;
+  NodeId exchange_partner;
   bool was_replaced = false;
   NodeId shard_id;
   Generation highest_generation;
@@ -291,6 +292,10 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
       const auto generation = Generation::parse(fields[i + 1]);
       if (!generation) return Error(fmt::format("malformed generation '{}'", fields[i + 1]));
       vars.highest_generation = *generation;
+      continue;
+    }
+    if (fields[i] == "exchangePartner") {
+      vars.exchange_partner = NodeId::parse(fields[i + 1]).value_or(NodeId{});
       continue;
     }
     if (fields[i] == "handedOverTo" || fields[i] == "replacedBy") {
@@ -422,6 +427,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.recovery_points = vars.recovery_points;
   state.highest_generation = vars.highest_generation;
   state.handed_over_to = vars.handed_over_to;
+  state.exchange_partner = vars.exchange_partner;
   state.was_replaced = vars.was_replaced;
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.last_votes = vars.last_votes;

@@ -148,8 +148,11 @@ void PrimaryLink::acknowledge_progress() {
 }
 
 void PrimaryLink::leave_in_sync_set() {
-  if (!token().empty() && link_.is_streaming())
-    handle(link_.on_lost("this node is shutting down", read_boot_clock()));
+  if (!token().empty()) close_stream("this node is shutting down");
+}
+
+void PrimaryLink::close_stream(const char* reason) {
+  if (link_.is_streaming()) handle(link_.on_lost(reason, read_boot_clock()));
 }
 
 void PrimaryLink::acknowledge() {

@@ -320,6 +320,18 @@ TEST(Packet, HeldDataThereAndBack) {
   EXPECT_EQ(decoded(of_later_version).held_data, held);
 }
 
+TEST(Packet, DatasetReportsSurviveEncoding) {
+  const auto slots = some_slots();
+  const auto id = [](char digit) { return *ReplicationId::parse(std::string(40, digit)); };
+  for (const DatasetReport& report :
+       {DatasetReport{.is_candidate = true}, DatasetReport{.qualifies_newer = true},
+        DatasetReport{{id('a'), {std::int64_t{1} << 50}, {7}}, id('b'), true}}) {
+    const auto bytes = encode_heartbeat(header_of(MessageType::kPing, slots), {}, {.dataset = report});
+    EXPECT_EQ(decoded(bytes).dataset, report);
+  }
+  EXPECT_FALSE(decoded(ping_bytes()).dataset);
+}
+
 TEST(Packet, WhereDataEndThereAndBack) {
   const auto slots = some_slots();
   const DataPosition place{*ReplicationId::parse(std::string(40, 'a')), ReplOffset{258}, milliseconds{7}};

@@ -99,17 +99,17 @@ TEST(Standing, RankIsByOffsetThenById) {
   Shard shard;
   std::map<NodeIndex, ReplOffset> offsets{{shard.c, {10}}, {shard.e, {10}}};
   const auto rank = [&](std::int64_t own) {
-    return rank_among(rival_replicas(shard.topology), shard.topology, {{own}},
-                      [&](NodeIndex i) { return Merit{offsets.at(i)}; });
+    return rank_among(rival_replicas(shard.topology), shard.topology, {DatasetRank::of({own})},
+                      [&](NodeIndex i) { return Merit{DatasetRank::of(offsets.at(i))}; });
   };
   const auto rank_with = [&](Merit own, bool others_fail) {
     return rank_among(rival_replicas(shard.topology), shard.topology, own, [&](NodeIndex i) {
-      return Merit{offsets.at(i), others_fail};
+      return Merit{DatasetRank::of(offsets.at(i)), others_fail};
     });
   };
-  EXPECT_EQ(rank_with({{10}, true}, false), 2) << "a disk that fails counts before the id";
-  EXPECT_EQ(rank_with({{10}, false}, true), 0);
-  EXPECT_EQ(rank_with({{11}, true}, false), 0) << "and data before both";
+  EXPECT_EQ(rank_with({DatasetRank::of({10}), true}, false), 2) << "a disk that fails counts before the id";
+  EXPECT_EQ(rank_with({DatasetRank::of({10}), false}, true), 0);
+  EXPECT_EQ(rank_with({DatasetRank::of({11}), true}, false), 0) << "and data before both";
   EXPECT_EQ(rank(11), 0);
   EXPECT_EQ(rank(10), 1) << "c has as much and a smaller id";
   EXPECT_EQ(rank(9), 2);

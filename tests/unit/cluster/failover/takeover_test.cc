@@ -116,14 +116,15 @@ TEST(Successor, IsTheMostAdvancedOneThatCanBeReached) {
   Topology topology{node_called('b', NodeFlag::kPrimary | NodeFlag::kMyself)};
   const auto c = *topology.add(node_called('c', NodeFlag::kReplica, kSelf));
   const auto d = *topology.add(node_called('d', NodeFlag::kReplica, kSelf));
-  std::vector<ReplicaFacts> facts{{d, true, true, {100}}, {c, true, true, {100}}};
+  std::vector<ReplicaFacts> facts{{d, true, true, DatasetRank::of({100})},
+                                  {c, true, true, DatasetRank::of({100})}};
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kNoSlots);
   topology.set_owner({0}, kSelf);
   EXPECT_EQ(choose_successor(topology, {}).verdict, HandoverVerdict::kNoReplica);
   EXPECT_EQ(choose_successor(topology, facts).replica, c);
   facts[1].is_skein = false;
   EXPECT_EQ(choose_successor(topology, facts).replica, d) << "of equals the one that understands";
-  facts[1].offset = {101};
+  facts[1].data = DatasetRank::of({101});
   EXPECT_EQ(choose_successor(topology, facts).replica, c);
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kAskAsClient);
   facts[1].disk_fails = true;
@@ -132,7 +133,7 @@ TEST(Successor, IsTheMostAdvancedOneThatCanBeReached) {
   facts[1].link_is_up = false;
   EXPECT_EQ(choose_successor(topology, facts).replica, d);
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kHandOver);
-  facts[0].offset = {0};
+  facts[0].data = {};
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kNoData);
   topology.edit(d, [](Node& node) { node.flags.set(NodeFlag::kPfail); });
   EXPECT_EQ(choose_successor(topology, facts).verdict, HandoverVerdict::kNotReachable);

@@ -14,6 +14,7 @@
 
 #include <skein/base/time.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/rules/dataset_rank.h>
 #include <skein/cluster/node/rules/recovery.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/inputs.h>
@@ -129,6 +130,7 @@ struct Patient {
   NodeId shard_id{};
   // Returns whether a replica refuses CLUSTER FAILOVER FORCE, because it is outside its shard's in-sync set.
   std::function<bool(NodeIndex)> refuses_force = [](NodeIndex) { return false; };
+  DatasetRank own_rank = DatasetRank::of(data.offset);
 };
 
 [[nodiscard]] std::vector<Finding> examine(const Patient& patient);

@@ -33,13 +33,20 @@ class DataAge {
   void on_heir(nanoseconds dead_for, MonoTime now);
   // What it holds is no primary's data any more, or that of another one than it follows.
   void on_lost();
+  // This primary was replaced without its consent. It cannot know for how long its successor has accepted
+  // writes, so it must sync before it runs an election.
+  void on_replaced() { was_replaced_ = true; }
 
   // max(): worth nothing.
   [[nodiscard]] milliseconds at(MonoTime now) const;
+  [[nodiscard]] milliseconds for_election(MonoTime now) const {
+    return was_replaced_ ? milliseconds::max() : at(now);
+  }
 
  private:
   std::optional<MonoTime> current_at_;  // when nothing was missing last, as far as a replica can know
   bool in_step_ = false;                // with the primary it follows now, by the link it has now
+  bool was_replaced_ = false;
 };
 
 }  // namespace skein

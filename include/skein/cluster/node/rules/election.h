@@ -14,6 +14,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/node/rules/dataset_rank.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -32,6 +33,8 @@ struct StandingFacts {
   int validity_factor = 10;  // 0: data of any age may be promoted
   seconds ping_period;       // repl-ping-replica-period
   milliseconds data_age;     // rules/data_age.h; max(): the data is not its primary's
+  // Another replica is eligible with older data, so the age of this replica's data does not matter.
+  bool is_qualified_by_sibling = false;
 };
 
 enum class StandVerdict {
@@ -48,6 +51,8 @@ enum class StandVerdict {
 };
 [[nodiscard]] std::string_view name_of(StandVerdict verdict);
 [[nodiscard]] StandVerdict judge_standing(const Topology& topology, const StandingFacts& facts);
+// Applies only the conditions of judge_standing that concern the settings and the data.
+[[nodiscard]] StandVerdict check_eligibility(const StandingFacts& facts);
 // How old data may be: the silence that every failover has to wait for, and what is allowed beyond it; max()
 // when any age will do.
 [[nodiscard]] milliseconds oldest_data(const StandingFacts& facts);
@@ -58,11 +63,11 @@ enum class StandVerdict {
 // How many of `rivals` are better placed: more of the primary's data; or as much, and a disk that takes
 // writes where ours does not; or else a smaller id. Data comes first: it may be what WAIT has promised.
 struct Merit {
-  ReplOffset offset;
+  DatasetRank data;
   bool disk_fails = false;
 };
 using MeritOf = std::function<Merit(NodeIndex)>;
-[[nodiscard]] int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, Merit own,
+[[nodiscard]] int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, const Merit& own,
                              const MeritOf& merit_of);
 
 // How long a vote counts without being given again: less than a primary that comes back waits before it
@@ -80,9 +85,10 @@ class Election {
  public:
   enum class Step {
     kRest,
-    kWaitForRank,     // better placed replicas first
-    kWaitForOffsets,  // the others' offsets are being asked for
-    kWaitForTurn,     // the election of another primary comes first
+    kWaitForRank,       // better placed replicas first
+    kWaitForNewerData,  // A candidate with newer data gets a whole round.
+    kWaitForOffsets,    // the others' offsets are being asked for
+    kWaitForTurn,       // the election of another primary comes first
     kWaitToRetry,
     kAsk,     // `begin_round` with a new epoch, then ask everybody
     kRepeat,  // ask those who have not answered
@@ -96,6 +102,8 @@ class Election {
     bool is_turn = true;
     bool by_request = false;  // at once
     Epoch current_epoch;
+    bool has_newer_candidate = false;  // A candidate that answers has writes which this one lacks.
+    bool has_majority = true;
   };
 
   // To be asked at each tick, and when anything in the situation has changed.
@@ -146,6 +154,7 @@ class Election {
   static void overtake(Asking& asking, MonoTime now, Random& random);
 
   std::variant<Resting, Waiting, Asking> phase_;
+  MonoTime defers_since_{};
 };
 
 }  // namespace skein

@@ -12,6 +12,7 @@
 #include <skein/base/data_version.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/node/rules/dataset_rank.h>
 
 namespace skein {
 
@@ -22,14 +23,6 @@ struct ShardCopy {
     kUnreported,  // The node answers pings, but has not described its present data.
     kLoading,
     kLoaded,
-  };
-  // Ranks the copy where versions cannot be compared. The higher value wins.
-  struct Fallback {
-    int trust = 0;
-    ReplOffset offset{};
-    std::uint64_t keys = 0;
-
-    friend auto operator<=>(const Fallback&, const Fallback&) = default;
   };
 
   NodeId node{};
@@ -46,16 +39,13 @@ struct ShardCopy {
   std::optional<DataVersion> version{};  // While the node is loading, this comes from its RDB file's header.
   ReplOffset last_write{};
   std::optional<DataVersion> sealed{};  // The version in the seal of the incarnation that the record lists.
-  Fallback fallback{};
+  DatasetRank::Fallback fallback{};
   bool is_fallback_pending = false;  // `fallback` may still rise when the node hears from the members.
   bool ignores_versions = false;     // The node runs a release that chooses the winner by `fallback` alone.
-};
+  bool is_placed = false;  // In an asynchronous shard, an operator has put this node's file in place.
 
-// Returns whether a dataset has writes, or a generation, that a dataset of version `other` lacks.
-[[nodiscard]] inline bool is_newer_data(const DataVersion& version, ReplOffset last_write,
-                                        const DataVersion& other) {
-  return version > other && DataVersion{version.generation, last_write} > other;
-}
+  [[nodiscard]] DatasetRank rank() const;
+};
 
 // If there are several reasons to wait, the last one in this list is reported.
 enum class RecoveryWait : std::uint8_t { kNone, kSilentNode, kSyncRequester, kReport, kLoad, kMember };

@@ -15,6 +15,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/node/rules/dataset_rank.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
@@ -82,6 +83,9 @@ class TakeoverYield {
   [[nodiscard]] bool is_paused_towards(NodeIndex node) const {
     return phase_ == Phase::kPaused && node == replica_;
   }
+  [[nodiscard]] bool has_offered_role(NodeIndex node, MonoTime now) const {
+    return is_paused_towards(node) && now < until_;
+  }
   [[nodiscard]] NodeIndex replica() const { return is_under_way() ? replica_ : kNoNode; }
 
  private:
@@ -112,7 +116,7 @@ struct ReplicaFacts {
   NodeIndex index;
   bool link_is_up = false;
   bool is_skein = false;
-  ReplOffset offset;
+  DatasetRank data;
   bool disk_fails = false;  // it would refuse writes; any other catches up while they wait
 };
 [[nodiscard]] HandoverChoice choose_successor(const Topology& topology,

@@ -111,6 +111,9 @@ struct ReplicateFrom {
 // This node is a primary again.
 struct StopReplicating {};
 
+// Closes the replication link, which leads to an earlier process of the primary. The replica then reconnects.
+struct ClosePrimaryLink {};
+
 // Throw away all keys: CLUSTER RESET on a replica.
 struct EmptyDataset {};
 
@@ -174,9 +177,10 @@ struct LogEvent {
   std::string text;
 };
 
-using Effect = std::variant<OpenLink, ResolveName, CloseLink, TrustLink, SendPacket, SaveTopology, SlotsLost,
-                            ReplicateFrom, StopReplicating, EmptyDataset, PauseWriters, ResumeWriters,
-                            HandoverEnded, AskToTakeOver, WakeAt, MessageHeard, StateChanged, LogEvent>;
+using Effect =
+    std::variant<OpenLink, ResolveName, CloseLink, TrustLink, SendPacket, SaveTopology, SlotsLost,
+                 ReplicateFrom, StopReplicating, ClosePrimaryLink, EmptyDataset, PauseWriters, ResumeWriters,
+                 HandoverEnded, AskToTakeOver, WakeAt, MessageHeard, StateChanged, LogEvent>;
 using Effects = std::vector<Effect>;
 
 }  // namespace skein

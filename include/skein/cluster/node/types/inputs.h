@@ -86,6 +86,8 @@ struct DataStatus {
   // These give the role of a standalone server that may become part of a replica group.
   bool is_replicating = false;
   bool is_failing_over = false;  // The FAILOVER command is in progress.
+  // The data is, or is being, loaded from a file that an operator has put in place.
+  bool is_placed_file = false;
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

@@ -1,0 +1,175 @@
+#include "runs/promotion_run.h"
+
+#include <algorithm>
+
+namespace skein::sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Each round disables some replicas, hits the primary, and lets some nodes return. Clients write in bursts,
+// because a recovery stays open only while they are silent.
+class PromotionRounds {
+ public:
+  PromotionRounds(Sim& sim, const Cluster& cluster, Random& random)
+      : sim_(sim), cluster_(cluster), random_(random) {
+    for (std::uint32_t i = 0; i < cluster.shape().nodes(); i += cluster.shape().primaries)
+      shard_.push_back(&sim.host(HostId{i}));
+    for (int i = 0; i < 3; ++i) write(sim.host(HostId{1}), Shard{1}, 30);
+    write_to_shard();
+    for (const auto& host : sim.hosts()) host->save_snapshot();
+    write_to_shard();
+  }
+
+  void run_round() {
+    Host* const owner = primary();
+    if (random_.one_in(5)) move_in_a_replica();
+    if (random_.one_in(2)) cut_replication();
+    for (Host* host : shard_) {
+      if (host != owner && random_.one_in(replica_faults_)) disable(*host);
+      if (has_slow_disks_ && random_.one_in(2)) host->slow_disk(100ms, 700ms);
+    }
+    maybe_write();
+    if (owner != nullptr) hit_primary(*owner);
+    maybe_write();
+    wait();
+    maybe_write();
+    for (Host* host : shard_) {
+      if (!random_.one_in(4)) revive(*host);
+    }
+    if (random_.one_in(3)) {
+      sim_.run_for(draw_between(random_, 0ms, 600ms));
+      shard_[random_.below(shard_.size())]->fail_over("");
+    }
+    wait();
+    if (random_.one_in(4)) sim_.network().mend_all();
+  }
+
+ private:
+  [[nodiscard]] Host* primary() const {
+    const HostId id = cluster_.primary(Shard{0});
+    return id == kNobody ? nullptr : &sim_.host(id);
+  }
+
+  void write(Host& host, Shard shard, std::uint64_t most) {
+    for (auto left = 1 + random_.below(most); left > 0; --left)
+      host.take_request(
+          {.slot = cluster_.slots(shard).first, .key = static_cast<KeyNumber>(random_.below(4))});
+  }
+  void write_to_shard() {
+    for (Host* host : shard_) write(*host, Shard{0}, random_.one_in(2) ? 2 : 20);
+    sim_.run_for(30ms);
+  }
+  void maybe_write() {
+    if (random_.one_in(write_rarity_)) write_to_shard();
+  }
+
+  // Waits until the shard has another primary, or for a random time.
+  void wait() {
+    const Host* const before = primary();
+    const nanoseconds longest = 2 * cluster_.shape().node_timeout + 3s;
+    sim_.run_until([&] { return primary() != nullptr && primary() != before; },
+                   draw_between(random_, random_.one_in(3) ? 0ns : longest / 2, longest), 50ms);
+    sim_.run_for(draw_between(random_, 0ms, 500ms));
+  }
+
+  void cut_replication() {
+    sim_.journal().count(FaultKind::kReplicationCut);
+    Host& victim = *shard_[random_.below(shard_.size())];
+    victim.note("has its replication links cut");
+    for (const Host* other : shard_) {
+      sim_.network().cut(victim.data().machine(), other->data().machine());
+      sim_.network().cut(other->data().machine(), victim.data().machine());
+    }
+  }
+
+  void move_in_a_replica() {
+    Host& moved = sim_.host(HostId{cluster_.shape().primaries + 1});
+    if (primary() == nullptr || std::ranges::count(shard_, &moved) > 0) return;
+    const NodeId target = primary()->node_id();
+    if (!moved.operate([&](ClusterNode& node, Now now) { return node.replicate(target.view(), now); }))
+      return;
+    sim_.journal().count(FaultKind::kReplicate);
+    shard_.push_back(&moved);
+  }
+
+  void disable(Host& host) {
+    constexpr FaultKind kKinds[] = {FaultKind::kKill, FaultKind::kPowerLoss, FaultKind::kPause,
+                                    FaultKind::kCut};
+    const FaultKind kind = kKinds[random_.below(std::size(kKinds))];
+    sim_.journal().count(kind);
+    switch (kind) {
+      case FaultKind::kKill: return host.kill();
+      case FaultKind::kPowerLoss: return host.lose_power();
+      case FaultKind::kPause: return host.pause();
+      default: host.note("is cut off"); return sim_.cut_off(host.id());
+    }
+  }
+
+  void hit_primary(Host& host) {
+    if (random_.one_in(10)) return host.shut_down();
+    if (random_.one_in(2)) return disable(host);
+    host.kill();
+    if (sim_.data().sync_rules() != nullptr && random_.one_in(2)) {
+      for (const auto& each : sim_.hosts())
+        each->configure([](NodeSettings& settings) { settings.sync_replication = true; });
+    }
+    const bool is_empty = random_.one_in(3);
+    sim_.journal().count(is_empty ? FaultKind::kEmptyRestart : FaultKind::kStaleRestart);
+    is_empty ? host.lose_data() : host.revert_to_snapshot();
+    host.start();
+  }
+
+  void revive(Host& host) {
+    for (const auto& other : sim_.hosts()) {
+      sim_.network().mend(host.machine(), other->machine());
+      sim_.network().mend(other->machine(), host.machine());
+    }
+    host.note("is reachable");
+    host.resume();
+    if (random_.one_in(6)) host.revert_to_snapshot();
+    host.start();
+  }
+
+  Sim& sim_;
+  const Cluster& cluster_;
+  Random& random_;
+  std::vector<Host*> shard_;
+  std::uint64_t write_rarity_ = 1 + random_.below(4);
+  std::uint64_t replica_faults_ = random_.one_in(3) ? 10 : 2;
+  bool has_slow_disks_ = random_.one_in(sim_.data().sync_rules() != nullptr ? 2 : 8);
+};
+
+}  // namespace
+
+SeedRun run_promotion_seed(Seed seed, bool fails_test) {
+  Random random((seed.value * 2) + 1);
+  constexpr milliseconds kTimeouts[] = {1s, 2s, 2s, 4s};
+  const ClusterShape shape{.replicas_each = random.one_in(2) ? 1U : 2U,
+                           .node_timeout = kTimeouts[random.below(std::size(kTimeouts))],
+                           .has_all_slots = false};
+  Sim sim(seed);
+  // In these seeds, an operator turns on sync-replication while the primary restarts.
+  if (random.one_in(6)) sim.data().use_sync_rules();
+  const Cluster cluster = sim.cluster(shape);
+  const int validity_factor = random.one_in(3) ? 0 : 10;
+  for (const auto& host : sim.hosts()) {
+    host->configure([&](NodeSettings& settings) {
+      settings.replica_validity_factor = validity_factor;
+      settings.allow_replica_migration = false;
+    });
+  }
+  PromotionRounds rounds(sim, cluster, random);
+  for (auto left = 2 + random.below(4); left > 0 && !sim.violation(); --left) rounds.run_round();
+  sim.heal();
+  sim.run_until([&] { return std::ranges::none_of(sim.hosts(), &Host::is_shutting_down); }, 11s);
+  sim.heal();
+  if (sim.await(Agreement::kHealth, 60s)) sim.await_data(90s);
+  SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
+              sim.journal().fingerprint()};
+  if (!fails_test) static_cast<void>(sim.take_violation());
+  return run;
+}
+
+}  // namespace skein::sim
