@@ -276,10 +276,8 @@ void ReplicaExchange::protect_former_shard(Now now) {
   const NodeIndex partner = topology_.find(shared_.exchange_partner);
   if (partner.is_none() || partner == kSelf) return set_partner({});
   if (self().is_primary()) {
-    const bool has_moved =
-        topology_.node(partner).primary != kSelf && health(partner).offset > DataStatus::kUnknownOffset;
     const bool has_replica = !lent_at_ && shared_.has_served && !live_replicas(kSelf).empty();
-    if (has_moved || has_replica || !self().is_voter()) set_partner({});
+    if (has_replica || !self().is_voter()) set_partner({});
     return;
   }
   if (self().primary == partner || !topology_.node(partner).is_voter() || has_copy(now.mono) ||

@@ -60,7 +60,6 @@ void DataWitness::on_started(const Host& host) {
   data_of_.erase(&host);  // what it found on its disk may be long out of date
   promotions_->on_started(host);
   overruled_.erase(&host);
-  forced_out_.erase(&host);
 }
 
 void DataWitness::on_ordered(const Host& host) {
@@ -96,6 +95,8 @@ bool DataWitness::somebody_has_data_of(const NodeId& place) const {
 
 void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
   const bool may_lack_writes = kind != PromotionKind::kElected || promotions_->may_lack_writes(host);
+  std::set<NodeId>& overruled = overruled_[&host];
+  overruled = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   if (const NodeId& former = host.followed(); !former.is_none()) {
     const NodeId place = place_of(former);
     const auto holds = data_of_.find(&host);
@@ -119,9 +120,12 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     }
     places_[host.node().id()] = place;
     const bool is_forced = kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver;
-    forced_out_[&host] = is_forced && !is_offered && !is_chosen ? former : NodeId{};
+    if (is_forced && !is_offered && !is_chosen) overruled.insert(former);
+    // PromotionRules checks that this election has not passed over a node with data.
+    if (kind == PromotionKind::kElected && host.settings().replica_validity_factor == 0) {
+      for (const auto& [id, other] : hosts_) overruled.insert(id);
+    }
   }
-  overruled_[&host] = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind, may_lack_writes);
 }
 
@@ -155,9 +159,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   if (std::ranges::all_of(before.slots(), is_foreign))
     return journal_.count_exemption(exemption::kEmptiedAfterMove);
   if (overruled_[&source].contains(replica.node().id()))
-    return journal_.count_exemption(exemption::kEmptiedAfterTakeover);
-  if (forced_out_[&source] == replica.node().id())
-    return journal_.count_exemption(exemption::kEmptiedByForce);
+    return journal_.count_exemption(exemption::kEmptiedByOperator);
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   const auto waited = queue_.now() - source.started_at();

@@ -136,9 +136,8 @@ class DataWitness {
   std::map<const Host*, WorldTime> last_held_back_;
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
   std::map<std::pair<const Host*, NodeId>, WorldTime> heard_holding_back_;
-  std::map<const Host*, NodeId> forced_out_;  // The primary that each node replaced by FORCE or TAKEOVER.
   std::map<const Host*, std::set<NodeId>> silent_at_order_;  // the other replicas, at the last order
-  std::map<const Host*, std::set<NodeId>> overruled_;        // the same, once that order has promoted it
+  std::map<const Host*, std::set<NodeId>> overruled_;  // The nodes that it may empty since its promotion.
   std::map<Slot, const Host*> last_writer_;
   std::uint64_t acknowledged_ = 0;
 };

@@ -62,8 +62,11 @@ inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved
 inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 1}};
 inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 1}};
 
-inline constexpr Exemption kEmptiedAfterTakeover{"replica emptied: unreachable at TAKEOVER", {.seeds = 1}};
-inline constexpr Exemption kEmptiedByForce{"primary emptied: FORCE or TAKEOVER", {.seeds = 1}};
+// Reasons why a recovery may continue from a lower version than another node has.
+inline constexpr Exemption kAbsentFromRecovery{"older version: the other node was absent", {.seeds = 50}};
+inline constexpr Exemption kOnlyUncommitted{"older version: lacks only uncommitted writes", {.seeds = 1}};
+
+inline constexpr Exemption kEmptiedByOperator{"emptied: FORCE, TAKEOVER or validity factor 0", {.seeds = 1}};
 inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 1}};
 inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 1}};
 inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 1}};

@@ -27,18 +27,19 @@ nanoseconds RecoveryRules::longest_silence(const Host& host, const Host& other) 
 }
 
 void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVersion>& chosen,
-                                 const Host& other) const {
-  // A node that started late, or has been silent, may have missed the choice.
-  const milliseconds limit = std::min<milliseconds>(chooser.settings().node_timeout, seconds{1});
-  if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)
-    return;
+                                 const Host& other, Exemption excuse) const {
   const Dataset& data = other.data().data();
   const auto id = VersionedId::decode(data.stamp().id);
   if (!id || id->shard_hash != hash_shard_id(chooser.node().shard_id()) || data.total_keys() == 0) return;
   // Pings after the last write do not make a dataset newer.
   const std::optional written = DataVersion{id->generation, data.stamp().last_write};
-  if ((chooser.node().shard_record() != nullptr ? written : versions_.ranked_version(data)) > chosen)
-    journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
+  if ((chooser.node().shard_record() != nullptr ? written : versions_.ranked_version(data)) <= chosen) return;
+  // A node that started late, or has been silent, may have missed the choice.
+  const milliseconds limit = std::min<milliseconds>(chooser.settings().node_timeout, seconds{1});
+  if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)
+    excuse = exemption::kAbsentFromRecovery;
+  if (!excuse.empty()) return journal_.count_exemption(excuse);
+  journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
 }
 
 }  // namespace skein::sim

@@ -23,7 +23,8 @@ class RecoveryRules {
 
   void on_pong(const Host& host, const NodeId& sender);
   // `chooser` has let the shard continue from `chosen`, although `other` belongs to the shard too.
-  void check_choice(const Host& chooser, const std::optional<DataVersion>& chosen, const Host& other) const;
+  void check_choice(const Host& chooser, const std::optional<DataVersion>& chosen, const Host& other,
+                    Exemption excuse = {}) const;
   // Returns the longest time for which the running process of `host` has had no answer from `other`.
   [[nodiscard]] nanoseconds longest_silence(const Host& host, const Host& other) const;
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runs/seed_settings.h"
+
 namespace skein::sim {
 
 namespace {
@@ -46,7 +48,16 @@ class PromotionRounds {
     if (random_.one_in(4)) sim_.network().mend_all();
   }
 
+  // A moved replica that was promoted before its first sync can restart from a file of its former shard. An
+  // operator must delete those keys.
+  void delete_foreign_keys() {
+    if (primary() == nullptr || primary()->id().value % cluster_.shape().primaries == 0) return;
+    for (KeyNumber key = 0; key < kKeys; ++key) primary()->data().erase(cluster_.slots(Shard{1}).first, key);
+  }
+
  private:
+  static constexpr KeyNumber kKeys = 4;
+
   [[nodiscard]] Host* primary() const {
     const HostId id = cluster_.primary(Shard{0});
     return id == kNobody ? nullptr : &sim_.host(id);
@@ -55,7 +66,7 @@ class PromotionRounds {
   void write(Host& host, Shard shard, std::uint64_t most) {
     for (auto left = 1 + random_.below(most); left > 0; --left)
       host.take_request(
-          {.slot = cluster_.slots(shard).first, .key = static_cast<KeyNumber>(random_.below(4))});
+          {.slot = cluster_.slots(shard).first, .key = static_cast<KeyNumber>(random_.below(kKeys))});
   }
   void write_to_shard() {
     for (Host* host : shard_) write(*host, Shard{0}, random_.one_in(2) ? 2 : 20);
@@ -146,26 +157,27 @@ class PromotionRounds {
 SeedRun run_promotion_seed(Seed seed, bool fails_test) {
   Random random((seed.value * 2) + 1);
   constexpr milliseconds kTimeouts[] = {1s, 2s, 2s, 4s};
-  const ClusterShape shape{.replicas_each = random.one_in(2) ? 1U : 2U,
-                           .node_timeout = kTimeouts[random.below(std::size(kTimeouts))],
-                           .has_all_slots = false};
+  ClusterShape shape{.replicas_each = random.one_in(2) ? 1U : 2U,
+                     .node_timeout = kTimeouts[random.below(std::size(kTimeouts))],
+                     .has_all_slots = false};
+  shape.validity_factor = random.one_in(3) ? 0 : 10;
+  if (random.one_in(2)) shape.replication = draw_replication_settings(random);
   Sim sim(seed);
   // In these seeds, an operator turns on sync-replication while the primary restarts.
   if (random.one_in(6)) sim.data().use_sync_rules();
   const Cluster cluster = sim.cluster(shape);
-  const int validity_factor = random.one_in(3) ? 0 : 10;
   for (const auto& host : sim.hosts()) {
-    host->configure([&](NodeSettings& settings) {
-      settings.replica_validity_factor = validity_factor;
-      settings.allow_replica_migration = false;
-    });
+    host->configure([&](NodeSettings& settings) { settings.allow_replica_migration = false; });
   }
   PromotionRounds rounds(sim, cluster, random);
   for (auto left = 2 + random.below(4); left > 0 && !sim.violation(); --left) rounds.run_round();
   sim.heal();
   sim.run_until([&] { return std::ranges::none_of(sim.hosts(), &Host::is_shutting_down); }, 11s);
   sim.heal();
-  if (sim.await(Agreement::kHealth, 60s)) sim.await_data(90s);
+  if (sim.await(Agreement::kHealth, 60s)) {
+    rounds.delete_foreign_keys();
+    sim.await_data(90s);
+  }
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());

@@ -6,7 +6,10 @@ namespace skein::sim {
 namespace {
 
 TEST(PromotionSeeds, TheBestCandidateWins) {
-  const auto sum = run_seeds(100, [](Seed seed) { return run_promotion_seed(seed); });
+  // These runs write mostly during faults, and a sixth of them start with sync-replication off.
+  const auto sum = run_seeds(100, [](Seed seed) { return run_promotion_seed(seed); },
+                             {{exemption::kNotReplicated.name, {.seeds = 45, .writes = 5}},
+                              {exemption::kSyncOff.name, {.seeds = 17}}});
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
 }

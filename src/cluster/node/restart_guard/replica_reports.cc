@@ -52,7 +52,7 @@ bool RestartGuard::may_be_predecessor(NodeIndex index) const {
 // primary that this node replaced, and that primary's replicas.
 bool RestartGuard::may_be_of_shard(NodeIndex index) const {
   if (index == kSelf) return false;
-  if (topology_.node(index).id == shared_.exchange_partner) return true;
+  if (uses_.guard_state.awaits_lent_replica(index)) return true;
   // The walk is bounded because stale heartbeats can make the replica-of relation cyclic.
   for (std::size_t steps = 0; steps < topology_.index_limit() && !index.is_none(); ++steps) {
     if (index == kSelf || may_be_predecessor(index)) return true;
@@ -68,9 +68,7 @@ bool RestartGuard::was_heard(NodeIndex index) const {
 // Returns whether the node is, or replicates from, another primary with a valid slot claim.
 bool RestartGuard::has_left(NodeIndex index) const {
   const Node& node = topology_.node(index);
-  // A lent replica comes back, unless it has begun to load its new shard's data.
-  if (node.id == shared_.exchange_partner && node.is_replica() && health_.at(index).offset == ReplOffset{})
-    return false;
+  if (uses_.guard_state.awaits_lent_replica(index)) return false;
   const NodeIndex primary = node.is_primary() ? index : node.primary;
   if (!was_heard(index) || primary.is_none() || primary == kSelf || !was_heard(primary)) return false;
   return topology_.node(primary).is_primary() && links(primary).claim_stamp != 0;
@@ -95,8 +93,10 @@ void RestartGuard::ask_replicas(Now now) {
 // Only an answer counts as a report. Other heartbeats may react to what this node sent before its restart.
 void RestartGuard::on_answer(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
-  if (!recovery_ || !arrival.sender_is_settled || !packet.held_data || packet.replica_of != self().id) return;
+  if (!recovery_ || !arrival.sender_is_settled || packet.replica_of != self().id) return;
   Peer& peer = peers_[packet.sender];
+  peer.has_answered_empty = packet.offset == ReplOffset{};
+  if (!packet.held_data) return;
   peer.held = packet.held_data;
   peer.position = packet.data_position;
   peer.link = arrival.origin.link;
@@ -168,7 +168,8 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
         !can_report(index) || (!heard.dataset && peer.asked_since &&
                                lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
     copy.has_data = !own.has_data && heard.offset != ReplOffset{} && !data_.uses_granted_id;
-    copy.has_reported = never_reports || (!own.has_data && heard.offset == ReplOffset{});
+    copy.has_reported =
+        never_reports || (!own.has_data && heard.offset == ReplOffset{} && peer.has_answered_empty);
     copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;
     copy.fallback = {kTrustInSyncedReplica, heard.offset};
     if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();

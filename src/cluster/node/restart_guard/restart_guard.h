@@ -64,6 +64,8 @@ class RestartGuard final : public Part {
     std::optional<HeldData> held;
     std::optional<DataPosition> position;
     LinkId link;  // The report came on this link. Once that closes, the node may have restarted.
+    // Its last answer had offset 0. The offset in its other packets can be a tick old.
+    bool has_answered_empty = false;
     MonoTime pinged_at{};
     std::optional<MonoTime> asked_since;
     int refusals = 0;  // The number of failover offers and sync requests that it has ignored.

@@ -18,9 +18,13 @@ void Datasets::on_heartbeat(const Arrival& arrival) {
 }
 
 ReplOffset Datasets::shown_offset() const {
-  const bool is_foreign = !self().primary.is_none() && data_.is_whole && !data_.is_loading &&
-                          data_age_.at(shared_.last_tick) == milliseconds::max() &&
-                          !uses_.guard_state.can_supply_data();
+  if (self().primary.is_none() || !data_.is_whole || data_.is_loading ||
+      data_age_.at(shared_.last_tick) != milliseconds::max())
+    return data_.offset;
+  // The version counts only once this node has adopted its new primary's shard ID.
+  const bool has_version =
+      uses_.versions.own() && shared_.shard_id_source == topology_.node(self().primary).id;
+  const bool is_foreign = !has_version && !uses_.guard_state.has_shard_data();
   return is_foreign ? ReplOffset{} : data_.offset;
 }
 

@@ -25,6 +25,12 @@ std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
   return is_active() && asks(to) ? std::optional(HeldData{.is_lost = true}) : std::nullopt;
 }
 
+bool GuardState::awaits_lent_replica(NodeIndex index) const {
+  const Node& node = topology_.node(index);
+  return node.id == shared_.exchange_partner && node.is_replica() &&
+         (node.primary == kSelf || health_.at(index).offset == ReplOffset{});
+}
+
 std::uint64_t GuardState::count_shard_keys() const {
   const NodeIndex owner = self().primary.is_none() ? kSelf : self().primary;
   const std::size_t slots = topology_.node(owner).slot_count;

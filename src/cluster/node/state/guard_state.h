@@ -60,6 +60,9 @@ class GuardState final : public Part {
   // stopped.
   void check_primary_link(const Arrival& arrival);
   void close_stale_link();  // Called at each tick.
+  // Returns whether this primary has lent that replica, which comes back unless it has begun to load its new
+  // shard's data.
+  [[nodiscard]] bool awaits_lent_replica(NodeIndex index) const;
   // Counts only keys in the shard's slots, because a replica that changed shards may still hold other keys.
   [[nodiscard]] std::uint64_t count_shard_keys() const;
   // Records whether this replica's primary reports in its heartbeat that it is recovering or has lost data.

@@ -240,10 +240,11 @@ ShardCopy Succession::copy_of(const NodeId& node, MonoTime now) const {
 Succession::Action Succession::recover(Now now) {
   const ShardRecords& records = uses_.records;
   std::vector<ShardCopy> copies;
-  topology_.for_each_node([&](NodeIndex, const Node& node) {
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
     // An adopted replica has the group's data before it learns of the first record.
     const bool is_adopted = settings_.is_group() && !node.primary.is_none();
-    if (records.is_in_shard(node.id) || is_adopted) copies.push_back(copy_of(node.id, now.mono));
+    if (records.is_in_shard(node.id) || uses_.guard_state.awaits_lent_replica(index) || is_adopted)
+      copies.push_back(copy_of(node.id, now.mono));
   });
   for (const insync::Member& member : records.record()->members) {
     if (may_be_intact(member, now.mono) && std::ranges::count(copies, member.node, &ShardCopy::node) == 0)
