@@ -20,8 +20,10 @@ namespace skein {
 
 namespace {
 
-constexpr std::string_view kFromSave = "save ";
-constexpr std::string_view kFromFullSync = "sync ";
+std::string origin_prefix(DumpOrigin origin) {
+  if (origin == DumpOrigin::kOutdatedSync) return "outdated ";
+  return origin == DumpOrigin::kFullSync ? "sync " : "save ";
+}
 
 struct RecordLocation {
   explicit RecordLocation(const std::filesystem::path& path)
@@ -78,16 +80,16 @@ void write_save_record(const std::string& path, std::string_view text) {
 }
 
 void record_dump(const std::string& path, DumpOrigin origin) {
-  write_save_record(path, std::string(origin == DumpOrigin::kFullSync ? kFromFullSync : kFromSave) +
-                              identify_dump(path));
+  write_save_record(path, origin_prefix(origin) + identify_dump(path));
 }
 
 DumpOrigin find_dump_origin(const std::string& path) {
   const std::string record = read_save_record(path);
   const std::string contents = identify_dump(path);
   if (record.empty() || contents.empty()) return DumpOrigin::kUnknown;
-  if (record == std::string(kFromFullSync) + contents) return DumpOrigin::kFullSync;
-  if (record == std::string(kFromSave) + contents) return DumpOrigin::kSave;
+  for (const DumpOrigin origin : {DumpOrigin::kSave, DumpOrigin::kFullSync, DumpOrigin::kOutdatedSync}) {
+    if (record == origin_prefix(origin) + contents) return origin;
+  }
   // The record is outdated if the server died just after writing the file, or if an older release has run
   // since.
   return DumpTarget(path).is_marked(path) ? DumpOrigin::kUnknown : DumpOrigin::kPlaced;

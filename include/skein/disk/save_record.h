@@ -20,7 +20,8 @@ enum class DumpOrigin : std::uint8_t {
   kUnknown,  // There is no file or no record.
   kSave,
   kFullSync,
-  kPlaced,  // The file differs from the recorded one.
+  kOutdatedSync,  // It is from a full sync, and the data of a node without persistence has changed since.
+  kPlaced,        // The file differs from the recorded one.
 };
 
 // Records that the RDB file at `path` comes from a save or a full sync, or that there is no such file. The

@@ -53,7 +53,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   void before_new_data(const DataReplacement& by) override {
     node_->discarded_data.before_new_data(by);
-    if (by.is_in_dump) node_->sync_file.on_received();
+    if (by.is_in_dump) node_->sync_file.watch();
   }
 
   void on_stream_restarts() override { node_->append_only.on_stream_restarts(); }

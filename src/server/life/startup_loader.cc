@@ -225,7 +225,7 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
   if (!has_only_expired_keys(loaded) && loaded.scraps <= RdbLoadOptions::kFewScraps)
     parts_.snapshots.dumps().note(dump);
   auto& owed = parts_.keyspace.context().owed.removals;
-  parts_.sync_file.on_loaded();
+  parts_.sync_file.watch();
   restore_position(loaded.facts, {.is_whole = is_whole,
                                   .has_unsent_expiry = owed.size() != loaded.expired,
                                   .is_outdated_sync_file = parts_.sync_file.is_outdated()});

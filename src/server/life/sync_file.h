@@ -1,15 +1,12 @@
 // Tracks the RDB file that a full sync leaves on a cluster node without persistence.
 //
 // Nothing ever updates that file. Redis serves it only if the node restarts as a primary, but a recovery or a
-// shutdown handover would promote it in more cases, and so bring back keys that were deleted long ago. A
-// marker next to the file tells the next process where the file came from, and whether it is outdated.
+// shutdown handover would promote it in more cases, and so bring back keys that were deleted long ago. The
+// save record tells the next process where the file came from, and whether it is outdated.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string>
-
-#include <skein/disk/file_stamp.h>
 
 namespace skein {
 
@@ -30,18 +27,16 @@ class SyncFile {
   };
   explicit SyncFile(Parts parts) : parts_(parts) {}
 
-  // Call this when the RDB file has been loaded at startup.
-  void on_loaded();
-  // Call this when a full sync has replaced the RDB file.
-  void on_received();
+  // Call this when the RDB file has the current data, because it has been loaded or received.
+  void watch();
   // Marks the file as outdated once the dataset has changed.
   void update() {
-    if (file_ && !is_outdated_) check_changes();
+    if (changes_) check_changes();
   }
   // Deletes an outdated file if this node is a primary only because its own primary was stopped just before.
   // Call this only with asynchronous replication.
   void before_exit();
-  [[nodiscard]] bool is_outdated() const { return is_outdated_; }
+  [[nodiscard]] bool is_outdated() const;
 
   // These hold StartupRank::yields_to_empty_primary until the node has synced or has been promoted.
   void yield_to_empty_primary();
@@ -50,15 +45,10 @@ class SyncFile {
 
  private:
   [[nodiscard]] bool is_cache() const;
-  [[nodiscard]] bool is_in_place() const;
-  [[nodiscard]] std::string marker_path() const;
   void check_changes();
-  void write_marker() const;
 
   Parts parts_;
-  std::optional<FileStamp> file_;
-  std::uint64_t changes_ = 0;  // The dataset's change count while it matches the file.
-  bool is_outdated_ = false;
+  std::optional<std::uint64_t> changes_;  // The dataset's change count, while the data matches the file.
   bool yields_ = false;
 };
 

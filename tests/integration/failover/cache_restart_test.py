@@ -48,6 +48,7 @@ class CacheRestart(unittest.TestCase):
         self.restart()
         self.assertEqual(GONE, self.served())
         wait_reply(self.replica, "DBSIZE", GONE)
+        self.assertEqual([], list(self.replica.folder.glob("*.kept-*")))
 
     def test_deleted_keys_stay_deleted_after_a_stop_with_a_handover(self):
         self.write("DEL", "k")
@@ -57,6 +58,13 @@ class CacheRestart(unittest.TestCase):
         self.assertEqual(GONE, self.served())
 
     def test_a_file_that_is_still_current_is_served(self):
+        self.restart()
+        self.assertEqual(KEPT, self.served())
+
+    def test_a_file_from_save_is_served(self):
+        self.write("SET", "other", 1)
+        self.replica.ask("SAVE")
+        self.write("SET", "other", 2)
         self.restart()
         self.assertEqual(KEPT, self.served())
 
