@@ -251,6 +251,7 @@ class Standalone(LocalFaults, AdviceTest):
 
     def test_a_dead_primary(self):
         self.start(replica_serve_stale_data="no")
+        self.primary.ask("SAVE")
         self.primary.kill()
         self.assertIn("primary is running", self.first_advice(self.servers[1:], "disconnected from its primary", "kStaleReadsRefused")[0])
         self.primary.start()
