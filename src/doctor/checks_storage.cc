@@ -142,7 +142,7 @@ std::optional<Problem> tail_was_discarded(const NodeCondition& node) {
   return Problem{
       describe_discarded(*node.discarded_tail),
       node.discarded_tail->copy.empty()
-          ? "none is needed; only with sync-replication does a failover keep every acknowledged write"
+          ? "none is needed; with sync-replication, an automatic failover loses only unacknowledged writes"
           : kUseKeptCopy};
 }
 

@@ -105,6 +105,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .replication_id = node_->replication.history().id};
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
     facts.stamp = stamp;
+    facts.is_placed_file = node_->loaded_files.is_placed() && !node_->loaded_files.has_changed();
     facts.yields_to_empty_primary = node_->sync_file.yields_to_empty_primary();
     facts.is_replicating = node_->replication.follows_primary();
     facts.is_failing_over = node_->replication.is_failing_over();

@@ -82,10 +82,12 @@ OutgoingData DiscardedData::describe_own_data() const {
                    .is_placed_file = parts_.loaded_files.is_placed(),
                    .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary()};
   if (!parts_.role.is_in_cluster()) return own;
-  // Another shard serves the keys that a slot migration has left here.
-  for (const Slot slot : parts_.keyspace.context().hidden.all())
-    own.keys -= parts_.keyspace.db(0).count_in_slot(slot);
-  const ClusterNode& node = parts_.role.cluster().node();
+  ClusterNode& node = parts_.role.cluster().node();
+  // Another shard serves the keys that a slot migration has left here. They are no longer hidden if this node
+  // is joining that shard.
+  const SlotBitmap migrated = node.migrator().slot_access().hidden | node.migrator().marks().leftovers;
+  if (!own.is_placed_file)
+    migrated.for_each([&](Slot slot) { own.keys -= parts_.keyspace.db(0).count_in_slot(slot); });
   own.recoveries = node.recovery_points();
   own.is_outdated_cache = parts_.sync_file.yields_to_empty_primary();
   own.is_held_elsewhere = node.is_data_held_elsewhere();
@@ -114,7 +116,7 @@ std::optional<DiscardedData::Plan> DiscardedData::make_plan(const IncomingData& 
 }
 
 bool DiscardedData::plan_replacement(const ReceivedSync& sync) {
-  plan_ = make_plan(describe_sync(sync));
+  plan_ = sync.is_in_keyspace ? std::nullopt : make_plan(describe_sync(sync));
   return plan_ && plan_->source == Source::kSnapshot;
 }
 

@@ -4,7 +4,6 @@
 import os
 import pathlib
 import re
-import shutil
 import signal
 import sys
 import unittest
@@ -15,6 +14,7 @@ from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # 
 from testbed.clusters import info, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
+from testbed.sync import wait_reply  # noqa: E402
 
 MARKER = "5ce1"
 
@@ -196,6 +196,39 @@ class DatasetVersions(unittest.TestCase):
         self.assertRegex((self.primary.folder / "nodes.conf").read_text(), f" recoveries (?!{MARKER})")
         self.replica.start()
         self.check_kept_copy("newer")
+
+    @beyond_redis
+    def test_a_placed_dump_is_served_only_if_the_rest_of_the_shard_is_empty(self):
+        for mistake in (["FLUSHALL"], ["SET", "key", "wrong"]):
+            with self.subTest(mistake):
+                self.start_primary(save="3600 1", cluster_failback="no", shutdown_timeout=0)
+                self.add_replica()
+                self.primary.ask("SAVE")
+                dump = self.primary.folder / "dump.rdb"
+                backup = dump.read_bytes()
+                self.primary.ask(*mistake)
+                self.wait_synced()
+                self.replica.terminate()
+                self.primary.terminate()
+                dump.write_bytes(backup)
+                self.replica.start()
+                self.primary.start()
+                if mistake != ["FLUSHALL"]:
+                    wait_until(lambda: "kRestoreOverridden" in findings(self.primary), 30, "the warning")
+                    # Follow its advice.
+                    [copy] = self.primary.folder.glob("dump.rdb.kept-*-placed")
+                    self.assertEqual(backup, copy.read_bytes())
+                    self.primary, self.replica = self.replica, self.primary
+                    self.replica.terminate()
+                    dump.unlink()
+                    self.primary.terminate()
+                    copy.rename(self.primary.folder / "dump.rdb")
+                    self.primary.start()
+                    self.replica.start()
+                self.wait_synced()
+                wait_reply(self.primary, "GET key", b"$3\r\nold")
+                self.assertEqual(1, self.replica.ask("DBSIZE"))
+                self.assertEqual(["0", "0"], [server.info()["kept_copies"] for server in self.cluster.servers])
 
     @beyond_redis
     def test_ordinary_syncs_keep_no_copy(self):

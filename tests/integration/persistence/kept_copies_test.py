@@ -497,6 +497,9 @@ class Tails(Kept):
                 new = self.fail_over(old)
                 if file == "rdb":
                     old.ask("SAVE")
+                if file == "aof":
+                    [aof] = old.folder.glob("appendonlydir/*.incr.aof")
+                    wait_until(lambda aof=aof: b"#SKEIN" in aof.read_bytes().partition(b"unreplicated")[2], 20, "the AOF to record its offset")
                 if file:
                     old.kill()
                     old.start()

@@ -32,6 +32,7 @@ struct ReceivedSync {
   ReplOffset offset;
   std::uint64_t keys = 0;
   const RdbFacts& facts;
+  bool is_in_keyspace = false;  // It was loaded directly into the keyspace, which was empty.
 };
 
 class ReplicationOwner {

@@ -81,7 +81,7 @@ bool RecoveryLog::is_data_held_elsewhere() const {
   const NodeIndex source = topology_.find(source_);
   if (source.is_none() || source == self().primary) return false;
   const Node& node = topology_.node(source);
-  return !node.has_failed() && !node.is_suspected() && node.primary != self().primary;
+  return !node.has_failed() && !node.is_suspected() && links(source).can_send();
 }
 
 }  // namespace skein::member

@@ -29,7 +29,7 @@ class RecoveryLog final : public Part {
   void on_data();
 
   [[nodiscard]] RecoveryPoints points() const;
-  // Returns whether this replica has moved to another shard, and the source of its data is still healthy.
+  // Returns whether this replica follows another primary now, and the source of its data is still healthy.
   [[nodiscard]] bool is_data_held_elsewhere() const;
 
  private:

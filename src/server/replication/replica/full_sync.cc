@@ -138,8 +138,8 @@ void FullSync::complete(std::function<void(Installed)> done) {
     end({.outcome = why, .facts = {}, .trouble = trouble_});
     return;
   }
-  if (way_ == Way::kEmpty ||
-      !parts_.node.plan_replacement({source_.id, source_.offset, loader_->loaded(), loader_->facts()}))
+  if (!parts_.node.plan_replacement(
+          {source_.id, source_.offset, loader_->loaded(), loader_->facts(), way_ == Way::kEmpty}))
     return install();
   parts_.logger.notice("Saving a copy of this node's data before the full sync replaces it.");
   end_snapshot();
@@ -267,9 +267,7 @@ void FullSync::on_synced(const Result<void>& synced) {
 }
 
 Result<void> FullSync::keep_old_files(const std::string& dump) {
-  if (way_ != Way::kEmpty) {
-    if (auto kept = parts_.node.keep_old_data(old_data_); !kept) return kept;
-  }
+  if (auto kept = parts_.node.keep_old_data(old_data_); !kept) return kept;
   return parts_.config->dbfilename.empty() ? Result<void>() : parts_.snapshots.make_room(dump);
 }
 
