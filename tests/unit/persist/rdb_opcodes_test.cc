@@ -119,6 +119,12 @@ TEST(RdbOpcodes, AuxFieldsTellOfReplicationWhenTheyAreSound) {
   ASSERT_TRUE(promoted.replication);
   EXPECT_EQ(promoted.replication->former_id.view(), std::string(40, 'c'));
   EXPECT_EQ(promoted.replication->former_until, ReplOffset{70});
+  EXPECT_TRUE(promoted.ancestry.empty());
+  const auto ancestry = facts(aux("skein-ancestry", id + ">70,short:1,")).ancestry;
+  ASSERT_EQ(ancestry.size(), 1U);
+  EXPECT_EQ(ancestry[0].until, ReplOffset{70});
+  EXPECT_TRUE(ancestry[0].ended_by_promotion);
+  EXPECT_TRUE(facts(aux("skein-ancestry", id + ":-1,")).ancestry.empty());
   EXPECT_FALSE(facts(aux("repl-id", id)).replication);
   EXPECT_FALSE(facts(aux("repl-id", "short") + aux("repl-offset", "1")).replication);
   EXPECT_FALSE(facts(aux("repl-id", id) + aux("repl-offset", "x")).replication);
