@@ -182,7 +182,8 @@ class Member final : private KnowledgeOwner, public Part {
                            datasets}};
   ManualFailover manual_failover{owned,
                                  {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
-                                  roles, mf_state, write_lease, in_sync, records, own_claim, datasets}};
+                                  roles, mf_state, write_lease, in_sync, records, own_claim, datasets,
+                                  bus_links}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Commands commands{owned, {bans,       decisions, epochs,    following, forgetting, forming,  unverified,

@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.shards import healthy_roles  # noqa: E402
 from testbed.slots import slot_of  # noqa: E402
 from testbed.sync import OK, SyncTest, configure, has_input, pause, request, resume, wait_finding, wait_info, wait_reply  # noqa: E402
 
@@ -132,26 +133,32 @@ class NodeQuorum(SyncTest):
             server.start()
         wait_info(self.primary, sync_acceptors_reachable=3, sync_replicas_in_sync=1)
 
-    def test_takeover_by_a_writable_replica_survives_a_higher_epoch_of_the_old_primary(self):
-        self.start_voting()
-        old_side = [self.primary, *self.voters]
-        self.replica.ask("CONFIG", "SET", "replica-read-only", "no")
-        wait_info(self.primary, sync_replicas_in_sync=0)
+    def test_takeover_by_a_writable_replica_survives_failovers_on_the_old_side(self):
+        self.start(cluster_quorum="nodes", cluster_node_timeout=3000, appendonly="yes")
+        old_side = list(self.servers)
+        remote = self.cluster.launch().wait_ready()
+        remote.ask("CONFIG", "SET", "replica-read-only", "no")
+        remote.ask("CLUSTER", "MEET", self.primary.host, self.primary.port)
+        self.replicate(remote, self.primary)
+        wait_info(remote, master_link_status="up", sync_acceptors_reachable=3)
         wait_reply(self.primary, "SET a before", OK)
         for server in old_side:
+            pause(server)
+        for server in old_side:
             server.kill()
-        self.replica.ask("CONFIG", "SET", "cluster-require-full-coverage", "no")
-        self.replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")
-        wait_reply(self.replica, "SET a new", OK)
-        pause(self.replica)
+        remote.ask("CLUSTER", "FAILOVER", "TAKEOVER")
+        wait_reply(remote, "SET a new", OK)
+        pause(remote)
         for server in old_side:
             server.start()
-        wait_reply(self.primary, "SET a old", OK)
-        for server in old_side[::-1] * 2:
-            wait_until(lambda: request(server, "CLUSTER", "BUMPEPOCH").startswith(b"+"), 20, "a new epoch")
-        resume(self.replica)
-        wait_info(self.primary, master_link_status="up")
-        wait_reply(self.replica, "GET a", b"$3\r\nnew\r\n")
+        for _ in range(3):
+            successor = wait_until(lambda: healthy_roles(old_side, True), 30, "the old side to recover").replica
+            successor.ask("CLUSTER", "FAILOVER")
+            wait_reply(successor, "SET a old", OK)
+        resume(remote)
+        for server in old_side:
+            wait_info(server, master_port=remote.port, master_link_status="up")
+        wait_reply(remote, "GET a", b"$3\r\nnew\r\n")
 
     def test_writes_continue_after_half_of_the_primaries_are_forgotten(self):
         self.start_voting(voters=3)

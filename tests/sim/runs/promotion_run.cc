@@ -24,6 +24,17 @@ class PromotionRounds {
     write_to_shard();
   }
 
+  // An operator turns on sync-replication while the primary restarts, and two of three disks are slow.
+  void restart_with_sync_replication() {
+    for (const auto& host : sim_.hosts())
+      host->configure([](NodeSettings& settings) { settings.sync_replication = true; });
+    for (Host* host : shard_) {
+      if (!random_.one_in(3)) host->slow_disk(200ms, draw_between(random_, 300ms, 1s));
+    }
+    if (primary() != nullptr) restart(*primary(), !random_.one_in(4));
+    for (int i = 0; i < 2; ++i) wait();
+  }
+
   void run_round() {
     Host* const owner = primary();
     if (random_.one_in(5)) move_in_a_replica();
@@ -40,9 +51,10 @@ class PromotionRounds {
     for (Host* host : shard_) {
       if (!random_.one_in(4)) revive(*host);
     }
-    if (random_.one_in(3)) {
+    if (random_.one_in(2)) {
       sim_.run_for(draw_between(random_, 0ms, 600ms));
-      shard_[random_.below(shard_.size())]->fail_over("");
+      const std::size_t first = random_.below(shard_.size());
+      if (!shard_[first]->fail_over("")) shard_[(first + 1) % shard_.size()]->fail_over("");
     }
     wait();
     if (random_.one_in(4)) sim_.network().mend_all();
@@ -121,12 +133,11 @@ class PromotionRounds {
   void hit_primary(Host& host) {
     if (random_.one_in(10)) return host.shut_down();
     if (random_.one_in(2)) return disable(host);
+    restart(host, random_.one_in(3));
+  }
+
+  void restart(Host& host, bool is_empty) {
     host.kill();
-    if (sim_.data().sync_rules() != nullptr && random_.one_in(2)) {
-      for (const auto& each : sim_.hosts())
-        each->configure([](NodeSettings& settings) { settings.sync_replication = true; });
-    }
-    const bool is_empty = random_.one_in(3);
     sim_.journal().count(is_empty ? FaultKind::kEmptyRestart : FaultKind::kStaleRestart);
     is_empty ? host.lose_data() : host.revert_to_snapshot();
     host.start();
@@ -149,7 +160,7 @@ class PromotionRounds {
   std::vector<Host*> shard_;
   std::uint64_t write_rarity_ = 1 + random_.below(4);
   std::uint64_t replica_faults_ = random_.one_in(3) ? 10 : 2;
-  bool has_slow_disks_ = random_.one_in(sim_.data().sync_rules() != nullptr ? 2 : 8);
+  bool has_slow_disks_ = random_.one_in(8);
 };
 
 }  // namespace
@@ -162,14 +173,15 @@ SeedRun run_promotion_seed(Seed seed, bool fails_test) {
                      .has_all_slots = false};
   shape.validity_factor = random.one_in(3) ? 0 : 10;
   if (random.one_in(2)) shape.replication = draw_replication_settings(random);
+  const bool turns_sync_on = shape.replicas_each == 2 && random.one_in(3);
   Sim sim(seed);
-  // In these seeds, an operator turns on sync-replication while the primary restarts.
-  if (random.one_in(6)) sim.data().use_sync_rules();
+  if (turns_sync_on) sim.data().use_sync_rules();
   const Cluster cluster = sim.cluster(shape);
   for (const auto& host : sim.hosts()) {
     host->configure([&](NodeSettings& settings) { settings.allow_replica_migration = false; });
   }
   PromotionRounds rounds(sim, cluster, random);
+  if (turns_sync_on) rounds.restart_with_sync_replication();
   for (auto left = 2 + random.below(4); left > 0 && !sim.violation(); --left) rounds.run_round();
   sim.heal();
   sim.run_until([&] { return std::ranges::none_of(sim.hosts(), &Host::is_shutting_down); }, 11s);

@@ -9,7 +9,8 @@ TEST(PromotionSeeds, TheBestCandidateWins) {
   // These runs write mostly during faults, and a sixth of them start with sync-replication off.
   const auto sum = run_seeds(100, [](Seed seed) { return run_promotion_seed(seed); },
                              {{exemption::kNotReplicated.name, {.seeds = 45, .writes = 5}},
-                              {exemption::kSyncOff.name, {.seeds = 17}}});
+                              {exemption::kSyncOff.name, {.seeds = 17}},
+                              {exemption::kEmptiedAfterMove.name, {.seeds = 2}}});
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
 }

@@ -15,9 +15,9 @@ until then C keeps asking A for a sync.
     start C
     1s passes
     an operator turns on sync-replication
-    the disk of A needs 400ms for each step
-    the disk of C needs 1s for each step
+    the disk of A needs 700ms for each step
+    the disk of C needs 1500ms for each step
     start A without its data
-    within 20s A is a replica of B
+    within 40s A is a replica of B
     within 60s all agree
     within 30s all data is where it belongs

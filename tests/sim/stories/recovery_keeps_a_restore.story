@@ -2,6 +2,7 @@ An old file does not undo a restore
 ===================================
 
 A is restored from a snapshot. Its recovery is open while C syncs, and finishes when B starts without data.
+C stops before that, so that no pings advance the offset of A.
 
     a cluster of 3 primaries with 2 replicas each, node timeout 5s
     A is the primary of shard 0
@@ -18,6 +19,7 @@ A is restored from a snapshot. Its recovery is open while C syncs, and finishes 
     start A from its last snapshot
     6s pass
     then A serves
+    kill C
     replication between A and B is cut
     start B without its data
     3s pass
@@ -26,6 +28,7 @@ A is restored from a snapshot. Its recovery is open while C syncs, and finishes 
     mend all cuts
     start B from its backup
     start A
+    start C
     5s pass
     then A owns shard 0
     within 30s all agree

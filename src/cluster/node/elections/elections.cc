@@ -91,7 +91,8 @@ void Elections::run_election(Now now) {
     return;
   }
   if (election_.is_resting() && now.mono - rivals_asked_ > kCandidateReportInterval) ask_rivals(now.mono);
-  if (!facts.by_request && now.mono - rivals_pinged_ > kCandidateReportInterval) ping_rivals(now.mono);
+  if (!facts.by_request && !outbox_.has_barrier() && now.mono - rivals_pinged_ > kCandidateReportInterval)
+    ping_rivals(now.mono);
   const auto situation = election_situation(now);
   const auto step = election_.step(situation, now.mono, random_);
   tell_election(step, situation, now);

@@ -171,6 +171,7 @@ void ManualFailover::update(Now now) {
     uses_.decisions.decide(EventLevel::kWarning, "kTimedOut", "Manual failover timed out.", now);
     uses_.elections.stop();
   }
+  reopen_late_link(now.mono);
   send_request(now);
   elect_if_caught_up(now);
   yields_slots_ = uses_.mf_state.yield().is_under_way() && (yields_slots_ || self().is_voter());
@@ -243,6 +244,17 @@ bool ManualFailover::is_recent_answer(const Arrival& arrival) const {
          arrival.now.mono - lease_.answered(arrival.sender) <= kMaxOfferAge;
 }
 
+// If a slow disk has made either node drop heartbeats, each answer on their link is taken for that of an
+// older ping, and no offer would ever count. Only a new link ends that.
+void ManualFailover::reopen_late_link(MonoTime now) {
+  const LinkId late = std::exchange(late_link_, {});
+  if (late.is_none() || self().primary.is_none() || links(self().primary).out != late ||
+      uses_.mf_state.has_bid())
+    return;
+  uses_.bus_links.close_out_link(self().primary, now);
+  uses_.bus_links.open_link(self().primary, now);
+}
+
 void ManualFailover::on_paused_primary(const Arrival& arrival) {
   if (!self().is_replica() || self().primary != arrival.sender) return;
   const bool has_no_data = arrival.packet.held_data && arrival.packet.held_data->is_lost;
@@ -256,6 +268,8 @@ void ManualFailover::on_paused_primary(const Arrival& arrival) {
   const bool offered = arrival.packet.marked && !settings_.replica_no_failover;
   const bool asked = uses_.mf_state.bid().is_under_way();
   if (offered && !asked && !is_recent_answer(arrival)) {
+    if (arrival.packet.type == MessageType::kPong && !arrival.link_node.is_none())
+      late_link_ = arrival.origin.link;
     if (arrival.packet.type == MessageType::kPing && links(arrival.sender).can_send())
       uses_.heartbeats.send_gossip(MessageType::kPing, arrival.sender, {}, arrival.now);
     return;

@@ -13,6 +13,7 @@ class Decisions;
 class Elections;
 class Epochs;
 class Heartbeats;
+class Links;
 class Promotion;
 class Roles;
 class ManualFailoverState;
@@ -37,6 +38,7 @@ class ManualFailover final : public Part {
     ShardRecords& records;
     const OwnClaim& own_claim;
     const Datasets& datasets;
+    Links& bus_links;
   };
   ManualFailover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -72,6 +74,7 @@ class ManualFailover final : public Part {
   void override_record(Now now);
   void send_request(Now now);
   [[nodiscard]] bool is_recent_answer(const Arrival& arrival) const;
+  void reopen_late_link(MonoTime now);
   void elect_if_caught_up(Now now);
   void send_paused(MonoTime now);
 
@@ -80,6 +83,7 @@ class ManualFailover final : public Part {
   // When the manual failover was requested. Set only until MFSTART is sent.
   std::optional<MonoTime> unsent_since_;
   std::vector<NodeId> introduced_to_;  // The nodes that were sent MEET to prepare for this failover.
+  LinkId late_link_;                   // An offer came on this link in an answer that seemed too old.
   bool needs_no_data_ = false;         // The primary has lost its data, so this replica need not catch up.
   bool yields_slots_ = false;          // This primary has owned slots during the current manual failover.
   bool is_leaving_ = false;  // This node is shutting down, so it treats MFSTART as the start of its handover.

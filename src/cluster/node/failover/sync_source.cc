@@ -39,8 +39,13 @@ void SyncSource::refresh_replication() {
   if (source.is_none() || (shared_.awaits_settings && !replicating_)) return;
   // After a TAKEOVER, a claim of the old series can demote the record's primary until it has taken a higher
   // epoch. It must not become a replica meanwhile, because a writable replica leaves the in-sync set.
-  if (!replicating_ && uses_.records.may_claim_slots()) return;
+  // The claim can arrive before its sender has named its shard.
   const Node& primary = topology_.node(source);
+  const ShardRecords& records = uses_.records;
+  if (!replicating_ && records.leads() &&
+      (records.follows_own_shard() ||
+       (!records.is_supported(primary.id) && !records.peer(primary.id).is_unsupported)))
+    return;
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
   const std::uint16_t port = primary.address.port_for(settings_.replication_port_kind());
