@@ -49,7 +49,8 @@ void Votes::on_vote_request(const Arrival& arrival) {
 
 // Sends the candidate an UPDATE if it does not know all of its primary's slots. Otherwise a slot that the
 // primary gained just before failing would have no live owner after the election, although the candidate has
-// its keys.
+// its keys. A candidate that has missed its primary's last config epoch gets one too, or it would be refused
+// forever.
 void Votes::tell_of_missing_slots(const Arrival& arrival) {
   const NodeIndex primary = topology_.node(arrival.sender).primary;
   if (primary.is_none() || primary == kSelf ||
@@ -59,7 +60,8 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
   SlotBitmap::from_wire(arrival.packet.slots).for_each([&](Slot slot) {
     known += topology_.owner(slot) == primary ? 1 : 0;
   });
-  if (known < topology_.node(primary).slot_count)
+  const bool lacks_epoch = known > 0 && arrival.packet.config_epoch < topology_.node(primary).config_epoch;
+  if (lacks_epoch || known < topology_.node(primary).slot_count)
     uses_.heartbeats.send_update(arrival.sender, primary, arrival.now.mono);
 }
 
