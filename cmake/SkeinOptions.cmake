@@ -2,6 +2,7 @@
 set(SKEIN_SANITIZE "" CACHE STRING "Comma-separated sanitizers, e.g. address,undefined")
 option(SKEIN_TESTS "Build the tests, which need GoogleTest and python3" ON)
 option(SKEIN_FUZZ "Build the libFuzzer drivers (clang only)" OFF)
+option(SKEIN_OPTIMIZE_ALL "Optimize tests and rarely used code fully too, for long simulator runs" OFF)
 option(SKEIN_WERROR "Treat compiler warnings as errors (for CI and developers)" OFF)
 
 # The first configuration decides. Otherwise, installing ccache later would change every command and rebuild everything.
@@ -96,6 +97,9 @@ endif()
 
 # Compiles `target` at a lower optimization level than the precompiled header that it uses.
 function(skein_optimize_less target level)
+  if(SKEIN_OPTIMIZE_ALL)
+    return()
+  endif()
   target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${level};${SKEIN_O2_MACHINE_OPTIONS}>")
 endfunction()
 

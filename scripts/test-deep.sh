@@ -96,7 +96,7 @@ deep_fuzz() {
 deep_sim() {
   local share first core status=0
   local -a runs=()
-  build release sim_tests sentinel_sim_tests sim_rewrite
+  build sim sim_tests sentinel_sim_tests sim_rewrite
   share=$(((${SKEIN_DEEP_SEEDS:-1000} + cores - 1) / cores))
   # Seeds that have failed are run until they pass: others would hide what they found.
   [ -s build/deep/sim.first ] || echo $((RANDOM * 1000)) >build/deep/sim.first
@@ -105,17 +105,17 @@ deep_sim() {
     # shellcheck disable=SC2016  # expanded by the inner shell
     SKEIN_SIM_SEEDS=$share SKEIN_SIM_FIRST_SEED=$((first + core * share)) bash -c '
       status=0
-      build/release/bin/sim_tests || status=1
-      SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) SKEIN_SIM_FIRST_SEED=$1 build/release/bin/sentinel_sim_tests || status=1
-      build/release/bin/sim_rewrite || status=1
+      build/sim/bin/sim_tests || status=1
+      SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) SKEIN_SIM_FIRST_SEED=$1 build/sim/bin/sentinel_sim_tests || status=1
+      build/sim/bin/sim_rewrite || status=1
       exit $status' bash $((first + 10 * core * share)) \
-      >"build/release/sim-$core.log" 2>&1 &
+      >"build/sim/sim-$core.log" 2>&1 &
     runs+=($!)
   done
   for ((core = 0; core < cores; ++core)); do
     wait "${runs[$core]}" || status=1
     echo "== seeds from $((first + core * share))"
-    tail -n 40 "build/release/sim-$core.log"
+    tail -n 40 "build/sim/sim-$core.log"
   done
   [ "$status" != 0 ] || rm build/deep/sim.first
   return $status

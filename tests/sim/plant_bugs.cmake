@@ -612,6 +612,16 @@ plant(cluster/node/sync/read_lease.cc
   [[return confirmed(id) >= time || sim::planted.confirm_without_quorum;]])
 
 # Holding replies until their commit.
+plant(cluster/node/elections/votes.cc
+  [[lacks_epoch = ]]
+  [[lacks_epoch = !sim::planted.hide_primary_epoch && ]])
+plant(cluster/node/rules/replacement.cc
+  [[if (outgoing.keys == 0]]
+  [[if (outgoing.keys == 0 || (sim::planted.replace_by_key_counts && outgoing.keys <= incoming.keys &&
+                               has_survived_recoveries(outgoing.position, incoming.recoveries).value_or(true))]])
+plant(cluster/node/rules/replacement.cc
+  [[const bool is_failover =]]
+  [[const bool is_failover = sim::planted.every_fork_is_a_tail ? true :]])
 plant(replication/commit/uncommitted_keys.cc
   [[changed_at_[bucket] = latest_ = end;]]
   [[changed_at_[bucket] = latest_ = sim::planted.assign_previous_offset ? latest_ : end;]])

@@ -204,6 +204,13 @@ struct PlantedBugs {
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;
 
+  // Voters do not tell a candidate that its primary has a newer config epoch.
+  bool hide_primary_epoch = false;
+  // A full sync keeps a copy only after a recovery or if it brings fewer keys, as in 0.2.0.
+  bool replace_by_key_counts = false;
+  // Writes that a recovery has missed count as the tail of a failover.
+  bool every_fork_is_a_tail = false;
+
   // The name of a bug in the settings record.
   std::string_view settings_bug;
   // The name of a bug in the exchange of replicas.

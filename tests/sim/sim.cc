@@ -123,6 +123,13 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.quorum = shape.quorum;
   settings.replica_validity_factor = shape.validity_factor;
   if (shape.sync_replication) data_witness_.use_sync_rules();
+  const ReplicationSettings& sync = shape.replication;
+  journal_.detail(fmt::format(
+      "node timeout {} ms, validity factor {}, persistence {}, bus extensions {}, ping period {} s, "
+      "full sync steps {} + {:.1f} + {:.1f} + {:.1f} s",
+      shape.node_timeout.count(), shape.validity_factor, static_cast<int>(shape.persistence),
+      shape.marks_packets, sync.ping_period.count(), sync.full_sync.delay.count(),
+      in_seconds(sync.transfer_time), in_seconds(sync.fsync_time), in_seconds(sync.load_time)));
   for (std::uint32_t i = 0; i < shape.nodes(); ++i) {
     if (shape.zones > 0)
       settings.availability_zone = std::to_string((i % shape.primaries + i / shape.primaries) % shape.zones);
@@ -134,6 +141,8 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
     hosts_.push_back(std::make_unique<Host>(World{queue_, journal_, network_, witness_, data_witness_},
                                             HostId{i}, address_of(i), settings, clocks, random_.next()));
     hosts_.back()->set_replication(shape.replication);
+    hosts_.back()->set_persistence(shape.persistence);
+    hosts_.back()->set_load_time(shape.load_time);
   }
 }
 

@@ -60,6 +60,8 @@ struct ClusterShape {
   ClusterQuorum quorum = ClusterQuorum::kPrimaries;
   int validity_factor = 10;
   ReplicationSettings replication{};
+  Persistence persistence = Persistence::kAofEverysec;
+  nanoseconds load_time{0};
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
 };

@@ -8,6 +8,7 @@
 
 #include "host.h"
 #include "rules/data_witness.h"
+#include "rules/last_copy_rule.h"
 #include "rules/write_rules.h"
 
 namespace skein::sim {
@@ -32,6 +33,8 @@ DataNode::DataNode(Host& host, EventQueue& queue, Network& network, MachineId ma
 
 void DataNode::start(Dataset saved, const ReplicationSettings& settings) {
   data_ = std::move(saved);
+  loaded_slots_.clear();
+  for (const auto& [slot, keys] : data_.slots()) loaded_slots_.insert(slot);
   Owner& owner = *this;
   replication_.emplace(owner, data_, random_, settings, host_.ip(), host_.settings().port);
 }
@@ -40,8 +43,6 @@ void DataNode::start(Dataset saved, const ReplicationSettings& settings) {
 std::uint64_t DataNode::keys_in(Slot slot) const {
   return host_.settings().is_group() ? 0 : data_.keys(slot).size();
 }
-
-DataPosition DataNode::position_of(const Dataset& file) { return {file.history(), file.offset()}; }
 
 void DataNode::end() {
   replication_.reset();
@@ -61,8 +62,8 @@ void DataNode::end() {
 bool DataNode::may_write() const {
   const MonoTime now = host_.now().mono;
   // As in the server, a promoted node takes no write until it has stopped replicating.
-  return !is_replica() && !host_.is_loading() && now >= writers_paused_until_ &&
-         !migration_.pauses_writes() && (now < host_.node().write_lease_end());
+  return !is_replica() && !host_.is_loading() && !pauses_writes() && !migration_.pauses_writes() &&
+         (now < host_.node().write_lease_end());
 }
 
 bool DataNode::is_in_flight(Slot slot, KeyNumber key) const {
@@ -208,17 +209,23 @@ void DataNode::change(const Change& change) {
 }
 
 void DataNode::erase(Slot slot, KeyNumber key) {
+  witness_.last_copies().on_deleted(data_.value(slot, key));
   if (data_.value(slot, key) != 0) change({0, key, slot});
 }
 
 // What the member asks for.
 
-void DataNode::lose_slots(const std::vector<Slot>& slots) {
+void DataNode::lose_slots(const SlotsLost& lost) {
   if (host_.is_loading() || host_.settings().is_group()) return;
-  for (const Slot slot : slots) {
+  for (const Slot slot : lost.slots) {
     end_flights([&](const Flight& flight) { return flight.slot == slot; });
     const auto keys = data_.keys(slot);
-    for (const auto& [key, value] : keys) change({0, key, slot});
+    const bool was_loaded = loaded_slots_.erase(slot) > 0;
+    const OutgoingData outgoing{.keys = keys.size(), .is_held_elsewhere = !lost.was_serving && !was_loaded};
+    Dataset rest = data_;
+    for (const auto& [key, value] : keys) rest.put({0, key, slot});
+    witness_.last_copies().on_replacing(host_, rest, decide_replacement(outgoing, {}));
+    for (const auto& [key, value] : keys) erase(slot, key);
   }
 }
 
@@ -244,7 +251,8 @@ void DataNode::tick() {
   release_restores();
 }
 
-void DataNode::ask_to_take_over(const std::string& ip, std::uint16_t port) {
+void DataNode::request_failover(const std::string& ip, std::uint16_t port, bool is_forced) {
+  failover_request_ = is_forced ? MessageKind::kForcedFailover : MessageKind::kFailover;
   if (!takeover_link_.is_none()) network_.close(machine_, takeover_link_);
   takeover_link_ = LinkId::outbound(++last_link_);
   network_.open(machine_, takeover_link_, ip, port);
@@ -253,7 +261,7 @@ void DataNode::ask_to_take_over(const std::string& ip, std::uint16_t port) {
 void DataNode::link_up(LinkId link) {
   host_.when_running([this, link] {
     migration_.on_link_up(link);
-    if (link == takeover_link_) return send_message(link, MessageKind::kTakeOver);
+    if (link == takeover_link_) return send_message(link, failover_request_);
     replication_->on_connected(link.value());
     for (const Flight& flight : flights_) {
       if (flight.link == link)
@@ -287,7 +295,8 @@ void DataNode::packet(const Arrival& arrival) {
       return;
     case MessageKind::kMigration: return migration_.on_packet(link, *arrival.bytes);
     case MessageKind::kRestore: return on_restore(link, *decode_change(body));
-    case MessageKind::kTakeOver: static_cast<void>(host_.fail_over("force")); return;
+    case MessageKind::kFailover: static_cast<void>(host_.fail_over("")); return;
+    case MessageKind::kForcedFailover: static_cast<void>(host_.fail_over("force")); return;
     case MessageKind::kRestored: return on_restored(link, true);
     case MessageKind::kNotRestored: return on_restored(link, false);
   }
@@ -330,6 +339,7 @@ bool DataNode::may_take_key(Slot slot) const {
 void DataNode::on_restore(LinkId link, const Change& key) {
   if (!may_take_key(key.slot)) return send_message(link, MessageKind::kNotRestored);
   witness_.writes().on_serving(host_);
+  witness_.last_copies().on_deleted(data_.value(key.slot, key.key));
   change(key);
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
   reply->holds.require_lease();

@@ -67,11 +67,12 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   void follow_id_grant();
   // Takes no more replication IDs from the cluster state machine.
   void run_standalone(bool as_primary);
-  void lose_slots(const std::vector<Slot>& slots);
+  void lose_slots(const SlotsLost& lost);
   void empty();
   void pause_writers(MonoTime until) { writers_paused_until_ = until; }
   void resume_writers() { writers_paused_until_ = {}; }
-  void ask_to_take_over(const std::string& ip, std::uint16_t port);
+  // Sends CLUSTER FAILOVER to a replica, as a client would.
+  void request_failover(const std::string& ip, std::uint16_t port, bool is_forced);
   [[nodiscard]] DataStatus facts() const;
   [[nodiscard]] DataStamp stamp() const { return replication_->stamp(); }
 
@@ -83,8 +84,6 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
 
   [[nodiscard]] MigrationLink& migration() { return migration_; }
   [[nodiscard]] const Dataset& data() const { return data_; }
-  // The replication ID and offset at which a data file ends.
-  [[nodiscard]] static DataPosition position_of(const Dataset& file);
   // Whether it holds what its primary has sent it since it began to follow.
   [[nodiscard]] bool is_in_sync() const { return replication_ && replication_->link().is_streaming(); }
   [[nodiscard]] bool is_loading() const { return replication_ && replication_->is_loading(); }
@@ -146,7 +145,8 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
     kRestore,  // MIGRATE's key
     kRestored,
     kNotRestored,
-    kTakeOver,  // CLUSTER FAILOVER FORCE, as a client sends it
+    kFailover,
+    kForcedFailover,
     kMigration = MigrationLink::kPacketKind
   };
 
@@ -202,6 +202,8 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   MigrationLink migration_{host_, *this};
   std::uint64_t last_link_ = 0;
   LinkId primary_link_;
+  std::set<Slot> loaded_slots_;  // Their keys come from this node's own file, and have not been synced or
+                                 // migrated since.
 
   // As a primary.
   MonoTime writers_paused_until_{};
@@ -213,6 +215,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   UncommittedKeys uncommitted_;
   std::optional<Commits> commit_{std::in_place, *this};  // It is replaced when the process ends.
   LinkId takeover_link_;                                 // to the replica that was asked to take over last
+  MessageKind failover_request_ = MessageKind::kFailover;
 };
 
 }  // namespace skein::sim

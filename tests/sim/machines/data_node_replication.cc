@@ -7,6 +7,7 @@
 #include "data_node.h"
 #include "host.h"
 #include "rules/data_witness.h"
+#include "rules/last_copy_rule.h"
 #include "rules/write_rules.h"
 
 namespace skein::sim {
@@ -108,7 +109,10 @@ void DataNode::log(const std::string& line) { host_.trace(line); }
 
 bool DataNode::is_in_cluster() const { return !host_.is_standalone(); }
 
-bool DataNode::pauses_writes() const { return now() < writers_paused_until_; }
+bool DataNode::pauses_writes() const {
+  const CleanStop* const stop = host_.clean_stop();
+  return now() < writers_paused_until_ || (stop != nullptr && stop->pauses_writes());
+}
 
 SyncSourceStatus DataNode::sync_source_status(const SyncToken& token) const {
   const bool is_group = host_.settings().is_group();
@@ -142,6 +146,7 @@ void DataNode::on_acknowledged() {
   update_commit();
   host_.settle_migration();
   release_restores();
+  if (CleanStop* const stop = host_.clean_stop()) stop->update();
 }
 
 NodeId DataNode::wanted_node(const ReplicationNode::Source& source) const {
@@ -159,10 +164,21 @@ void DataNode::before_flush(const SyncPayload& incoming) {
   host_.note(fmt::format("loads a full sync: its offset goes from {} to {}", data_.offset().value,
                          incoming.data.offset().value));
   witness_.on_full_copy(host_, replication_->source()->id, data_, incoming.data.contents());
+  OutgoingData outgoing = replication_->outgoing_data();
+  if (is_in_cluster()) {
+    outgoing.recoveries = host_.node().recovery_points();
+    outgoing.is_held_elsewhere = host_.node().is_data_held_elsewhere();
+    for (const auto& [slot, keys] : data_.slots()) {
+      if (host_.migrator().slot_access().hidden.has(slot)) outgoing.keys -= keys.size();
+    }
+  }
+  witness_.last_copies().on_replacing(host_, incoming.data,
+                                      decide_replacement(outgoing, replication_->incoming_data()));
   host_.save_full_sync(incoming.data);
 }
 
 void DataNode::on_synced(const ReplicationNode::Source& source, const SyncMetadata& metadata, bool is_full) {
+  loaded_slots_.clear();
   witness_.on_holds_that_of(host_, source.id);
   if (is_in_cluster() && (is_full || !metadata.recovery_points.empty()))
     host_.follow_recovery_points(metadata.recovery_points);

@@ -44,6 +44,7 @@ Dataset Dataset::without_position() const {
 Dataset Dataset::to_file() const {
   Dataset file = without_position();
   file.history_.id = stamp_.id;
+  file.history_.ancestry = history_.ancestry;
   file.set_position(stamp_, database_);
   return file;
 }

@@ -63,7 +63,8 @@ class Dataset {
   // Whether this dataset has passed through that replication ID and offset.
   [[nodiscard]] bool includes(const ReplicationId& history, ReplOffset offset) const;
 
-  // Returns what an RDB or AOF holds: the keys, the replication ID and the offset, but no earlier IDs.
+  // Returns what an RDB file holds: the keys, the position and the ancestry, but no ID for partial resyncs
+  // from an earlier history.
   [[nodiscard]] Dataset to_file() const;
   // Returns a file that has only the keys, like Redis's AOF.
   [[nodiscard]] Dataset without_position() const;

@@ -21,8 +21,8 @@ constexpr std::string_view kTemporary = "nodes.conf.tmp";
 constexpr milliseconds kSaveRetry{100};
 // Keys are synced to disk each second.
 constexpr std::uint64_t kTicksPerSync = 10;
-// A handover that has not ended by then is given up; see shutdown-timeout.
-constexpr seconds kHandoverLimit{10};
+// The supervisor kills a process that has not exited by then.
+constexpr milliseconds kStopLimit = CleanStop::kTimeout + milliseconds{800};
 // CLUSTER FAILOVER FORCE can start elections for this long.
 constexpr seconds kForcedFor{5};
 constexpr seconds kSnapshotInterval{10};
@@ -78,18 +78,21 @@ void Host::start() {
     }
     saved = std::move(*parsed);
   }
-  note(saved ? fmt::format("starts again at offset {}, after stopping at {}", saved_data_.offset().value,
+  auto [loaded, source] = files_.load();
+  loads_snapshot_ = source == StartupSource::kRdb;
+  note(saved ? fmt::format("starts again at offset {}, after stopping at {}", loaded.offset().value,
                            data_.data().offset().value)
              : "starts");
   started_at_ = world_.queue.now();
-  const bool is_empty = saved_data_.total_keys() == 0;
+  const bool is_empty = loaded.total_keys() == 0;
   had_keys_ = had_keys_ || data_.total_keys() > 0;
   lost_its_data_ = had_keys_ && is_empty;
-  world_.data_witness.writes().on_restart(*this, saved_data_);
+  world_.data_witness.writes().on_restart(*this, loaded);
   is_loading_ = !is_empty && load_time_ > nanoseconds{0};
-  data_.start(saved_data_, replication_);
+  data_.start(loaded, replication_);
   data_.replication().set_loading(is_loading_);
-  snapshot_ = synced_data_ = saved_data_;
+  if (source == StartupSource::kAof) files_.save_snapshot(loaded);
+  if (!is_loading_) files_.fsync(data_.data());
   snapshot_at_ = started_at_;
   node_ = std::make_unique<ClusterNode>(settings_, std::move(saved), Random(random_.next()), data_, now());
   node_id_ = node_->id();
@@ -118,6 +121,7 @@ void Host::start() {
 void Host::finish_loading() {
   note("has loaded its file");
   is_loading_ = false;
+  files_.fsync(data_.data());
   data_.replication().set_loading(false);
   report_loaded_data();
   settle();
@@ -126,15 +130,15 @@ void Host::finish_loading() {
 // The server makes the same calls in RoleChanges::guard_against_data_loss.
 void Host::report_loaded_data() {
   give_data_facts();
-  if (saved_data_.total_keys() == 0 && !VersionedId::decode(saved_data_.history())) {
+  const DataStamp loaded = data_.stamp();
+  if (data_.total_keys() == 0 && !VersionedId::decode(loaded.id)) {
     node_->hold_back_without_data(now());
   } else if (node_->topology().self().is_primary()) {
-    node_->compare_data(DataNode::position_of(saved_data_), now());
+    node_->compare_data({loaded.id, loaded.offset}, now());
   }
 }
 
 void Host::forget_process() {
-  loads_snapshot_ = loads_snapshot_ && is_loading_;
   is_loading_ = false;
   node_.reset();
   is_paused_ = false;
@@ -144,14 +148,14 @@ void Host::forget_process() {
   after_vote_ = nullptr;
   force_expires_ = {};
   last_forced_epoch_ = {};
-  is_shutting_down_ = false;
+  stop_.reset();
   data_.end();
 }
 
 void Host::kill() {
   if (!is_up()) return;
   note("is killed");
-  saved_data_ = data_.data().is_at_position_of(synced_data_) ? synced_data_ : data_.data().to_file();
+  files_.on_killed(data_.data());
   world_.network.process_ends(machine_);
   forget_process();
 }
@@ -160,58 +164,52 @@ void Host::lose_power() {
   if (!is_up()) return;
   note("loses power");
   // The fsyncs of `appendfsync always` are simulated only while there is a seal. Otherwise they take no time.
-  saved_data_ =
-      seal_.is_fsync_always() && !node_->seal().may_be_on_disk() ? data_.data().to_file() : synced_data_;
+  if (seal_.is_fsync_always() && !node_->seal().may_be_on_disk()) files_.on_killed(data_.data());
   world_.network.power_fails(machine_);
   disk_.lose_power(random_);
   forget_process();
 }
 
 void Host::shut_down() {
-  if (!is_running() || is_shutting_down_) return;
+  if (!is_running() || stop_) return;
   if (is_loading()) return kill();
   note("is told to end");
-  is_shutting_down_ = true;
-  give_data_facts();
-  node_->begin_handover(now());
-  world_.queue.after(kHandoverLimit, [this, life = starts_] {
-    if (life == starts_ && is_up()) is_running() ? stop_cleanly() : kill();
+  stop_.emplace(*this).begin();
+  world_.queue.after(kStopLimit, [this, life = starts_] {
+    if (life == starts_) kill();
   });
-  settle();
 }
 
 void Host::carry_out(const HandoverEnded& effect) {
-  note(effect.handed_over ? "has handed over" : "could not hand over: " + effect.why);
-  if (!is_shutting_down_) return;
-  if (effect.handed_over) journal_().count(EventKind::kHandedOver);
-  // Not from in here: the process may not end under its own feet.
-  stop_when_released(microseconds{100});
-}
-
-void Host::stop_when_released(nanoseconds delay) {
-  world_.queue.after(delay, [this, life = starts_] {
-    if (life != starts_ || !is_up()) return;
-    node_->is_needed_as_acceptor() ? stop_when_released(kClusterTick) : stop_cleanly();
-  });
+  if (stop_) stop_->on_handover_ended(effect);
 }
 
 void Host::stop_cleanly() {
-  if (is_up() && !is_loading()) seal_.on_clean_stop();
+  if (is_up() && !is_loading()) {
+    files_.fsync(data_.data());
+    if (files_.persistence() == Persistence::kSnapshots) save_snapshot();
+    seal_.on_clean_stop();
+  }
   kill();
+}
+
+void Host::set_persistence(Persistence persistence) {
+  files_.set_persistence(persistence);
+  seal_.set_fsync_always(persistence == Persistence::kAofAlways);
 }
 
 void Host::lose_data() {
   if (is_up()) return;
   note("has lost its keys");
-  snapshot_ = saved_data_ = {};
+  files_.replace_all(std::nullopt);
 }
 
 void Host::revert_to_snapshot() {
-  if (!is_up()) restore_backup(snapshot_);
+  if (!is_up()) files_.remove_aof();
 }
 
 void Host::save_snapshot() {
-  if (!data_.data().is_at_position_of(snapshot_)) snapshot_ = data_.data().to_file();
+  files_.save_snapshot(data_.data());
   snapshot_at_ = world_.queue.now();
 }
 
@@ -256,7 +254,7 @@ void Host::settle_migration() {
 }
 
 void Host::fsync_data() {
-  synced_data_ = data_.data().to_file();
+  files_.fsync(data_.data());
   settle();
 }
 
@@ -399,13 +397,13 @@ void Host::tick_later() {
 
 void Host::tick() {
   journal_().count(EventKind::kTick);
-  if (++ticks_ % kTicksPerSync == 0 && !data_.data().is_at_position_of(synced_data_))
-    synced_data_ = data_.data().to_file();
+  if (++ticks_ % kTicksPerSync == 0 && !is_loading()) files_.fsync(data_.data());
   if (world_.queue.now() - snapshot_at_ >= kSnapshotInterval) save_snapshot();
   data_.tick();
   give_data_facts();
   node_->on_tick(now());
   settle();
+  if (stop_) stop_->update();
   if (is_up()) tick_later();
 }
 

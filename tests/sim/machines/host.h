@@ -16,6 +16,8 @@
 #include <string_view>
 #include <vector>
 
+#include "clean_stop.h"
+#include "data_files.h"
 #include "data_node.h"
 #include "disk.h"
 #include "event_queue.h"
@@ -86,10 +88,8 @@ class Host final : public Peer {
   // Makes the next start load the last snapshot, as a server without an AOF does. The host must be down.
   void revert_to_snapshot();
   // Makes the next start load this file. The host must be down.
-  void restore_backup(const Dataset& file) {
-    saved_data_ = file;
-    loads_snapshot_ = true;
-  }
+  void restore_backup(const Dataset& file) { files_.replace_all(file); }
+  void set_persistence(Persistence persistence);
   // Whether the process is loading its own RDB file, whose version is known meanwhile.
   [[nodiscard]] bool loads_snapshot() const { return loads_snapshot_ && is_loading_; }
   // Sets how long each later start takes to load a file that has keys. Meanwhile the node runs its cluster
@@ -105,7 +105,9 @@ class Host final : public Peer {
   void save_snapshot();
   // CONFIG SET followed by CONFIG REWRITE.
   void configure(const std::function<void(NodeSettings&)>& change);
-  [[nodiscard]] bool is_shutting_down() const { return is_shutting_down_; }
+  [[nodiscard]] bool is_shutting_down() const { return stop_.has_value(); }
+  // Returns null unless the process is shutting down.
+  [[nodiscard]] CleanStop* clean_stop() { return stop_ ? &*stop_ : nullptr; }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end) {
     return node_->commit(links, end, now().mono);
   }
@@ -136,7 +138,7 @@ class Host final : public Peer {
   void data_has_come();
   void on_sync_request(const DataPosition& position);
   // All of it, in a file that is on the disk before the old data goes.
-  void save_full_sync(const Dataset& data) { snapshot_ = synced_data_ = data.to_file(); }
+  void save_full_sync(const Dataset& data) { files_.on_full_sync(data); }
   void follow_recovery_points(std::string_view text) {
     node_->follow_recovery_points(RecoveryPoints::parse(text));
   }
@@ -146,7 +148,7 @@ class Host final : public Peer {
   [[nodiscard]] std::vector<MigrationStep> advance_migration(const MigrationOwnerStatus& status) {
     return node_->advance_migration(status, now());
   }
-  [[nodiscard]] ReplOffset fsynced() const { return synced_data_.offset(); }
+  [[nodiscard]] ReplOffset fsynced() const { return files_.fsynced().offset(); }
   void fsync_soon() { disk_step(&Host::fsync_data); }
   // Whom it followed when it was last looked at; none: nobody.
   [[nodiscard]] const NodeId& followed() const { return followed_; }
@@ -216,6 +218,7 @@ class Host final : public Peer {
   void packet(const Arrival& arrival) override;
 
  private:
+  friend class CleanStop;
   friend class SealStore;
   friend class SettingsStore;
   struct Save {
@@ -229,7 +232,6 @@ class Host final : public Peer {
   void finish_loading();
   void report_loaded_data();
   void forget_process();
-  void stop_when_released(nanoseconds delay);
   void tick();
   void tick_later();
   void receive(const Arrival& arrival);
@@ -253,7 +255,7 @@ class Host final : public Peer {
   void carry_out(const MessageHeard& effect);
   void carry_out(const StateChanged& effect);
   void carry_out(const LogEvent& effect);
-  void carry_out(const SlotsLost& effect) { data_.lose_slots(effect.slots); }
+  void carry_out(const SlotsLost& effect) { data_.lose_slots(effect); }
   void carry_out(const ReplicateFrom& effect) { follow_source(effect); }
   void carry_out(const StopReplicating&) { follow_source(std::nullopt); }
   void carry_out(const ClosePrimaryLink&) { data_.drop_source_link(); }
@@ -261,7 +263,7 @@ class Host final : public Peer {
   void carry_out(const PauseWriters& effect) { data_.pause_writers(effect.until); }
   void carry_out(const ResumeWriters&) { data_.resume_writers(); }
   void carry_out(const HandoverEnded& effect);
-  void carry_out(const AskToTakeOver& effect) { data_.ask_to_take_over(effect.ip, effect.port); }
+  void carry_out(const AskToTakeOver& effect) { data_.request_failover(effect.ip, effect.port, true); }
 
   // The steps of a save, each an operation of the disk and the wait for it.
   void write_temporary();
@@ -286,7 +288,7 @@ class Host final : public Peer {
 
   std::unique_ptr<ClusterNode> node_;
   bool is_paused_ = false;
-  bool is_shutting_down_ = false;
+  std::optional<CleanStop> stop_;
   std::uint64_t starts_ = 0;
   std::uint64_t wakes_ = 0;  // asked for
   WorldTime started_at_{};
@@ -298,10 +300,7 @@ class Host final : public Peer {
   std::string replicaof_line_;  // The same in its configuration file.
   std::vector<std::function<void()>> when_resumed_;
   std::map<LinkId, NodeId> targets_;  // of outbound links, up or not
-  // Data on disk: what the process wrote, and what of it a power loss leaves.
-  Dataset saved_data_;
-  Dataset synced_data_;
-  Dataset snapshot_;
+  DataFiles files_;
   bool loads_snapshot_ = false;
   WorldTime snapshot_at_{};
   nanoseconds load_time_{0};

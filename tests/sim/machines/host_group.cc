@@ -3,12 +3,14 @@
 #include <utility>
 
 #include "host.h"
+#include "rules/last_copy_rule.h"
 #include "rules/witness.h"
 
 namespace skein::sim {
 
 void Host::follow_source(const std::optional<ReplicateFrom>& source) {
   bus_source_ = source;
+  if (stop_ && stop_->ignores_role_changes()) return;
   if (!is_standalone() && !skein::is_standalone(node_->group_state()))
     source ? data_.replicate_from(*source) : data_.stop_replicating();
 }
@@ -32,6 +34,7 @@ void Host::take_standalone_role(const std::string& primary_ip) {
 bool Host::replica_of(const std::string& ip) {
   if (!is_running() || node_->group_state() != GroupState::kPlain) return false;
   note("gets REPLICAOF " + (ip.empty() ? "NO ONE" : ip));
+  if (ip.empty() && !replicaof_.empty()) world_.data_witness.last_copies().on_promoted(*this);
   if (ip != replicaof_) take_standalone_role(ip);
   rewrite_config();
   return true;

@@ -26,6 +26,8 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kRecovery: return "recoveries after restarts";
     case EventKind::kOldKeyChecked: return "old keys checked";
     case EventKind::kFullCopy: return "full copies";
+    case EventKind::kLastCopy: return "last copies replaced";
+    case EventKind::kKeptCopy: return "copies kept";
     case EventKind::kKeyMoved: return "keys moved";
     case EventKind::kSlotMoved: return "slots moved";
     case EventKind::kMigrationDone: return "atomic migrations";

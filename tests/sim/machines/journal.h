@@ -36,6 +36,8 @@ enum class EventKind : std::uint8_t {
   kRecovery,
   kOldKeyChecked,
   kFullCopy,
+  kLastCopy,
+  kKeptCopy,
   kKeyMoved,
   kSlotMoved,
   kMigrationDone,

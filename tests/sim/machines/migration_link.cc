@@ -22,8 +22,7 @@ void MigrationLink::reset() {
 }
 
 bool MigrationLink::may_write() const {
-  return !data_.is_replica() && !data_.is_loading() && host_.node().id_grant() &&
-         host_.now().mono >= data_.writers_paused_until_;
+  return !data_.is_replica() && !data_.is_loading() && host_.node().id_grant() && !data_.pauses_writes();
 }
 
 void MigrationLink::advance() {
@@ -61,6 +60,9 @@ void MigrationLink::perform(const MigrationStep& step) {
       return send(link_, {.message = LinkMessage::kSnapshotEnd});
     case Kind::kSend:
       takes_data_ = takes_data_ || step.message == LinkMessage::kAccept;
+      if (step.message == LinkMessage::kGrant || step.message == LinkMessage::kAccept)
+        std::erase_if(data_.loaded_slots_,
+                      [&](Slot slot) { return host_.migrator().marks().slots.has(slot); });
       if (step.message == LinkMessage::kPaused) is_streaming_ = false;
       return send(link_, {.message = step.message, .id = step.shard});
     case Kind::kPauseWrites: pauses_writes_ = true; return;

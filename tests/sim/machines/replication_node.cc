@@ -1,6 +1,8 @@
 // Roles and replication IDs, which the server's Replication class manages.
 #include "replication_node.h"
 
+#include <skein/replication/startup_choice.h>
+
 #include <utility>
 
 namespace skein::sim {
@@ -23,11 +25,14 @@ ReplicationNode::ReplicationNode(Owner& owner, Dataset& data, Random& random,
   log_.restart(loaded_.offset);
   log_.open();
   encoder_.set_database(data.database());
-  if (loaded_.id.is_none()) {
-    ids_.on_replaced(make_unversioned_id(random_));
-  } else {
-    ids_.on_loaded(loaded_.id, loaded_.offset, true);
-  }
+  const PositionUse use =
+      decide_startup_rank({.position = loaded_.id.is_none() ? PositionUse::kNone : PositionUse::kResume})
+          .position;
+  has_history_ = use != PositionUse::kNone;
+  auto ancestry = data.ids().ancestry;
+  has_history_ ? ids_.on_loaded(loaded_.id, loaded_.offset, use == PositionUse::kResume)
+               : ids_.on_replaced(make_unversioned_id(random_));
+  data.ids().ancestry = std::move(ancestry);
   update_position();
 }
 

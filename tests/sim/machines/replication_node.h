@@ -7,6 +7,7 @@
 #pragma once
 
 #include <skein/base/random.h>
+#include <skein/cluster/node/rules/replacement.h>
 #include <skein/replication/effect_encoder.h>
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/id_keeper.h>
@@ -154,6 +155,9 @@ class ReplicationNode {
   [[nodiscard]] const ReplicationLog& log() const { return log_; }
   [[nodiscard]] const IdKeeper& ids() const { return ids_; }
   [[nodiscard]] DataStamp stamp() const { return ids_.stamp(log_.end(), log_.last_write()); }
+  // These are the arguments of decide_replacement() for a standalone server. Call them in before_flush().
+  [[nodiscard]] OutgoingData outgoing_data() const;
+  [[nodiscard]] IncomingData incoming_data() const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
  private:
@@ -223,6 +227,7 @@ class ReplicationNode {
   EffectEncoder encoder_{log_};  // On a replica, it only records the selected database.
   IdKeeper ids_;
   DataStamp loaded_;
+  bool has_history_ = false;  // The data was loaded with a position, or has been part of a sync.
   bool loads_file_ = false;
   Counters counters_;
 

@@ -132,6 +132,7 @@ void ReplicationNode::on_psync(ConnectionNumber connection, std::string_view id,
     owner_.on_sync_request(replica_id, offset);
   if (const SyncAdmission verdict = admission_of(replica); verdict != SyncAdmission::kAdmit)
     return owner_.send(connection, fmt::format("-{}\r\n", describe_sync_refusal(verdict, replica.wanted)));
+  has_history_ = true;
   ids_.release();
   update_position();
   const History& history = data_.ids();
@@ -174,11 +175,8 @@ void ReplicationNode::advance_snapshot() {
 }
 
 void ReplicationNode::start_snapshot(const FullSyncPlan::Start& start) {
-  SyncPayload payload{data_.to_file(), owner_.sync_metadata()};
-  if (!source_) {
-    encoder_.forget_database();
-    payload.data.ids().former = data_.ids().former;
-  }
+  const SyncPayload payload{data_.to_file(), owner_.sync_metadata()};
+  if (!source_) encoder_.forget_database();
   const std::string bytes = encode_payload(payload);
   outgoing_ = {fmt::format("+FULLRESYNC {} {}\r\n", data_.history().view(), log_.end().value),
                {},

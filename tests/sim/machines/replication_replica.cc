@@ -2,6 +2,7 @@
 #include <skein/base/text.h>
 #include <skein/resp/request_text.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "replication_node.h"
@@ -94,12 +95,30 @@ void ReplicationNode::advance_full_sync() {
   apply_deferred_role();
 }
 
+OutgoingData ReplicationNode::outgoing_data() const {
+  DataStamp position = stamp();
+  position.last_write = std::min(position.last_write, data_.stamp().last_write);
+  const bool has_position = has_history_ || VersionedId::decode(position.id);
+  return {.position = has_position ? data_.ids().position_at(position) : DatasetPosition{},
+          .keys = data_.total_keys()};
+}
+
+IncomingData ReplicationNode::incoming_data() const {
+  const auto& [data, metadata] = *incoming_->payload;
+  return {.position = DatasetPosition::of(DataStamp{incoming_->id, incoming_->offset, incoming_->offset},
+                                          data.ids().ancestry),
+          .keys = data.total_keys(),
+          .recoveries = RecoveryPoints::parse(metadata.recovery_points)};
+}
+
 void ReplicationNode::flush_old_data() {
   owner_.before_flush(*incoming_->payload);
   drop_replicas();
   data_ = incoming_->payload->data;
   encoder_.set_database(data_.database());
   ids_.on_replaced(incoming_->id);
+  data_.ids().ancestry = incoming_->payload->data.ids().ancestry;
+  has_history_ = true;
   log_.restart(incoming_->offset);
   loaded_ = {};
   update_position();

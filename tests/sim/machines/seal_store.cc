@@ -23,8 +23,7 @@ void SealStore::on_start() {
   const auto loaded = insync::parse_seal_file(host_.disk_.read(kSealFileName).value_or(""));
   host_.node_->on_seal_loaded(loaded);
   const std::optional<insync::Seal> seal = loaded ? *loaded : std::nullopt;
-  if (seal && insync::version_to_seal(stamp_of_file(host_.saved_data_)) >= seal->version)
-    proven_ = seal->incarnation;
+  if (seal && insync::version_to_seal(host_.data().stamp()) >= seal->version) proven_ = seal->incarnation;
 }
 
 void SealStore::after_disk_wait(std::function<void()> action) {
@@ -37,13 +36,13 @@ void SealStore::after_disk_wait(std::function<void()> action) {
 void SealStore::update() {
   ClusterNode& node = *host_.node_;
   insync::SealStatus status{host_.data().stamp(), std::nullopt};
-  if (is_fsync_always_ && !is_downgraded_) status.fsynced = stamp_of_file(host_.synced_data_);
+  if (is_fsync_always_ && !is_downgraded_) status.fsynced = stamp_of_file(host_.files_.fsynced());
   const auto next = node.update_seal(status, host_.now().mono);
-  if (node.seal().awaits_disk() && !host_.data().data().is_at_position_of(host_.synced_data_) &&
+  if (node.seal().awaits_disk() && !host_.data().data().is_at_position_of(host_.files_.fsynced()) &&
       !std::exchange(is_fsyncing_data_, true)) {
     after_disk_wait([this] {
       is_fsyncing_data_ = false;
-      host_.synced_data_ = host_.data().data().to_file();
+      host_.files_.fsync(host_.data().data());
       update();
     });
   }

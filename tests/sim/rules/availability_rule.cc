@@ -130,7 +130,9 @@ bool AvailabilityRule::has_majority() const {
 // start, and within cluster-replica-validity-factor.
 bool AvailabilityRule::redis_has_primary(Shard shard) const {
   if (const Host& primary = owner(shard); is_present(primary) && !primary.is_loading()) return true;
-  const milliseconds oldest = 11 * cluster_.shape().node_timeout + seconds{10};
+  const int factor = cluster_.shape().validity_factor;
+  const milliseconds oldest =
+      factor == 0 ? std::chrono::hours{24} : (factor + 1) * cluster_.shape().node_timeout + seconds{10};
   return std::ranges::any_of(nodes(shard), [&](const Host* host) {
     return is_present(*host) && host->data().facts().primary_silence <= oldest;
   });

@@ -6,6 +6,7 @@
 
 #include "exemptions.h"
 #include "machines/host.h"
+#include "rules/last_copy_rule.h"
 #include "rules/promotion_rules.h"
 #include "rules/sync_rules.h"
 #include "write_rules.h"
@@ -26,7 +27,8 @@ DataWitness::DataWitness(const EventQueue& queue, Journal& journal)
     : queue_(queue),
       journal_(journal),
       writes_(std::make_unique<WriteRules>(*this, queue, journal)),
-      promotions_(std::make_unique<PromotionRules>(*this, writes_->ledger(), queue, journal)) {}
+      promotions_(std::make_unique<PromotionRules>(*this, writes_->ledger(), queue, journal)),
+      last_copies_(std::make_unique<LastCopyRule>(*this, writes_->ledger(), journal)) {}
 
 DataWitness::~DataWitness() = default;
 
@@ -126,6 +128,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       for (const auto& [id, other] : hosts_) overruled.insert(id);
     }
   }
+  last_copies_->on_promoted(host);
   sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind, may_lack_writes);
 }
 
@@ -134,6 +137,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
   journal_.count(EventKind::kWrite);
   last_acknowledgement_[&host] = queue_.now();
   last_writer_[slot] = &host;
+  last_copies_->on_acknowledged(host, value);
   migrations_.on_acknowledged(host, slot, value);
   if (!host.node().topology().self().is_primary()) broken(host, "acknowledges a write as a replica");
   sync_ ? sync_->on_shown(host, value, queue_.now()) : writes_->on_acknowledged(host, value);

@@ -32,6 +32,7 @@
 namespace skein::sim {
 
 class Host;
+class LastCopyRule;
 struct WriteRequest;
 class PromotionRules;
 class SyncRules;
@@ -78,6 +79,7 @@ class DataWitness {
   [[nodiscard]] MigrationRules& migrations() { return migrations_; }
   [[nodiscard]] const MigrationRules& migrations() const { return migrations_; }
   [[nodiscard]] VersionRules& versions() { return versions_; }
+  [[nodiscard]] LastCopyRule& last_copies() { return *last_copies_; }
   void on_operated(Slot slot) { operated_.insert(slot); }
   [[nodiscard]] const std::set<Slot>& operated() const { return operated_; }
 
@@ -128,6 +130,7 @@ class DataWitness {
   std::map<NodeId, const Host*> hosts_;
   std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
   std::map<const Host*, NodeId> data_of_;  // which place's data it holds
+  std::unique_ptr<LastCopyRule> last_copies_;
   std::set<Slot> operated_;
   MigrationRules migrations_;
   std::map<SlotKey, KeyValue> resting_;

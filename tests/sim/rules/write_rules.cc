@@ -95,6 +95,7 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack
     review_restart(*cluster_.hosts().at(host.followed()), host);
   } else if (may_lack_writes) {
     exempt_missing_writes(host, exemption::kNotReplicated);
+    restarts_.erase(&host);  // This promotion has chosen the data, and no recovery follows.
   }
 }
 

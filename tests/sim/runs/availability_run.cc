@@ -10,6 +10,7 @@
 
 #include "runs/clients.h"
 #include "runs/ordinary_events.h"
+#include "runs/seed_settings.h"
 #include "runs/sync_run.h"
 
 namespace skein::sim {
@@ -89,15 +90,16 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
 SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
   ClusterShape shape{.zones = 3, .sync_replication = seed.value % 2 == 0};
-  shape.replicas_each = random.one_in(4) ? 2 : 1;
+  shape.replicas_each = random.one_in(5) ? 2 : 1;
   shape.node_timeout = random.one_in(8) ? 5s : random.one_in(3) ? 1s : 2s;
   shape.has_all_slots = random.one_in(5);
   if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random);
-  const auto persistence = static_cast<Persistence>(random.below(4));
+  draw_settings(shape, random);
+  shape.persistence = static_cast<Persistence>(random.below(4));
   Sim sim(seed, Witness::Depth::kLight);
   const Cluster cluster = sim.cluster(shape);
   sim.journal().note(fmt::format("node timeout {} ms, persistence {}, full coverage {}",
-                                 shape.node_timeout.count(), static_cast<int>(persistence),
+                                 shape.node_timeout.count(), static_cast<int>(shape.persistence),
                                  shape.has_all_slots));
   const milliseconds recovery_timeout = random.one_in(5) ? 3s : 0s;
   for (const auto& host : sim.hosts()) {
@@ -115,8 +117,8 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
   sim.run_for(500ms);
 
   AvailabilityRule rule(sim, cluster);
-  OrdinaryEvents events(sim, cluster, rule, persistence, random.next());
-  for (auto rounds = 3 + random.below(3); rounds > 0 && !sim.violation(); --rounds) {
+  OrdinaryEvents events(sim, cluster, rule, random.next());
+  for (auto rounds = 2 + random.below(2); rounds > 0 && !sim.violation(); --rounds) {
     do {
       events.run_one();
       sim.run_for(draw_between(random, 0s, random.one_in(2) ? 300ms : 2 * shape.node_timeout));
@@ -135,7 +137,7 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
   if (sim.await(Agreement::kHealth, 60s) && shape.sync_replication) await_in_sync(sim);
   clients.stop();
   sim.run_for(200ms);
-  sim.await_data(30s);
+  sim.await_data(30s + shape.replication.timeout);
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());

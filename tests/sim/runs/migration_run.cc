@@ -7,6 +7,7 @@
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "runs/clients.h"
+#include "runs/seed_settings.h"
 #include "runs/sync_run.h"
 
 namespace skein::sim {
@@ -189,6 +190,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
                      .node_timeout = random.one_in(2) ? 2s : 1s,
                      .sync_replication = seed.value % 2 == 0};
   if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random, 2);
+  shape.replication = draw_replication_settings(random);
   Sim sim(seed, Witness::Depth::kLight);
   using enum FaultKind;
   Trouble trouble(sim, random.next(),

@@ -7,11 +7,9 @@ namespace skein::sim {
 
 using namespace std::chrono_literals;
 
-OrdinaryEvents::OrdinaryEvents(Sim& sim, const Cluster& cluster, AvailabilityRule& rule,
-                               Persistence persistence, std::uint64_t seed)
-    : sim_(sim), cluster_(cluster), rule_(rule), persistence_(persistence), random_(seed) {
+OrdinaryEvents::OrdinaryEvents(Sim& sim, const Cluster& cluster, AvailabilityRule& rule, std::uint64_t seed)
+    : sim_(sim), cluster_(cluster), rule_(rule), persistence_(cluster.shape().persistence), random_(seed) {
   for (Host* host : all_nodes()) {
-    host->seal().set_fsync_always(persistence == Persistence::kAofAlways);
     host->save_snapshot();
     older_files_[host] = host->data().data().to_file();
   }
@@ -82,7 +80,6 @@ void OrdinaryEvents::stop(const Group& group, Stop how) {
       case Stop::kCrash: host->kill(); break;
       case Stop::kPowerCut: host->lose_power(); break;
     }
-    if (persistence_ == Persistence::kSnapshots && how != Stop::kClean) host->revert_to_snapshot();
     sim_.run_for(draw_between(random_, 0ms, longest_gap));
   }
   sim_.run_until([&] { return std::ranges::none_of(group, &Host::is_up); }, 11s, 20ms);

@@ -10,12 +10,9 @@
 
 namespace skein::sim {
 
-enum class Persistence { kAofEverysec, kAofAlways, kSnapshots, kNone };
-
 class OrdinaryEvents {
  public:
-  OrdinaryEvents(Sim& sim, const Cluster& cluster, AvailabilityRule& rule, Persistence persistence,
-                 std::uint64_t seed);
+  OrdinaryEvents(Sim& sim, const Cluster& cluster, AvailabilityRule& rule, std::uint64_t seed);
 
   // Runs the simulation through one event. Lost nodes, a partition and slow loads can remain afterwards.
   void run_one();

@@ -192,6 +192,7 @@ void downgraded_and_upgraded_again(SyncStage& stage) {
   stage.replica.start();
   expect_service(stage, stage.primary);
   await_in_sync(stage.sim);
+  stage.sim.run_for(1100ms);  // The replica rewrites its AOF after a full sync.
   stage.primary.seal().set_downgraded(false);
   restart_alone_from_snapshot(stage);
 }

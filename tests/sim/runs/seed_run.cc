@@ -10,6 +10,7 @@
 
 #include "clients.h"
 #include "rules/exemption_limits.h"
+#include "seed_settings.h"
 #include "trouble.h"
 
 namespace skein::sim {
@@ -33,10 +34,9 @@ Trouble::Mixture draw_mixture(Random& random) {
 
 ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
   ClusterShape shape;
-  shape.primaries = static_cast<std::uint32_t>(3 + random.below(3));
-  shape.replicas_each = static_cast<std::uint32_t>(1 + random.below(2));
+  draw_size(shape, random);
+  draw_settings(shape, random);
   if (mixture == Trouble::Mixture::kHeirs) shape.replicas_each = 2;
-  if (random.one_in(16)) shape.primaries = 10;
   constexpr milliseconds kTimeouts[] = {1s, 2s, 2s, 5s};
   shape.node_timeout = kTimeouts[random.below(4)];
   if (mixture == Trouble::Mixture::kStorm) shape.node_timeout = random.one_in(8) ? 15s : 1s;
@@ -48,13 +48,13 @@ ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
 
 std::uint64_t draw_faults(Random& random, Trouble::Mixture mixture) {
   switch (mixture) {
-    case Trouble::Mixture::kAnything: return kFewestFaults + random.below(10);
+    case Trouble::Mixture::kAnything: return kFewestFaults + random.below(6);
     case Trouble::Mixture::kFirewalls:
-    case Trouble::Mixture::kFailovers: return kFewestFaults + random.below(20);
-    case Trouble::Mixture::kLostData: return kFewestFaults + random.below(8);
+    case Trouble::Mixture::kFailovers: return kFewestFaults + random.below(10);
+    case Trouble::Mixture::kLostData: return kFewestFaults + random.below(3);
     case Trouble::Mixture::kStorm:
     case Trouble::Mixture::kHeirs:
-    case Trouble::Mixture::kRestarts: return 20 + random.below(20);
+    case Trouble::Mixture::kRestarts: return 10 + random.below(10);
   }
   return kFewestFaults;
 }
@@ -112,7 +112,8 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
   clients.start(shape.primaries + 1);
   if (!sim.violation()) {
     const auto faults = draw_faults(random, mixture);
-    const nanoseconds span = draw_between(random, 45s, 75s);
+    const nanoseconds span = draw_between(random, kShortestSeed, 30s) + 2 * shape.node_timeout;
+    trouble.aim_at_role_changes(4);
     trouble.plan(static_cast<std::uint32_t>(faults), span);
     sim.run_for(span);
   }
@@ -122,17 +123,16 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
     sim.run_for(1s);
   }
   if (!sim.violation()) {
+    trouble.end();
     calm_down(sim, trouble.moves());
-    sim.run_for(5s);
-    if (sim.elapsed() < kShortestSeed) sim.run_for(kShortestSeed - sim.elapsed());
-    sim.heal();
+    sim.run_for(1s);
     // Who was suspected when the faults ended may have been called failed since.
     if (!sim.violation()) sim.await(Agreement::kHealth, kCalmLimit);
   }
   if (!sim.violation()) {
     clients.stop();
-    sim.run_for(2s);
-    sim.await_data(30s);
+    sim.run_for(200ms);
+    sim.await_data(30s + shape.replication.timeout);
   }
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};

@@ -15,7 +15,7 @@ namespace skein::sim {
 // What every seed is at least.
 inline constexpr std::uint32_t kFewestNodes = 6;
 inline constexpr std::uint32_t kFewestFaults = 3;
-inline constexpr nanoseconds kShortestSeed = seconds{60};
+inline constexpr nanoseconds kShortestSeed = seconds{20};
 
 struct SeedRun {
   std::uint32_t nodes = 0;

@@ -13,7 +13,7 @@ ReplicationSettings draw_replication_settings(Random& random) {
   if (random.one_in(3)) settings.value_size = 1000;
   if (random.one_in(2)) {
     settings.ping_period = 10s;
-    settings.timeout = 60s;
+    settings.timeout = 20s;
   }
   settings.full_sync.diskless = !random.one_in(4);
   constexpr seconds kDelays[] = {0s, 0s, 1s, 5s};
@@ -25,6 +25,21 @@ ReplicationSettings draw_replication_settings(Random& random) {
   settings.fsync_time = draw_step(300ms);
   settings.load_time = draw_step(2s);
   return settings;
+}
+
+void draw_settings(ClusterShape& shape, Random& random) {
+  shape.replication = draw_replication_settings(random);
+  constexpr int kValidityFactors[] = {10, 10, 10, 1, 0};
+  shape.validity_factor = kValidityFactors[random.below(std::size(kValidityFactors))];
+  if (random.one_in(5)) shape.persistence = random.one_in(4) ? Persistence::kNone : Persistence::kSnapshots;
+  if (random.one_in(2)) shape.load_time = shape.replication.load_time;
+}
+
+void draw_size(ClusterShape& shape, Random& random) {
+  shape.primaries = random.one_in(12) ? static_cast<std::uint32_t>(4 + random.below(2)) : 3;
+  shape.replicas_each = random.one_in(4) ? 2 : 1;
+  if (random.one_in(50)) shape.primaries = 11;
+  shape.has_all_slots = random.one_in(4);
 }
 
 }  // namespace skein::sim

@@ -5,6 +5,7 @@
 #include "runs/clients.h"
 #include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
+#include "runs/seed_settings.h"
 
 namespace skein::sim {
 
@@ -13,7 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Faults are dense and overlap, because the protocol's own steps take only milliseconds.
-constexpr nanoseconds kSyncFaultSpan = 12s;
+constexpr nanoseconds kSyncFaultSpan = 9s;
 
 std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shape) {
   using enum FaultKind;
@@ -55,13 +56,12 @@ std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shap
 
 ClusterShape draw_sync_shape(Random& random) {
   ClusterShape shape;
-  shape.primaries = random.one_in(6) ? static_cast<std::uint32_t>(4 + random.below(2)) : 3;
-  shape.replicas_each = random.one_in(3) ? 2 : 1;
-  if (random.one_in(200)) shape.primaries = 11;
+  draw_size(shape, random);
+  draw_settings(shape, random);
   shape.node_timeout = random.one_in(2) ? 2s : random.one_in(4) ? 5s : 1s;
   shape.sync_replication = true;
   shape.min_sync_replicas = random.one_in(5) ? 1 : 0;
-  if (random.one_in(16)) shape.zones = 3;
+  if (random.one_in(24)) shape.zones = 3;
   return shape;
 }
 
@@ -160,17 +160,14 @@ SeedRun run_sync_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   sim.run_for(500ms);
   for (const auto& host : sim.hosts()) host->save_snapshot();
 
-  plan_seal_events(sim, random.next(), kSyncFaultSpan);
-  trouble.plan(static_cast<std::uint32_t>(5 + random.below(14)), kSyncFaultSpan);
+  if (shape.persistence == Persistence::kAofEverysec) plan_seal_events(sim, random.next(), kSyncFaultSpan);
+  trouble.plan(static_cast<std::uint32_t>(4 + random.below(10)), kSyncFaultSpan);
+  trouble.aim_at_role_changes(3);
   for (auto rounds = random.one_in(4) ? 1 + random.below(2) : 0; rounds > 0; --rounds)
     quorum == ClusterQuorum::kNodes ? plan_quorum_switch(sim, random, kSyncFaultSpan)
                                     : plan_switching(sim, random);
-  // The last fault can take effect up to three seconds after it has begun.
-  sim.run_for(kSyncFaultSpan + 3s);
-  for (const auto& host : sim.hosts()) host->after_next_vote(nullptr);
-  sim.heal();
-  const auto is_stopping = [](const auto& host) { return host->is_shutting_down(); };
-  sim.run_until([&] { return std::ranges::none_of(sim.hosts(), is_stopping); }, 11s);
+  sim.run_for(kSyncFaultSpan + 1s);
+  trouble.end();
   if (!sim.violation()) calm_down(sim, trouble.moves());
   if (!sim.violation() && await_in_sync(sim)) {
     // A node that was suspected when the faults ended can still be marked FAIL, so writes are retried.
@@ -181,7 +178,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
     }
     clients.stop();
     sim.run_for(200ms);
-    if (!sim.violation()) sim.await_data(30s);
+    if (!sim.violation()) sim.await_data(30s + shape.replication.timeout);
   }
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};

@@ -93,8 +93,51 @@ Trouble::Trouble(Sim& sim, std::uint64_t seed, std::vector<FaultKind> kinds)
 void Trouble::plan(std::uint32_t count, nanoseconds span) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const FaultKind kind = kinds_[random_.below(kinds_.size())];
-    sim_.queue().after(draw_between(random_, 0ns, span), [this, kind] { strike(kind); });
+    unless_ended(draw_between(random_, 0ns, span), [this, kind] { strike(kind); });
   }
+}
+
+void Trouble::unless_ended(nanoseconds delay, std::function<void()> fault) {
+  sim_.queue().after(delay, [this, action = std::move(fault)] {
+    if (!has_ended_) action();
+  });
+}
+
+void Trouble::end() {
+  has_ended_ = true;
+  for (const auto& host : sim_.hosts()) host->after_next_vote(nullptr);
+  sim_.heal();
+  sim_.run_for(1ms);  // A voter may be about to crash.
+  sim_.run_until([&] { return std::ranges::none_of(sim_.hosts(), &Host::is_shutting_down); }, 11s);
+}
+
+void Trouble::aim_at_role_changes(std::uint32_t count) {
+  aimed_faults_ = count;
+  for (const auto& host : sim_.hosts()) followed_.push_back(host->followed());
+  watch_roles();
+}
+
+void Trouble::watch_roles() {
+  for (const auto& host : sim_.hosts()) {
+    const bool has_changed = std::exchange(followed_[host->id().value], host->followed()) != host->followed();
+    if (!has_changed || aimed_faults_ == 0 || random_.one_in(2)) continue;
+    --aimed_faults_;
+    // The change is saved and announced within milliseconds, and the syncs after it take seconds.
+    const nanoseconds delay = draw_between(random_, 0ns, random_.one_in(2) ? 20ms : 2s);
+    unless_ended(delay, [this, &member = *host] { strike_shard_of(member); });
+  }
+  if (aimed_faults_ > 0) unless_ended(20ms, [this] { watch_roles(); });
+}
+
+void Trouble::strike_shard_of(const Host& member) {
+  const auto shard_of = [this](const Host& host) {
+    return sim_.data().place_of(host.followed().is_none() ? host.node_id() : host.followed());
+  };
+  for (const auto& host : sim_.hosts()) {
+    if (shard_of(*host) == shard_of(member)) targets_.push_back(host.get());
+  }
+  strike(kinds_[random_.below(kinds_.size())]);
+  targets_.clear();
 }
 
 void Trouble::strike(FaultKind kind) {
@@ -149,7 +192,10 @@ Host& Trouble::any_victim() {
   return primary == nullptr ? any_host() : *primary;
 }
 
-Host& Trouble::any_host() { return *sim_.hosts()[random_.below(sim_.hosts().size())]; }
+Host& Trouble::any_host() {
+  if (!targets_.empty()) return *targets_[random_.below(targets_.size())];
+  return *sim_.hosts()[random_.below(sim_.hosts().size())];
+}
 
 std::vector<Host*> Trouble::running_primaries() {
   std::vector<Host*> found;
@@ -160,7 +206,9 @@ std::vector<Host*> Trouble::running_primaries() {
 }
 
 Host* Trouble::any_primary() {
-  const auto found = running_primaries();
+  auto found = running_primaries();
+  if (!targets_.empty())
+    std::erase_if(found, [&](Host* host) { return std::ranges::count(targets_, host) == 0; });
   return found.empty() ? nullptr : found[random_.below(found.size())];
 }
 
@@ -172,7 +220,8 @@ nanoseconds Trouble::draw_span() {
 }
 
 void Trouble::start_later(Host& host, nanoseconds delay) {
-  sim_.queue().after(delay, [&host] { host.start(); });
+  sim_.queue().after(delay,
+                     [this, &host] { host.is_shutting_down() ? start_later(host, 500ms) : host.start(); });
 }
 
 void Trouble::stop_for_a_while(FaultKind kind, Host& victim) {
@@ -195,7 +244,7 @@ void Trouble::lose_power_amid_save() {
   sim_.journal().count(FaultKind::kTornSave);
   victim.bump_epoch();
   // A save takes four steps of up to three milliseconds.
-  sim_.queue().after(draw_between(random_, 0ns, 8ms), [&victim] { victim.lose_power(); });
+  unless_ended(draw_between(random_, 0ns, 8ms), [&victim] { victim.lose_power(); });
   start_later(victim, draw_span());
 }
 
@@ -236,7 +285,7 @@ void Trouble::cut_for_a_while(FaultKind kind) {
     // One machine or many; the larger part need not be the one with most primaries.
     std::vector<bool> is_inside(hosts.size());
     for (auto left = 1 + random_.below(random_.one_in(2) ? 1 : hosts.size() / 2 + 1); left > 0; --left) {
-      is_inside[random_.below(hosts.size())] = true;
+      is_inside[any_host().id().value] = true;
     }
     const bool outward = random_.one_in(2);
     for (std::size_t a = 0; a < hosts.size(); ++a) {
@@ -284,7 +333,7 @@ void Trouble::flap() {
   const nanoseconds up = draw_between(random_, 100ms, 900ms);
   sim_.cut_off(victim);
   sim_.queue().after(down, reconnect);
-  sim_.queue().after(down + up, [this, victim] { sim_.cut_off(victim); });
+  unless_ended(down + up, [this, victim] { sim_.cut_off(victim); });
   sim_.queue().after((2 * down) + up, reconnect);
 }
 
@@ -302,7 +351,7 @@ void Trouble::worsen_weather(FaultKind kind) {
   } else {
     worse.repeat_one_in = 1;
     // Repeats need a connection that breaks after something has gone over it.
-    sim_.queue().after(500ms, [this, &victim] { sim_.network().break_links(victim.machine()); });
+    unless_ended(500ms, [this, &victim] { sim_.network().break_links(victim.machine()); });
   }
   sim_.network().weather(victim.machine()) = worse;
   sim_.queue().after(draw_span(), [this, &victim] { sim_.network().weather(victim.machine()) = Weather{}; });
@@ -426,7 +475,7 @@ void Trouble::stop_before_lagging_replica() {
   const auto lag = draw_between(random_, 200ms, 3s);
   sim_.network().stall_links(replica.data().machine(), lag + 1s);
   const bool by_power = random_.one_in(2);
-  sim_.queue().after(lag, [&victim, by_power] { by_power ? victim.lose_power() : victim.kill(); });
+  unless_ended(lag, [&victim, by_power] { by_power ? victim.lose_power() : victim.kill(); });
   start_later(victim, lag + draw_span());
 }
 
@@ -504,8 +553,7 @@ void Trouble::cut_power() {
 void Trouble::restart_all() {
   stop_all_for_a_moment();
   // Soon: nothing may stop once the faults are over.
-  if (random_.one_in(4))
-    sim_.queue().after(draw_between(random_, 200ms, 2s), [this] { stop_all_for_a_moment(); });
+  if (random_.one_in(4)) unless_ended(draw_between(random_, 200ms, 2s), [this] { stop_all_for_a_moment(); });
 }
 
 void Trouble::stop_all_for_a_moment() {
@@ -521,9 +569,8 @@ void Trouble::stop_all_for_a_moment() {
     // A primary that waits for its replica to take over is ended all the same.
     const auto stopped = kind == FaultKind::kHandover ? draw_between(random_, 0ms, 600ms) : nanoseconds{0};
     if (kind == FaultKind::kHandover && victim.is_running()) victim.shut_down();
-    sim_.queue().after(stopped, [&victim, kind] {
-      kind == FaultKind::kPowerLoss ? victim.lose_power() : victim.kill();
-    });
+    unless_ended(stopped,
+                 [&victim, kind] { kind == FaultKind::kPowerLoss ? victim.lose_power() : victim.kill(); });
     start_later(victim, stopped + draw_between(random_, 10ms, longest));
   }
 }

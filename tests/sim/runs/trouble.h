@@ -23,10 +23,17 @@ class Trouble {
 
   // Faults begin at random moments of `span` from now. Each ends by itself or with Sim::heal.
   void plan(std::uint32_t count, nanoseconds span);
+  // Aims up to `count` more faults at shards in which a node has just changed its role.
+  void aim_at_role_changes(std::uint32_t count);
+  // Cancels the faults and the steps of faults that are still to come, and waits for shutdowns to finish.
+  void end();
   void allow_takeover(bool is_allowed) { allows_takeover_ = is_allowed; }
   [[nodiscard]] SlotMoves& moves() { return moves_; }
 
  private:
+  void unless_ended(nanoseconds delay, std::function<void()> fault);
+  void watch_roles();
+  void strike_shard_of(const Host& member);
   void strike(FaultKind kind);
   void stop_for_a_while(FaultKind kind, Host& victim);
   void lose_power_amid_save();
@@ -70,6 +77,10 @@ class Trouble {
   bool prefers_primaries_ = false;
   bool allows_takeover_ = true;
   std::vector<FaultKind> kinds_;
+  bool has_ended_ = false;
+  std::uint32_t aimed_faults_ = 0;
+  std::vector<NodeId> followed_;  // Each host's primary at the last look.
+  std::vector<Host*> targets_;    // If this is not empty, the current fault chooses its victim from it.
   SlotMoves moves_;
   std::uint32_t next_address_ = 200 * 256;  // of hosts that move
 };

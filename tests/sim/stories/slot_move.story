@@ -10,6 +10,8 @@ heartbeats.
     A is the primary of shard 0
     B is the primary of shard 1
     C is the primary of shard 2
+    5 keys are at rest in slot 7
+    5 keys are at rest in slot 6000
     an operator opens slot 100 on its way from A to B
     1s passes
     then C takes A for the owner of slot 100
