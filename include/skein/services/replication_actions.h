@@ -24,6 +24,10 @@ struct ReplicationFacts {
   ReplicationId former_id;         // none: zeros
   std::int64_t former_until = -1;  // second_repl_offset as redis counts it: one more
   ReplOffset offset;               // master_repl_offset
+  ReplOffset last_write;           // The stream has no writes between this and `offset`.
+  // The position at which the loaded files ended, if it allows no partial resync. Otherwise the ID is none.
+  ReplicationId origin_id;
+  ReplOffset origin_offset;
   bool backlog_active = false;
   std::uint64_t backlog_size = 0;
   std::int64_t backlog_first_byte = 0;  // as redis counts: one more than the bytes before it

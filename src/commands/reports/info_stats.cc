@@ -124,6 +124,14 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   if (const std::string& error = from.facts.kept_copy_error; !error.empty())
     to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
   if (from.facts.keeps_copy_if_demoted) to.field("keeps_copy_if_demoted", 1);
+  if (!from.services.config->is_on_bus()) {
+    const ReplicationFacts stream = from.services.replication.replication_facts();
+    to.field("dataset_last_write_offset", stream.last_write.value);
+    if (!stream.origin_id.is_none()) {
+      to.field("dataset_origin_replid", stream.origin_id.view());
+      to.field("dataset_origin_offset", stream.origin_offset.value);
+    }
+  }
   write_append_only(facts, append_only, to);
   if (facts.fork_seconds_left) to.field("current_fork_eta_seconds", *facts.fork_seconds_left);
   if (facts.loading || facts.loading_beside) write_loading(facts, from.now.wall.value / 1000, to);

@@ -183,7 +183,7 @@ Error AofLoader::refuse_file(const File& file, std::string_view why) const {
 namespace {
 
 // Returns the replication ID and offset at the end of the file, by adding the number of bytes after the last
-// checksum record to that record's offset. The result is exact in cluster mode (see
+// checksum record to that record's offset. The result is exact if other servers may have the same stream (see
 // IncrFile::keep_offset_exact).
 std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader) {
   const auto& seal = reader.last_record();

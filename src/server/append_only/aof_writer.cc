@@ -44,21 +44,23 @@ void AofWriter::begin(Source from, std::unique_ptr<IncrFile> file, bool waits_fo
   owner_.on_fsynced(reported_fsync_);
 }
 
-// Makes `file` the current incremental file. In cluster mode the file must record exact replication offsets,
-// because a restarted primary compares its AOF's offset with its replicas' to detect lost writes.
+// Returns whether the file must record exact replication offsets. After a restart, a cluster primary or its
+// Sentinels compare the AOF's offset with those of the replicas to detect lost writes.
+bool AofWriter::needs_exact_offsets() const { return parts_.settings.is_on_bus() || owner_.has_backlog(); }
+
+// Makes `file` the current incremental file.
 void AofWriter::use_file(std::unique_ptr<IncrFile> file) {
   file_ = std::move(file);
   size_ = file_->size();
-  if (parts_.settings.is_on_bus()) file_->keep_offset_exact();
+  if (needs_exact_offsets()) file_->keep_offset_exact();
 }
 
-// In cluster mode, writes the current offset to the AOF if a replica has started replicating beyond the AOF's
+// Writes the current offset to the AOF if a replica has started replicating beyond the AOF's
 // last recorded offset. Pings advance the offset but are not written to the AOF. Without this record, a
 // restarted primary would wrongly conclude that the replica has writes that the AOF lacks.
 void AofWriter::record_replica_start() {
   const auto recorded = file_->end_offset();
-  if (!parts_.settings.is_on_bus() || !recorded || *recorded >= std::min(stream_->latest_start(), written_))
-    return;
+  if (!needs_exact_offsets() || !recorded || *recorded >= std::min(stream_->latest_start(), written_)) return;
   if (auto written = file_->record_position(position_at(written_)); !written) return fail(written.error());
   size_ = file_->size();
 }
@@ -388,6 +390,7 @@ void AofWriter::on_cron(MonoTime now, bool may_sync) {
     if (!holds_replies_) acks_.acknowledge(end_of_stream());
     update_gate();
   }
+  if (needs_exact_offsets()) file_->keep_offset_exact();
   if (is_busy()) return;
   const bool syncs = is_always() || (may_sync && parts_.settings.appendfsync != AppendFsync::kNo);
   if (error_.empty()) record_new_id(syncs);

@@ -59,6 +59,8 @@ class AofWriter final : public CommitSource {
     // Returns true if this node is a replica, so the stream comes from its primary and not from its own
     // clients.
     [[nodiscard]] virtual bool follows_primary() const = 0;
+    // Returns true if this node has a replication backlog, so other servers may have the same stream.
+    [[nodiscard]] virtual bool has_backlog() const = 0;
   };
   AofWriter(Parts parts, Owner& owner);
   ~AofWriter() override;
@@ -149,6 +151,7 @@ class AofWriter final : public CommitSource {
   void finish_switch(AofJob& job);
   void note_written(ReplOffset end);
   void report_commit();
+  [[nodiscard]] bool needs_exact_offsets() const;
   void use_file(std::unique_ptr<IncrFile> file);
   [[nodiscard]] IncrFile::Position position_at(ReplOffset offset) const { return {id_at_(offset), offset}; }
   void record_replica_start();

@@ -52,6 +52,7 @@ class AppendOnly::State final : private AofWriter::Owner {
   void on_job_finished() override { progress_listener(); }
   void on_sync_failed() override { rewriting.run(machine().schedule_restart()); }
   [[nodiscard]] bool follows_primary() const override { return parts.replication.follows_primary(); }
+  [[nodiscard]] bool has_backlog() const override { return parts.replication.stream().is_open(); }
 };
 
 AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)

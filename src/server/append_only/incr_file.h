@@ -62,7 +62,7 @@ class IncrFile {
   bool has_begun_ = false;
   std::atomic<std::uint64_t> synced_{0};
   bool has_checksum_ = false;
-  bool keeps_offset_exact_ = false;
+  std::atomic<bool> keeps_offset_exact_ = false;
   std::optional<ReplOffset> end_offset_;
   ReplicationId end_id_;
 };

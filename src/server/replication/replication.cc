@@ -79,6 +79,10 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     log_.restart(position->offset);
     ids_.on_loaded(position->id, position->offset, facts.replication.has_value());
     refresh_feed();
+  } else if (position && !facts.replication) {
+    // The replication ID stays new, but Sentinels can still compare this data with that of other servers.
+    log_.restart(position->offset);
+    unsealed_origin_ = {position->id, position->offset};
   }
   if (const auto& end = facts.position()) {
     adopt_ancestry(facts);
@@ -277,6 +281,7 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   ids_.on_replaced(id);
   adopt_ancestry(facts);
   remembered_.reset();
+  unsealed_origin_.reset();
   primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
   log_.open();
@@ -479,6 +484,11 @@ ReplicationFacts Replication::replication_facts() {
     facts.former_until = history_.former->until.value + 1;
   }
   facts.offset = log_.end();
+  facts.last_write = without_loaded_pings({history_.id, log_.end(), log_.last_write()}).last_write;
+  if (unsealed_origin_) {
+    facts.origin_id = unsealed_origin_->id;
+    facts.origin_offset = unsealed_origin_->until;
+  }
   facts.backlog_active = log_.is_open();
   facts.backlog_size = parts_.config->repl_backlog_size;
   facts.backlog_first_byte = log_.is_open() ? log_.backlog_start().value + 1 : 0;

@@ -216,6 +216,8 @@ class Replication final : public ReplicationActions,
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   std::optional<History::Former> loaded_position_;
+  // Outside a cluster: where the loaded files ended, if that allows no partial resync. A full sync clears it.
+  std::optional<History::Former> unsealed_origin_;
   DataStamp loaded_stamp_;
   // The position of the data when it was loaded or its stream broke. It holds until a client writes or a sync
   // begins, even if keys expire or the ID changes.
