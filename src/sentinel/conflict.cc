@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <skein/sentinel/datasets.h>
 #include <skein/sentinel/shard.h>
 
 namespace skein::sentinel {
@@ -23,7 +24,7 @@ bool has_all_of_others(const Instance& replica) {
   const auto& replicas = replica.shard.replicas;
   return std::all_of(replicas.begin(), replicas.end(), [&](const auto& other) {
     return other.get() == &replica || other->role == Role::kReplica || other->past.was_replaced ||
-           !other->history || other->history->is_blank() || replica.history->holds(*other->history);
+           !other->history || other->history->is_blank() || has_all_writes(replica, *other);
   });
 }
 
@@ -55,7 +56,8 @@ bool has_only_booted_first(const Instance& replica, const Instance& primary) {
   if (replica.past.promoted_manually || own.previous_id.empty() || !own.keeps_copy_if_demoted) return false;
   if (own.previous_id != replica.past.replaced_id) return false;
   // An AOF can lose its replication ID and offset in a crash, but unlike a snapshot it is up to date.
-  if (other.previous_id.empty() ? !other.has_loaded_aof : other.previous_end < own.previous_end) return false;
+  if (other.previous_id.empty() ? !other.has_loaded_aof : began_with_older_data(primary, replica))
+    return false;
   if (replica.info_at > replica.started + kLongestUnattended) return false;
   return primary.started <= replica.started + kStartedTogether;
 }
@@ -72,16 +74,6 @@ Conflict check_without_primary(const Instance& replica) {
 
 }  // namespace
 
-bool History::reaches(const std::string& history, std::uint64_t offset) const {
-  return (history == id && offset <= end) ||
-         (!previous_id.empty() && history == previous_id && offset <= previous_end);
-}
-
-bool History::holds(const History& other) const {
-  if (!other.has_grown() && reaches(other.previous_id, other.previous_end)) return true;
-  return other.has_backlog && reaches(other.id, other.end);
-}
-
 Conflict check_conflict(const Instance& replica) {
   const Instance& primary = *replica.shard.primary;
   // Servers before Redis 4.0 report no replication ID.
@@ -94,10 +86,10 @@ Conflict check_conflict(const Instance& replica) {
   if (!primary.history) return Conflict::kNone;
   const History& own = *replica.history;
   const History& other = *primary.history;
-  if (other.holds(own)) return Conflict::kNone;
+  if (has_all_writes(primary, replica)) return Conflict::kNone;
   if (other.is_blank()) return has_all_of_others(replica) ? Conflict::kHasAll : Conflict::kDiverged;
   if (!promoted_manually(replica, primary)) return Conflict::kNone;
-  if (own.holds(other) && has_all_of_others(replica)) return Conflict::kHasAll;
+  if (has_all_writes(replica, primary) && has_all_of_others(replica)) return Conflict::kHasAll;
   if (has_only_booted_first(replica, primary)) return Conflict::kNone;
   return own.has_grown() || replica.past.promoted_manually ? Conflict::kDiverged : Conflict::kNone;
 }

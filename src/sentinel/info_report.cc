@@ -69,6 +69,12 @@ void read_history(std::string_view name, std::string_view value, History& histor
   } else if (name == "second_repl_offset") {
     // Subtract one, because second_repl_offset is the first offset after the previous replication history.
     history.previous_end = offset() - (offset() > 0 ? 1 : 0);
+  } else if (name == "dataset_last_write_offset") {
+    history.last_write = offset();
+  } else if (name == "dataset_origin_replid") {
+    if (is_run_id(value)) history.origin_id = value;
+  } else if (name == "dataset_origin_offset") {
+    history.origin_end = offset();
   } else if (name == "repl_backlog_active") {
     history.has_backlog = value == "1";
   } else if (name == "keeps_copy_if_demoted") {
@@ -125,7 +131,6 @@ InfoReport read_info(std::string_view info) {
     }
   }
   if (report.is_loading) report.has_keys.reset();
-  if (report.aof_enabled) report.end_of_data.reset();
   report.restart_loses_id = report.restart_loses_id || report.aof_enabled;
   history.is_untouched = unwritten == 2;
   history.has_keys = report.has_keys.value_or(false);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/sentinel/datasets.h>
 #include <skein/sentinel/shard.h>
 
 namespace skein::sentinel {
@@ -30,8 +31,7 @@ bool is_promoted_replica(const Instance& replica, const InfoReport& report) {
 bool has_link_to_shard(const Instance& replica, const InfoReport& report) {
   const Shard& shard = replica.shard;
   const auto is_known = [&](const std::string& id) {
-    return !id.empty() &&
-           (id == replica.membership.replication_id || std::ranges::count(shard.histories, id) > 0);
+    return !id.empty() && (id == replica.membership.replication_id || is_known_history(shard, id));
   };
   if (!report.run_id.empty() && report.run_id == replica.membership.run_id) return true;
   if (report.history && (is_known(report.history->id) || is_known(report.history->previous_id))) return true;

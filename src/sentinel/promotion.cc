@@ -7,17 +7,30 @@
 
 #include <skein/base/text.h>
 #include <skein/sentinel/conflict.h>
+#include <skein/sentinel/datasets.h>
 
 namespace skein::sentinel {
 
 namespace {
 
-// Returns the sort key for promotion, lowest first. If the primary is up, the replica catches up during the
-// primary's FAILOVER command, so a working disk matters more than the offset.
-auto rank(const Instance& replica) {
-  const bool catches_up = !replica.shard.primary->is_down;
-  return std::tuple(replica.priority, catches_up && replica.disk_fails, UINT64_MAX - replica.offset,
-                    replica.disk_fails, replica.run_id.empty(), to_lower(replica.run_id));
+// Returns whether `replica` should be promoted rather than `other`. If the primary is up, the replica catches
+// up during the primary's FAILOVER command, so a working disk matters more than the data.
+bool ranks_before(const Instance& replica, const Instance& other) {
+  if (was_emptied(replica, other) || was_emptied(other, replica)) return replica.has_keys;
+  if (replica.priority != other.priority) return replica.priority < other.priority;
+  if (!replica.shard.primary->is_down && replica.disk_fails != other.disk_fails) return other.disk_fails;
+  if (has_better_data(replica, other)) return true;
+  if (has_better_data(other, replica)) return false;
+  const auto tie_breaker = [](const Instance& one) {
+    return std::tuple(one.disk_fails, one.run_id.empty(), to_lower(one.run_id));
+  };
+  return tie_breaker(replica) < tie_breaker(other);
+}
+
+bool has_replica(const Shard& shard, const Periods& periods, MonoTime now, Eligibility fitness) {
+  return std::ranges::any_of(shard.replicas, [&](const auto& replica) {
+    return check_replica(*replica, periods, now) == fitness;
+  });
 }
 
 std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, MonoTime now,
@@ -25,24 +38,31 @@ std::shared_ptr<Instance> best_of(const Shard& shard, const Periods& periods, Mo
   std::shared_ptr<Instance> best;
   for (const auto& replica : shard.replicas) {
     if (check_replica(*replica, periods, now) != fitness) continue;
-    if (best == nullptr || rank(*replica) < rank(*best)) best = replica;
+    if (best == nullptr || ranks_before(*replica, *best)) best = replica;
   }
   return best;
 }
 
-// If an eligible replica already reports the primary role and has strictly more writes than `best`, returns
-// that replica. Otherwise returns `best`. A newly started Sentinel does not know that such a server was
-// promoted. The server reports no slave_repl_offset, so the comparison uses replication histories instead.
+// Returns the server to promote instead of `best`, the best eligible replica, or else `best` itself.
 std::shared_ptr<Instance> ahead_of(std::shared_ptr<Instance> best, const Periods& periods, MonoTime now) {
-  for (const auto& other : best->shard.replicas) {
-    if (other->role != Role::kPrimary || !other->history || !best->history) continue;
-    if (check_replica(*other, periods, now) != Eligibility::kEligible) continue;
-    History behind = *best->history;
-    // History::holds() trusts an offset only if `has_backlog` is set, so set the flag for a replica. A
-    // replica's offset is exact even without a backlog, as in a redis-server that has just loaded its RDB
-    // file.
-    behind.has_backlog |= best->role == Role::kReplica;
-    if (other->history->holds(behind) && !behind.holds(*other->history)) best = other;
+  const Shard& shard = best->shard;
+  for (const auto& other : shard.replicas) {
+    const Eligibility fitness = check_replica(*other, periods, now);
+    // Old data, or data with an unknown replication ID, does not justify a failover. It can still be better
+    // than that of an eligible server, such as a former primary that has restarted empty and accepted a
+    // write.
+    const bool is_usable = fitness == Eligibility::kLinkDownTooLong || fitness == Eligibility::kLacksData;
+    const bool has_more_data = shard.primary->is_down && is_usable && other->has_keys && other->history &&
+                               other->priority <= best->priority && has_better_data(*other, *best);
+    // A server in the primary role reports no priority, and a newly started Sentinel does not know whether an
+    // operator has promoted it.
+    const auto beats_it = [&](const auto& one) {
+      return check_replica(*one, periods, now) == Eligibility::kEligible && has_better_data(*one, *other);
+    };
+    const bool is_promoted = fitness == Eligibility::kEligible && other->role == Role::kPrimary &&
+                             compare_servers(*other, *best) == DatasetOrder::kAhead &&
+                             std::ranges::none_of(shard.replicas, beats_it);
+    if (has_more_data || is_promoted) best = other;
   }
   return best;
 }
@@ -115,8 +135,8 @@ std::shared_ptr<Instance> find_successor(const Shard& shard) {
 std::optional<MonoTime> data_wait_deadline(const Shard& shard, const Periods& periods, MonoTime now) {
   const Instance& primary = *shard.primary;
   if (!primary.is_down || shard.is_forced || find_manual_primary(shard) != nullptr) return std::nullopt;
-  if (best_of(shard, periods, now, Eligibility::kEligible) != nullptr ||
-      best_of(shard, periods, now, Eligibility::kLacksData) == nullptr)
+  if (has_replica(shard, periods, now, Eligibility::kEligible) ||
+      !has_replica(shard, periods, now, Eligibility::kLacksData))
     return std::nullopt;
   const MonoTime until = primary.went_down + shard.settings.failover_timeout;
   return now < until ? std::optional(until) : std::nullopt;

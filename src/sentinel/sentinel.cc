@@ -127,6 +127,7 @@ void Sentinel::watch(Instance& instance) {
 }
 
 void Sentinel::watch(Shard& shard) {
+  parts_->elections.expire_vote(shard);
   watch(*shard.primary);
   if (!state_->in_tilt()) {
     parts_->detector.update_odown(shard);

@@ -207,6 +207,7 @@ integration_test(scripts/slow_scripts_test 240)
 
 integration_test(sentinel/primary_names_test 30)
 integration_test(sentinel/sentinel_by_hand_test 300 SHARDS 2)
+integration_test(sentinel/sentinel_datasets_test 180)
 integration_test(sentinel/sentinel_faults_test 300 ARGS --faults 4)
 integration_test(sentinel/sentinel_members_test 240 QUICK)
 integration_test(sentinel/sentinel_stop_test 240 SHARDS 2)

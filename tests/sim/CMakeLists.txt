@@ -33,7 +33,7 @@ endfunction()
 
 skein_sim_test(sim sim_tests ${sim_test_sources})
 
-# Sentinels, over servers that only do what a Sentinel sees of them.
+# Sentinels over standalone servers.
 file(GLOB sentinel_sources CONFIGURE_DEPENDS sentinel/*.cc)
 set(sentinel_test_sources ${sentinel_sources})
 list(FILTER sentinel_test_sources INCLUDE REGEX "_test\\.cc$")

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace skein::sentinel {
@@ -17,6 +18,11 @@ struct History {
   bool has_keys = false;
   bool has_loaded_aof = false;  // The server is known to have loaded keys from an AOF.
   bool keeps_copy_if_demoted = false;
+  // Only Skein reports the remaining fields.
+  std::optional<std::uint64_t> last_write{};  // The stream has no writes between this offset and `end`.
+  // Where the AOF ended from which the server has restarted, if that did not restore a replication ID.
+  std::string origin_id{};
+  std::uint64_t origin_end = 0;
 
   // Returns whether the server may have accepted writes under its current replication ID. False positives are
   // possible, because PINGs to replicas also advance the offset.
@@ -28,11 +34,9 @@ struct History {
   [[nodiscard]] bool is_blank() const {
     return !has_keys && (previous_id.empty() || (previous_end == 0 && !has_grown()));
   }
-  // Returns whether this server has every write that `other` has.
-  [[nodiscard]] bool holds(const History& other) const;
-
- private:
-  [[nodiscard]] bool reaches(const std::string& history, std::uint64_t offset) const;
+  // Returns whether a server with an AOF is known to have loaded no keys. Redis counts only those in the
+  // AOF's base file.
+  [[nodiscard]] bool started_empty() const { return last_write && !has_loaded_aof; }
 };
 
 }  // namespace skein::sentinel

@@ -24,10 +24,8 @@ struct InfoReport {
   std::vector<Listed> replicas;
   milliseconds link_down{0};     // How long a replica's link to its primary has been down.
   std::optional<bool> has_keys;  // Unset if INFO has no keyspace section or the server is loading.
-  // A primary's replication offset. Unset if the AOF is enabled, because a restart from an AOF restores more
-  // data than the offset indicates.
-  std::optional<std::uint64_t> end_of_data;
-  std::optional<History> history;  // Unset if INFO has no replication ID or the server is loading.
+  std::optional<std::uint64_t> end_of_data;  // A primary's replication offset.
+  std::optional<History> history;            // Unset if INFO has no replication ID or the server is loading.
   bool is_loading = false;
   bool aof_enabled = false;
   // True if the server uses an AOF or is older than Redis 7.0. After a restart, such a server may have its

@@ -93,9 +93,18 @@ struct Instance : std::enable_shared_from_this<Instance> {
   bool awaits_keyspace = false;  // The server has restarted and has not reported its keyspace yet.
   // This Sentinel has seen neither a restart of this server nor a failover to it.
   bool is_first_seen = true;
-  std::optional<std::uint64_t> end_of_data;  // A primary's replication offset; see InfoReport.
+  std::optional<std::uint64_t> end_of_data;  // A primary's replication offset.
+  bool aof_enabled = false;
   bool is_loading = false;
   bool disk_fails = false;
+  // A restart of the primary, for as long as this Sentinel compares its data with that of the replicas.
+  struct Restart {
+    std::string id_before;  // The replication ID of the previous process, or empty if it is unknown.
+    bool had_keys = false;
+    MonoTime serves_since{};  // The process has accepted no writes before this time.
+    MonoTime seen{};          // When it was first seen with its data loaded.
+  };
+  std::optional<Restart> restart;
   // When the primary was found to have restarted with less data than its replicas.
   std::optional<MonoTime> lost_data;
   // When the replicas lost their link to this primary. This field is set only if the primary restarted empty
@@ -104,13 +113,15 @@ struct Instance : std::enable_shared_from_this<Instance> {
   // When the primary announced its shutdown. The primary counts as down while this field is set.
   std::optional<MonoTime> goodbye;
   std::optional<History> history;
-  MonoTime started{};      // The server's start time, computed from its reported uptime.
+  std::string last_primary_id;  // Its last known replication ID as the primary of the shard, or empty.
+  MonoTime started{};           // The server's start time, computed from its reported uptime.
   MonoTime last_silent{};  // The last time at which the server had been unresponsive for several seconds.
   milliseconds link_down{0};
   std::string primary_host;
   int primary_port = 0;
   MonoTime primary_since{};
   bool link_is_up = false;
+  bool was_linked = false;   // The replication link has been up since the server started.
   bool was_in_sync = false;  // The replica has completed a sync, and has not restarted empty since.
   bool lacks_data = false;   // The replica has no complete copy of its primary's dataset.
   MonoTime got_data{};       // When the replica first reported a complete dataset after lacking one.

@@ -1,5 +1,6 @@
-// Selects the replica to promote. The ranking follows redis-sentinel, but each rejected replica gets a
-// reason, and a replica without data is not selected while another running server has the data.
+// Selects the replica to promote. Unlike in redis-sentinel, the ranking compares replication histories,
+// each rejected replica gets a reason, and a replica without data is not selected while another running
+// server has the data.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +45,7 @@ enum class Eligibility : std::uint8_t {
                                                          MonoTime now);
 
 // Returns the replica to promote, or null. A manually promoted replica comes first, then one that has already
-// swapped roles with the primary. Other eligible replicas are ranked by lowest priority, highest offset, a
+// swapped roles with the primary. Other eligible replicas are ranked by lowest priority, has_better_data(), a
 // working disk, and lowest run ID. If the only candidates lack the primary's data, the result is null until
 // data_wait_deadline(). After that deadline, a replica without data is chosen if no running replica has data;
 // otherwise a long-disconnected replica is chosen.

@@ -39,6 +39,7 @@ struct Shard {
   Members aliases;  // Additional addresses of the primary and the replicas.
 
   std::vector<std::string> histories;  // The latest replication IDs that the shard's primaries reported.
+  std::vector<History> branches;       // The latest reports of any member that link one ID to an earlier one.
 
   // Describes a command that an instance rejected as unknown or denied by an ACL.
   struct Refusal {
@@ -56,7 +57,7 @@ struct Shard {
   Epoch config_epoch;
   std::string vote;  // The run ID of the leader that this Sentinel voted for.
   Epoch vote_epoch;
-  std::optional<MonoTime> voted_at;  // When this Sentinel last voted for another Sentinel.
+  std::optional<MonoTime> voted_at;  // When this Sentinel voted for another one, if that was recently.
 
   FailoverStep step = FailoverStep::kNone;
   Epoch failover_epoch;

@@ -25,6 +25,9 @@ constexpr std::string_view kVacated = "#skein:vacated";
 // Starts a configuration line that persists RoleHistory::replaced_id. The arguments are <name> <host> <port>
 // <replication ID>.
 constexpr std::string_view kReplaced = "#skein:replaced";
+// Starts a configuration line that persists a recent vote, after which other candidates are refused. The
+// arguments are <name> <run ID> <epoch>.
+constexpr std::string_view kVoted = "#skein:voted";
 constexpr std::string_view kNoSuchShard = "No such master with specified name.";
 
 constexpr std::array<std::string_view, 9> kGlobal{
@@ -191,7 +194,13 @@ Result<void> ConfigCodec::read_member(Shard& shard, const Words& words) {
 
 void ConfigCodec::read_marker(const Words& words) {
   if (words.size() < 4) return;
-  const Shard* const shard = members_.find(words[1]);
+  Shard* const shard = members_.find(words[1]);
+  if (shard != nullptr && words[0] == kVoted && is_run_id(words[2]) &&
+      words[3] == text_of(shard->vote_epoch)) {
+    shard->vote = words[2];
+    shard->voted_at = state_.now.mono;
+    return;
+  }
   const auto address = members_.read_address(words[2], static_cast<int>(number_of(words[3])));
   if (shard == nullptr || !address) return;
   const auto replica = members_.find_replica(*shard, *address);
@@ -245,6 +254,8 @@ void ConfigCodec::write_shard(const Shard& shard, std::vector<Words>& lines) con
     add("master-reboot-down-after-period", text_of(settings.reboot_down_after));
   add("config-epoch", text_of(shard.config_epoch));
   add("leader-epoch", text_of(shard.vote_epoch));
+  if (shard.voted_at && !shard.vote.empty())
+    lines.push_back({std::string(kVoted), shard.name, shard.vote, text_of(shard.vote_epoch)});
   for (const auto& replica : shard.replicas) {
     // The promoted replica is already in the `monitor` line, so list the old primary as a replica instead.
     const Address& address =

@@ -57,6 +57,12 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
   return {shard.vote, shard.vote_epoch};
 }
 
+void Elections::expire_vote(Shard& shard) {
+  if (!shard.voted_at || state_.since(*shard.voted_at) < state_.periods.election / 2) return;
+  shard.voted_at.reset();
+  if (!shard.vote.empty()) state_.save_soon();
+}
+
 // Returns whether this Sentinel, or another one that it recently voted for, is about to promote a replica.
 // Voting for `candidate` in a newer epoch could then elect a second leader.
 bool Elections::has_other_leader(const Shard& shard, const std::string& candidate) const {

@@ -29,6 +29,8 @@ class Elections {
   // no higher epochs for later elections.
   [[nodiscard]] bool is_credible(Epoch epoch) const;
   void learn_epoch(Epoch epoch, const Shard& shard);
+  // Removes a vote from the configuration file once it no longer keeps other candidates from being elected.
+  void expire_vote(Shard& shard);
 
  private:
   [[nodiscard]] bool has_other_leader(const Shard& shard, const std::string& candidate) const;

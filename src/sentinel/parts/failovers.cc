@@ -8,6 +8,7 @@
 #include <skein/base/text.h>
 #include <skein/sentinel/attempt.h>
 #include <skein/sentinel/conflict.h>
+#include <skein/sentinel/datasets.h>
 #include <skein/sentinel/promotion.h>
 
 namespace skein::sentinel {
@@ -20,6 +21,8 @@ namespace {
 constexpr milliseconds kHandoverTime{5000};
 // The extra time allowed for the result of FAILOVER to show in INFO.
 constexpr milliseconds kHandoverEnd{1000};
+// How long the selection waits for the INFO replies of all replicas.
+constexpr milliseconds kSlowestInfo{500};
 
 milliseconds handover_time(const Shard& shard) {
   return std::min(kHandoverTime, std::max(shard.settings.failover_timeout / 2, milliseconds{1}));
@@ -40,13 +43,21 @@ bool can_be_reconfigured(const Instance& replica) {
   return replica.link->is_open() && replica.has_info() && !replica.membership.is_excluded();
 }
 
-// Returns whether a full sync could empty the replica at any moment. That is the case if it has missed a
-// failover, and the former primary has restarted without its data.
-bool may_be_emptied(const Instance& replica) {
+// Returns whether a full sync could discard writes of the replica at any moment. That is the case if it has
+// missed a failover, and the former primary has restarted with less data.
+bool may_be_overwritten(const Instance& replica) {
   return replica.role == Role::kReplica && replica.has_keys &&
          std::ranges::any_of(replica.shard.replicas, [&](const auto& other) {
-           return other->role == Role::kPrimary && other->lacks_data && replica.follows(other->address);
+           return replica.follows(other->address) && other->history && !has_all_writes(*other, replica);
          });
+}
+
+// Returns whether a replica that seems reachable has not answered INFO since the selection began.
+bool awaits_info(const Shard& shard) {
+  return std::ranges::any_of(shard.replicas, [&](const auto& replica) {
+    return !replica->is_down && replica->link->is_open() && replica->has_info() && replica->priority != 0 &&
+           replica->info_at <= shard.step_since;
+  });
 }
 
 }  // namespace
@@ -188,6 +199,10 @@ void Failovers::start_selection(Shard& shard) {
 }
 
 void Failovers::choose(Shard& shard) {
+  // The replica with the most data may not be the first to reply.
+  if (shard.primary->is_down && !shard.primary->goodbye && state_.since(shard.step_since) < kSlowestInfo &&
+      awaits_info(shard))
+    return;
   const auto replica = choose_replica(shard, state_.periods, state_.now.mono);
   const bool is_manual = replica != nullptr && replica == find_manual_primary(shard);
   const bool is_late = state_.since(shard.step_since) > 3 * state_.periods.ping;
@@ -205,8 +220,10 @@ void Failovers::choose(Shard& shard) {
     if (is_late) cancel(shard, "-failover-abort-no-good-slave");
     return;
   }
-  // Disconnect the replica from the empty server, and check in a new INFO reply that it still has its data.
-  if (shard.primary->is_down && shard.promoted == nullptr && may_be_emptied(*replica)) {
+  // Disconnect the replica from that server, and check in a new INFO reply that it still has its data.
+  // Each replica is asked only once, because it may refuse.
+  if (shard.primary->is_down && replica->order.sent < shard.primary->went_down &&
+      may_be_overwritten(*replica)) {
     shard.promoted = replica;
     send_role(*replica, &shard.primary->address);
     state_.emit(Level::kNotice, "+fix-slave-config", *replica);

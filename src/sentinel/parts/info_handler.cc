@@ -8,6 +8,7 @@
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/sentinel/conflict.h>
+#include <skein/sentinel/datasets.h>
 
 namespace skein::sentinel {
 
@@ -17,6 +18,9 @@ using Reconfiguration = Instance::Reconfiguration;
 namespace {
 
 constexpr std::size_t kMaxInfoSize = 64UL * 1024;  // The maximum size of a cached INFO reply.
+// For this long after its restart, a primary that has lost writes is replaced even if it has accepted new
+// ones.
+constexpr seconds kJustStarted{10};
 
 // Returns whether a replica whose replication link is down lacks its primary's data.
 bool lacks_data(const Instance& replica, const InfoReport& report) {
@@ -26,7 +30,7 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
   // If no primary of this shard has reported the replica's replication ID, the replica's keys came from
   // elsewhere. A replica with an AOF is exempt, because loading an AOF restores the keys but not the ID.
   return !replica.was_in_sync && !report.aof_enabled && report.history && !histories.empty() &&
-         std::find(histories.begin(), histories.end(), report.history->id) == histories.end();
+         !continues_known_history(replica.shard, *report.history);
 }
 
 // Returns whether the replica is empty because it synced from another server than the primary. That happens
@@ -34,22 +38,19 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
 bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
   if (!report.history || report.history->has_keys || !shard.primary->has_keys || shard.histories.empty())
     return false;
-  // If the replica is at offset 0 of a replication ID other than the primary's, it has no data. This holds
-  // even if the ID is in `shard.histories`: promoting a replica of the empty server adds that server's ID to
-  // the list.
-  const auto& current = shard.primary->history;
-  if (report.history->end == 0 && current && current->id != report.history->id) return true;
-  return std::ranges::none_of(shard.histories, [&](const std::string& id) {
-    return id == report.history->id || id == report.history->previous_id;
-  });
+  // An earlier ID of the shard proves nothing, because promoting a replica of the empty server makes that
+  // server's ID one of them.
+  const std::string& current = shard.primary->last_primary_id;
+  if (current.empty()) return !continues_known_history(shard, *report.history);
+  return current != report.history->id && current != report.history->previous_id;
 }
 
 // Returns whether the replica has data that the primary lacks. `had_keys` says whether the primary may have
 // had keys before it restarted.
-bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
+bool has_more(const Instance& replica, const Instance& primary, bool had_keys, bool has_just_started) {
   if (replica.is_down || replica.lacks_data) return false;
   const bool has_what_is_gone = had_keys && !primary.has_keys && replica.has_keys;
-  return has_what_is_gone || (primary.end_of_data && *primary.end_of_data < replica.offset);
+  return has_what_is_gone || has_lost_writes(replica, has_just_started);
 }
 
 // Detects data loss in a primary restart that this Sentinel did not observe. Data was lost if all replicas
@@ -57,7 +58,7 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys) {
 // data than the primary. Returns the time of the last disconnect in that case, and nullopt otherwise.
 // Replicas that were disconnected much earlier are ignored, because they do not show what data the primary
 // had when it stopped.
-std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
+std::optional<MonoTime> find_unseen_loss(const Shard& shard, bool has_just_started) {
   constexpr seconds kRounding{1};  // INFO reports times in whole seconds.
   const Instance& primary = *shard.primary;
   const auto cut_off_at = [&](const Instance& replica) -> std::optional<MonoTime> {
@@ -73,7 +74,7 @@ std::optional<MonoTime> find_unseen_loss(const Shard& shard) {
   if (!primary.history || !last || *last > primary.started + kRounding) return std::nullopt;
   const bool is_lost = std::any_of(shard.replicas.begin(), shard.replicas.end(), [&](const auto& replica) {
     return cut_off_at(*replica) >= *last - 2 * kRounding &&
-           has_more(*replica, primary, primary.history->is_blank());
+           has_more(*replica, primary, primary.history->is_blank(), has_just_started);
   });
   return is_lost ? last : std::nullopt;
 }
@@ -95,6 +96,7 @@ void InfoHandler::on_info(Instance& server, const std::string& text) {
   resolver_.note(server, report);
   note(server, report);
   if (report.role) note_role(server, *report.role);
+  update_lost_data(server.shard);
   note_unseen_restart(server.shard);
   if (state_.in_tilt() || !report.role) return;
   resolver_.on_info(server);
@@ -138,9 +140,12 @@ bool InfoHandler::update_membership(Instance& replica, const InfoReport& report)
 }
 
 void InfoHandler::note(Instance& server, const InfoReport& report) {
-  if (note_run_id(server, report.run_id)) server.awaits_keyspace = true;
+  if (note_run_id(server, report.run_id)) {
+    server.awaits_keyspace = true;
+    if (server.kind == Kind::kPrimary) note_restart(server);
+  }
   note_sync(server, report);
-  if (report.has_keys) note_data(server, report);
+  note_data(server, report);
   if (server.kind == Kind::kPrimary) {
     for (const InfoReport::Listed& listed : report.replicas) {
       const auto address = members_.read_address(listed.host, listed.port);
@@ -155,6 +160,7 @@ void InfoHandler::note(Instance& server, const InfoReport& report) {
     }
   }
   server.link_down = report.link_down;
+  server.was_linked = !report.was_never_linked;
   server.disk_fails = report.disk_fails;
   if ((report.primary_host && *report.primary_host != server.primary_host) ||
       (report.primary_port && *report.primary_port != server.primary_port))
@@ -181,12 +187,11 @@ bool InfoHandler::note_run_id(Instance& server, const std::string& run_id) {
   return has_restarted;
 }
 
-void InfoHandler::note_history(Shard& shard, const std::string& id) {
-  constexpr std::size_t kKept = 16;
-  auto& histories = shard.histories;
-  if (id.empty() || std::find(histories.begin(), histories.end(), id) != histories.end()) return;
-  if (histories.size() >= kKept) histories.erase(histories.begin());
-  histories.push_back(id);
+void InfoHandler::note_restart(Instance& primary) {
+  // If the previous process had lost data too, keep comparing with the one before it.
+  if (!primary.restart || !primary.lost_data)
+    primary.restart = {.id_before = primary.last_primary_id, .had_keys = primary.has_keys};
+  primary.restart->serves_since = primary.started;
 }
 
 void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
@@ -194,12 +199,9 @@ void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
   // Skip the checks if INFO does not show whether the server has keys. The keyspace section may be missing in
   // other implementations, and is incomplete during loading.
   if (!report.has_keys) return;
-  if (server.kind == Kind::kPrimary) {
-    if (report.role != Role::kPrimary) return;
-    if (!report.history) return;
-    note_history(server.shard, report.history->previous_id);
-    return note_history(server.shard, report.history->id);
-  }
+  const bool is_primary = server.kind == Kind::kPrimary || server.is_promoted;
+  if (report.history) note_history(server, is_primary && report.role == Role::kPrimary);
+  if (server.kind == Kind::kPrimary) return;
   const bool lacked_data = server.lacks_data;
   if (report.role == Role::kPrimary) {
     // This may be a former primary that restarted empty and has not been converted to a replica yet.
@@ -211,41 +213,53 @@ void InfoHandler::note_sync(Instance& server, const InfoReport& report) {
         (!*report.link_is_up && lacks_data(server, report)) || was_emptied_by_another(server.shard, report);
   }
   if (lacked_data && !server.lacks_data) server.got_data = state_.now.mono;
-  // A primary that restarted with missing data stops counting as down once no replica has that data either.
-  const auto has_data = [](const auto& replica) { return !replica->is_down && !replica->lacks_data; };
-  if (!lacked_data && server.lacks_data && std::ranges::none_of(server.shard.replicas, has_data))
-    server.shard.primary->lost_data.reset();
+}
+
+void InfoHandler::note_data(Instance& server, const InfoReport& report) {
+  if (server.restart && server.awaits_keyspace) {
+    server.restart->seen = state_.now.mono;
+    if (report.is_loading) server.restart->serves_since = state_.now.mono;
+  }
+  if (!report.has_keys) return;
+  server.awaits_keyspace = false;
+  server.has_keys = *report.has_keys;
+  server.end_of_data = report.end_of_data;
+  server.aof_enabled = report.aof_enabled;
+  // From now on, only a client can have emptied the server.
+  if (server.restart && server.has_keys) server.restart->had_keys = false;
 }
 
 // Detects a primary that restarted with less data than its replicas. Such a primary counts as down until a
-// replica is promoted, because the replicas would otherwise resync from it and lose data.
-void InfoHandler::note_data(Instance& server, const InfoReport& report) {
-  const bool has_restarted = std::exchange(server.awaits_keyspace, false);
-  const bool had_keys = std::exchange(server.has_keys, *report.has_keys);
-  server.end_of_data = report.end_of_data;
-  if (server.kind != Kind::kPrimary || server.is_first_seen) return;
-  const auto& replicas = server.shard.replicas;
-  const bool has_lost = std::any_of(replicas.begin(), replicas.end(), [&](const auto& replica) {
-    return has_more(*replica, server, had_keys);
+// replica is promoted, because the replicas would otherwise resync from it and lose data. The check is
+// repeated on each INFO reply, because a replica's previous reply can be older than the lost writes.
+void InfoHandler::update_lost_data(Shard& shard) {
+  Instance& primary = *shard.primary;
+  if (!primary.restart || primary.awaits_keyspace) return;
+  const Instance::Restart& restart = *primary.restart;
+  const bool has_just_started = state_.since(restart.serves_since) <= kJustStarted;
+  const bool is_over = primary.lost_data ? state_.since(std::max(*primary.lost_data, restart.seen)) >=
+                                               shard.settings.failover_timeout
+                                         : state_.since(restart.seen) > kJustStarted;
+  const bool has_lost = !is_over && std::ranges::any_of(shard.replicas, [&](const auto& replica) {
+    return has_more(*replica, primary, restart.had_keys, has_just_started);
   });
-  if (!has_lost) server.lost_data.reset();
-  if (has_restarted && has_lost) note_loss(server);
+  if (!has_lost) primary.lost_data.reset();
+  if (has_lost && primary.lost_data < restart.seen) note_loss(primary);
+  if (is_over) primary.restart.reset();
 }
 
 // Detects a restart of the primary when this Sentinel never saw its previous run ID, for example because both
 // started together. The evidence is that the replication links have been down for longer than the primary's
 // uptime. The check is repeated on each INFO reply, because the replicas reply at different times.
 void InfoHandler::note_unseen_restart(Shard& shard) {
-  // Only a primary that started within this time is marked as down. Later, a failover could lose new writes
-  // that the primary has accepted.
-  constexpr seconds kJustStarted{10};
   Instance& primary = *shard.primary;
   if (!primary.is_first_seen || primary.role != Role::kPrimary || shard.in_failover()) return;
-  const auto away_since = find_unseen_loss(shard);
+  const bool has_just_started = state_.since(primary.started) <= kJustStarted;
+  const auto away_since = find_unseen_loss(shard, has_just_started);
   if (!away_since) {
     primary.lost_data.reset();
     primary.away_since.reset();
-  } else if (!primary.lost_data && state_.since(primary.started) <= kJustStarted) {
+  } else if (!primary.lost_data && has_just_started) {
     // If the primary is empty, set `away_since`, which makes replicas eligible although their links have been
     // down for long. A primary with data must not be replaced by such a replica.
     if (primary.history->is_blank()) primary.away_since = away_since;

@@ -31,9 +31,10 @@ class InfoHandler {
   void note(Instance& server, const InfoReport& report);
   // Records the run ID, and returns whether it shows that the server has restarted.
   bool note_run_id(Instance& server, const std::string& run_id);
-  void note_history(Shard& shard, const std::string& id);
+  void note_restart(Instance& primary);
   void note_sync(Instance& server, const InfoReport& report);
   void note_data(Instance& server, const InfoReport& report);
+  void update_lost_data(Shard& shard);
   void note_unseen_restart(Shard& shard);
   void note_loss(Instance& primary);
   void note_role(Instance& server, Role role);

@@ -154,7 +154,7 @@ void Links::send_due(Instance& instance) {
   // Poll a replica's INFO every second while it may have to be promoted, or has been promoted externally. Do
   // the same for a loading primary, because its replicas will resync within seconds after the loading ends.
   const bool closely = instance.kind == Instance::Kind::kReplica
-                           ? shard.is_objectively_down || shard.in_failover() ||
+                           ? shard.is_objectively_down || shard.in_failover() || shard.primary->restart ||
                                  instance.link_down.count() != 0 || instance.lacks_data ||
                                  instance.membership.is_excluded() || instance.role == Role::kPrimary
                            : instance.is_loading;

@@ -211,8 +211,14 @@ void Members::switch_primary(Shard& shard, Address to) {
   };
   for (const auto& replica : shard.replicas) add(*replica);
   add(*shard.primary);
+  const auto promoted = shard.step >= FailoverStep::kReconfigureReplicas ? shard.promoted : nullptr;
   reset(shard, false);
   set_primary(shard, std::move(to));
+  // The new primary may fail before it answers INFO again.
+  if (promoted != nullptr && promoted->address.is_same_endpoint(shard.primary->address)) {
+    shard.primary->last_primary_id = promoted->last_primary_id;
+    shard.primary->has_keys = promoted->has_keys;
+  }
   shard.primary->is_first_seen = false;
   for (const Address& address : replicas) {
     if (const Instance* replica = add_replica(shard, address))

@@ -85,7 +85,7 @@ SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed) {
   world.run_for(seconds{6});
   world.start(0, Server::Left::kNothing);
   world.start(2);
-  if (!world.run_until([&] { return world.server(2).data().is_empty(); }, seconds{10}))
+  if (!world.run_until([&] { return world.server(2).is_empty(); }, seconds{10}))
     world.fail("the replica kept its data");
   world.kill(1);
   world.run_for(seconds{20});
@@ -107,7 +107,7 @@ SentinelRun run_empty_sync_after_selection(std::uint64_t seed) {
   world.kill(1);
   world.pause(await_step(world, FailoverStep::kSendPromotion), milliseconds{1500});
   world.run_for(seconds{10});
-  if (world.primary() != 2 || world.server(2).data().is_empty())
+  if (world.primary() != 2 || world.server(2).is_empty())
     world.fail("the replica was not promoted with its data");
   return heal_and_finish(world);
 }
@@ -208,7 +208,7 @@ SentinelRun run_replaced_primary_is_needed(std::uint64_t seed) {
   world.run_for(seconds{10});
   fail_over_and_cut_power(world);
   world.start(0);
-  world.server(0).keeps_copies = reason != kNoCopy;
+  world.server(0).is_redis = reason == kNoCopy;
   if (reason == kPromoted) {
     world.decide(0, 1);
     world.promote_by_hand(0);

@@ -28,11 +28,11 @@ plant(sentinel/parts/down_detector.cc
   [[(shard.primary->is_down || sim::sentinel_bugs.never_recover) && agree >=]])
 
 plant(sentinel/conflict.cc
-  [[  if (other.holds(own)) return Conflict::kNone;]]
-  [[  if (other.holds(own) || sim::sentinel_bugs.undo_promotions_by_hand) return Conflict::kNone;]])
+  [[  if (has_all_writes(primary, replica)) return Conflict::kNone;]]
+  [[  if (has_all_writes(primary, replica) || sim::sentinel_bugs.undo_promotions_by_hand) return Conflict::kNone;]])
 plant(sentinel/conflict.cc
-  [[  if (own.holds(other) && ]]
-  [[  if ((own.holds(other) || sim::sentinel_bugs.overwrite_the_returning) && ]])
+  [[  if (has_all_writes(replica, primary) && ]]
+  [[  if ((has_all_writes(replica, primary) || sim::sentinel_bugs.overwrite_the_returning) && ]])
 
 plant(sentinel/parts/aliases.cc
   [[if (run_id.empty()) return false;]]
@@ -46,8 +46,8 @@ plant(sentinel/parts/failovers.cc
   [[!connection.is_active || connection.since > shard.step_since]]
   [[!sim::sentinel_bugs.keep_selection && (!connection.is_active || connection.since > shard.step_since)]])
 plant(sentinel/parts/failovers.cc
-  [[may_be_emptied(*replica)]]
-  [[!sim::sentinel_bugs.keep_empty_source && may_be_emptied(*replica)]])
+  [[may_be_overwritten(*replica)]]
+  [[!sim::sentinel_bugs.keep_empty_source && may_be_overwritten(*replica)]])
 plant(sentinel/parts/failovers.cc
   [[is_attempt_forgotten(shard, state_.periods, now)]]
   [[!sim::sentinel_bugs.remember_aborted_attempt && is_attempt_forgotten(shard, state_.periods, now)]])
@@ -70,8 +70,9 @@ plant(sentinel/conflict.cc
   [[if (has_only_booted_first(replica, primary))]]
   [[if (!sim::sentinel_bugs.protect_first_to_boot && has_only_booted_first(replica, primary))]])
 plant(sentinel/conflict.cc
-  [[other.previous_end < own.previous_end) return false;]]
-  [[other.previous_end < own.previous_end) return sim::sentinel_bugs.trust_stale_successor;]])
+  [[began_with_older_data(primary, replica))
+    return false;]]
+  [[began_with_older_data(primary, replica)) return sim::sentinel_bugs.trust_stale_successor;]])
 plant(sentinel/conflict.cc
   [[return primary.started <=]]
   [[return sim::sentinel_bugs.ignore_head_start || primary.started <=]])
@@ -81,5 +82,32 @@ plant(sentinel/conflict.cc
 plant(sentinel/conflict.cc
   [[!= replica.past.replaced_id)]]
   [[!= replica.past.replaced_id && !sim::sentinel_bugs.ignore_replaced_id)]])
+plant(sentinel/datasets.cc
+  [[if (!replica.history || !other.history) return]]
+  [[if (sim::sentinel_bugs.rank_by_offset || !replica.history || !other.history) return]])
+plant(sentinel/datasets.cc
+  [[if (own != others)]]
+  [[if (own != others && !sim::sentinel_bugs.prefer_later_branch)]])
+plant(sentinel/datasets.cc
+  [[(!own.last_write || !own.has_keys)]]
+  [[(sim::sentinel_bugs.ignore_aof_offset || !own.last_write || !own.has_keys)]])
+plant(sentinel/datasets.cc
+  [[add(stream_until(history.origin_id,]]
+  [[if (!sim::sentinel_bugs.ignore_aof_origin) add(stream_until(history.origin_id,]])
+plant(sentinel/datasets.cc
+  [[(has_just_started || has_higher_offset)]]
+  [[((has_just_started && !sim::sentinel_bugs.hide_loss_by_writes) || has_higher_offset)]])
+plant(sentinel/parts/info_handler.cc
+  [[state_.since(restart.seen) > kJustStarted]]
+  [[state_.since(restart.seen) > (sim::sentinel_bugs.compare_only_once ? seconds{0} : kJustStarted)]])
+plant(sentinel/promotion.cc
+  [[has_more_data || is_promoted]]
+  [[(has_more_data && !sim::sentinel_bugs.skip_disconnected) || is_promoted]])
+plant(sentinel/parts/failovers.cc
+  [[awaits_info(shard))]]
+  [[!sim::sentinel_bugs.skip_slow_replica && awaits_info(shard))]])
+plant(sentinel/parts/config_codec.cc
+  [[shard->voted_at =]]
+  [[if (!sim::sentinel_bugs.forget_vote) shard->voted_at =]])
 
 write_planted()

@@ -133,7 +133,7 @@ TEST(EmptyPrimary, DoesNotMakeItsEmptyReplicaEligibleUnderTheNextPrimary) {
   world.kill(0);
   world.run_for(seconds{14});
   const std::size_t with_data = world.primary();
-  ASSERT_FALSE(world.server(with_data).data().is_empty());
+  ASSERT_FALSE(world.server(with_data).is_empty());
   world.kill(with_data);
   world.run_for(seconds{10});
   EXPECT_EQ(world.broken(), "");

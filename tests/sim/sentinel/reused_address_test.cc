@@ -13,14 +13,13 @@ class ReusedAddress : public testing::TestWithParam<int> {
  protected:
   ReusedAddress() {
     world_.kill(3);
-    world_.server(0).replicas.clear();
     world_.run_for(seconds{30});
   }
 
   // Stops a server, and removes `replicaof` from its configuration.
   void stop(std::size_t server) {
     world_.kill(server);
-    world_.server(server).forget_saved_primary();
+    world_.server(server).set_saved_primary("");
     world_.run_for(seconds{60});
   }
   void start_with_other_data(std::size_t server) {
@@ -65,19 +64,19 @@ TEST_P(ReusedAddress, AnUnrelatedPrimarySurvivesFailoversAndRestartsOfSentinels)
 TEST_P(ReusedAddress, AnUnrelatedReplicaKeepsItsPrimaryAndIsNotPromoted) {
   stop(1);
   start_with_other_data(1);
-  world_.server(1).primary_ip = "10.9.9.9";
+  world_.server(1).answer({"SLAVEOF", "10.9.9.9", "6379"}, 0);
   world_.server(1).priority = 1;
   world_.run_for(seconds{60});
   stop(0);
   EXPECT_EQ(world_.primary(), 2U);
-  EXPECT_EQ(world_.server(1).primary_ip, "10.9.9.9");
+  EXPECT_EQ(world_.server(1).primary_ip(), "10.9.9.9");
 }
 
 TEST_P(ReusedAddress, AReplicaOfAnotherMemberStaysAMemberWhenItIsPromoted) {
   stop(1);
   stop(2);
   start_with_other_data(1);
-  world_.server(1).primary_ip = "10.0.0.3";  // server 2
+  world_.server(1).answer({"SLAVEOF", "10.0.0.3", "6379"}, 0);  // server 2
   world_.kill(0);
   world_.run_for(seconds{60});
   EXPECT_EQ(world_.primary(), 1U) << world_.last_lines();
@@ -98,16 +97,15 @@ TEST_P(ReusedAddress, ASecondAddressOfAReplicaDoesNotLockTheFormerPrimaryOut) {
 TEST_P(ReusedAddress, NothingIsDecidedWhileTheServerLoads) {
   stop(1);
   start_with_other_data(1);
-  world_.server(1).is_loading = true;
+  world_.server(1).set_loading(true);
   world_.run_for(seconds{60});
-  world_.server(1).is_loading = false;
+  world_.server(1).set_loading(false);
   expect_left_alone(1);
 }
 
 TEST_P(ReusedAddress, TheAddressOfAPrimaryThatMovedIsProtected) {
   stop(0);
-  world_.server(3).answer({"SLAVEOF", world_.primary_shown(), "6379"}, 0);
-  world_.server(3).answer({"CONFIG", "REWRITE"}, 0);
+  world_.server(3).set_saved_primary(world_.primary_shown());
   world_.start(3);
   world_.run_for(seconds{30});
   restart_sentinels();

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "failover_scenarios.h"
 #include "world.h"
@@ -50,6 +51,78 @@ void interrupt_failover(SentinelWorld& world, Random& chance) {
   } while (chance.one_in(3));
 }
 
+Server::Left draw_files(Random& chance) {
+  if (chance.one_in(4)) return Server::Left::kNothing;
+  return chance.one_in(3) ? Server::Left::kWhatWasSaved : Server::Left::kAll;
+}
+
+// The primary crashes, and is back before it counts as down.
+void restart_primary(SentinelWorld& world, Random& chance) {
+  const std::size_t primary = world.primary();
+  world.server(primary).save();
+  world.run_for(milliseconds(chance.below(2000)));
+  world.kill(primary);
+  world.run_for(milliseconds(chance.below(1500)));
+  world.start(primary, draw_files(chance));
+}
+
+// The primary fails together with some other machines. Its successor fails soon after they have returned,
+// while the servers still have different histories.
+void fail_twice(SentinelWorld& world, Random& chance) {
+  const std::size_t first = world.primary();
+  const std::uint64_t before = world.failovers();
+  const bool is_partition = chance.one_in(2);
+  std::vector<bool> is_lost(world.machines());
+  for (std::size_t i = 0; i < world.machines(); ++i)
+    is_lost[i] = i == first || chance.one_in(i < world.servers() ? 3 : 8);
+  for (std::size_t lost = 0; lost < world.machines(); ++lost) {
+    if (is_lost[lost] && !is_partition) world.kill(lost);
+    for (std::size_t other = 0; other < world.machines(); ++other) {
+      if (is_partition && is_lost[lost] && !is_lost[other]) world.cut(lost, other, true);
+    }
+  }
+  if (!world.run_until([&] { return world.failovers() > before; }, seconds{6})) return;
+  world.run_for(milliseconds(chance.below(10'000)));
+  world.mend_all();
+  if (chance.one_in(3)) {
+    world.kill(first);
+    world.start(first, Server::Left::kNothing);
+  }
+  for (std::size_t i = 0; i < world.machines(); ++i) {
+    if (!world.runs(i)) world.start(i, draw_files(chance));
+  }
+  world.run_for(milliseconds(chance.below(chance.one_in(2) ? 4000 : 14'000)));
+  if (chance.one_in(3)) return interrupt_failover(world, chance);
+  world.kill(world.primary());
+  // The stall is too short for TILT, so the leader goes on with INFO replies that are out of date.
+  if (const auto leader = world.run_until_step(sentinel::FailoverStep::kSendPromotion, seconds{5}))
+    world.pause(*leader, milliseconds(chance.below(1900)));
+}
+
+SentinelWorld::Size draw_size(Random& chance) {
+  SentinelWorld::Size size{.servers = 2 + chance.below(4),
+                           .sentinels = 3 + 2 * chance.below(chance.one_in(4) ? 4 : 1)};
+  size.quorum = static_cast<unsigned>(1 + chance.below(size.sentinels));
+  ReplicationSettings& replication = size.replication;
+  if (chance.one_in(4)) replication.full_sync.delay = seconds(chance.below(15));
+  if (chance.one_in(4)) replication.transfer_time = milliseconds(chance.below(4000));
+  if (chance.one_in(4)) replication.load_time = milliseconds(chance.below(3000));
+  if (chance.one_in(4)) replication.value_size = 1000;
+  return size;
+}
+
+void draw_servers(SentinelWorld& world, Random& chance) {
+  const bool has_aof = chance.one_in(2);
+  const bool has_redis = !has_aof && chance.one_in(2);
+  for (std::size_t i = 0; i < world.servers(); ++i) {
+    Server& server = world.server(i);
+    server.has_aof = has_aof;
+    server.is_redis = has_redis && chance.one_in(2);
+    if (chance.one_in(10)) server.priority = 50;
+    if (chance.one_in(10)) server.latency = milliseconds{120};
+  }
+}
+
 }  // namespace
 
 SentinelRun summarize(SentinelWorld& world, std::optional<std::string> broken) {
@@ -59,13 +132,13 @@ SentinelRun summarize(SentinelWorld& world, std::optional<std::string> broken) {
 
 SentinelRun run_sentinels(std::uint64_t seed) {
   Random chance(seed);
-  const std::size_t sentinels = 3 + 2 * chance.below(4);
-  SentinelWorld world(seed, {.servers = 2 + chance.below(4),
-                             .sentinels = sentinels,
-                             .quorum = static_cast<unsigned>(1 + chance.below(sentinels))});
+  const SentinelWorld::Size size = draw_size(chance);
+  SentinelWorld world(seed, size);
+  draw_servers(world, chance);
   world.run_for(seconds{15});
   // The random faults begin just after the Sentinels have demoted a replaced primary that has booted first.
-  if (seed % 8 == 0) {
+  // They leave it to the operator if it keeps no copy, or if no replica had synced.
+  if (seed % 8 == 0 && !world.server(0).is_redis && !world.run_until_agreed(seconds{30})) {
     const std::size_t replaced = fail_over_and_cut_power(world);
     boot_first(world, replaced, milliseconds(chance.below(50'000)));
     world.run_for(seconds{15});
@@ -73,7 +146,8 @@ SentinelRun run_sentinels(std::uint64_t seed) {
   world.let_crash(chance.one_in(2) ? 5000 : 0);
   for (int round = 0; round < 14 && world.broken().empty(); ++round) {
     const std::size_t one = chance.below(world.machines());
-    switch (chance.below(8)) {
+    world.server(chance.below(world.servers())).save();
+    switch (chance.below(11)) {
       case 0:
         if (world.runs(world.primary())) world.kill(world.primary());
         break;
@@ -82,19 +156,21 @@ SentinelRun run_sentinels(std::uint64_t seed) {
         break;
       case 2: world.pause(one, milliseconds(chance.below(8000))); break;
       case 3:
-        world.set_clock(chance.below(sentinels),
+        world.set_clock(chance.below(size.sentinels),
                         seconds{static_cast<std::int64_t>(chance.below(200'000)) - 100'000});
         break;
       case 4: world.announce(chance.below(world.servers()), chance.one_in(2)); break;
       case 5: interrupt_failover(world, chance); break;
+      case 6: restart_primary(world, chance); break;
+      case 7:
+      case 8: fail_twice(world, chance); break;
       default: world.cut(one, chance.below(world.machines()), true); break;
     }
     world.run_for(milliseconds(chance.below(20'000)));
     if (chance.one_in(2)) world.mend_all();
     for (std::size_t i = 0; i < world.machines(); ++i) {
       // Some lose their data with their disk.
-      if (!world.runs(i) && chance.one_in(2))
-        world.start(i, i < world.servers() && chance.one_in(4) ? Server::Left::kNothing : Server::Left::kAll);
+      if (!world.runs(i) && chance.one_in(2)) world.start(i, draw_files(chance));
     }
   }
   world.mend_all();

@@ -27,6 +27,15 @@ struct SentinelBugs {
   bool ignore_head_start = false;          // it is demoted however early it booted
   bool ignore_unattended_time = false;     // it is demoted however long it has run
   bool ignore_replaced_id = false;         // it is demoted although it was promoted manually
+  bool rank_by_offset = false;             // replicas of different histories are ranked by offset
+  bool prefer_later_branch = false;        // the primary's history does not count
+  bool ignore_aof_offset = false;          // a shortened AOF goes unnoticed
+  bool ignore_aof_origin = false;          // an unsealed AOF has no position
+  bool hide_loss_by_writes = false;        // new writes of a restarted primary hide its loss
+  bool compare_only_once = false;          // a restart is judged by the replicas' old INFO
+  bool skip_disconnected = false;          // a long-disconnected replica loses to older data
+  bool skip_slow_replica = false;          // the selection does not wait for all INFO replies
+  bool forget_vote = false;                // a restarted voter grants another vote at once
 };
 
 inline SentinelBugs sentinel_bugs;

@@ -3,13 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include <fmt/format.h>
 
 #include "by_hand_run.h"
 #include "failover_scenarios.h"
 #include "rules/exemption_limits.h"
+#include "runs/seed_run.h"
 #include "seed_run.h"
 #include "world.h"
 
@@ -24,11 +24,6 @@ constexpr std::uint64_t kByHandSeeds = 30;
 constexpr std::uint64_t kFailovers = 1000;
 constexpr std::uint64_t kByHandSeeds = 300;
 #endif
-
-std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 // Fails the test for each broken run, and adds up how often the documented exceptions applied.
 struct RunTotals {
@@ -168,7 +163,7 @@ TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicas) {
   EXPECT_EQ(world.run_until_agreed(seconds{120}), std::nullopt) << world.last_lines();
   EXPECT_NE(world.primary(), 0U) << world.last_lines();
   for (std::size_t i = 0; i < 3; ++i)
-    EXPECT_FALSE(world.server(i).data().is_empty()) << i << "\n" << world.last_lines();
+    EXPECT_FALSE(world.server(i).is_empty()) << i << "\n" << world.last_lines();
 }
 
 // Only one of them has seen the process that was there before, and one is no quorum.
@@ -235,10 +230,10 @@ TEST(Sentinels, KeepAnEmptyPrimaryFromItsReplicasAfterItHasLoaded) {
     world.kill(0);
     world.run_for(milliseconds{1500 + 30 * seed});
     world.start(0, Server::Left::kNothing);
-    world.server(0).is_loading = true;
+    world.server(0).set_loading(true);
     world.server(0).has_clients = false;  // so that a copy of its data counts as a loss
     world.run_for(seconds{2});
-    world.server(0).is_loading = false;
+    world.server(0).set_loading(false);
     world.run_for(seconds{40});
     EXPECT_EQ(world.server(1).losses + world.server(2).losses, 0U) << "seed " << seed << "\n"
                                                                    << world.last_lines();
@@ -377,8 +372,8 @@ TEST(Sentinels, SayWhatIsWrong) {
 
 // As many seeds as are asked for, or as it takes.
 TEST(Sentinels, ComeToOneViewAfterFaults) {
-  const std::uint64_t first = number_from("SKEIN_SIM_FIRST_SEED", 1);
-  const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", 0);
+  const std::uint64_t first = first_seed(1);
+  const std::uint64_t count = seeds_wanted(0);
   RunTotals totals;
   for (std::uint64_t seed = first;
        count == 0 ? totals.failovers < kFailovers && !HasFailure() : totals.seeds < count; ++seed)
@@ -405,8 +400,8 @@ TEST(Sentinels, LeaveBothAsTheyAreWhereWritersCannotBePaused) {
 
 // What clients have written since a promotion by hand is not thrown away by a Sentinel.
 TEST(Sentinels, KeepWhatWasWrittenAfterAPromotionByHand) {
-  const std::uint64_t first = number_from("SKEIN_SIM_FIRST_SEED", 1);
-  const std::uint64_t count = number_from("SKEIN_SIM_SEEDS", kByHandSeeds);
+  const std::uint64_t first = first_seed(1);
+  const std::uint64_t count = seeds_wanted(kByHandSeeds);
   std::uint64_t promoted = 0;
   std::uint64_t undecided = 0;
   std::uint64_t kept = 0;

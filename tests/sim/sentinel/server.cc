@@ -5,11 +5,15 @@
 
 #include <fmt/format.h>
 
+#include <skein/cluster/node/rules/replacement.h>
+
+#include "world.h"
+
 namespace skein::sim {
 
 namespace {
 
-constexpr int kPort = 6379;
+constexpr std::uint16_t kPort = 6379;
 
 Reply status(std::string text) {
   return {.kind = Reply::Kind::kStatus, .text = std::move(text), .number = 0, .parts = {}};
@@ -17,56 +21,174 @@ Reply status(std::string text) {
 
 }  // namespace
 
+Server::Server(SentinelWorld& world, std::size_t machine, const ReplicationSettings& settings)
+    : ip(world.ip(machine)), announced(ip), world_(world), machine_(machine), settings_(settings) {}
+
+MonoTime Server::now() const { return MonoTime{world_.now().time_since_epoch()}; }
+
+ConnectionNumber Server::connect(const ReplicationNode::Source& source) {
+  return world_.links().connect(machine_, source.ip);
+}
+
+void Server::close(ConnectionNumber connection) { world_.links().close(connection); }
+
+void Server::send(ConnectionNumber connection, std::string_view bytes) {
+  world_.links().send(connection, bytes);
+}
+
+bool Server::pauses_writes() const { return handover_ || world_.now() < paused_until_; }
+
+std::string Server::primary_ip() const {
+  if (!node_) return saved_primary_;
+  return node_->source() ? node_->source()->ip : "";
+}
+
+Server::File Server::make_file() const {
+  if (!node_) return at_exit_;
+  return {data_.to_file(), std::max(data_.stamp().last_write, replica_start_),
+          world_.now() - written_at_ > seconds{1}};
+}
+
+void Server::load(const File& file) {
+  origin_.reset();
+  data_ = has_aof && is_redis ? file.data.without_position() : file.data;
+  if (!has_aof || data_.history().is_none()) return;
+  if (!file.is_sealed) {
+    origin_ = {data_.history(), file.aof_end};
+    data_.ids().rename(make_unversioned_id(world_.random()), file.aof_end);
+  }
+  data_.set_position({data_.history(), file.aof_end, data_.stamp().last_write}, data_.database());
+}
+
 void Server::start(Left left) {
-  runs = true;
-  run_id = random_.hex(40);
-  heir.clear();
-  if (left == Left::kNothing) data_ = DataSet(random_.hex(40));
-  if (left == Left::kWhatWasSaved) data_ = saved_data_;
-  primary_ip = saved_primary_;
-  if (is_primary() && left != Left::kNothing) data_.branch_off(random_.hex(40));
-  if (has_aof) data_.copy(DataSet(data_));
-  has_loaded_keys_ = !data_.is_empty();
+  run_id = world_.random().hex(40);
+  if (left != Left::kWhatWasSaved) saved_ = left == Left::kAll ? at_exit_ : File{};
+  load(saved_);
+  has_history_ = !data_.history().is_none();
+  node_.emplace(static_cast<Owner&>(*this), data_, world_.random(), settings_, ip, kPort);
+  saved_primary_.empty() ? node_->promote() : node_->follow({saved_primary_, kPort});
+  if (origin_) data_.ids().forget_former_ids();
+  has_loaded_keys_ = !is_empty();
+  is_untouched_ = true;
+  replica_start_ = data_.offset();
+  started_ = world_.now();
+}
+
+void Server::end() {
+  at_exit_ = make_file();
+  node_.reset();
+  world_.links().on_killed(machine_);
+  handover_.reset();
+  linked_at_.reset();
   paused_until_ = {};
-  started_ = now_;
-  link_is_up = was_linked_ = false;
-  lost_at_ = now_;
   transactions_.clear();
 }
 
-void Server::take_over_from(const Server& primary) {
-  data_.copy(primary.data_);
-  data_.branch_off(random_.hex(40));
-  primary_ip.clear();
+void Server::write() {
+  if (!has_clients || is_loading() || pauses_writes()) return;
+  const Change change{world_.losses().on_write(machine_), 0, {}};
+  node_->write(change);
+  on_applied({&change, 1});
 }
 
-void Server::write() {
-  if (has_clients && !is_loading && now_ >= paused_until_) data_.write();
+void Server::on_applied(std::span<const Change> changes) {
+  if (changes.empty()) return;
+  written_at_ = world_.now();
+  is_untouched_ = false;
+}
+
+void Server::before_flush(const SyncPayload& incoming) {
+  const Dataset& next = incoming.data;
+  const Replacement verdict = decide_replacement(node_->outgoing_data(), node_->incoming_data());
+  world_.note(machine_, fmt::format("FULL SYNC FROM {} REPLACES WRITE {} WITH {}", primary_ip(), last_write(),
+                                    next.value({}, 0)));
+  world_.losses().on_flush(machine_, next.value({}, 0), verdict);
+  if (!is_empty() && next.total_keys() == 0) ++losses;
+  origin_.reset();
+  has_history_ = true;
+  replica_start_ = next.offset();
+  saved_ = {next.to_file(), next.offset()};
+}
+
+void Server::tick() {
+  node_->tick();
+  if (link_is_up()) linked_at_ = world_.now();
+  if (is_loading()) loaded_at_ = world_.now();
+  if (is_primary()) was_primary_at_ = world_.now();
+  if (handover_) advance_handover();
+}
+
+void Server::promote() {
+  node_->promote();
+  world_.losses().on_became_primary(machine_);
+}
+
+void Server::advance_handover() {
+  const std::size_t machine = world_.machine_at(handover_->target).value();
+  Server& target = world_.server(machine);
+  if (!is_primary() || world_.now() > handover_->deadline) return handover_.reset();
+  if (!target.link_is_up() || world_.is_cut(machine_, machine) || !target.data_.is_at_position_of(data_))
+    return;
+  ++handovers;
+  target.promote();
+  node_->follow({handover_->target, kPort});
+  handover_.reset();
+}
+
+std::vector<std::string> Server::listed_replicas() const {
+  std::vector<std::string> listed;
+  for (const auto& [connection, replica] : node_->replicas()) {
+    if (replica.stage != ReplicationNode::Replica::Stage::kHandshake)
+      listed.push_back(world_.server(world_.machine_at(replica.ip).value()).announced);
+  }
+  return listed;
+}
+
+std::string Server::dataset_info() const {
+  const auto former = data_.ids().former.value_or(History::Former{{}, {-2}});
+  std::string text = fmt::format(
+      "master_replid:{}\r\nmaster_replid2:{}\r\nmaster_repl_offset:{}\r\nsecond_repl_offset:{}\r\nrepl_backlog_active:1\r\n",
+      data_.history().view(), former.id.view(), data_.offset().value, former.until.value + 1);
+  if (is_loading()) text += "loading:1\r\n";
+  if (is_untouched_) text += "rdb_changes_since_last_save:0\r\nrdb_saves:0\r\n";
+  if (has_aof) text += fmt::format("aof_enabled:1\r\nrdb_last_load_keys_loaded:{:d}\r\n", has_loaded_keys_);
+  if (is_redis) return text;
+  text += fmt::format("keeps_copy_if_demoted:1\r\ndataset_last_write_offset:{}\r\n",
+                      data_.stamp().last_write.value);
+  if (origin_)
+    text += fmt::format("dataset_origin_replid:{}\r\ndataset_origin_offset:{}\r\n", origin_->id.view(),
+                        origin_->until.value);
+  return text;
+}
+
+std::string Server::describe() const {
+  const auto former = data_.ids().former.value_or(origin_.value_or(History::Former{}));
+  return fmt::format("{}{}{} HAS WRITE {} AT {:.4}:{} AFTER {:.4}:{}, PRIORITY {}, PRIMARY '{}'",
+                     runs() ? "" : "STOPPED ", is_redis ? "REDIS" : "SKEIN", has_aof ? " WITH AOF" : "",
+                     last_write(), data_.history().view(), data_.offset().value, former.id.view(),
+                     former.until.value, priority, primary_ip());
 }
 
 std::string Server::info() const {
+  const auto seconds_since = [&](WorldTime then) { return (world_.now() - then) / seconds{1}; };
   std::string text =
       fmt::format("# Server\r\nrun_id:{}\r\nuptime_in_seconds:{}\r\n# Replication\r\nrole:{}\r\n", run_id,
-                  std::chrono::duration_cast<seconds>(now_ - started_).count(),
-                  is_primary() ? "master" : "slave");
+                  seconds_since(started_), is_primary() ? "master" : "slave");
   if (!is_primary()) {
     text +=
         fmt::format("master_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\nslave_repl_offset:{}\r\n",
-                    primary_ip, kPort, link_is_up ? "up" : "down", data_.end());
-    if (!link_is_up) {
-      text += fmt::format("master_link_down_since_seconds:{}\r\n",
-                          was_linked_ ? std::chrono::duration_cast<seconds>(now_ - lost_at_).count() : -1);
-    }
+                    primary_ip(), kPort, link_is_up() ? "up" : "down", data_.offset().value);
+    if (!link_is_up())
+      text +=
+          fmt::format("master_link_down_since_seconds:{}\r\n", linked_at_ ? seconds_since(*linked_at_) : -1);
     text += fmt::format("slave_priority:{}\r\nreplica_announced:1\r\n", priority);
   }
-  if (keeps_copies) text += "keeps_copy_if_demoted:1\r\n";
-  if (is_loading) text += "loading:1\r\n";
-  if (has_aof) text += fmt::format("aof_enabled:1\r\nrdb_last_load_keys_loaded:{:d}\r\n", has_loaded_keys_);
-  text += data_.info();
+  text += dataset_info();
+  const auto replicas = listed_replicas();
   for (std::size_t i = 0; i < replicas.size(); ++i)
     text += fmt::format("slave{}:ip={},port={},state=online,offset=0,lag=0\r\n", i, replicas[i], kPort);
   text += "# Keyspace\r\n";
-  if (!data_.is_empty()) text += "db0:keys=1,expires=0,avg_ttl=0\r\n";
+  if (!is_empty()) text += "db0:keys=1,expires=0,avg_ttl=0\r\n";
   return text;
 }
 
@@ -98,49 +220,27 @@ Reply Server::execute(const Words& words) {
     return {.kind = Reply::Kind::kNumber, .text = {}, .number = 1, .parts = {}};
   }
   if (words[0] == "SLAVEOF") {
-    const std::string to = words[1] == "NO" ? "" : words[1];
-    if (to.empty() && !primary_ip.empty()) {
+    if (is_loading()) return {.kind = Reply::Kind::kError, .text = "LOADING", .number = 0, .parts = {}};
+    if (words[1] != "NO") {
+      on_told_to_follow(words[1]);
+      node_->follow({words[1], kPort});
+    } else if (!is_primary()) {
       ++promotions;
-      data_.branch_off(random_.hex(40));
+      promote();
     }
-    if (!to.empty() && on_told_to_follow) on_told_to_follow(to);
-    if (to != primary_ip) {
-      // A link that is down already stays so since then, whoever is to be at its other end.
-      if (link_is_up || is_primary()) lost_at_ = now_;
-      link_is_up = false;
-    }
-    primary_ip = to;
   }
   if (words[0] == "FAILOVER") {
-    if (!is_primary() || std::find(replicas.begin(), replicas.end(), words[2]) == replicas.end())
+    if (!is_primary() || std::ranges::count(listed_replicas(), words[2]) == 0)
       return {.kind = Reply::Kind::kError, .text = "ERR it is no replica", .number = 0, .parts = {}};
-    heir = words[2];
+    handover_ = {words[2], world_.now() + milliseconds{std::stoi(words[5])}};
   }
-  if (words[0] == "CONFIG") saved_primary_ = primary_ip;
+  if (words[0] == "CONFIG") saved_primary_ = primary_ip();
   if (words[0] == "CLIENT" && words[1] == "PAUSE" && !may_be_paused)
     return {.kind = Reply::Kind::kError, .text = "NOPERM no permissions", .number = 0, .parts = {}};
-  if (words[0] == "CLIENT" && words[1] == "PAUSE") paused_until_ = now_ + milliseconds{std::stoi(words[2])};
+  if (words[0] == "CLIENT" && words[1] == "PAUSE")
+    paused_until_ = world_.now() + milliseconds{std::stoi(words[2])};
   if (words[0] == "CLIENT" && words[1] == "UNPAUSE") paused_until_ = {};
   return status("OK");
-}
-
-void Server::copy_from(const Server* primary, WorldTime now) {
-  now_ = now;
-  if (!runs || is_primary()) return;
-  bool copies = primary != nullptr && primary->runs && !primary->is_loading &&
-                (primary->is_primary() || primary->link_is_up);
-  // A full copy begins when a few seconds have shown who wants one.
-  if (copies && !data_.can_go_on(primary->data_)) {
-    if (!copying_since_) copying_since_ = now;
-    copies = now - *copying_since_ > seconds{5};
-  }
-  if (copies || primary == nullptr || !primary->runs) copying_since_.reset();
-  if (link_is_up && !copies) lost_at_ = now;
-  link_is_up = copies;
-  if (!copies) return;
-  was_linked_ = true;
-  if (!data_.is_empty() && primary->data_.is_empty()) ++losses;
-  data_.can_go_on(primary->data_) ? data_.go_on(primary->data_) : data_.copy(primary->data_);
 }
 
 }  // namespace skein::sim

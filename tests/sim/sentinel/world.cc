@@ -36,7 +36,8 @@ SentinelWorld::SentinelWorld(std::uint64_t seed, Size size)
   }
   queue_.advance_to(WorldTime{seconds{1000}});
   for (std::size_t i = 0; i < size.servers; ++i) {
-    auto& server = *servers_.emplace_back(std::make_unique<Server>(ip(i), random_));
+    auto& server = *servers_.emplace_back(std::make_unique<Server>(*this, i, size.replication));
+    server.start(Server::Left::kNothing);
     server.on_published = [this, i](const std::string& text) { publish(i, text); };
     server.on_told_to_follow = [this, i](const std::string& primary) { check_order(i, primary); };
     if (i > 0) {
@@ -52,7 +53,7 @@ SentinelWorld::SentinelWorld(std::uint64_t seed, Size size)
                          {"failover-timeout", "mymaster", fmt::format("{}", size.failover_timeout.count())}};
     begin(size.servers + i);
   }
-  copy_data();
+  tick_servers();
 }
 
 Now SentinelWorld::now_of(const Watcher& watcher) const {
@@ -92,12 +93,19 @@ WorldTime SentinelWorld::reachable_since(std::size_t from, std::size_t to) const
   return std::min(now(), std::max({started_at_[to], paused_until_[to], cut_until_[from * machines() + to]}));
 }
 
+WorldTime SentinelWorld::visible_since(std::size_t sentinel, std::size_t server) const {
+  return std::max(
+      {reachable_since(sentinel, server), reachable_since(server, sentinel), servers_[server]->loaded_at()});
+}
+
 void SentinelWorld::fail(std::string violation) {
-  if (broken_.empty()) broken_ = std::move(violation);
+  if (!broken_.empty()) return;
+  for (std::size_t i = 0; i < servers(); ++i) note(i, servers_[i]->describe());
+  broken_ = std::move(violation);
 }
 
 bool SentinelWorld::runs(std::size_t machine) const {
-  return is_server(machine) ? servers_[machine]->runs
+  return is_server(machine) ? servers_[machine]->runs()
                             : watchers_[machine - servers_.size()].process != nullptr;
 }
 
@@ -140,6 +148,7 @@ void SentinelWorld::kill(std::size_t machine) {
     if (connection.from == machine || connection.to == machine) break_connection(&connection);
   }
   if (is_server(machine)) {
+    losses_.on_killed(machine);
     servers_[machine]->end();
   } else {
     watcher(machine).connections.clear();
@@ -153,6 +162,8 @@ void SentinelWorld::start(std::size_t machine, Server::Left left) {
   started_at_[machine] = queue_.now();
   if (is_server(machine)) {
     servers_[machine]->start(left);
+    losses_.on_started(machine);
+    note(machine, servers_[machine]->describe());
   } else {
     begin(machine);
   }
@@ -218,6 +229,8 @@ void SentinelWorld::break_connection(Connection* connection) {
 
 void SentinelWorld::travel(Pipe& pipe, Pipe::Message message) {
   message.due = now() + draw_between(random_, microseconds{100}, milliseconds{3});
+  if (message.reply != nullptr && is_server(pipe.connection->to))
+    message.due += servers_[pipe.connection->to]->latency;
   if (pipe.messages.empty()) queue_.at(message.due, [this, &pipe] { deliver(pipe); });
   pipe.messages.push_back(std::move(message));
 }
@@ -232,6 +245,8 @@ void SentinelWorld::deliver(Pipe& pipe) {
     Pipe::Message message = std::move(pipe.messages[pipe.delivered++]);
     if (message.reply != nullptr) {
       Watcher& one = watcher(connection.from);
+      if (message.reply->kind == Reply::Kind::kText)
+        checker_.on_info(connection.from, connection.to, message.reply->text);
       carry_out(connection.from,
                 one.process->on_reply(connection.link, connection.channel, *message.reply, now_of(one)));
     } else if (!message.request.empty()) {
@@ -249,6 +264,7 @@ void SentinelWorld::send(std::size_t machine, sentinel::Send send) {
   if (found == watcher(machine).connections.end() || found->second->is_closed) return;
   if (send.words[0] == "SLAVEOF"sv && send.words[1] == "NO")
     checker_.on_promotion(machine, found->second->to);
+  if (send.words[0] == "SLAVEOF"sv && send.words[1] != "NO") losses_.on_demotion(machine, found->second->to);
   travel(found->second->requests, {.request = std::move(send.words)});
 }
 
@@ -359,30 +375,14 @@ std::vector<std::string> SentinelWorld::findings(std::size_t sentinel) {
   return names;
 }
 
-// The writers have waited until the heir had everything.
-void SentinelWorld::hand_over(Server& primary) {
-  const std::string place = std::exchange(primary.heir, {});
-  Server& heir = *servers_[*machine_at(place)];
-  if (!heir.runs || !heir.link_is_up) return;
-  ++primary.handovers;
-  heir.take_over_from(primary);
-  primary.primary_ip = place;
-}
-
-// Data flows from primaries to replicas by itself; clients write where a primary is.
-void SentinelWorld::copy_data() {
-  for (const auto& server : servers_) server->replicas.clear();
+void SentinelWorld::tick_servers() {
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     Server& server = *servers_[i];
-    if (server.runs && !server.heir.empty()) hand_over(server);
-    if (server.runs && server.is_primary() && paused_until_[i] <= queue_.now() && has_clients(i))
-      server.write();
-    const auto from = server.is_primary() ? std::nullopt : machine_at(server.primary_ip);
-    const bool is_reached = from && !is_cut(i, *from) && paused_until_[*from] <= queue_.now();
-    server.copy_from(is_reached ? servers_[*from].get() : nullptr, queue_.now());
-    if (server.runs && is_reached) servers_[*from]->replicas.push_back(server.announced);
+    if (!server.runs() || paused_until_[i] > now()) continue;
+    server.tick();
+    if (server.is_primary() && has_clients(i)) server.write();
   }
-  queue_.after(milliseconds{100}, [this] { copy_data(); });
+  queue_.after(milliseconds{100}, [this] { tick_servers(); });
 }
 
 void SentinelWorld::note(std::size_t machine, const std::string& line) {
@@ -398,6 +398,7 @@ std::string SentinelWorld::last_lines() const { return fmt::format("{}\n", fmt::
 void SentinelWorld::check_event(std::size_t machine, const sentinel::Event& event) {
   note(machine, event.type + " " + event.text);
   checker_.on_event(machine, event);
+  losses_.on_event(machine, event);
   if (event.type != "+promoted-slave") return;
   ++failovers_;
   std::erase_if(by_hand_, [&](std::size_t server) {
@@ -447,6 +448,7 @@ bool SentinelWorld::decide_what_is_left() {
 void SentinelWorld::decide(std::size_t loser, std::size_t winner) {
   note(loser, "MADE A REPLICA BY HAND");
   by_hand_.clear();
+  losses_.on_decision(winner);
   servers_[loser]->answer({"SLAVEOF", ip(winner), "6379"}, kPerson);
 }
 
@@ -456,7 +458,7 @@ void SentinelWorld::check_order(std::size_t server, const std::string& primary) 
   const auto heir = machine_at(primary);
   if (!heir || !servers_[server]->is_primary()) return;
   if (!by_hand_.contains(server) && !by_hand_.contains(*heir)) return;
-  if (!servers_[*heir]->data().holds(servers_[server]->data()))
+  if (!losses_.has_all_writes(*heir, server))
     broken_ = fmt::format("{} is to follow {}, which lacks some of its writes", ip(server), primary);
 }
 
@@ -509,11 +511,11 @@ std::optional<std::string> SentinelWorld::disagreement() const {
     if (shard.primary->is_down) return fmt::format("{} is down to a Sentinel", primary);
   }
   for (const auto& server : servers_) {
-    if (!server->runs) continue;
-    const bool follows = machine_at(server->primary_ip) == machine_at(primary);
+    if (!server->runs()) continue;
+    const bool follows = machine_at(server->primary_ip()) == machine_at(primary);
     if (machine_at(server->ip) == machine_at(primary) ? !server->is_primary()
-                                                      : !follows || !server->link_is_up)
-      return fmt::format("{} copies from '{}' and not from {}", server->ip, server->primary_ip, primary);
+                                                      : !follows || !server->link_is_up())
+      return fmt::format("{} copies from '{}' and not from {}", server->ip, server->primary_ip(), primary);
   }
   return std::nullopt;
 }
@@ -525,7 +527,12 @@ std::optional<std::string> SentinelWorld::run_until_agreed(nanoseconds most) {
     run_for(seconds{1});
     if (!broken_.empty()) return broken_;
     why = disagreement();
-    if (!why) return std::nullopt;
+    if (why) continue;
+    losses_.on_agreed();
+    return broken_.empty() ? std::nullopt : std::optional(broken_);
+  }
+  if (why) {
+    for (std::size_t i = 0; i < servers(); ++i) note(i, servers_[i]->describe());
   }
   return why;
 }

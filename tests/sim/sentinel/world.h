@@ -17,7 +17,9 @@
 #include <skein/sentinel/sentinel.h>
 
 #include "failover_checker.h"
+#include "loss_checker.h"
 #include "machines/event_queue.h"
+#include "replication_links.h"
 #include "server.h"
 
 namespace skein::sim {
@@ -29,6 +31,10 @@ class SentinelWorld {
     std::size_t sentinels = 3;
     unsigned quorum = 2;
     milliseconds failover_timeout{10'000};
+    // Hello messages advance a real server's offset about as often as these pings do.
+    ReplicationSettings replication{.ping_period = seconds{1},
+                                    .timeout = seconds{15},
+                                    .full_sync = {.diskless = true, .delay = seconds{5}}};
   };
   SentinelWorld(std::uint64_t seed, Size size);
 
@@ -75,11 +81,19 @@ class SentinelWorld {
   [[nodiscard]] const std::string& broken() const { return broken_; }
   [[nodiscard]] std::uint64_t failovers() const { return failovers_; }
   [[nodiscard]] FailoverChecker& checker() { return checker_; }
+  [[nodiscard]] LossChecker& losses() { return losses_; }
+  [[nodiscard]] ReplicationLinks& links() { return links_; }
   [[nodiscard]] WorldTime now() const { return queue_.now(); }
   [[nodiscard]] WorldTime started_at(std::size_t machine) const { return started_at_[machine]; }
   [[nodiscard]] WorldTime paused_until(std::size_t machine) const { return paused_until_[machine]; }
   // Returns when `to` was last stopped, paused or partitioned from `from`; now() if it still is.
   [[nodiscard]] WorldTime reachable_since(std::size_t from, std::size_t to) const;
+  // Like reachable_since(), but the Sentinel must have been running too, and the server must have loaded its
+  // data.
+  [[nodiscard]] WorldTime visible_since(std::size_t sentinel, std::size_t server) const;
+  [[nodiscard]] std::optional<std::size_t> machine_at(const std::string& address) const;
+  [[nodiscard]] bool is_cut(std::size_t a, std::size_t b) const;
+  void note(std::size_t machine, const std::string& line);
   [[nodiscard]] const std::string& ip(std::size_t machine) const { return ips_[machine]; }
   [[nodiscard]] std::size_t machine_of(const sentinel::Instance& instance) const {
     return machine_at(instance.address.ip).value();
@@ -135,10 +149,8 @@ class SentinelWorld {
   };
 
   [[nodiscard]] Now now_of(const Watcher& watcher) const;
-  [[nodiscard]] std::optional<std::size_t> machine_at(const std::string& address) const;
   [[nodiscard]] Watcher& watcher(std::size_t machine) { return watchers_[machine - servers_.size()]; }
   [[nodiscard]] bool is_server(std::size_t machine) const { return machine < servers_.size(); }
-  [[nodiscard]] bool is_cut(std::size_t a, std::size_t b) const;
 
   void begin(std::size_t machine);
   void schedule_tick(std::size_t machine, WorldTime when);
@@ -157,9 +169,7 @@ class SentinelWorld {
   void deliver(Pipe& pipe);
   void break_connection(Connection* connection);
   [[nodiscard]] bool has_clients(std::size_t server) const;
-  void copy_data();
-  void hand_over(Server& primary);
-  void note(std::size_t machine, const std::string& line);
+  void tick_servers();
   void check_order(std::size_t server, const std::string& primary);
   void check_event(std::size_t machine, const sentinel::Event& event);
   [[nodiscard]] std::optional<std::string> disagreement() const;
@@ -180,6 +190,8 @@ class SentinelWorld {
   std::set<std::size_t> by_hand_;                      // servers, until it is decided who has their place
   std::uint64_t failovers_ = 0;
   FailoverChecker checker_{*this};
+  LossChecker losses_{*this};
+  ReplicationLinks links_{*this, queue_};
   std::uint64_t crash_one_in_ = 0;
   std::deque<std::string> lines_;
   std::string broken_;

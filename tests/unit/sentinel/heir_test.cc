@@ -53,15 +53,15 @@ TEST(Heir, IsTheOnePromotedByHandThatHasAllAndMore) {
   it.shard.primary->is_down = true;
   behind.role = Role::kReplica;
   behind.offset = 100;
-  behind.history = History{.id = "old", .end = 100};
+  behind.history = History{.id = it.one, .end = 100};
   promoted.role = Role::kPrimary;
   promoted.offset = 0;
   promoted.history =
-      History{.id = "new", .end = 900, .previous_id = "old", .previous_end = 200, .has_backlog = true};
+      History{.id = it.other, .end = 900, .previous_id = it.one, .previous_end = 200, .has_backlog = true};
   it.hear(it.at(1000));
   const auto heir = [&] { return choose_replica(it.shard, Periods{}, it.at(1000)).get(); };
   EXPECT_EQ(&promoted, heir());
-  promoted.history->previous_id = "another";
+  promoted.history->previous_id = std::string(40, 'c');
   EXPECT_EQ(&behind, heir());
 }
 

@@ -73,7 +73,9 @@ TEST(Votes, AreOnTheDiskBeforeAnybodyHears) {
   EXPECT_EQ(kOne, voter.ask(7, kOne).leader);
   Voter again(voter.disk);
   EXPECT_NE(kOther, again.ask(7, kOther).leader);
-  EXPECT_EQ(kOther, again.ask(8, kOther).leader);
+  EXPECT_NE(kOther, again.ask(8, kOther).leader) << "the first leader may still be promoting";
+  again.carry_out(again.sentinel.tick(later(seconds{6})));
+  EXPECT_EQ(kOther, Voter(again.disk).ask(8, kOther).leader);
 }
 
 TEST(Votes, AreNotEndedByAnEpochThatCannotBe) {

@@ -1,0 +1,34 @@
+// Records every acknowledged write, and the write that its server had applied before it. The writes form a
+// tree, so a dataset's last write identifies its whole content, whatever its replication ID and offset are.
+#pragma once
+
+#include <vector>
+
+#include "machines/dataset.h"
+
+namespace skein::sim {
+
+class WriteTree {
+ public:
+  // Later writes have higher numbers. 0 stands for an empty dataset.
+  using Write = KeyValue;
+
+  Write add(Write previous) {
+    previous_.push_back(previous);
+    return previous_.size() - 1;
+  }
+  // Returns the last write that both datasets have.
+  [[nodiscard]] Write last_common(Write one, Write other) const {
+    while (one != other) {
+      Write& later = one > other ? one : other;
+      later = previous_[later];
+    }
+    return one;
+  }
+  [[nodiscard]] bool contains(Write data, Write part) const { return last_common(data, part) == part; }
+
+ private:
+  std::vector<Write> previous_{0};
+};
+
+}  // namespace skein::sim
