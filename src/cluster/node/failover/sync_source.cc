@@ -76,6 +76,9 @@ void SyncSource::note_data(MonoTime now) {
   } else if (self().slot_count > 0 && !uses_.guard_state.has_provisional_data() &&
              uses_.write_lease.write_lease_end() > now) {
     data_age_.on_serving(now);
+  } else if (uses_.write_lease.write_lease_end() <= now && !uses_.mf_state.is_yielding()) {
+    // A manual failover that begins now is no consent, because an election may have come first.
+    data_age_.on_replaced();
   }
 }
 

@@ -33,8 +33,8 @@ class DataAge {
   void on_heir(nanoseconds dead_for, MonoTime now);
   // What it holds is no primary's data any more, or that of another one than it follows.
   void on_lost();
-  // This primary was replaced without its consent. It cannot know for how long its successor has accepted
-  // writes, so it must sync before it runs an election.
+  // This primary may have been replaced without its consent. It cannot know for how long its successor has
+  // accepted writes, so it must sync before it runs an election.
   void on_replaced() { was_replaced_ = true; }
 
   // max(): worth nothing.
