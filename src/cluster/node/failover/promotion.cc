@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -109,7 +111,7 @@ void Promotion::renew_claim(Epoch epoch, Now now) {
     if (keys_.keys_in(slot) == 0 || uses_.marks.is_handing_over(slot)) return;
     target.is_none() ? lost.push_back(slot) : uses_.moves.keep_keys({&slot, 1}, target);
   });
-  if (!lost.empty()) outbox_.push(SlotsLost{std::move(lost)});
+  if (!lost.empty()) outbox_.push(SlotsLost{std::move(lost), /*was_serving=*/true});
   if (epoch > self().config_epoch) uses_.epochs.take_recorded_epoch(epoch);
   uses_.owners.take_slots(slots);
   give_up_released_slots();
@@ -150,7 +152,12 @@ void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_da
   // Stop replicating first: the stream could bring more such keys, and only a primary propagates deletions to
   // its AOF and replicas.
   uses_.following.refresh_replication();
-  outbox_.push_in_turn(SlotsLost{std::move(others)});
+  // Only an atomic migration proves that the owner has the keys. The old primary may have given a slot away
+  // after it had lost them.
+  const SlotBitmap migrated = streamed.spare() | uses_.marks.marks().leftovers;
+  const bool needs_copy =
+      std::ranges::any_of(others, [&](Slot slot) { return !migrated.has(slot) && keys_.keys_in(slot) > 0; });
+  outbox_.push_in_turn(SlotsLost{std::move(others), needs_copy});
 }
 
 }  // namespace skein::member
