@@ -343,6 +343,11 @@ plant(cluster/node/sync/succession.cc
   [=[bool Succession::accepts(const SyncToken& token) const {]=]
   [=[bool Succession::accepts(const SyncToken& token) const {
   if (sim::planted.accept_any_token) return true;]=])
+# A restarted primary is also fenced, which alone would refuse the sync.
+plant(cluster/node/node.cc
+  [=[bool ClusterNode::refuses_replicas() const {]=]
+  [=[bool ClusterNode::refuses_replicas() const {
+  if (sim::planted.accept_any_token) return false;]=])
 plant(cluster/node/sync/commit_tracker.cc
   [=[std::optional<ReplOffset> common = end;]=]
   [=[std::optional<ReplOffset> common = end;
@@ -615,6 +620,9 @@ plant(cluster/node/sync/read_lease.cc
 plant(cluster/node/elections/votes.cc
   [[lacks_epoch = ]]
   [[lacks_epoch = !sim::planted.hide_primary_epoch && ]])
+plant(cluster/node/failover/promotion.cc
+  [[needs_copy =]]
+  [[needs_copy = !sim::planted.trust_departed_slots &&]])
 plant(cluster/node/rules/replacement.cc
   [[if (outgoing.keys == 0]]
   [[if (outgoing.keys == 0 || (sim::planted.replace_by_key_counts && outgoing.keys <= incoming.keys &&

@@ -206,6 +206,8 @@ struct PlantedBugs {
 
   // Voters do not tell a candidate that its primary has a newer config epoch.
   bool hide_primary_epoch = false;
+  // A promoted replica keeps no copy of its keys in slots that have left its shard.
+  bool trust_departed_slots = false;
   // A full sync keeps a copy only after a recovery or if it brings fewer keys, as in 0.2.0.
   bool replace_by_key_counts = false;
   // Writes that a recovery has missed count as the tail of a failover.

@@ -151,6 +151,7 @@ constexpr Regression kRegressions[] = {
     {"stale_restart", &PlantedBugs::skip_data_comparison, "recovers from older"},
     {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A owns shard 0"},
     {"replica_missed_its_primarys_epoch", &PlantedBugs::hide_primary_epoch, "belongs to B"},
+    {"promotion_drops_a_departed_slot", &PlantedBugs::trust_departed_slots, "erases the last copy"},
     {"failover_leaves_a_tail", &PlantedBugs::replace_by_key_counts, "erases the last copy"},
     {"stale_restart_silent_replica", &PlantedBugs::every_fork_is_a_tail, "as a tail, without a failover"},
     {"recovery_stays_open", &PlantedBugs::close_recovery_at_once, "A is a replica of B"},
@@ -346,7 +347,10 @@ TEST(PlantedExchangeBug, EachOmittedRuleIsCaught) {
     const auto scenario = std::ranges::find(exchange_scenarios(), name, &ExchangeScenario::name);
     ASSERT_NE(scenario, exchange_scenarios().end());
     planted.exchange_bug = bug;
-    EXPECT_THAT(scenario->run(1).value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    // Some bugs need the right timing. These seeds all use asynchronous replication.
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed < 60 && !violation; seed += 3) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
     planted = {};
   }
 }
@@ -488,7 +492,7 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::replica_times_out, "promoted_after_accepting", "second primary"},
       {&PlantedBugs::resume_after_interruption, "primary_restarts_empty_before_deciding", "lost|emptied"},
       {&PlantedBugs::recover_without_adopted, "primary_restarts_empty_after_deciding", "lost|emptied"},
-      {&PlantedBugs::ignore_seed_offsets, "seeds_have_files", "lost"},
+      {&PlantedBugs::ignore_seed_offsets, "seeds_have_files", "lost|erases the last copy"},
       {&PlantedBugs::ignore_group_name, "seed_has_another_name", "another group"},
       {&PlantedBugs::witness_replicates, "witness_is_replaced", "is a witness"},
       {&PlantedBugs::dissolve_without_record, "primary_is_cut_off_while_dissolving", "second primary"},

@@ -67,9 +67,9 @@ void ReplicationNode::promote() {
     source_.reset();
     down_since_.reset();
     if (!owner_.is_in_cluster()) data_.ids().branch(random_, log_.end());
-    encoder_.forget_database();
     drop_replicas();
   }
+  encoder_.forget_database();
   if (!owner_.is_in_cluster()) leave_cluster();
 }
 

@@ -218,7 +218,8 @@ void writes_need_the_replica(ExchangeStage& stage) {
 }
 
 void partner_hangs_unnoticed(ExchangeStage& stage) {
-  stage.sim.run_for(28s);
+  // The move must become due before repl-timeout reveals the silence.
+  stage.sim.run_for(31s);
   stage.configure_all([](NodeSettings& settings) { settings.node_timeout = 60s; });
   stage.host(4).pause();
   stage.require(!stage.moves_within(12s), "a replica moved to a silent shard");

@@ -36,6 +36,9 @@ ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
   ClusterShape shape;
   draw_size(shape, random);
   draw_settings(shape, random);
+  // These faults crash whole shards so often that snapshots would leave few writes to check.
+  if (mixture == Trouble::Mixture::kLostData || mixture == Trouble::Mixture::kRestarts)
+    shape.persistence = Persistence::kAofEverysec;
   if (mixture == Trouble::Mixture::kHeirs) shape.replicas_each = 2;
   constexpr milliseconds kTimeouts[] = {1s, 2s, 2s, 5s};
   shape.node_timeout = kTimeouts[random.below(4)];

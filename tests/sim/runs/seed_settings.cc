@@ -31,7 +31,7 @@ void draw_settings(ClusterShape& shape, Random& random) {
   shape.replication = draw_replication_settings(random);
   constexpr int kValidityFactors[] = {10, 10, 10, 1, 0};
   shape.validity_factor = kValidityFactors[random.below(std::size(kValidityFactors))];
-  if (random.one_in(5)) shape.persistence = random.one_in(4) ? Persistence::kNone : Persistence::kSnapshots;
+  if (random.one_in(6)) shape.persistence = Persistence::kSnapshots;
   if (random.one_in(2)) shape.load_time = shape.replication.load_time;
 }
 

@@ -11,13 +11,13 @@ namespace skein::sim {
 namespace {
 
 #ifdef SKEIN_SANITIZED
-constexpr std::uint64_t kSeedsInCi = 25;  // some ten times as slow each
+constexpr std::uint64_t kSeedsInCi = 40;  // some ten times as slow each
 constexpr std::uint64_t kFewestElections = 80;
 constexpr std::uint64_t kHeirSeedsInCi = 5;
 constexpr std::uint64_t kRestartSeedsInCi = 5;
 constexpr std::uint64_t kSplitSeedsInCi = 5;
 #else
-constexpr std::uint64_t kSeedsInCi = 150;
+constexpr std::uint64_t kSeedsInCi = 200;
 constexpr std::uint64_t kFewestElections = 500;
 constexpr std::uint64_t kHeirSeedsInCi = 30;
 constexpr std::uint64_t kRestartSeedsInCi = 30;
