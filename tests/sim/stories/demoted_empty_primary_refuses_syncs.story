@@ -9,6 +9,7 @@ until then C keeps asking A for a sync.
     B is replica 1 of shard 0
     C is replica 2 of shard 0
     20 keys are at rest in slot 7
+    1s passes
     kill C
     20 keys are at rest in slot 8
     kill A
