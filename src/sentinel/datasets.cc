@@ -13,6 +13,7 @@ using Ancestor = DatasetPosition::Ancestor;
 constexpr std::size_t kMaxHistories = 16;
 constexpr std::size_t kMaxBranches = 64;
 constexpr std::size_t kMaxAncestors = 64;
+constexpr seconds kRoundingErrors{2};  // INFO reports times in whole seconds.
 constexpr ReplOffset kUnbounded{INT64_MAX};
 
 Ancestor stream_until(const std::string& id, std::uint64_t offset) {
@@ -82,7 +83,6 @@ std::optional<ReplOffset> progress_in(const std::string& id, const Instance& ser
 
 // Returns whether the link of `replica` to the primary was up clearly later than that of `other`.
 bool has_streamed_later(const Instance& replica, const Instance& other) {
-  constexpr seconds kRoundingErrors{2};
   const auto last_linked = [](const Instance& one) -> std::optional<MonoTime> {
     if (!one.was_linked || !one.info_at || !one.follows(one.shard.primary->address)) return std::nullopt;
     return *one.info_at - one.link_down;
@@ -188,15 +188,21 @@ bool has_lost_writes(const Instance& replica, bool has_just_started) {
   if (primary.aof_enabled && (!own.last_write || !own.has_keys)) return false;
   // Writes outside the history of the previous process were not lost in this restart.
   const bool knows_id = primary.restart && !primary.restart->id_before.empty();
-  const std::string& before = knows_id ? primary.restart->id_before : own.id;
+  const bool is_loaded_id = own.id == restarted.previous_id || own.id == restarted.origin_id;
+  const std::string& before = knows_id && !is_loaded_id ? primary.restart->id_before : own.id;
   const auto on_replica = progress_in(before, replica);
   const auto on_primary = progress_in(before, primary);
-  // Redis changes its ID when the first replica connects, so this replica may have synced already.
-  if (!on_replica && replica.link_is_up) return false;
-  if (!on_replica && !replica.was_linked) return false;
+  // An unknown ID may be that of a process which this Sentinel has missed, unless the replica got it later.
+  const bool was_cut_off = replica.was_linked && !replica.link_is_up &&
+                           replica.info_at <= primary.started + replica.link_down + kRoundingErrors;
+  if (!on_replica && !was_cut_off) return false;
   // An AOF that Redis has loaded, or that was edited, restores the data without its offset.
   if (!on_primary) return has_higher_offset && (!primary.aof_enabled || restarted.started_empty());
-  return on_replica > on_primary && (has_just_started || has_higher_offset);
+  if (on_replica <= on_primary) return false;
+  // After a mere crash, a replica can have a few writes that had not reached the AOF, and were therefore not
+  // acknowledged. They must not cost the writes that the new process has acknowledged.
+  if (primary.aof_enabled) return restarted.is_untouched || *own.last_write > *primary.end_of_data;
+  return has_just_started || has_higher_offset;
 }
 
 }  // namespace skein::sentinel

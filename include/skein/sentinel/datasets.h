@@ -34,7 +34,7 @@ void note_history(Instance& server, bool is_primary);
 [[nodiscard]] bool has_better_data(const Instance& replica, const Instance& other);
 
 // Returns whether a failover to `replica` would save writes that the primary has lost in a restart. Unless
-// the primary `has_just_started`, they must outweigh the writes that it has accepted since.
+// the primary `has_just_started` from a snapshot, they must outweigh the writes that it has accepted since.
 [[nodiscard]] bool has_lost_writes(const Instance& replica, bool has_just_started);
 
 }  // namespace skein::sentinel

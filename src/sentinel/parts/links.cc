@@ -160,9 +160,11 @@ void Links::send_due(Instance& instance) {
                            : instance.is_loading;
   // Poll fastest while the primary runs the FAILOVER command, because clients are directed to the demoted
   // primary until this Sentinel sees the role change.
-  const milliseconds info_period = shard.is_handed_over ? milliseconds{100}
-                                   : closely            ? milliseconds{1000}
-                                                        : state_.periods.info;
+  // Do the same for a primary with a shortened AOF, because its new writes can call the failover off.
+  const bool has_short_aof = instance.lost_data && instance.history && instance.history->has_loaded_aof;
+  const milliseconds info_period = shard.is_handed_over || has_short_aof ? milliseconds{100}
+                                   : closely                             ? milliseconds{1000}
+                                                                         : state_.periods.info;
   const bool is_due = !instance.has_info() || state_.since(*instance.info_at) > info_period;
   if (instance.is_server() && is_due && !awaits(instance, ReplyUse::kInfo))
     ask(instance, ReplyUse::kInfo, {"INFO"});

@@ -99,9 +99,10 @@ class RestartFromAof(Monitored):
 
     def test_a_shortened_aof_causes_a_failover_despite_new_writes(self):
         self.store("fsynced")
+        self.store("x" * 100_000)
         self.store("new")
         self.restart_with_aof_up_to(b"fsynced")
-        self.primary.ask("SET", "other", "x" * 100_000)
+        self.primary.ask("SET", "other", "less than was lost")
         self.assertEqual(b"new", self.value_after_failover())
 
     def test_messages_that_the_aof_omits_cause_no_failover(self):

@@ -200,13 +200,12 @@ bool FailoverChecker::can_relate(std::size_t machine, std::size_t server, const 
   return knows(machine, server) && std::ranges::find_first_of(own, lineage_of(id)) != own.end();
 }
 
-// Returns whether any rule could have shown the leader that `better` is ahead of `chosen`.
+// Returns whether INFO has shown the leader that `better` is ahead of `chosen`.
 bool FailoverChecker::is_informed(std::size_t leader, std::size_t better, std::size_t chosen) {
   const std::string id = world_.server(world_.machine_of(*world_.shard(leader).primary)).replication_id();
   if (world_.server(chosen).is_empty() && !can_relate(leader, chosen, id)) return knows(leader, better);
-  if (world_.losses().has_all_writes(better, chosen) &&
-      can_relate(leader, better, world_.server(chosen).replication_id()))
-    return true;
+  if (world_.server(better).replication_id() == world_.server(chosen).replication_id())
+    return knows(leader, better);
   return knowledge_[leader].primary_id == id && can_relate(leader, better, id);
 }
 

@@ -73,6 +73,10 @@ bool LossChecker::is_ahead(Write data, std::size_t chosen, std::size_t failed) {
       return tree_.last_common(one, end) > tree_.last_common(other, end);
     });
   };
+  // Lost writes stop being the newest ones once the restarted primary has served for 10 s, or has failed too.
+  const Write last = terms_[failed].last_write;
+  const bool is_restart = world_.runs(failed) && world_.now() - terms_[failed].last_loss < seconds{10};
+  if (!is_restart && tree_.last_common(data, last) <= tree_.last_common(own, last)) return false;
   return leads(data, own) && !leads(own, data);
 }
 
@@ -109,8 +113,15 @@ void LossChecker::check_resync(std::size_t replica, Write incoming) {
   const Term& term = terms_[current_];
   if (term.lost_in_restarts.empty()) return;
   const Write lost = term.lost_in_restarts.back();
-  if (tree_.contains(incoming, tree_.last_common(world_.server(replica).last_write(), lost))) return;
+  const std::size_t missing =
+      tree_.count_missing(tree_.last_common(world_.server(replica).last_write(), lost), incoming);
+  if (missing == 0) return;
   world_.checker().count(sentinel_exception::kResyncBeforeFailover);
+  // A primary with an AOF stays once it has accepted as much as it has lost. Its pings count too.
+  constexpr std::size_t kPingsAsWrites = 5;
+  if (world_.server(current_).has_aof &&
+      tree_.count_missing(term.last_write, lost) + kPingsAsWrites >= missing)
+    return;
   if (term.last_loss != world_.started_at(current_) || world_.now() - term.last_loss > kDetectionWindow)
     return;
   for (const std::size_t machine : term.observers) {

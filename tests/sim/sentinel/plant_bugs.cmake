@@ -95,7 +95,7 @@ plant(sentinel/datasets.cc
   [[add(stream_until(history.origin_id,]]
   [[if (!sim::sentinel_bugs.ignore_aof_origin) add(stream_until(history.origin_id,]])
 plant(sentinel/datasets.cc
-  [[(has_just_started || has_higher_offset)]]
+  [[has_just_started || has_higher_offset]]
   [[((has_just_started && !sim::sentinel_bugs.hide_loss_by_writes) || has_higher_offset)]])
 plant(sentinel/parts/info_handler.cc
   [[state_.since(restart.seen) > kJustStarted]]

@@ -60,7 +60,7 @@ Server::Left draw_files(Random& chance) {
 void restart_primary(SentinelWorld& world, Random& chance) {
   const std::size_t primary = world.primary();
   world.server(primary).save();
-  world.run_for(milliseconds(chance.below(2000)));
+  world.run_for(milliseconds(chance.below(chance.one_in(2) ? 2000 : 12'000)));
   world.kill(primary);
   world.run_for(milliseconds(chance.below(1500)));
   world.start(primary, draw_files(chance));

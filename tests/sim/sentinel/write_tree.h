@@ -26,6 +26,12 @@ class WriteTree {
     return one;
   }
   [[nodiscard]] bool contains(Write data, Write part) const { return last_common(data, part) == part; }
+  // Returns how many writes of `data` are missing from `other`.
+  [[nodiscard]] std::size_t count_missing(Write data, Write other) const {
+    std::size_t count = 0;
+    for (const Write common = last_common(data, other); data != common; data = previous_[data]) ++count;
+    return count;
+  }
 
  private:
   std::vector<Write> previous_{0};

@@ -101,6 +101,8 @@ TEST_F(SentinelDatasets, AnAofIsComparedWithTheReplicasLastWrite) {
   EXPECT_FALSE(has_lost_writes(first_, true));
   first_.history->last_write = 601;
   EXPECT_TRUE(has_lost_writes(first_, true));
+  report(primary_, 'c', 650, 'b', 600);
+  EXPECT_FALSE(has_lost_writes(first_, true)) << "a failover would lose more than it saves";
   report(primary_, 'c', 0);
   EXPECT_FALSE(has_lost_writes(first_, true)) << "Redis restores no offset from an AOF";
 }
