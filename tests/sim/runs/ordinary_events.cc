@@ -154,7 +154,12 @@ void OrdinaryEvents::replace_blank_node() {
       survivor = host;
   }
   sim_.journal().note("an operator replaces the blank node");
-  const auto is_replaced = [&] { return &rule_.owner(shard) != blanked_; };
+  const auto is_replaced = [&] {
+    // The shard record can name the lost node before it has claimed the slots.
+    const insync::Record* record = survivor->node().shard_record();
+    return &rule_.owner(shard) != blanked_ &&
+           (record == nullptr || record->primary().node != blanked_->node_id());
+  };
   if (!sim_.run_until(is_replaced, rule_.longest_wait())) survivor->fail_over("takeover");
   sim_.run_for(2s);
   const auto forget = [&] {

@@ -112,6 +112,8 @@ TEST_F(StartingAsMember, APrimaryWithDataServesItsReplica) {
   put("dump.rdb", dump_of("SET foo 1"));
   put_nodes("master -", " 0-16383", "slave " + own_id_, "");
   ASSERT_TRUE(start_member());
+  // The file has no offset, so the replica may have newer data.
+  await_log("without having compared its data");
   EXPECT_TRUE(holds(ask("PSYNC ? -1"), "+FULLRESYNC"));
 }
 
