@@ -59,8 +59,8 @@ plant(cluster/node/members/forming_group.cc
   [[(!was_interrupted)]]
   [[(!was_interrupted || sim::planted.resume_after_interruption)]])
 plant(cluster/node/sync/succession.cc
-  [[|| is_adopted)]]
-  [[|| (is_adopted && !sim::planted.recover_without_adopted))]])
+  [[is_adopted)]]
+  [[(is_adopted && !sim::planted.recover_without_adopted))]])
 plant(cluster/forming/adoption.cc
   [[node.has_keys ? node.offset]]
   [[!sim::planted.ignore_seed_offsets && node.has_keys ? node.offset]])

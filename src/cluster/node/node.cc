@@ -141,7 +141,11 @@ void ClusterNode::compare_data(const DataPosition& place, Now now) {
   member_->settle_input(now);
 }
 bool ClusterNode::refuses_replicas() const {
-  return member_->guard.refuses_replicas() || member_->records.is_fenced() ||
+  // A replica that is catching up with a new generation would send its older data under the new ID.
+  const DataStatus& data = member_->knowledge().data;
+  const bool is_catching_up = data.is_replicating && data.primary_link_up && !data.has_diverged &&
+                              data.stamp.id != data.replication_id;
+  return is_catching_up || member_->guard.refuses_replicas() || member_->records.is_fenced() ||
          member_->versions.refuses_replicas() || member_->following.is_demotion_pending();
 }
 void ClusterNode::on_sync_request(const DataPosition& position, Now now) {

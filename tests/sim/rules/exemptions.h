@@ -32,7 +32,6 @@ inline constexpr Exemption kNotReplicated{"lost: not replicated before a failove
                                           {.seeds = 45, .writes = 1}};
 inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 96, .writes = 7}};
 inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
-inline constexpr Exemption kUnrelatedFiles{"lost: data files without versions", {.seeds = 2}};
 inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 2}};
 inline constexpr Exemption kRedisPeers{"lost: the other nodes are Redis", {.seeds = 10}};
 inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 4}};
@@ -53,8 +52,7 @@ inline constexpr Exemption kStaleAfterTakeover{"stale: two primaries after TAKEO
 inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
-inline constexpr Exemption kForce{"second writer: FORCE", {.seeds = 6}};
-inline constexpr Exemption kTakeover{"second writer: TAKEOVER", {.seeds = 10}};
+inline constexpr Exemption kForced{"second writer: FORCE or TAKEOVER", {.seeds = 12}};
 inline constexpr Exemption kVotersDiffer{"second writer: voters differ after TAKEOVER", {.seeds = 1}};
 inline constexpr Exemption kMigration{"second writer: other end of a migration",
                                       {.seeds = 98, .writes = 1.5}};
@@ -63,7 +61,7 @@ inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 1
 inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 1}};
 
 // Reasons why a recovery may continue from a lower version than another node has.
-inline constexpr Exemption kAbsentFromRecovery{"older version: the other node was absent", {.seeds = 50}};
+inline constexpr Exemption kAbsentFromRecovery{"older version: the other node was absent", {.seeds = 15}};
 inline constexpr Exemption kOnlyUncommitted{"older version: lacks only uncommitted writes", {.seeds = 1}};
 
 inline constexpr Exemption kEmptiedByOperator{"emptied: FORCE, TAKEOVER or validity factor 0", {.seeds = 1}};

@@ -188,20 +188,13 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
 }
 
 void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
-  std::vector<const Host*> shard;
   for (const auto& [id, host] : cluster_.hosts()) {
-    if (seen_[host].shard == before.id.shard) shard.push_back(host);
-  }
-  const bool lacks_versions =
-      std::ranges::any_of(shard, [](const Host* host) { return has_unversioned_keys(host->data().data()); });
-  for (const Host* host : shard) {
+    if (seen_[host].shard != before.id.shard) continue;
     // A restarted primary copies from an intact member without comparing versions. That member can still
     // receive uncommitted writes of the earlier process. on_new_record() checks the committed ones.
     const bool is_intact = host->is_up() && before.has(host->node().sync_identity());
     const bool is_source = is_intact && winner.node_id() == before.primary().node;
-    const Exemption excuse = lacks_versions ? exemption::kUnrelatedFiles
-                             : is_source    ? exemption::kOnlyUncommitted
-                                            : Exemption{};
+    const Exemption excuse = is_source ? exemption::kOnlyUncommitted : Exemption{};
     if (host != &winner) cluster_.recoveries().check_choice(winner, versions_[&winner], *host, excuse);
   }
 }

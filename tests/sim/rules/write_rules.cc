@@ -39,12 +39,6 @@ bool has_only_its_file(const Host& replica) {
   return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max();
 }
 
-// Without versions, nodes that have loaded different replication IDs cannot tell which dataset is newer.
-bool has_unrelated_file(const Host& replica, const Host& primary) {
-  const Dataset& loaded = primary.data().data();
-  return has_only_its_file(replica) && !loaded.includes(replica.data().data().history(), loaded.offset());
-}
-
 // A primary without slots needs a recovery only for keys that it has imported. Any others belong to other
 // shards.
 bool needs_recovery(const Host& primary, const Host& replica) {
@@ -175,8 +169,8 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
     const NodeId shard = shard_of(host);
     if (shard != later.shard && migration->second.shards.contains(shard)) return exemption::kMigration;
   }
-  if (later.kind == PromotionKind::kForced) return exemption::kForce;
-  if (later.kind == PromotionKind::kTakenOver) return exemption::kTakeover;
+  if (later.kind == PromotionKind::kForced || later.kind == PromotionKind::kTakenOver)
+    return exemption::kForced;
   if (voters_differ_by_takeover(host, later)) return exemption::kVotersDiffer;
   if (queue_.now() - later.at <= host.settings().node_timeout / kDriftDivisor) return exemption::kClockDrift;
   // Redis sends no UPDATE about a claim with the same epoch, so the primary resumes after the rejoin delay.
@@ -290,7 +284,6 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                           queue_.now() - restarted.started_at() >= promised_wait(restarted, restart.is_empty);
   WriteLedger::Set anywhere = ledger_.empty_set();
   WriteLedger::Set available = ledger_.empty_set();
-  WriteLedger::Set comparable = ledger_.empty_set();
   WriteLedger::Set eligible = ledger_.empty_set();
   const bool has_synced_successor = &successor != &restarted && !has_only_its_file(successor);
   const bool has_synced_replica =
@@ -318,8 +311,6 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                                          *other);
     }
     if (!is_passed_over) ledger_.collect(other->data().data(), eligible);
-    if (has_versions || restart.is_empty || !has_unrelated_file(*other, restarted))
-      ledger_.collect(other->data().data(), comparable);
   }
   const WriteLedger::Set held = ledger_.held_in(successor.data().data());
   std::size_t unexplained = 0;
@@ -329,7 +320,6 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
     if (!restarted.settings().mark_packets && !restart.is_empty)
       ledger_.exempt(value, exemption::kRedisPeers);
     if (!available[value]) ledger_.exempt(value, exemption::kReplicaSilent);
-    if (!comparable[value]) ledger_.exempt(value, exemption::kUnrelatedFiles);
     if (!eligible[value]) ledger_.exempt(value, exemption::kRestartedReplica);
     if (!may_be_lost(value)) ++unexplained;
   }

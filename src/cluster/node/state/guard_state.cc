@@ -107,7 +107,7 @@ void GuardState::close_stale_link() {
 void GuardState::on_data(bool is_synced) {
   if (!data_.primary_link_up || !data_.is_replicating) stale_link_.reset();
   const NodeId primary = self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
-  if (primary.is_none() || is_synced) synced_primary_ = primary;
+  if (primary != synced_primary_) synced_primary_ = is_synced ? primary : NodeId{};
   if (primary != recovering_primary_) recovering_primary_ = {};
   has_synced_in_recovery_ =
       !recovering_primary_.is_none() && (has_synced_in_recovery_ || (is_synced && !stale_link_));

@@ -94,7 +94,7 @@ class GuardState final : public Part {
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
   bool has_reported_ = false;
-  NodeId synced_primary_;  // The primary with which this replica was last in sync.
+  NodeId synced_primary_;  // This replica's primary, once it has synced from that node.
   // The ID of this replica's primary while that primary asks for reports; otherwise none.
   NodeId recovering_primary_;
   bool has_synced_in_recovery_ = false;
