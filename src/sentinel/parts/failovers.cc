@@ -330,6 +330,9 @@ void Failovers::on_promoted(Instance& replica) {
   state_.emit(Level::kWarning, "+promoted-slave", replica);
   if (state_.crashes_after_promotion) state_.effects.emplace_back(Crash{});
   state_.emit(Level::kWarning, "+failover-state-reconf-slaves", *shard.primary);
+  // A primary that has restarted with less data is still running, and every write that it accepts now is
+  // lost.
+  if (shard.primary->lost_data && shard.primary->link->is_open()) send_role(*shard.primary, &replica.address);
   run_reconfig_script(shard, "leader", shard.primary->address, replica.address);
   links_.schedule_hellos(shard);
 }

@@ -54,6 +54,7 @@ void SentinelHandover::take(sentinel::FailoverRequester::Step step) {
   }
   if (may_be_granted() != write_fence_.is_armed())
     may_be_granted() ? write_fence_.arm() : write_fence_.disarm();
+  if (step.request.empty() && may_be_granted()) write_fence_.on_aborted(primary_.complete);
   if (step.request.empty()) return skip_sentinel(step.refusal);
   if (!step.is_repeated) return connection_->send(std::move(step.request));
   later(kHandoverPollInterval, [this, request = std::move(step.request)] {

@@ -17,6 +17,8 @@ namespace fs = std::filesystem;
 // A marker file older than this is ignored, because by then clients have asked the Sentinels for the new
 // primary.
 constexpr seconds kMaxMarkerAge{60};
+// Another leader has promoted its replica within this time.
+constexpr seconds kOtherLeaderDelay{3};
 
 }  // namespace
 
@@ -29,7 +31,14 @@ void WriteFence::arm(const sentinel::Address& promoted) {
   if (path_.empty()) path_ = file_path();
   promoted_ = promoted;
   auto file = NewFile::create(path_ + ".new", false);
-  if (file && file->write(fmt::format("{} {}\n", promoted.port, promoted.host))) (void)file->commit(path_);
+  std::string text = fmt::format("{} {}\n", promoted.port, promoted.host.empty() ? "-" : promoted.host);
+  for (const auto& candidate : candidates_) text += fmt::format("{} {}\n", candidate.port, candidate.host);
+  if (file && file->write(text)) (void)file->commit(path_);
+}
+
+void WriteFence::on_aborted(std::vector<sentinel::Address> candidates) {
+  candidates_ = std::move(candidates);
+  renew();
 }
 
 void WriteFence::disarm() {
@@ -37,6 +46,7 @@ void WriteFence::disarm() {
   if (is_armed()) fs::remove(path_, none);
   path_.clear();
   until_.reset();
+  candidates_.clear();
 }
 
 void WriteFence::load() {
@@ -44,15 +54,20 @@ void WriteFence::load() {
   const auto armed_at = fs::last_write_time(file_path(), none);
   if (none) return;
   path_ = file_path();
-  std::ifstream(path_) >> promoted_.port >> promoted_.host;
+  std::ifstream file(path_);
+  file >> promoted_.port >> promoted_.host;
+  for (sentinel::Address next; file >> next.port >> next.host;) candidates_.push_back(next);
   if (std::chrono::abs(fs::file_time_type::clock::now() - armed_at) > kMaxMarkerAge) disarm();
 }
 
 bool WriteFence::is_over(std::span<const sentinel::Address> replicas, MonoTime now) const {
-  return (until_ && now >= *until_) ||
-         std::any_of(replicas.begin(), replicas.end(), [&](const auto& replica) {
-           return promoted_.port != 0 && promoted_.is_same_endpoint(replica);
-         });
+  const auto is_replica = [&](const sentinel::Address& server) {
+    return std::ranges::any_of(replicas,
+                               [&](const auto& replica) { return server.is_same_endpoint(replica); });
+  };
+  if (promoted_.port != 0 && is_replica(promoted_)) return true;
+  const bool was_not_replaced = !candidates_.empty() && std::ranges::all_of(candidates_, is_replica);
+  return until_ && now >= (was_not_replaced ? *until_ - kRefusesFor + kOtherLeaderDelay : *until_);
 }
 
 }  // namespace skein

@@ -11,6 +11,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <skein/base/time.h>
 #include <skein/config/settings.h>
@@ -30,6 +31,8 @@ class WriteFence {
   // be in progress, and again with `promoted` once the new primary is known. If the file cannot be written, a
   // restarted server accepts writes, as it does after a crash.
   void arm(const sentinel::Address& promoted = {});
+  // Records that the Sentinel has aborted the failover. Another may still promote one of `candidates`.
+  void on_aborted(std::vector<sentinel::Address> candidates);
   // Refreshes the marker file's timestamp, because the final save at shutdown may have taken long.
   void renew() {
     if (is_armed()) arm(promoted_);
@@ -45,7 +48,8 @@ class WriteFence {
   void take_effect(MonoTime now) { until_ = now + kRefusesFor; }
   [[nodiscard]] const std::optional<MonoTime>& refuses_until() const { return until_; }
   // Returns whether this node may accept writes again: either kRefusesFor has elapsed, or the node that the
-  // Sentinels promoted is now among this node's `replicas`.
+  // Sentinels promoted is now among this node's `replicas`. After an aborted failover, all candidates must
+  // be.
   [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas, MonoTime now) const;
 
  private:
@@ -54,6 +58,7 @@ class WriteFence {
   const Settings& settings_;
   std::string path_;  // The path of the marker file. It is empty unless the fence is armed.
   sentinel::Address promoted_;
+  std::vector<sentinel::Address> candidates_;
   std::optional<MonoTime> until_;
 };
 
