@@ -58,7 +58,7 @@ std::string identify_dump(const std::string& path) {
 
 std::string read_save_record(const std::string& path) {
   const RecordLocation at(path);
-  std::array<char, 128> bytes{};
+  std::array<char, 2048> bytes{};
   const ssize_t size = ::getxattr(at.directory.c_str(), at.attribute.c_str(), bytes.data(), bytes.size());
   if (size >= 0) return {bytes.data(), static_cast<std::size_t>(size)};
   std::ifstream file(at.file);

@@ -1,11 +1,14 @@
 #include "loaded_files.h"
 
+#include <filesystem>
 #include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <skein/disk/dump_target.h>
 #include <skein/disk/save_record.h>
+#include <skein/persist/rdb_writer.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/replication/replication.h>
@@ -57,6 +60,43 @@ void LoadedFiles::before_rdb_loads() {
   const std::string path = parts_.snapshots.path();
   rdb_ = FileStamp::of(path);
   is_placed_ = find_dump_origin(path) == DumpOrigin::kPlaced || FilesState::read(state_path()).is_placed;
+  // A cluster primary whose directory has no trace of this file may have been restored onto a new volume.
+  is_in_new_directory_ = !is_placed_ && parts_.role.is_in_cluster() && !parts_.role.is_replica() &&
+                         read_save_record(path).empty() && !DumpTarget(path).is_marked(path);
+  is_placed_ = is_placed_ || is_in_new_directory_;
+}
+
+std::string LoadedFiles::ancestry_path() const {
+  return (std::filesystem::path(parts_.settings.dir) / parts_.settings.appenddirname /
+          parts_.settings.appendfilename)
+      .string();
+}
+
+// The record lists each earlier ID with its end, and then the present ID.
+void LoadedFiles::record_ancestry() {
+  const History& history = parts_.replication.history();
+  if (!parts_.settings.appendonly || history.ancestry.empty() ||
+      std::exchange(recorded_id_, history.id) == history.id)
+    return;
+  std::string text;
+  for (const auto& [id, until, ended_by_promotion] : history.ancestry)
+    text += fmt::format("{} {} {:d} ", id.view(), until.value, ended_by_promotion);
+  write_save_record(ancestry_path(), text + history.id.str());
+}
+
+RdbFacts LoadedFiles::with_recorded_ancestry(RdbFacts facts) const {
+  std::istringstream record(read_save_record(ancestry_path()));
+  std::vector<DatasetPosition::Ancestor> ancestry;
+  for (std::string id; facts.position() && record >> id;) {
+    if (id == facts.position()->id.view()) {
+      facts.ancestry = std::move(ancestry);
+      break;
+    }
+    DatasetPosition::Ancestor& ancestor = ancestry.emplace_back();
+    ancestor.id = ReplicationId::parse(id).value_or(ReplicationId{});
+    record >> ancestor.until.value >> ancestor.ended_by_promotion;
+  }
+  return facts;
 }
 
 // A longer AOF is no sign of a restore, because Redis or an older release may have appended to it.
@@ -68,6 +108,8 @@ void LoadedFiles::on_aof_loaded(bool was_edited) {
 
 void LoadedFiles::on_loaded() {
   changes_at_load_ = parts_.keyspace.context().unsaved.total();
+  // Redis and Skein before 0.2.0 leave no trace of their own files, which have no version.
+  if (is_in_new_directory_ && !VersionedId::decode(parts_.replication.stamp().id)) is_placed_ = false;
   if (!needs_records()) return;
   is_from_stopped_primary_ = FilesState::read(state_path()).was_primary;
   FilesState{.is_placed = is_placed_}.write(state_path());
@@ -104,6 +146,7 @@ bool LoadedFiles::has_spread() const {
 }
 
 void LoadedFiles::on_cron() {
+  if (changes_at_load_) record_ancestry();
   if (!is_placed_ || !changes_at_load_) return;
   // Once the files have later writes too, they are no longer the operator's.
   if (has_spread() ||

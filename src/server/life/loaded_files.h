@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include <skein/base/ids.h>
 #include <skein/disk/file_stamp.h>
 
 namespace skein {
@@ -16,6 +17,7 @@ class Keyspace;
 class Replication;
 class Role;
 class Snapshots;
+struct RdbFacts;
 struct Settings;
 
 class LoadedFiles {
@@ -34,6 +36,8 @@ class LoadedFiles {
   void before_rdb_loads();
   void on_aof_loaded(bool was_edited);
   void on_loaded();
+  // An AOF has the ancestry only as of its base file. This adds the replication IDs that were recorded since.
+  [[nodiscard]] RdbFacts with_recorded_ancestry(RdbFacts facts) const;
   // Makes the loaded files this server's own, because a sync has replaced their data or passed it on.
   void adopt();
   void on_replaced();  // A full sync is replacing the data.
@@ -49,6 +53,8 @@ class LoadedFiles {
 
  private:
   [[nodiscard]] std::string state_path() const;
+  [[nodiscard]] std::string ancestry_path() const;
+  void record_ancestry();
   [[nodiscard]] bool needs_records() const;
   [[nodiscard]] bool has_spread() const;
 
@@ -57,6 +63,8 @@ class LoadedFiles {
   std::optional<std::uint64_t> changes_at_load_;  // Set once loading has finished.
   bool is_from_aof_ = false;
   bool is_placed_ = false;
+  bool is_in_new_directory_ = false;
+  ReplicationId recorded_id_;
   bool is_from_stopped_primary_ = false;
 };
 

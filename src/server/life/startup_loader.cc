@@ -89,7 +89,7 @@ void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime beg
     return;
   }
   parts_.loaded_files.on_aof_loaded(loaded.was_edited);
-  restore_position(loaded.facts, {});
+  restore_position(parts_.loaded_files.with_recorded_ancestry(loaded.facts), {});
   parts_.log.notice(fmt::format("DB loaded from append only file: {:.3f} seconds",
                                 std::chrono::duration<double>(read_boot_clock() - begun).count()));
   if (parts_.keyspace.total_keys() > 0) warn_unloaded_rdb();
