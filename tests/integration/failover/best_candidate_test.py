@@ -78,6 +78,22 @@ class Elections(ShardTest):
         primary.start()
         self.assert_serves_new_value(primary, replica)
 
+    def test_a_backup_on_a_new_volume_beats_a_flushed_replica(self):
+        primary, replica = self.start([None, None])
+        self.write("new", primary, replica)
+        primary.ask("SAVE")
+        primary.ask("CLUSTER", "SAVECONFIG")
+        volume = primary.options["dir"] = primary.folder / "new"
+        volume.mkdir()
+        for name in ("dump.rdb", "nodes.conf"):
+            shutil.copy(primary.folder / name, volume)
+        primary.ask("FLUSHALL")
+        wait_caught_up(primary, replica)
+        replica.ask("CONFIG", "SET", "cluster-replica-no-failover", "yes")
+        primary.kill()
+        primary.start()
+        self.assert_serves_new_value(primary)
+
     def test_doctor_names_the_command_if_a_successor_is_missing_after_a_full_stop(self):
         old, new = self.start([None, None], save=[3600, 1])
         self.write("new", old, new)

@@ -292,6 +292,17 @@ class FullSyncs(Kept):
         follow(replica.start(), self.again(successor))
         self.assertEqual((9, [], set()), (replica.ask("DBSIZE"), copies(replica), losses(replica)))
 
+    def test_a_replica_that_missed_two_restarts_from_an_aof_keeps_no_copy(self):
+        primary, replica = self.start(10, appendonly="yes"), self.start()
+        follow(replica, primary)
+        replica.kill()
+        for key in ("key1", "key2"):
+            primary.ask("DEL", key)
+            self.assertEqual(0, primary.terminate())
+            primary.start()
+        follow(replica.start(), primary)
+        self.assertEqual((8, [], set()), (replica.ask("DBSIZE"), copies(replica), losses(replica)))
+
     def test_a_primary_that_restarts_with_old_values_leaves_a_copy_on_its_replica(self):
         primary, replica = self.start(3), self.start()
         follow(replica, primary)

@@ -170,6 +170,18 @@ TEST_F(ResignationOfPrimary, EndsAfterThirtySeconds) {
   EXPECT_TRUE(write_fence_.is_over({}, now + seconds{30}));
 }
 
+TEST_F(ResignationOfPrimary, EndsAfterAnAbortedFailoverWhenAllCandidatesAreReplicas) {
+  const MonoTime now = read_boot_clock();
+  const std::vector<sentinel::Address> both{heir_[0], {"127.0.0.1", {}, 7003}};
+  write_fence_.arm();
+  write_fence_.on_aborted(both);
+  auto restarted = at_next_start();
+  restarted.take_effect(now);
+  EXPECT_FALSE(restarted.is_over(both, now + seconds{2}));
+  EXPECT_FALSE(restarted.is_over(heir_, now + seconds{3}));
+  EXPECT_TRUE(restarted.is_over(both, now + seconds{3}));
+}
+
 TEST_F(ResignationOfPrimary, EndsSoonerOnlyWhenTheHeirIsAReplicaAgain) {
   const MonoTime now = read_boot_clock();
   const std::vector<sentinel::Address> others{{"127.0.0.1", {}, 7003}, {"", {}, 0}};
