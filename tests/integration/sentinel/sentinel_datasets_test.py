@@ -104,6 +104,8 @@ class RestartFromAof(Monitored):
         self.restart_with_aof_up_to(b"fsynced")
         self.primary.ask("SET", "other", "less than was lost")
         self.assertEqual(b"new", self.value_after_failover())
+        wait_until(lambda: self.primary.info("replication")["role"] == "slave", 20, "the demotion")
+        self.assertNotIn("+convert-to-slave", self.sentinel.log())  # That would come 8 s later.
 
     def test_messages_that_the_aof_omits_cause_no_failover(self):
         for value in ("newer", "newest"):

@@ -81,6 +81,7 @@ class Restarts(SealTest):
 
     def test_a_replica_returns_alone_after_a_clean_stop(self):
         self.start(voters=2, save=[3600, 1], shutdown_timeout=600, min_sync_replicas=1)
+        configure([self.primary], "save", "")  # A primary that saves a snapshot does not wait for its replica.
         self.primary.ask("SET", "key", "saved")
         # The minimum keeps the replica in the set until the primary has begun to stop too.
         self.assertEqual(0, self.replica.terminate())

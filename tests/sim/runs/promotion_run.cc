@@ -63,7 +63,7 @@ class PromotionRounds {
   // A moved replica that was promoted before its first sync can restart from a file of its former shard. An
   // operator must delete those keys.
   void delete_foreign_keys() {
-    if (primary() == nullptr || primary()->id().value % cluster_.shape().primaries == 0) return;
+    if (primary() == nullptr) return;
     for (KeyNumber key = 0; key < kKeys; ++key) primary()->data().erase(cluster_.slots(Shard{1}).first, key);
   }
 

@@ -101,6 +101,8 @@ void Confirmations::on_confirmation_request(const Arrival& arrival) {
 void Confirmations::on_confirmation(const Arrival& arrival) {
   const MonoTime now = arrival.now.mono;
   if (!lease_.counts(arrival.sender, now)) return;
+  // This node has been demoted and elected again since it asked, and the vote is for that election.
+  if (confirmation_.round() < self().config_epoch) return confirmation_.stop();
   if (!confirmation_.on_vote(arrival.sender, arrival.packet.current_epoch, now)) return;
   const std::size_t own = lease_.is_voted_out(kSelf) ? 0 : 1;
   if (confirmation_.votes(now) + own < topology_.voter_count() / 2 + 1) return;

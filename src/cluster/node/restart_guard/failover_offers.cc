@@ -44,7 +44,7 @@ void RestartGuard::note_refusal(Now now) {
 }
 
 bool RestartGuard::may_yield_to(NodeIndex replica) const {
-  return !uses_.guard_state.is_active() || topology_.node(replica).id == offered_to_;
+  return !uses_.guard_state.refuses_clients() || topology_.node(replica).id == offered_to_;
 }
 
 NodeIndex RestartGuard::copies_from() const {

@@ -71,6 +71,11 @@ bool RestartGuard::has_left(NodeIndex index) const {
   if (uses_.guard_state.awaits_lent_replica(index)) return false;
   const NodeIndex primary = node.is_primary() ? index : node.primary;
   if (!was_heard(index) || primary.is_none() || primary == kSelf || !was_heard(primary)) return false;
+  // After an UPDATE, the last claim can be from when that node replicated this one.
+  const auto& claimed = links(primary).claim.ranges();
+  if (!topology_.node(primary).is_voter() && !claimed.empty() &&
+      topology_.owner(claimed.front().first) == kSelf)
+    return false;
   return topology_.node(primary).is_primary() && links(primary).claim_stamp != 0;
 }
 

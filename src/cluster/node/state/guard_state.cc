@@ -132,6 +132,10 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   if (!arrival.sender_is_settled || self().primary != arrival.sender || !settings_.mark_packets ||
       (!loaded && !arrival.packet.held_data) || stale_link_)
     return std::nullopt;
+  // A full sync from the primary's earlier process can still be completed.
+  const auto& primary = arrival.packet.dataset;
+  if (primary && !primary->is_from_primary && data_.awaits_full_sync && !data_.is_loading)
+    return std::nullopt;
   HeldData held = own_held_data();
   // Without keys, a version still beats older data, but not an empty primary.
   if (data_.yields_to_empty_primary) held.keys = 0;
