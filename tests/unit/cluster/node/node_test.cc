@@ -264,6 +264,7 @@ TEST(ClusterNode, EndpointsAndShards) {
   ASSERT_TRUE(net.node(2).replicate(net.id(0), net.now()));
   net.run_for(3000ms);
   const std::string without_replica = net.node(1).slots_view_version();
+  net.host(2).keys.counts[0] = 1;
   net.node(2).on_data({.offset = {40}}, net.now());
   net.run_for(3000ms);
   const std::string with_replica = net.node(1).slots_view_version();

@@ -40,6 +40,7 @@ class Caution : public testing::Test {
 };
 
 TEST_F(Caution, SaysNothingAndServesNothing) {
+  net.host(kReplica).keys.counts[0] = 5;
   start_empty();
   net.run_for(4500ms);
   EXPECT_TRUE(net.node(kPrimary).is_holding_back());
@@ -287,6 +288,7 @@ TEST_F(Caution, APrimaryWithoutSlotsIsWaitedForUntilItIsHeard) {
 
 // The replica has all there is, and does not take over: no time makes the primary overwrite that.
 TEST_F(Caution, AReplicaWithDataThatAnswersIsNeverOverwritten) {
+  net.host(kReplica).keys.counts[0] = 5;
   net.crash(kReplica);
   net.host(kReplica).settings.mark_packets = false;
   net.restart(kReplica);
@@ -397,6 +399,7 @@ TEST_F(Caution, TakeoverEndsTheWaitForASilentReplica) {
 }
 
 TEST_F(Caution, TakeoverDoesNotOverwriteAReplicaThatHasTheData) {
+  net.host(kReplica).keys.counts[0] = 5;
   start_empty();
   net.run_for(1000ms);
   EXPECT_FALSE(net.node(kPrimary).failover(std::vector<std::string_view>{"takeover"}, net.now()));
