@@ -131,6 +131,7 @@ void Member::answer_ping(Arrival& arrival) {
                              .held = guard_state.answer_about_data(arrival),
                              .forming = forming.answer_to(arrival),
                              .answers_ping = true,
+                             .expects_data = guard_state.expects_data(arrival),
                              .answers_sync = !arrival.packet.sync.empty()});
 }
 

@@ -61,7 +61,8 @@ void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
   promotions_->on_started(host);
-  overruled_.erase(&host);
+  // An operator's order ends with the process, but the validity factor still applies after a restart.
+  if (host.settings().replica_validity_factor != 0) overruled_.erase(&host);
 }
 
 void DataWitness::on_ordered(const Host& host) {
@@ -118,13 +119,17 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     if (const auto replaced = hosts_.find(former); replaced != hosts_.end()) {
       const Host& primary = *replaced->second;
       if (kind == PromotionKind::kElected && !sync_) promotions_->check_election(host, primary);
+      // A successor continues its predecessor's dataset, which some nodes may not have loaded yet.
+      if (host.settings().replica_validity_factor == 0)
+        overruled.insert(overruled_[&primary].begin(), overruled_[&primary].end());
       promotions_->on_replaced(primary, host, primary.is_up() && primary.node().is_yielding(), is_offered);
     }
     places_[host.node().id()] = place;
     const bool is_forced = kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver;
     if (is_forced && !is_offered && !is_chosen) overruled.insert(former);
     // PromotionRules checks that this election has not passed over a node with data.
-    if (kind == PromotionKind::kElected && host.settings().replica_validity_factor == 0) {
+    if (kind == PromotionKind::kElected && host.settings().replica_validity_factor == 0 &&
+        host.data().data().total_keys() == 0) {
       for (const auto& [id, other] : hosts_) overruled.insert(id);
     }
   }
@@ -151,6 +156,8 @@ void DataWitness::on_full_copy_served(const Host& host) {
 void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
                                const std::vector<Change>& contents) {
   const auto from = hosts_.find(primary);
+  // The exemption covers only the replica's first full sync after the promotion.
+  const bool is_overruled = from != hosts_.end() && overruled_[from->second].erase(replica.node().id()) > 0;
   if (from == hosts_.end() || before.total_keys() == 0 || !contents.empty()) return;
   const Host& source = *from->second;
   if (!source.lost_its_data()) return;
@@ -162,8 +169,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   };
   if (std::ranges::all_of(before.slots(), is_foreign))
     return journal_.count_exemption(exemption::kEmptiedAfterMove);
-  if (overruled_[&source].contains(replica.node().id()))
-    return journal_.count_exemption(exemption::kEmptiedByOperator);
+  if (is_overruled) return journal_.count_exemption(exemption::kEmptiedByOperator);
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   const auto waited = queue_.now() - source.started_at();

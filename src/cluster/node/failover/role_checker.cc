@@ -9,7 +9,16 @@ namespace skein::member {
 // This primary sends its role check only to Skein nodes (`marks_packets`), because other servers do not
 // understand it.
 bool RoleChecker::check_role(Now now) {
-  if (!settings_.mark_packets || uses_.guard_state.is_silent() || uses_.mf_state.is_yielding()) {
+  // A replica that still follows this node's predecessor can be elected too, but the check would not ask it.
+  bool has_stray_replica = false;
+  each_other([&](NodeIndex index) {
+    const NodeIndex primary = topology_.node(index).primary;
+    if (!primary.is_none() && primary != kSelf && !topology_.node(primary).is_voter() &&
+        health(index).last_shard == shared_.own_shard_id())
+      has_stray_replica = true;
+  });
+  if (!settings_.mark_packets || uses_.guard_state.is_silent() || uses_.mf_state.is_yielding() ||
+      has_stray_replica) {
     stop();
     return false;
   }

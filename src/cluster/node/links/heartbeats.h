@@ -22,6 +22,7 @@ struct Extras {
   std::optional<HeldData> held{};  // A replica's answer to a restarted primary that asked about its data.
   std::string forming{};  // The answer to a node that is querying its seeds to create or join a cluster.
   bool answers_ping = false;
+  bool expects_data = false;  // See GuardState::expects_data.
   bool answers_sync = false;  // The ping had the extension of synchronous replication.
 };
 

@@ -140,8 +140,10 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
                  .is_failed = node.has_failed(),
                  .can_be_elected = !node.flags.has(NodeFlag::kNoFailover),
                  .failed_handovers = peer.refusals / 2};
-  // A node counts as silent until it replicates from this one, because only then does it report.
-  if (!was_heard(index) || node.primary != kSelf) return copy;
+  // A node counts as silent until it replicates from this one, because only then does it report. An earlier
+  // report still shows whether it is worth waiting for.
+  const bool follows = node.primary == kSelf;
+  if (!was_heard(index) || (!follows && !peer.held)) return copy;
 
   if (peer.held) {
     const HeldData& held = *peer.held;
@@ -179,7 +181,7 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.fallback = {kTrustInSyncedReplica, heard.offset};
     if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();
   }
-  if (now - heard.data_received > settings_.node_timeout) copy.state = State::kSilent;
+  if (!follows || now - heard.data_received > settings_.node_timeout) copy.state = State::kSilent;
   return copy;
 }
 

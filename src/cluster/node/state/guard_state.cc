@@ -55,6 +55,11 @@ HeldData GuardState::own_held_data() const {
 
 bool GuardState::has_shard_data() const { return data_.is_whole && count_shard_keys() > 0; }
 
+bool GuardState::expects_data(const Arrival& ping) const {
+  return data_.awaits_full_sync && data_.offset == ReplOffset{} &&
+         (!ping.sender_is_settled || ping.packet.held_data);
+}
+
 bool GuardState::can_supply_data() const {
   return has_shard_data() || (data_.is_whole && uses_.versions.own());
 }
