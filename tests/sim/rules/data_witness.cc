@@ -129,7 +129,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     if (is_forced && !is_offered && !is_chosen) overruled.insert(former);
     // PromotionRules checks that this election has not passed over a node with data.
     if (kind == PromotionKind::kElected && host.settings().replica_validity_factor == 0 &&
-        host.data().data().total_keys() == 0) {
+        (host.data().data().total_keys() == 0 || holds == data_of_.end() || holds->second != place)) {
       for (const auto& [id, other] : hosts_) overruled.insert(id);
     }
   }

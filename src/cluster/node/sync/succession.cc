@@ -243,10 +243,12 @@ Succession::Action Succession::recover(Now now) {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     // An adopted replica has the group's data before it learns of the first record.
     const bool is_adopted = settings_.is_group() && !node.primary.is_none();
-    // So has any replica while synchronous replication is being turned on. One that does not answer may
-    // still be listed under an earlier record.
-    const bool is_joining = !settings_.is_group() && health(index).last_shard == shared_.own_shard_id() &&
-                            (records.record_of(node.id) == nullptr || !answers(node.id, now.mono)) &&
+    // So has any replica while synchronous replication is being turned on. A node that has just been
+    // demoted may not have announced the shard's ID yet.
+    const bool is_of_shard =
+        health(index).last_shard == shared_.own_shard_id() ||
+        (!node.primary.is_none() && records.is_in_shard(topology_.node(node.primary).id));
+    const bool is_joining = !settings_.is_group() && is_of_shard && records.record_of(node.id) == nullptr &&
                             !records.peer(node.id).is_unsupported;
     if (records.is_in_shard(node.id) || is_joining || uses_.guard_state.awaits_lent_replica(index) ||
         is_adopted)
