@@ -35,10 +35,25 @@ class PromotionRounds {
     for (int i = 0; i < 2; ++i) wait();
   }
 
+  // The primary restarts from an old snapshot while its replicas are paused and cannot see their links close.
+  void restart_unnoticed() {
+    Host* const owner = primary();
+    if (owner == nullptr) return;
+    for (auto left = random_.below(8); left > 0; --left) write_to_shard();
+    cut_replication(*owner);
+    for (Host* host : shard_) {
+      if (host != owner) host->pause();
+    }
+    restart(*owner, false);
+    sim_.run_for(draw_between(random_, 2s, 3s));
+    maybe_write();
+    let_nodes_return();
+  }
+
   void run_round() {
     Host* const owner = primary();
     if (random_.one_in(5)) move_in_a_replica();
-    if (random_.one_in(2)) cut_replication();
+    if (random_.one_in(2)) cut_replication(*shard_[random_.below(shard_.size())]);
     for (Host* host : shard_) {
       if (host != owner && random_.one_in(replica_faults_)) disable(*host);
       if (has_slow_disks_ && random_.one_in(2)) host->slow_disk(100ms, 700ms);
@@ -48,6 +63,11 @@ class PromotionRounds {
     maybe_write();
     wait();
     maybe_write();
+    let_nodes_return();
+  }
+
+  // Most nodes return, and an operator may start a manual failover.
+  void let_nodes_return() {
     for (Host* host : shard_) {
       if (!random_.one_in(4)) revive(*host);
     }
@@ -97,9 +117,8 @@ class PromotionRounds {
     sim_.run_for(draw_between(random_, 0ms, 500ms));
   }
 
-  void cut_replication() {
+  void cut_replication(Host& victim) {
     sim_.journal().count(FaultKind::kReplicationCut);
-    Host& victim = *shard_[random_.below(shard_.size())];
     victim.note("has its replication links cut");
     for (const Host* other : shard_) {
       sim_.network().cut(victim.data().machine(), other->data().machine());
@@ -182,6 +201,7 @@ SeedRun run_promotion_seed(Seed seed, bool fails_test) {
   }
   PromotionRounds rounds(sim, cluster, random);
   if (turns_sync_on) rounds.restart_with_sync_replication();
+  if (!turns_sync_on && seed.value % 8 == 3) rounds.restart_unnoticed();
   for (auto left = 2 + random.below(4); left > 0 && !sim.violation(); --left) rounds.run_round();
   sim.heal();
   sim.run_until([&] { return std::ranges::none_of(sim.hosts(), &Host::is_shutting_down); }, 11s);

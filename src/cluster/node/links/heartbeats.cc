@@ -61,7 +61,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   header.understands_extensions = true;
   // Only the replica that is taking over gets the PAUSED flag. Any other would take it for an offer to fail
   // over.
-  if (extras.expects_data) header.offset = DataStatus::kUnknownOffset;
+  if (extras.expects_data && header.offset == ReplOffset{}) header.offset = DataStatus::kUnknownOffset;
   header.paused = uses_.mf_state.is_paused_towards(to);
   const bool shows_slots = uses_.open_slots.shows_open_slots_to(to);
   const std::vector<ShownSlot> open_slots =

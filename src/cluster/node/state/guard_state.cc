@@ -56,8 +56,9 @@ HeldData GuardState::own_held_data() const {
 bool GuardState::has_shard_data() const { return data_.is_whole && count_shard_keys() > 0; }
 
 bool GuardState::expects_data(const Arrival& ping) const {
-  return data_.awaits_full_sync && data_.offset == ReplOffset{} &&
-         (!ping.sender_is_settled || ping.packet.held_data);
+  // A lent replica shows with offset 0 that it still has its former primary's data.
+  const bool is_lent = !shared_.exchange_partner.is_none() && data_.offset != ReplOffset{};
+  return data_.awaits_full_sync && !is_lent && (!ping.sender_is_settled || ping.packet.held_data);
 }
 
 bool GuardState::can_supply_data() const {

@@ -67,7 +67,7 @@ class GuardState final : public Part {
   [[nodiscard]] std::uint64_t count_shard_keys() const;
   // Records whether this replica's primary reports in its heartbeat that it is recovering or has lost data.
   void learn_loss(const Arrival& arrival);
-  // Returns whether this empty replica must not answer `ping` with offset 0. The ping may be from its
+  // Returns whether this replica must not answer `ping` with offset 0. The ping may be from its
   // restarted primary, and a full sync from that node's earlier process can still be completed.
   [[nodiscard]] bool expects_data(const Arrival& ping) const;
   // Returns whether this replica has a complete dataset with keys in its primary's slots.
