@@ -503,9 +503,9 @@ plant(cluster/node/restart_guard/restart_guard.cc
   [[if (may_be_of_shard(index))]]
   [[if (sim::planted.ignore_former_siblings ? node.primary == kSelf || may_be_predecessor(index) : may_be_of_shard(index))]])
 plant(cluster/node/restart_guard/replica_reports.cc
-  [[  return topology_.node(primary).is_primary() &&]]
+  [[  const auto& claimed = links(primary)]]
   [[  if (sim::planted.ignore_sub_replicas && primary != index) return true;
-  return topology_.node(primary).is_primary() &&]])
+  const auto& claimed = links(primary)]])
 plant(cluster/node/restart_guard/restart_guard.cc
   [[if (skipped.is_none())]]
   [[if (skipped.is_none() || sim::planted.close_recovery_at_once)]])
