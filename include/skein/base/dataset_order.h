@@ -11,7 +11,7 @@
 
 namespace skein {
 
-// What is known about the place of one dataset in the history of its shard.
+// A dataset's position in the replication history of its shard.
 struct DatasetPosition {
   // An earlier replication stream, whose writes up to `until` are part of this dataset's history.
   struct Ancestor {

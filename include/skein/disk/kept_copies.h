@@ -1,7 +1,7 @@
 // Keeps a safety copy of a data file that is about to be replaced and may hold the only copy of some data.
 //
 // dump.rdb is kept in the same directory as "dump.rdb.kept-20261223-101500", with the time in UTC. The files
-// of a multi-part AOF share such a name as a prefix.
+// of a multi-part AOF are kept under a common prefix of the same form.
 #pragma once
 
 #include <cstdint>

@@ -24,7 +24,7 @@ enum class StartupSource : std::uint8_t { kNothing, kRdb, kAof };
 
 [[nodiscard]] StartupSource choose_startup_source(const StartupFiles& files);
 
-// What the replication ID and offset of a file are good for.
+// How the server may use the replication ID and offset that are stored in a file.
 enum class PositionUse : std::uint8_t {
   kNone,
   kRank,    // They rank the data, but allow no partial resync.

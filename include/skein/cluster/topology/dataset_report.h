@@ -1,4 +1,4 @@
-// What a node tells the other nodes of its shard about its dataset, in every heartbeat.
+// The description of a node's dataset that its heartbeats carry to the other nodes of its shard.
 #pragma once
 
 #include <skein/base/data_version.h>
