@@ -147,6 +147,8 @@ Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts, const Rd
   const std::string_view magic = form == rdb::Form::kValkey9 ? rdb::kValkeyMagic : rdb::kMagic;
   out.raw(fmt::format("{}{:0{}}", magic, static_cast<int>(form), rdb::kHeaderSize - magic.size()));
   write_facts(out, facts);
+  if (options.with_keys && options.slots.empty() && !facts.saved_slots.empty())
+    write_aux(out, "skein-slots", facts.saved_slots);
   if (options.with_functions) write_functions(out, facts);
   if (options.with_keys) write_databases(out, form, keyspace, options);
   out.byte(opcode::kEof);

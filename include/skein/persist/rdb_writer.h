@@ -52,6 +52,13 @@ struct RdbFacts {
   // If set, the stream has no writes between this offset and that of `replication`.
   std::optional<ReplOffset> last_write{};
   std::vector<DatasetPosition::Ancestor> ancestry{};  // See History::ancestry.
+  std::string saved_slots{};                          // See SavedSlots.
+
+  // Returns `ancestry`, or the previous ID for Skein before 0.3.0, which names no others.
+  [[nodiscard]] std::vector<DatasetPosition::Ancestor> known_ancestors() const {
+    if (!ancestry.empty() || !replication || replication->former_id.is_none()) return ancestry;
+    return {DatasetPosition::Ancestor{replication->former_id, replication->former_until}};
+  }
 };
 
 struct RdbWriteOptions {

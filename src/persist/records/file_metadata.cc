@@ -71,6 +71,8 @@ void FileMetadata::take_aux(std::string_view name, std::string_view value, std::
     facts_.ancestry = parse_ancestry(value);
   } else if (name == "skein-last-write") {
     if (const auto offset = offset_of(value)) facts_.last_write = ReplOffset{*offset};
+  } else if (name == "skein-slots") {
+    facts_.saved_slots = value;
   } else if (name == "skein-slot-migration") {
     facts_.slot_migration = value;
   }

@@ -1,6 +1,7 @@
 // Connects the callbacks of the RDB snapshot code to the other components.
 #include <skein/base/clock.h>
 #include <skein/base/memory.h>
+#include <skein/cluster/topology/saved_slots.h>
 
 #include "components.h"
 
@@ -17,8 +18,13 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     facts.functions = node_->keyspace.libraries().texts();
     node_->replication.describe_snapshot(facts);
     if (node_->role.is_in_cluster()) {
-      facts.slot_migration = encode(node_->role.cluster().node().migrator().marks());
-      facts.recovery_points = node_->role.cluster().node().recovery_points().text();
+      const auto& cluster = node_->role.cluster().node();
+      facts.slot_migration = encode(cluster.migrator().marks());
+      facts.recovery_points = cluster.recovery_points().text();
+      // The data of a disconnected replica or a recovering primary can be older than its view of the slots.
+      if (cluster.topology().self().is_replica() ? node_->replication.is_link_up()
+                                                 : cluster.recovery_state() == "none")
+        facts.saved_slots = SavedSlots::encode(cluster.topology(), facts.created);
     }
     return facts;
   }

@@ -22,11 +22,8 @@ namespace skein {
 namespace {
 
 IncomingData describe_sync(const ReceivedSync& sync) {
-  std::vector<DatasetPosition::Ancestor> ancestry = sync.facts.ancestry;
-  // Skein before 0.3.0 names only its previous ID.
-  if (const auto& sent = sync.facts.replication; ancestry.empty() && sent && !sent->former_id.is_none())
-    ancestry.push_back({sent->former_id, sent->former_until});
-  return {.position = DatasetPosition::of(DataStamp{sync.id, sync.offset, sync.offset}, std::move(ancestry)),
+  return {.position =
+              DatasetPosition::of(DataStamp{sync.id, sync.offset, sync.offset}, sync.facts.known_ancestors()),
           .keys = sync.keys,
           .recoveries = RecoveryPoints::parse(sync.facts.recovery_points)};
 }
