@@ -193,6 +193,7 @@ deep_migration() {
   SKEIN_FAULTS=100 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/slots/migration_faults_test.py
   SKEIN_LARGE_VALUE_MB=500 /usr/bin/python3 tests/integration/slots/atomic_migration_test.py -k large_value
   SKEIN_BACKUP_KEYS_PER_SLOT=306 /usr/bin/python3 tests/integration/persistence/backup_test.py -k into_five
+  SKEIN_DIRECTORIES=1000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/persistence/restore_directories_test.py
 }
 
 # The property test of data paths, with a new seed, more chains, and each pair of optional features.

@@ -56,10 +56,10 @@ Result<ReplayedAof> replay_in_scratch_node(const std::vector<std::string>& paths
     const auto owner = make_scratch_node(config, cluster_mode);
     if (!owner) return owner.error();
     Components& node = (*owner)->components;
-    auto report = replay_read_only(
+    auto outcome = replay_read_only(
         {node.keyspace, node.dispatcher, node.facts, node.loading, paths, before_last_flush, progress});
-    if (!report) return report.error();
-    return ReplayedAof{{*owner, &node.keyspace}, std::move(*report)};
+    if (!outcome) return outcome.error();
+    return ReplayedAof{{*owner, &node.keyspace}, std::move(*outcome)};
   };
   // An AOF does not say whether a cluster node wrote it. Try standalone mode first, and retry in cluster mode
   // if a command requires it, as commands that delete whole slots do.

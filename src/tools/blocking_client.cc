@@ -25,7 +25,14 @@ Result<Login> parse_login(const std::string& named, const Settings& settings) {
   if (login.user.empty() && login.password.empty()) {
     login.user = settings.masteruser;
     login.password = settings.masterauth;
+  } else if (given == nullptr &&
+             (login.user.empty() ||
+              login.user == (settings.masteruser.empty() ? "default" : settings.masteruser))) {
+    // After CLUSTER APPLY or ACL SETUSER has changed the password, the file keeps its old requirepass.
+    login.fallback_user = settings.masteruser;
+    login.fallback_password = settings.masterauth;
   }
+  login.is_from_settings = given == nullptr;
   if (address->port == settings.tls_port || (settings.tls_replication && address->port != settings.port)) {
     if (auto entered = DiskConfigFiles().enter_directory(settings.dir.empty() ? "." : settings.dir); !entered)
       return entered.error().within(settings.dir);
@@ -41,9 +48,19 @@ Result<void> BlockingClient::connect(const Login& login, const ServerAddress& ad
   if (login.tls != nullptr) Tls::of(loop_.get_executor()).use(login.tls);
   client_.read_replies(kLargestReply, kMostReplyParts);
   if (!client_.connect_blocking(address.host, address.port, {.uses_tls = login.tls != nullptr},
-                                read_boot_clock() + kConnectTimeout) ||
-      !client_.log_in_blocking(login.user, login.password, read_boot_clock() + timeout_))
+                                read_boot_clock() + kConnectTimeout))
     return last_error();
+  const auto log_in = [&](const std::string& user, const std::string& password) {
+    return client_.log_in_blocking(user, password, read_boot_clock() + timeout_);
+  };
+  const auto is_rejected = [&] { return client_.failure() == RespClient::Failure::kLogin; };
+  if (!log_in(login.user, login.password) && !(is_rejected() && !login.fallback_password.empty() &&
+                                               log_in(login.fallback_user, login.fallback_password))) {
+    if (!is_rejected() || !login.is_from_settings) return last_error();
+    return Error(
+        client_.why() +
+        " (CLUSTER APPLY and ACL SETUSER do not update requirepass in a configuration file; put the current password in REDISCLI_AUTH)");
+  }
   has_replied_ = !login.password.empty();
   return {};
 }

@@ -22,11 +22,24 @@ struct Login {
   std::string user{};
   std::string password{};
   std::shared_ptr<const TlsContext> tls{};  // It is null for plain TCP.
+  // masteruser and masterauth, which are tried if the server rejects the configuration's requirepass.
+  std::string fallback_user{};
+  std::string fallback_password{};
+  bool is_from_settings = false;
 };
 
 // Parses [user@]host:port. The password comes from REDISCLI_AUTH or the settings. TLS is used if a replica
 // with these settings would use it.
 [[nodiscard]] Result<Login> parse_login(const std::string& named, const Settings& settings);
+
+[[nodiscard]] inline bool mentions(const Error& error, std::string_view text) {
+  return error.message().find(text) != std::string::npos;
+}
+
+// Returns whether a command has failed because the server lacks it or the ACL user may not run it.
+[[nodiscard]] inline bool is_unavailable_command(const Error& error) {
+  return mentions(error, "NOPERM") || mentions(error, "unknown command");
+}
 
 class BlockingClient {
  public:

@@ -42,4 +42,24 @@ std::string value_in_info(std::string_view info, std::string_view field) {
   return {};
 }
 
+std::string_view find_property(std::string_view list, std::string_view name) {
+  while (!list.empty()) {
+    std::string_view pair = take_until(',', list);
+    if (take_until('=', pair) == name) return pair;
+  }
+  return {};
+}
+
+std::vector<ServerAddress> parse_replicas(std::string_view info) {
+  std::vector<ServerAddress> replicas;
+  while (!info.empty()) {
+    std::string_view line = take_until('\n', info);
+    if (!take_until(':', line).starts_with("slave")) continue;
+    const std::uint64_t port = parse_uint64(find_property(line, "port")).value_or(0);
+    if (port > 0 && port <= UINT16_MAX)
+      replicas.push_back({std::string(find_property(line, "ip")), static_cast<std::uint16_t>(port)});
+  }
+  return replicas;
+}
+
 }  // namespace skein

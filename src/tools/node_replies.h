@@ -20,5 +20,9 @@ struct NodesLine {
 
 // Returns an empty string if INFO lacks the field.
 [[nodiscard]] std::string value_in_info(std::string_view info, std::string_view field);
+// Returns the value of `name` in a list such as "a=1,b=2".
+[[nodiscard]] std::string_view find_property(std::string_view list, std::string_view name);
+// Returns the replicas in INFO replication, except clients without a port, which only download a snapshot.
+[[nodiscard]] std::vector<ServerAddress> parse_replicas(std::string_view info);
 
 }  // namespace skein

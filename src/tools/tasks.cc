@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/server/config_files.h>
 #include <skein/server/dry_start.h>
@@ -103,7 +104,7 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
     const auto login = parse_login(command_line.checked_server, loaded->config.settings());
     if (!login) return login.error();
     if (is_backup) return back_up(*login, path, completeness);
-    return restore(*login, path, {*loaded, command_line.before_last_flush, completeness});
+    return restore(*login, path, {*loaded, command_line.before_last_flush, completeness, read_wall_clock()});
   }();
   if (outcome && completeness.is_complete()) return 0;
   if (outcome) {

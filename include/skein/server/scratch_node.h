@@ -19,7 +19,7 @@ struct LoadedConfig;
 struct ReplayedAof {
   // The replayed data. This pointer also keeps the temporary node alive.
   std::shared_ptr<const Keyspace> keyspace;
-  ReplayReport report;
+  ReplayOutcome outcome;
 };
 
 // Replays the AOF files in `paths` and returns the resulting keyspace. Only `databases` and `rename-command`

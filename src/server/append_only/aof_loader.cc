@@ -180,21 +180,6 @@ Error AofLoader::refuse_file(const File& file, std::string_view why) const {
           : ""));
 }
 
-namespace {
-
-// Returns the replication ID and offset at the end of the file, by adding the number of bytes after the last
-// checksum record to that record's offset. The result is exact if other servers may have the same stream (see
-// IncrFile::keep_offset_exact).
-std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader) {
-  const auto& seal = reader.last_record();
-  const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
-  if (!id || reader.valid_until() < reader.block_begin()) return std::nullopt;
-  const auto tail = static_cast<std::int64_t>(reader.valid_until() - reader.block_begin());
-  return RdbFacts::Replication{.id = *id, .offset = seal->offset + tail};
-}
-
-}  // namespace
-
 Result<void> AofLoader::end_file() {
   const File& file = files_[next_];
   const append_only::AofParser& reader = replay_->file().reader();

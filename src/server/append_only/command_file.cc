@@ -49,6 +49,14 @@ bool CommandFile::ends_blank() const {
          rest.find_first_not_of("\r\n") == std::string_view::npos;
 }
 
+std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader) {
+  const auto& seal = reader.last_record();
+  const auto id = seal ? ReplicationId::parse(seal->replid) : std::nullopt;
+  if (!id || reader.valid_until() < reader.block_begin()) return std::nullopt;
+  const auto tail = static_cast<std::int64_t>(reader.valid_until() - reader.block_begin());
+  return RdbFacts::Replication{.id = *id, .offset = seal->offset + tail};
+}
+
 bool begins_with_snapshot(const std::string& path) {
   std::array<char, 16> head{};
   const auto file = FileReader::open(path);

@@ -1,11 +1,14 @@
 #include <skein/server/append_only/read_only_replay.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <skein/base/clock.h>
+#include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/snapshots/loading.h>
 
@@ -15,11 +18,30 @@ namespace skein {
 
 namespace {
 
+// Finds the largest number of keys that a replayed flush has deleted.
+class LargestFlush final : public KeyListener {
+ public:
+  explicit LargestFlush(Keyspace& keyspace) : keyspace_(keyspace) {
+    keyspace_.context().events.listen(*this, 0);
+  }
+  ~LargestFlush() override { keyspace_.context().events.stop(*this); }
+
+  void on_changed(const KeyChange&) override {}
+  void on_flushed(int db) override {
+    keys_ = std::max<std::uint64_t>(keys_, db < 0 ? keyspace_.total_keys() : keyspace_.db(db).size());
+  }
+  [[nodiscard]] std::uint64_t keys() const { return keys_; }
+
+ private:
+  Keyspace& keyspace_;
+  std::uint64_t keys_ = 0;
+};
+
 class ReadOnlyLoader {
  public:
   explicit ReadOnlyLoader(const ReadOnlyReplay& request) : request_(request) {}
 
-  Result<ReplayReport> run() {
+  Result<ReplayOutcome> run() {
     for (const std::string& path : request_.paths) {
       const auto file = FileReader::open(path);
       if (!file) return file.error();
@@ -34,13 +56,17 @@ class ReadOnlyLoader {
       if (auto found = stop_at_last_flush(); !found) return found.error();
     }
     request_.loading.begin_foreign(false, 0);  // This suspends expiry.
+    LargestFlush largest(request_.keyspace);
     for (const Part& part : parts_) {
       if (auto replayed = replay(part); !replayed) return replayed.error().within(part.path);
     }
-    return std::move(report_);
+    report_earlier_flushes(largest.keys());
+    return ReplayOutcome{std::move(report_), std::move(end_)};
   }
 
  private:
+  static constexpr std::size_t kListedFlushes = 10;
+
   // The byte range of a file that holds commands.
   struct Part {
     std::string path;
@@ -60,12 +86,18 @@ class ReadOnlyLoader {
     if (!loaded.outcome) return loaded.outcome.error().within(part.path);
     part.begin = loaded.end;
     base_writer_ = loaded.facts.writer;
+    end_.replication = loaded.facts.replication;
+    end_.unsealed_end = loaded.facts.unsealed_end;
+    end_.last_write = loaded.facts.last_write;
+    end_.ancestry = loaded.facts.known_ancestors();
+    end_.recovery_points = loaded.facts.recovery_points;
     request_.progress(loaded.end);
     return {};
   }
 
   // Shortens `parts_` so that the replay stops just before the last FLUSHALL or FLUSHDB. If that command is
-  // inside a transaction, the replay stops before the MULTI.
+  // inside a transaction, the replay stops before the MULTI. Flushes with no other write between them count
+  // as one.
   Result<void> stop_at_last_flush() {
     std::optional<std::size_t> flush_part;
     std::uint64_t flush_offset = 0;
@@ -77,8 +109,15 @@ class ReadOnlyLoader {
         Prepared call{.arguments = arguments};
         request_.dispatcher.prepare_original(call, 0);
         if (call.command == nullptr || !call.command->is(flag::kWrite)) return;
-        ++later_writes;
-        if (call.command->name != "flushall" && call.command->name != "flushdb") return;
+        if (call.command->name != "flushall" && call.command->name != "flushdb") {
+          ++later_writes;
+          return;
+        }
+        if (flush_part && later_writes == 0) return;
+        if (flush_part && (*flush_part != i || flush_offset != file->valid_until())) {
+          if (earlier_flushes_.size() == kListedFlushes) earlier_flushes_.erase(earlier_flushes_.begin());
+          earlier_flushes_.push_back(fmt::format("offset {} of {}", flush_offset, parts_[*flush_part].path));
+        }
         flush_part = i;
         flush_offset = file->valid_until();
         later_writes = 0;
@@ -102,6 +141,27 @@ class ReadOnlyLoader {
         fmt::format("{}: stopping before the flush at offset {}. Later writes that are left out: {}",
                     parts_.back().path, flush_offset, later_writes));
     return {};
+  }
+
+  // If an earlier flush has deleted more keys than the last one, the operator probably wants to undo that.
+  void report_earlier_flushes(std::uint64_t deleted) {
+    if (earlier_flushes_.empty() || deleted == 0) return;
+    const std::uint64_t restored = request_.keyspace.total_keys();
+    (deleted > restored ? report_.losses : report_.warnings)
+        .push_back(fmt::format(
+            "an earlier flush has deleted {} keys, and undoing the last one restores {}. The earlier flushes are at {}. "
+            "To undo one, truncate a copy of the AOF at its offset, and restore that without --before-last-flush",
+            deleted, restored, fmt::join(earlier_flushes_, ", ")));
+  }
+
+  void advance_position(const append_only::AofParser& reader) {
+    if (!reader.has_writes() && !reader.last_record()) return;
+    if (const auto& before = end_.position()) end_.ancestry.push_back({before->id, before->offset});
+    end_.replication = end_.unsealed_end = std::nullopt;
+    // The records do not describe an edited file, or commands that Redis has appended.
+    if (reader.edits().are_new() || !(reader.ends_with_record() || reader.is_ours())) return;
+    (reader.ends_with_record() ? end_.replication : end_.unsealed_end) = find_unsealed_end(reader);
+    if (reader.has_writes()) end_.last_write = reader.last_write();
   }
 
   static bool ends_early(const Part& part, const CommandFile& file) {
@@ -144,6 +204,7 @@ class ReadOnlyLoader {
       report_.losses.push_back(fmt::format("{}: {} commands failed, the first {}", part.path,
                                            commands.errors(), commands.first_error()));
     edits_ = file.reader().edits();
+    advance_position(file.reader());
     return {};
   }
 
@@ -151,11 +212,15 @@ class ReadOnlyLoader {
   std::vector<Part> parts_;
   append_only::Edits edits_;
   std::string base_writer_;
+  std::vector<std::string> earlier_flushes_;
   ReplayReport report_;
+  RdbFacts end_;
 };
 
 }  // namespace
 
-Result<ReplayReport> replay_read_only(const ReadOnlyReplay& request) { return ReadOnlyLoader(request).run(); }
+Result<ReplayOutcome> replay_read_only(const ReadOnlyReplay& request) {
+  return ReadOnlyLoader(request).run();
+}
 
 }  // namespace skein

@@ -14,6 +14,7 @@
 #include "dump_scanner.h"
 #include "layout.h"
 #include "libraries.h"
+#include "node_replies.h"
 #include "progress.h"
 
 namespace skein {
@@ -25,21 +26,26 @@ constexpr std::size_t kParallelDownloads = 8;
 // sends a newline every second while it prepares the snapshot.
 constexpr seconds kDownloadTimeout{120};
 
+struct DownloadedShard {
+  DumpSummary dump;
+  bool is_recovering = false;  // The primary has restarted, and an absent node may have newer data.
+};
+
 // Receives one primary's RDB file. The reply to SYNC is "$<length>" or "$EOF:<mark>" on a line of its own,
 // and in the second form the data ends with the mark.
 class Download {
  public:
   Download(const LiveShard& shard, std::atomic<std::uint64_t>& progress)
-      : shard_(shard), progress_(progress), scanner_(shard.slots, {}) {}
+      : shard_(shard), progress_(progress), scanner_(shard.slots, read_wall_clock(), {}) {}
 
-  Result<DumpSummary> run(const Login& login, const std::filesystem::path& path) {
+  Result<DownloadedShard> run(const Login& login, const std::filesystem::path& path) {
     auto file = NewFile::create(path.string(), true);
     if (!file) return file.error();
     if (auto requested = request(login); !requested) return requested.error();
     if (auto received = receive(*file); !received) return received.error();
     if (auto complete = scanner_.finish(); !complete) return complete.error();
     if (auto committed = file->commit(path.string()); !committed) return committed.error();
-    return scanner_.summary();
+    return DownloadedShard{scanner_.summary(), is_recovering_};
   }
 
  private:
@@ -50,11 +56,27 @@ class Download {
     return {};
   }
 
+  Result<void> read_recovery_state() {
+    if (shard_.node_id.empty()) return {};
+    const auto info = client_->call({"INFO", "cluster"});
+    if (info) {
+      const std::string state = value_in_info(info->text, "recovery_state");
+      is_recovering_ = !state.empty() && state != "none";
+      return {};
+    }
+    if (!is_unavailable_command(info.error())) return info.error();
+    print_warning(fmt::format(
+        "cannot check whether {} is recovering from a restart and lacks keys. Allow +info for this user",
+        name_of(shard_)));
+    return {};
+  }
+
   Result<void> request(const Login& login) {
     constexpr std::size_t kLongestHeader = 1024;
     auto primary = connect_to_primary(login, shard_, kDownloadTimeout);
     if (!primary) return primary.error();
     client_ = std::move(primary->client);
+    if (auto known = read_recovery_state(); !known) return known;
     // Announce a version, so that Valkey sends an RDB format that can hold hash field TTLs. Redis rejects
     // this option, so an error reply is ignored.
     if (auto told = client_->ask({{"REPLCONF", "version", kVersionForValkey}}); !told) return told.error();
@@ -94,11 +116,23 @@ class Download {
   std::string input_;
   std::string mark_;
   std::uint64_t length_ = 0;
+  bool is_recovering_ = false;
 };
 
-Result<std::vector<DumpSummary>> download_all(const Login& login, const std::vector<LiveShard>& shards,
-                                              const BackupDirectory& directory) {
-  std::vector<Result<DumpSummary>> outcomes(shards.size(), DumpSummary{});
+// A shard that has loaded data only gets a warning, because its recovery stays open for as long as a replica
+// is down and no client writes.
+Result<void> report_recovery(const LiveShard& shard, const DumpSummary& dump, Completeness& completeness) {
+  const std::string what = fmt::format(
+      "{} has restarted with {} and is still recovering, so a node that is down may have newer data. Start that node, or see CLUSTER DOCTOR",
+      name_of(shard), counted(dump.keys, "key", "keys"));
+  if (dump.keys == 0) return completeness.note_missing(what);
+  print_warning(what);
+  return {};
+}
+
+Result<std::vector<DownloadedShard>> download_all(const Login& login, const std::vector<LiveShard>& shards,
+                                                  const BackupDirectory& directory) {
+  std::vector<Result<DownloadedShard>> outcomes(shards.size(), DownloadedShard{});
   std::atomic<std::size_t> next = 0;
   std::atomic<std::uint64_t> bytes = 0;
   const auto work = [&] {
@@ -114,7 +148,7 @@ Result<std::vector<DumpSummary>> download_all(const Login& login, const std::vec
   for (const std::future<void>& worker : workers) {
     while (worker.wait_for(milliseconds{100}) != std::future_status::ready) progress.update(bytes);
   }
-  std::vector<DumpSummary> files;
+  std::vector<DownloadedShard> files;
   for (std::size_t i = 0; i < shards.size(); ++i) {
     if (!outcomes[i]) return outcomes[i].error().within(name_of(shards[i]));
     files.push_back(*outcomes[i]);
@@ -143,7 +177,10 @@ Result<void> back_up(const Login& login, const std::filesystem::path& path, Comp
   LibraryVersions libraries;
   for (std::size_t i = 0; i < shards->size(); ++i) {
     const LiveShard& shard = (*shards)[i];
-    const DumpSummary& dump = (*dumps)[i];
+    const DumpSummary& dump = (*dumps)[i].dump;
+    if ((*dumps)[i].is_recovering) {
+      if (auto allowed = report_recovery(shard, dump, completeness); !allowed) return allowed;
+    }
     manifest.push_back({.name = backup::name_of_shard_file(i),
                         .slots = shard.slots,
                         .node = name_of(shard),

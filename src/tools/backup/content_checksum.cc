@@ -36,19 +36,16 @@ struct KeyChecksum final : append_only::CommandSink {
 
 }  // namespace
 
-Result<std::uint64_t> content_checksum(RestoreSource& source, const LoadedConfig& config, UnixMillis now) {
-  Completeness strict(false);
-  const RestoreOptions options{config, false, strict};
+Result<std::uint64_t> content_checksum(RestoreSource& source, const RestoreOptions& options) {
   const auto no_progress = [](std::uint64_t) {};
   std::uint64_t sum = 0;
   const auto add_key = [&](int db, const Entry& entry) {
     KeyChecksum key;
     append_only::write_key_commands(entry, {.avoids_restore = true}, key);
-    if (!entry.expired_at(now)) sum += crc64(key.sum + static_cast<std::uint64_t>(db), entry.key());
+    if (!entry.expired_at(options.began)) sum += crc64(key.sum + static_cast<std::uint64_t>(db), entry.key());
     return Result<void>();
   };
-  auto read = source.verify(options, no_progress);
-  if (read) read = source.read_keys(options, no_progress, add_key);
+  const auto read = source.read_keys(options, no_progress, add_key);
   source.release_memory();
   if (!read) return read.error();
   for (const std::string& library : source.summary().libraries) sum += crc64(0, library);

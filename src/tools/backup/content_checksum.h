@@ -5,9 +5,7 @@
 
 namespace skein {
 
-// Verifies `source`, and returns a checksum of its function libraries and of the keys that exist at `now`.
-// Fails if the source is incomplete.
-[[nodiscard]] Result<std::uint64_t> content_checksum(RestoreSource& source, const LoadedConfig& config,
-                                                     UnixMillis now);
+// Returns a checksum of the function libraries and unexpired keys of a verified source.
+[[nodiscard]] Result<std::uint64_t> content_checksum(RestoreSource& source, const RestoreOptions& options);
 
 }  // namespace skein

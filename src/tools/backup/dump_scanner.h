@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/dataset_order.h>
+#include <skein/cluster/topology/saved_slots.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
@@ -29,7 +31,14 @@ struct DumpSummary {
   std::optional<ReplicationId> replication_id;
   UnixMillis created{};  // When the snapshot began, rounded down to a second. It is 0 if unknown.
   bool has_restore_marker = false;
+  // The highest hash of an unexpired key's name in each slot. It is empty if there are no such keys.
+  std::vector<std::uint32_t> key_samples;
+  DatasetPosition position;
+  bool is_position_exact = false;  // Files with this position have the same data.
+  std::optional<SavedSlots> owned;
+  SlotBitmap hidden_slots;  // Their keys belong to an unfinished import, or are left over from a migration.
 
+  void set_position(const RdbFacts& facts);
   void count_bytes(std::string_view more);
   void count_key(int db, const Entry& entry, UnixMillis now);
 };
@@ -39,7 +48,7 @@ void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summ
 class DumpScanner {
  public:
   // `on_key` gets the keys that are in `slots`, even if they have expired.
-  DumpScanner(const SlotBitmap& slots, std::function<void(int db, const Entry&)> on_key);
+  DumpScanner(const SlotBitmap& slots, UnixMillis now, std::function<void(int db, const Entry&)> on_key);
 
   Result<void> feed(std::string_view bytes);
   // Completes the summary. Fails if the file is incomplete.

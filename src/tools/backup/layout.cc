@@ -23,13 +23,10 @@ bool has_running_migration(BlockingClient& client) {
          });
 }
 
-// Returns the value of `name` in a list such as "a=1,b=2".
-std::string_view find_property(std::string_view list, std::string_view name) {
-  while (!list.empty()) {
-    std::string_view pair = take_until(',', list);
-    if (take_until('=', pair) == name) return pair;
-  }
-  return {};
+// A Sentinel has no CLUSTER command, and only a Sentinel has this section of INFO.
+bool answers_as_sentinel(BlockingClient& client) {
+  const auto info = client.call({"INFO", "sentinel"});
+  return info && !value_in_info(info->text, "sentinel_masters").empty();
 }
 
 // Describes the replica group in an INFO reply as a cluster with one shard. The result is empty for a server
@@ -62,7 +59,10 @@ Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, co
   if (auto connected = client.connect(login, address); !connected) return connected.error();
   const auto reply = client.call({"CLUSTER", "NODES"});
   if (reply) return parse_cluster_nodes(reply->text);
-  if (reply.error().message().find("cluster support disabled") == std::string::npos) return reply.error();
+  if (is_unavailable_command(reply.error()) && answers_as_sentinel(client))
+    return Error(
+        "it is a Sentinel, which has no data. Name the primary, whose address SENTINEL GET-MASTER-ADDR-BY-NAME returns");
+  if (!mentions(reply.error(), "cluster support disabled")) return reply.error();
   // A user without the permission for INFO can still back up the server that the command line names.
   if (const auto info = client.call({"INFO", "cluster"})) {
     if (auto group = parse_group_nodes(info->text, login.tls != nullptr); !group || !group->empty())

@@ -3,16 +3,20 @@
 #include <deque>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/config/shared_names.h>
 #include <skein/server/restore_marker.h>
 
 #include "find_sources.h"
 #include "libraries.h"
+#include "select_sources.h"
 #include "shard_writer.h"
+#include "target_saves.h"
 
 namespace skein {
 
@@ -20,12 +24,16 @@ namespace {
 
 class Restore {
  public:
-  Restore(std::vector<RestoreSource> sources, const RestoreOptions& options)
-      : sources_(std::move(sources)), options_(options) {}
+  explicit Restore(const RestoreOptions& options) : options_(options) {}
 
-  Result<void> run(const Login& login) {
+  Result<void> run(const Login& login, const std::filesystem::path& path) {
+    auto files = find_sources(path, options_.before_last_flush);
+    if (!files) return files.error();
     if (auto found = find_shards(login); !found) return found;
-    if (auto valid = verify_sources(); !valid) return valid;
+    auto sources = select_sources(path, std::move(*files), options_);
+    if (!sources) return sources.error();
+    sources_ = std::move(*sources);
+    summarize_sources();
     if (auto able = check_modules(); !able) return Error(able.error().message() + ". Nothing was written");
     if (auto empty = check_target(); !empty) return empty;
     if (auto marked = set_marker(); !marked) return marked.error();
@@ -34,6 +42,10 @@ class Restore {
       return Error(cause.substr(0, cause.find_last_not_of('.') + 1) +
                    ". The cluster holds a part of the backup. Fix the cause, and run the same command again");
     }
+    if (auto saved = save_target(login, writers_); !saved)
+      return Error(
+          saved.error().message() +
+          ". All keys were written, but a crash can lose them. Fix the cause and run BGSAVE there. If that node has restarted, restore again");
     fmt::print("Restored {} and {} into {}\n", counted(keys_, "key", "keys"),
                counted(libraries_.size() - skipped_libraries_, "function library", "function libraries"),
                counted(writers_.size(), "shard", "shards"));
@@ -70,15 +82,9 @@ class Restore {
     return total;
   }
 
-  Result<void> verify_sources() {
-    ProgressLine progress("Verifying", total_bytes());
-    std::uint64_t done = 0;
+  void summarize_sources() {
     LibraryVersions versions;
-    for (RestoreSource& source : sources_) {
-      if (auto valid = source.verify(options_, [&](std::uint64_t more) { progress.update(done += more); });
-          !valid)
-        return valid;
-      if (sources_.size() > 1) source.release_memory();
+    for (const RestoreSource& source : sources_) {
       const DumpSummary& summary = source.summary();
       fingerprint_ += fmt::format("{}:{:08x} ", summary.bytes, summary.crc32c);
       databases_.insert(summary.databases.begin(), summary.databases.end());
@@ -88,7 +94,6 @@ class Restore {
     if (options_.before_last_flush) fingerprint_ += "before-last-flush";
     versions.warn_of_differences();
     libraries_ = versions.choose();
-    return check_origins(sources_, options_.completeness);
   }
 
   Result<void> check_modules() {
@@ -101,6 +106,26 @@ class Restore {
       }
     }
     return {};
+  }
+
+  // FUNCTION FLUSH cannot remove a library that is shared with CLUSTER APPLY, so it needs other advice.
+  static std::string describe_libraries(ShardLink& link) {
+    const auto settings = link.call({"CLUSTER", "SETTINGS", "LIST"});
+    std::vector<std::string> shared;
+    for (std::size_t i = 0; settings && i + 1 < settings->parts.size(); i += 2) {
+      if (!settings->parts[i].is_text("names")) continue;
+      for (const Reply& name : settings->parts[i + 1].parts) {
+        if (name.text.starts_with(shared_library_name(""))) shared.push_back(name.text);
+      }
+    }
+    if (!shared.empty())
+      return fmt::format(
+          "function libraries that are shared by all nodes (run CLUSTER SETTINGS RELEASE {}, and then FUNCTION FLUSH on each primary, which deletes all its libraries)",
+          fmt::join(shared, " "));
+    return fmt::format("function libraries (see FUNCTION LIST and FUNCTION FLUSH{})",
+                       !settings && mentions(settings.error(), "NOPERM")
+                           ? "; shared ones need CLUSTER SETTINGS RELEASE first"
+                           : "");
   }
 
   Result<void> check_target() {
@@ -119,8 +144,7 @@ class Restore {
       if (*keys == 0 && !has_libraries) continue;
       return Error(fmt::format("{} has {}{}, so nothing was written. Restore into an empty cluster",
                                name_of(writer.link().shard()),
-                               *keys > 0 ? fmt::format("{} keys", *keys)
-                                         : "function libraries (see FUNCTION LIST and FUNCTION FLUSH)",
+                               *keys > 0 ? fmt::format("{} keys", *keys) : describe_libraries(writer.link()),
                                marker->kind == Reply::Kind::kText
                                    ? " from an interrupted restore of another backup"
                                    : ""));
@@ -132,6 +156,10 @@ class Restore {
     for (ShardWriter& writer : writers_) {
       const auto loaded = writer.link().call({"FUNCTION", "LOAD", "REPLACE", library.code});
       if (loaded) continue;
+      if (mentions(loaded.error(), "is shared by all nodes"))
+        return Error(fmt::format(
+            "the function library {} cannot be loaded, because its name is shared by all nodes. Run CLUSTER SETTINGS RELEASE {}",
+            quote(library.name), shared_library_name(library.name)));
       if (!loaded.error().message().ends_with("already exists")) return loaded.error();
       // Skip this library, because a library from another shard of the backup has already registered one of
       // its function names.
@@ -161,11 +189,8 @@ class Restore {
     for (RestoreSource& source : sources_) {
       // Without a manifest, files can overlap and contain the same key. In that case, reset the expected key
       // counts, so that the final check does not count a key twice.
-      if (!(used_slots & source.summary().used_slots).empty()) {
-        print_warning(source.name() +
-                      " has keys in the same slots as an earlier file, and replaces any keys that both have");
+      if (!(used_slots & source.summary().used_slots).empty())
         std::ranges::for_each(writers_, &ShardWriter::forget_written_keys);
-      }
       used_slots = used_slots | source.summary().used_slots;
       auto written = source.read_keys(
           options_, [&](std::uint64_t more) { progress.update(done += more); },
@@ -202,7 +227,7 @@ class Restore {
       return complete;
     }
     if (auto unmarked = call_on_marker({"DEL", backup::kRestoreMarker}); !unmarked) return unmarked.error();
-    return {};
+    return owner_of(backup::kRestoreMarker).await_replicas();
   }
 
   std::vector<RestoreSource> sources_;
@@ -222,9 +247,7 @@ class Restore {
 }  // namespace
 
 Result<void> restore(const Login& login, const std::filesystem::path& path, const RestoreOptions& options) {
-  auto sources = find_sources(path, options);
-  if (!sources) return sources.error();
-  return Restore(std::move(*sources), options).run(login);
+  return Restore(options).run(login, path);
 }
 
 }  // namespace skein

@@ -10,6 +10,8 @@
 #include <skein/replication/peer_verdict.h>
 #include <skein/server/restore_marker.h>
 
+#include "node_replies.h"
+
 namespace skein {
 
 namespace {
@@ -19,10 +21,6 @@ namespace {
 bool is_large_value(const Entry& entry) { return entry.memory() > std::size_t{512} << 10; }
 
 std::int64_t minute_of(UnixMillis time) { return time.value / 60'000; }
-
-bool mentions(const Error& error, std::string_view text) {
-  return error.message().find(text) != std::string::npos;
-}
 
 // Chooses the format of RESTORE payloads from the target server's version, because servers differ in how they
 // encode hash field TTLs and some listpack lengths.
@@ -94,7 +92,7 @@ Result<void> ShardWriter::write_large(const Entry& entry) {
     if (!sent) link_.add({"DEL", entry.key()});  // Fall back to DEL if the server rejects UNLINK.
     append_only::write_key_commands(entry, {}, link_);
     sent = link_.flush();
-    if (sent || !(mentions(sent.error(), "NOPERM") || mentions(sent.error(), "unknown command"))) return sent;
+    if (sent || !is_unavailable_command(sent.error())) return sent;
     refused_in_pieces_.insert(entry.encoding());
     print_warning(fmt::format(
         "{}. Each large {} is sent with one RESTORE instead of in pieces, which blocks that server and can cause a failover",
@@ -152,20 +150,40 @@ Result<std::uint64_t> ShardWriter::count_keys(const std::set<int>& databases) {
   return keys;
 }
 
-Result<void> ShardWriter::await_replicas() {
-  const auto wanted = static_cast<std::int64_t>(link_.shard().replicas);
-  if (wanted == 0) return {};
-  // Write and delete a temporary key before WAIT. WAIT only covers writes up to the last one on the same
-  // connection, and this connection may have been reopened since the keys were restored.
+// WAIT and WAITAOF only cover writes up to the last one on the same connection, and this connection may have
+// been reopened since the keys were restored.
+void ShardWriter::write_temporary_key() {
   std::string key;
   for (int i = 0; key.empty() || !link_.shard().slots.has(slot_of_key(key)); ++i)
     key = fmt::format("{}:{}", backup::kRestoreMarker, i);
   link_.add({"SET", key, "", "EX", "60"});
   link_.add({"DEL", key});
+}
+
+bool ShardWriter::await_fsync() {
+  write_temporary_key();
+  const auto synced = link_.call({"WAITAOF", "1", "0", "30000"});
+  return synced && !synced->parts.empty() && synced->parts.front().number == 1;
+}
+
+Result<void> ShardWriter::await_replicas() {
+  auto wanted = static_cast<std::int64_t>(link_.shard().replicas);
+  // Outside a cluster, only INFO lists the replicas.
+  if (link_.shard().config_epoch.empty()) {
+    const auto info = link_.call({"INFO", "replication"});
+    if (!info) return info.error();
+    wanted = std::ssize(parse_replicas(info->text));
+  }
+  if (wanted == 0 || have_replicas_lagged_) return {};
+  write_temporary_key();
   const auto reached = link_.call({"WAIT", Digits(wanted), "30000"});
-  if (!reached) return reached.error();
-  if (reached->number < wanted)
+  if (!reached && !is_unavailable_command(reached.error())) return reached.error();
+  have_replicas_lagged_ = !reached || reached->number < wanted;
+  if (!reached) {
+    print_warning(reached.error().message() + ". Without +wait, the replicas may not have all keys yet");
+  } else if (have_replicas_lagged_) {
     print_warning(fmt::format("some replicas of {} do not have all keys yet", name_of(link_.shard())));
+  }
   return {};
 }
 

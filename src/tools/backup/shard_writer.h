@@ -33,11 +33,14 @@ class ShardWriter {
   Result<std::uint64_t> count_keys(const std::set<int>& databases);
   // Waits until the replicas have all writes. A timeout prints a warning and is not an error.
   Result<void> await_replicas();
+  // Returns whether WAITAOF has confirmed that all writes are on the primary's disk.
+  [[nodiscard]] bool await_fsync();
   // Fails if the primary has restarted, lost its slots, evicted keys, or has fewer keys than were written
   // plus `other_keys`. Keys that may have expired are not counted.
   Result<void> verify(const std::set<int>& databases, std::uint64_t other_keys);
 
  private:
+  void write_temporary_key();
   void write_whole(const Entry& entry);
   Result<void> write_large(const Entry& entry);
   Result<std::uint64_t> count_evictions();
@@ -45,6 +48,7 @@ class ShardWriter {
   ShardLink link_;
   std::optional<ValueDumper> dumper_;
   std::set<Encoding> refused_in_pieces_;
+  bool have_replicas_lagged_ = false;
   std::uint64_t evictions_before_ = 0;
   std::map<std::int64_t, std::uint64_t> keys_by_expiry_minute_;
 };

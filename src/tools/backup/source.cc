@@ -5,8 +5,9 @@
 
 #include <fmt/format.h>
 
-#include <skein/base/clock.h>
+#include <skein/base/checksums.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/server/append_only/command_file.h>
 #include <skein/server/scratch_node.h>
 
 #include "file_input.h"
@@ -23,11 +24,19 @@ std::uint64_t RestoreSource::size_on_disk() const {
   return total;
 }
 
-bool RestoreSource::was_last_written_before(UnixMillis time) const {
-  return std::ranges::all_of(paths_, [&](const std::string& path) {
+UnixMillis RestoreSource::last_modified() const {
+  UnixMillis last{};
+  for (const std::string& path : paths_) {
     struct stat status {};
-    return ::stat(path.c_str(), &status) == 0 && status.st_mtime < time.value / 1000;
-  });
+    if (::stat(path.c_str(), &status) != 0) return UnixMillis{INT64_MAX};
+    last = std::max(last, UnixMillis{status.st_mtime * 1000});
+  }
+  return last;
+}
+
+void RestoreSource::restrict_to(const SlotBitmap& slots) {
+  if (slots.count() < kSlotCount) wanted_slots_ = slots;
+  summary_.used_slots = summary_.used_slots & slots;
 }
 
 bool RestoreSource::has_commands_at(std::uint64_t offset) const {
@@ -37,9 +46,9 @@ bool RestoreSource::has_commands_at(std::uint64_t offset) const {
 
 // Reads and verifies the RDB file, passing each key to `on_key`. Sets `is_aof_` if the snapshot turns out to
 // be the preamble of an AOF.
-Result<DumpSummary> RestoreSource::scan_rdb(const OnProgress& progress, const OnKey& on_key) {
+Result<DumpSummary> RestoreSource::scan_rdb(UnixMillis now, const OnProgress& progress, const OnKey& on_key) {
   Result<void> status;
-  DumpScanner scanner(listed_ ? listed_->slots : backup::every_slot(), [&](int db, const Entry& entry) {
+  DumpScanner scanner(listed_ ? listed_->slots : backup::every_slot(), now, [&](int db, const Entry& entry) {
     if (status && on_key) status = on_key(db, entry);
   });
   const auto read = read_in_chunks(name_, [&](std::string_view chunk) -> Result<void> {
@@ -62,28 +71,27 @@ Result<DumpSummary> RestoreSource::replay_aof(const RestoreOptions& options, con
   auto aof = replay_in_scratch_node(paths_, options.config, options.before_last_flush, progress);
   if (!aof) return aof.error();
   replayed_ = std::move(aof->keyspace);
-  report_ = std::move(aof->report);
-  const UnixMillis now = read_wall_clock();
+  report_ = std::move(aof->outcome.report);
+  // A lone incremental file has a position too, but lacks the earlier data.
+  if (has_all_parts_ || (paths_.size() == 1 && begins_with_snapshot(paths_.front())))
+    summary.set_position(aof->outcome.end);
   for (int db = 0; db < replayed_->count(); ++db)
-    replayed_->db(db).walk([&](const Entry& entry) { summary.count_key(db, entry, now); });
+    replayed_->db(db).walk([&](const Entry& entry) { summary.count_key(db, entry, options.began); });
   summary.libraries = replayed_->libraries().texts();
   return summary;
 }
 
-Result<void> RestoreSource::report_omissions(Completeness& completeness) const {
-  for (const std::string& loss : report_.losses) {
-    if (auto allowed = completeness.note_missing(loss); !allowed) return allowed;
-  }
-  for (const std::string& warning : report_.warnings) print_warning(warning);
+Result<void> RestoreSource::check_trailing_bytes() {
   if (summary_.trailing_bytes == 0) return {};
   const auto next = read_file_part(name_, summary_.bytes - summary_.trailing_bytes, 6);
   if (!next) return next.error();
-  if (next->starts_with("REDIS") || *next == "VALKEY")
-    return completeness.note_missing(
+  if (next->starts_with("REDIS") || *next == "VALKEY") {
+    report_.losses.push_back(
         name_ + " contains several snapshots, and only the first can be read. Put each in its own file");
-  if (summary_.trailing_bytes > RdbLoadOptions::kFewScraps)
-    print_warning(fmt::format("{} has {} bytes after the end of the RDB data, which are ignored", name_,
-                              summary_.trailing_bytes));
+  } else if (summary_.trailing_bytes > RdbLoadOptions::kFewScraps) {
+    report_.warnings.push_back(fmt::format("{} has {} bytes after the end of the RDB data, which are ignored",
+                                           name_, summary_.trailing_bytes));
+  }
   return {};
 }
 
@@ -102,14 +110,13 @@ Result<void> RestoreSource::compare_with_manifest() const {
 Result<void> RestoreSource::verify(const RestoreOptions& options, const OnProgress& progress) {
   if (!listed_ && size_on_disk() > 0 && (name_.ends_with(".aof") || has_commands_at(0))) is_aof_ = true;
   const bool was_aof = is_aof_;
-  auto summary = is_aof_ ? replay_aof(options, progress) : scan_rdb(progress, {});
+  auto summary = is_aof_ ? replay_aof(options, progress) : scan_rdb(options.began, progress, {});
   if (is_aof_ && !was_aof) summary = replay_aof(options, [](std::uint64_t) {});
   if (!summary) return summary.error();
   if (options.before_last_flush && !is_aof_)
     return Error(fmt::format("--before-last-flush needs an AOF, but {} is an RDB file", name_));
   summary_ = std::move(*summary);
-  if (auto allowed = report_omissions(options.completeness); !allowed) return allowed;
-  warn_of_unfinished_restore(name_, summary_);
+  if (auto checked = check_trailing_bytes(); !checked) return checked;
   return listed_ ? compare_with_manifest() : Result<void>();
 }
 
@@ -127,13 +134,18 @@ Result<void> RestoreSource::walk_replayed(const OnProgress& progress, const OnKe
 
 Result<void> RestoreSource::read_keys(const RestoreOptions& options, const OnProgress& progress,
                                       const OnKey& on_key) {
+  const OnKey on_wanted = [&](int db, const Entry& entry) {
+    return !wanted_slots_ || wanted_slots_->has(slot_of_key(entry.key())) ? on_key(db, entry)
+                                                                          : Result<void>();
+  };
   if (replayed_ == nullptr) {
-    const auto again = is_aof_ ? replay_aof(options, [](std::uint64_t) {}) : scan_rdb(progress, on_key);
+    const auto again =
+        is_aof_ ? replay_aof(options, [](std::uint64_t) {}) : scan_rdb(options.began, progress, on_wanted);
     if (!again) return again.error();
     if (again->bytes != summary_.bytes || again->crc32c != summary_.crc32c)
       return Error(name_ + " has changed during the restore");
   }
-  return replayed_ != nullptr ? walk_replayed(progress, on_key) : Result<void>();
+  return replayed_ != nullptr ? walk_replayed(progress, on_wanted) : Result<void>();
 }
 
 // If its address led to different nodes, as a service name can, the first release of --backup could download

@@ -21,6 +21,7 @@ struct RestoreOptions {
   const LoadedConfig& config;
   bool before_last_flush;
   Completeness& completeness;
+  UnixMillis began;  // All files are compared by the keys that had not expired at this time.
 };
 
 class RestoreSource {
@@ -33,9 +34,9 @@ class RestoreSource {
   // An RDB file of a backup.
   RestoreSource(const std::filesystem::path& directory, const backup::ShardFile& listed)
       : name_((directory / listed.name).string()), paths_{name_}, listed_(listed) {}
-  // A multi-part AOF.
-  RestoreSource(const std::filesystem::path& manifest, std::vector<std::string> paths)
-      : name_(manifest.string()), paths_(std::move(paths)), is_aof_(true) {}
+  // A multi-part AOF. `has_all_parts` means that the manifest's checksum proves the list complete.
+  RestoreSource(const std::filesystem::path& manifest, std::vector<std::string> paths, bool has_all_parts)
+      : name_(manifest.string()), paths_(std::move(paths)), is_aof_(true), has_all_parts_(has_all_parts) {}
 
   // Reads all data of this source, compares it with the backup's manifest if there is one, and fills in
   // summary().
@@ -45,18 +46,22 @@ class RestoreSource {
   // Frees the in-memory dataset that was built by replaying an AOF. A later read_keys() replays the AOF
   // again.
   void release_memory() { replayed_.reset(); }
+  // Makes read_keys() skip the keys in other slots.
+  void restrict_to(const SlotBitmap& slots);
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::optional<backup::ShardFile>& listed() const { return listed_; }
   [[nodiscard]] const DumpSummary& summary() const { return summary_; }
   [[nodiscard]] std::uint64_t size_on_disk() const;
-  [[nodiscard]] bool was_last_written_before(UnixMillis time) const;
+  [[nodiscard]] UnixMillis last_modified() const;
+  // Returns what verify() could not read or replay.
+  [[nodiscard]] const ReplayReport& omissions() const { return report_; }
 
  private:
   [[nodiscard]] bool has_commands_at(std::uint64_t offset) const;
-  Result<DumpSummary> scan_rdb(const OnProgress& progress, const OnKey& on_key);
+  Result<DumpSummary> scan_rdb(UnixMillis now, const OnProgress& progress, const OnKey& on_key);
   Result<DumpSummary> replay_aof(const RestoreOptions& options, const OnProgress& progress);
-  Result<void> report_omissions(Completeness& completeness) const;
+  Result<void> check_trailing_bytes();
   Result<void> compare_with_manifest() const;
   Result<void> walk_replayed(const OnProgress& progress, const OnKey& on_key) const;
 
@@ -64,6 +69,8 @@ class RestoreSource {
   std::vector<std::string> paths_;
   std::optional<backup::ShardFile> listed_;
   bool is_aof_ = false;
+  bool has_all_parts_ = false;
+  std::optional<SlotBitmap> wanted_slots_;
   DumpSummary summary_;
   std::shared_ptr<const Keyspace> replayed_;
   ReplayReport report_;

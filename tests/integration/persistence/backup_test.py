@@ -19,6 +19,7 @@ from testbed.backups import encode_commands, fill_stream, load_balancer, run_too
 from testbed.common_data import LIBRARY, fill_common, read_key  # noqa: E402
 from testbed.migration import MigrationTest, Router, digest, fill  # noqa: E402
 from testbed.ports import deaf_port  # noqa: E402
+from testbed.shared_settings import SHARING, apply, wait_enabled  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.tls import TlsCluster, usual  # noqa: E402
 
@@ -274,6 +275,73 @@ class Problems(Backups):
         self.target.ask("CLIENT", "UNPAUSE")
         self.finish(tool)
         self.assertEqual(before, digest(self.primaries))
+
+    def test_a_recovering_shard(self):
+        self.start(cluster_node_timeout=1000)
+        self.source.ask("SET", "b", 1)
+        self.wait_settled()
+        replica = self.replica_of[self.source]
+        for server in (replica, self.source):
+            server.ask("SAVE")
+            server.kill()
+        for name, status in (("loaded", 0), ("empty", 1)):
+            self.source.kill()
+            self.source.start()
+            wait_until(lambda: self.source.info()["recovery_state"] == "open", 60, "the primary to stop waiting")
+            self.assertIn("still recovering", run_tool("--backup", self.source.address, self.backup / name, status=status))
+            (self.source.folder / "dump.rdb").unlink(missing_ok=True)
+        # The empty primary has the higher generation, but no client has written to it.
+        self.source.ask("SAVE")
+        for server in (replica, self.source):
+            shutil.copy(server.folder / "dump.rdb", self.backup / f"empty/{server.port}.rdb")
+        with Server() as spare:
+            self.assertIn("Restored 1 key", run_tool("--restore", spare.address, self.backup / "empty"))
+        replica.start()
+        wait_until(lambda: self.source.info("keyspace"), 60, "the keys to return")
+        self.wait_settled()
+        self.assertNotIn("warning", self.run_tool("--backup", path=self.backup / "recovered"))
+        self.target.ask("ACL", "SETUSER", "default", "-info")
+        self.assertIn("Allow +info", self.run_tool("--backup", path=self.backup / "unchecked"))
+
+    def test_shared_libraries_and_passwords(self):
+        self.start(replicas=0, **SHARING)
+        wait_enabled(self.servers)
+        apply(self.source, "FUNCTION", "LOAD", LIBRARY)
+        self.run_tool("--backup")
+        self.assert_refused("CLUSTER SETTINGS RELEASE library:common")
+        apply(self.source, "FUNCTION", "DELETE", "common")
+        self.assertIn("CLUSTER SETTINGS RELEASE library:common", self.finish(self.launch_tool("--restore"), 1))
+        self.source.ask("CLUSTER", "SETTINGS", "RELEASE", "library:common")
+        apply(self.source, "CONFIG", "SET", "requirepass", "new", "masterauth", "new")
+        self.assertIn("REDISCLI_AUTH", self.finish(self.launch_tool("--restore", "--requirepass", "old"), 1))
+        self.run_tool("--restore", "--requirepass", "old", "--masterauth", "new")
+
+    def test_the_dumps_of_all_shards_are_needed(self):
+        self.start(replicas=0)
+        self.source.ask("SET", "b", 1)
+        self.backup.mkdir()
+        with Server() as spare:
+            for number, (primary, status) in enumerate(zip(self.primaries, (0, 1, 0))):
+                primary.ask("SAVE")
+                shutil.copy(primary.folder / "dump.rdb", self.backup / f"{number}.rdb")
+                spare.ask("FLUSHALL")
+                self.assertEqual(number < 2, "no file has slots" in run_tool("--restore", spare.address, self.backup, status=status))
+
+    def test_a_dump_with_the_keys_of_an_unfinished_import(self):
+        self.start(replicas=0, cluster_node_timeout=60_000)
+        self.source.ask("MSET", "{b}kept", 1, "{b}deleted", 1)
+        self.source.ask("SAVE")
+        self.migrate(3300, 3300)  # The target saves before it takes the slot.
+        self.backup.mkdir()
+        shutil.copy(self.target.folder / "dump.rdb", self.backup / "importing.rdb")
+        self.wait_settled()
+        self.migrate(3300, 3300, self.target, self.source)
+        self.source.ask("DEL", "{b}deleted")
+        for primary in self.primaries[::2]:
+            primary.ask("SAVE")
+            shutil.copy(primary.folder / "dump.rdb", self.backup / f"{primary.port}.rdb")
+        with Server() as spare:
+            self.assertRegex(run_tool("--restore", spare.address, self.backup), "(?s)except for slots 3300.*Restored 1 key")
 
     def test_the_libraries_of_most_shards_win(self):
         self.start(replicas=0)

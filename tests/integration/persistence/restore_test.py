@@ -1,11 +1,14 @@
 #!/usr/bin/python3
 """What --restore reads, and how it writes to one server. backup_test.py has the tests that need a cluster."""
 
+import concurrent.futures
 import itertools
 import json
 import os
 import pathlib
 import shutil
+import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -15,9 +18,11 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, reference_binary, wait_until  # noqa: E402
 from testbed.backups import encode_commands, fill_stream, load_balancer, run_tool, stream_state  # noqa: E402
-from testbed.common_data import assert_holds, fill_server, read_all  # noqa: E402
+from testbed.common_data import LIBRARY, assert_holds, fill_server, read_all  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.replication import follow, wait_link_up  # noqa: E402
 from testbed.resp import request_bytes, texts  # noqa: E402
+from testbed.sentinels import Sentinel  # noqa: E402
 
 OLD_BACKUPS = pathlib.Path(__file__).resolve().parents[2] / "data" / "backups"
 # These are the rules that the first release documented.
@@ -104,6 +109,16 @@ class Aofs(Restores):
         self.assert_refused("has no FLUSHALL", self.write("a.aof", "SET a 1"), "--before-last-flush")
         self.assert_refused("needs an AOF", OLD_BACKUPS / "complete", "--before-last-flush")
 
+    def test_repeated_flushes(self):
+        for flushes in (["FLUSHALL"] * 3, ["FLUSHDB", "SELECT 1", "FLUSHDB"], ["MULTI", "FLUSHDB", "EXEC", "FLUSHALL"]):
+            with self.subTest(flushes=flushes):
+                self.restore(self.write("a.aof", "MSET a 1 b 1", *flushes), "--before-last-flush")
+                self.assertEqual(["a", "b"], self.keys())
+        path = self.write("a.aof", "MSET a 1 b 1", *["FLUSHALL", "SET heartbeat 1"] * 3)
+        self.assert_refused(f"flushes are at offset {len(encode_commands('MSET a 1 b 1'))} of", path, "--before-last-flush")
+        self.restore(path, "--before-last-flush", "--allow-incomplete", status=2)
+        self.assertEqual(["heartbeat"], self.keys())
+
     def test_an_incomplete_last_transaction_is_left_out(self):
         path = self.write("a.aof", "SET a 1", "MULTI", "SET b 1", tail=b"*1\r\n$4\r\nEX")
         self.assert_incomplete("incomplete command or transaction", path, ["a"])
@@ -123,7 +138,7 @@ class Aofs(Restores):
                 path, = copy.glob(pattern)
                 path.write_bytes(change(path.read_bytes())) if change else path.unlink()
                 self.assert_refused(text, copy)
-        self.assert_refused("only one file", path)
+        self.assert_refused("only one file", source.folder / "appendonlydir" / path.name)
 
     def write_aof_directory(self, name, base, *increment):
         """Returns the manifest, which has no checksum, like those of Redis."""
@@ -158,7 +173,7 @@ class Aofs(Restores):
         self.write("archive/2.tar.gz")
         (self.directory / "link/2").symlink_to("missing")
         for name in ("nested", "archive", "link"):
-            self.assert_incomplete("may hold data", self.directory / name, ["a"])
+            self.assert_incomplete("may have writes" if name == "nested" else "may hold data", self.directory / name, ["a"])
         self.write_aof_directory("inside/1/appendonlydir", "SET b 1")
         self.assert_refused("side by side", self.directory / "inside/1")
 
@@ -181,7 +196,7 @@ class Dumps(Restores):
             self.write(name)
             self.assertIn(f"{name} may hold data", self.restore(self.directory))
         shutil.copy(self.directory / "1.rdb", self.directory / "old.rdb")
-        self.assertIn("old.rdb has keys in the same slots", self.restore(self.directory))
+        self.assertIn("old.rdb (1 key): superseded by 1.rdb, which has the same data", self.restore(self.directory))
 
     def test_a_compressed_shard(self):
         dump = shutil.copy(OLD_BACKUPS / "complete/shard-0.rdb", self.directory / "dump.rdb")
@@ -199,7 +214,7 @@ class Dumps(Restores):
                 wanted = read_all(source)
                 source.terminate()
                 next(source.folder.glob("appendonlydir/*.incr.aof")).touch()
-                self.assertIn("Skipping the AOF", self.restore(source.folder))
+                self.assertIn("which has the same data", self.restore(source.folder))
                 assert_holds(self.target, wanted)
 
     def test_an_aof_with_other_data(self):
@@ -211,18 +226,143 @@ class Dumps(Restores):
                       "HPEXPIREAT h 4102444800000 FIELDS 1 f", "XGROUP SETID s g 1", "TOPK.ADD b . 1"):
             with self.subTest(later=later):
                 aof = self.write("a.aof", *saved, later)
-                self.assert_incomplete("may have writes", self.directory, ["a", "h", "l", "s"])
+                self.assert_incomplete("Unknown command" if "TOPK" in later else "may have writes", self.directory, ["a", "h", "l", "s"])
         self.restore(dump)
         # An old AOF is obsolete in a server's data directory. Elsewhere it may belong to another shard.
         os.utime(aof, (1e9, 1e9))
-        self.assertIn("Skipping the AOF", self.restore(self.directory))
+        self.assertIn("a.aof: superseded by dump.rdb", self.restore(self.directory))
         dump.rename(self.directory / "b.rdb")
-        self.assert_refused("may have writes", self.directory)
+        self.assert_refused("a.aof may hold data", self.directory)
 
     def test_bytes_after_the_snapshot(self):
         first, second = ((OLD_BACKUPS / f"complete/shard-{i}.rdb").read_bytes() for i in (0, 1))
         self.assert_refused("several snapshots", self.write("a.rdb", tail=first + second))
         self.assertIn("512 bytes after", self.restore(self.write("a.rdb", tail=first + bytes(512))))
+
+
+class Plans(Restores):
+    def save(self, source, name, *commands):
+        for command in commands:
+            source.ask(*command.split())
+        source.ask("SAVE")
+        return shutil.copy(source.folder / "dump.rdb", self.directory / name)
+
+    def replicated(self, binary=None, **options):
+        primary, replica = self.server(binary, **options), self.server(binary)
+        follow(replica, primary)
+        wait_link_up(replica)
+        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's child to exit")
+        return primary
+
+    def test_unrelated_dumps_are_merged_but_a_stray_copy_is_not(self):
+        self.save(self.replicated(), "1.rdb", "MSET a 1 both 1")
+        self.save(self.replicated(), "2.rdb", "MSET b 2 both 2")
+        self.save(self.server(), "2.rdb.bak", "SET deleted 1")
+        (self.directory / "loop").symlink_to(".")
+        os.mkfifo(self.directory / "pipe")
+        self.assertRegex(self.restore(self.directory), "(?s)2.rdb.bak .*left out.*replaces any keys")
+        self.assertEqual((["a", "b", "both"], b"2"), (self.keys(), self.target.ask("GET", "both")))
+
+    def test_the_dumps_of_two_clusters_are_merged(self):
+        for epoch, key in enumerate("ab", 1):
+            node = self.server(cluster_enabled="yes")
+            node.ask("CLUSTER", "SET-CONFIG-EPOCH", epoch)
+            node.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            wait_until(lambda: "cluster_state:ok" in node.ask_text("CLUSTER", "INFO"), 30, "the cluster")
+            self.save(node, f"{key}.rdb", f"SET {key} 1")
+        self.restore(self.directory)
+        self.assertEqual(["a", "b"], self.keys())
+
+    def test_a_standalone_history_across_a_restart(self):
+        source = self.replicated()
+        self.save(source, "dump.rdb", "SET a 1")
+        source.kill()
+        self.save(source.start(), "renamed", "RENAME a b")
+        self.save(source, "dump.rdb.kept-20261223-101500", "SET discarded 1")
+        self.save(source, "dump.rdb.retired")
+        self.assertIn("superseded by renamed", self.restore(self.directory))
+        self.assertEqual(["b"], self.keys())
+
+    def test_a_newer_aof_supersedes_the_dump_but_a_part_of_it_does_not(self):
+        source = self.replicated(appendonly="yes")
+        self.save(source, "dump.rdb", "MSET a 1 b 1", "BGREWRITEAOF")
+        source.wait_rewritten()
+        source.ask("DEL", "b")
+        source.terminate()
+        aof = source.folder / "appendonlydir"
+        shutil.copy(aof / "appendonly.aof.manifest", aof / "appendonly.aof.kept-20261223-101500.manifest")
+        self.restore(source.folder)
+        self.assertEqual(["a"], self.keys())
+        shutil.copy(max(aof.glob("*.incr.aof")), self.directory / "tail.aof")
+        self.assert_incomplete("may have writes", self.directory, ["a", "b"])
+
+    def test_a_dump_of_only_the_functions_supersedes_nothing(self):
+        source = self.replicated(reference_binary())
+        self.save(source, "dump.rdb", "SET a 1")
+        source.ask("FUNCTION", "LOAD", LIBRARY)
+        subprocess.run(["redis-cli", "-p", str(source.port), "--functions-rdb", self.directory / "functions.rdb"], check=True, capture_output=True)
+        self.assert_incomplete("nothing proves", self.directory, ["a"])
+
+
+class Targets(Restores):
+    def setUp(self):
+        super().setUp()
+        self.path = self.write("a.aof", "SET a 1")
+
+    def test_the_keys_survive_a_crash_of_all_nodes(self):
+        for binary, options in itertools.product((None, reference_binary()), ({"save": "3600 1"}, {"appendonly": "yes"})):
+            with self.subTest(binary=binary, options=options):
+                self.target, replica = self.server(binary, **options), self.server(binary, **options)
+                follow(replica, self.target)
+                wait_link_up(replica)
+                self.assertNotIn("warning", self.restore(self.path))
+                for self.target in (self.target, replica):
+                    self.target.kill()
+                    self.target.start()
+                    self.assertEqual(["a"], self.keys())
+
+    def test_a_cache_writes_no_file(self):
+        self.restore(self.path)
+        self.assertFalse((self.target.folder / "dump.rdb").exists())
+
+    def test_a_save_that_began_earlier_does_not_count(self):
+        self.target = self.server(save="3600 1", rdb_key_save_delay=700_000)
+        for command in ("SET old 1", "BGSAVE", "DEL old", "CONFIG SET rdb-key-save-delay 0"):
+            self.target.ask(*command.split())
+        run_tool("--restore", self.target.address, self.path)
+        self.assertEqual("0", self.target.info()["rdb_changes_since_last_save"])
+
+    def test_a_failed_save_fails_the_restore(self):
+        self.target = self.server(reference_binary(), save="3600 1")
+        self.addCleanup(self.target.kill)
+        (self.target.folder / "dump.rdb").mkdir()
+        self.assertIn("cannot save", run_tool("--restore", self.target.address, self.path, status=1))
+
+    def test_the_rules_of_earlier_releases_cause_a_warning(self):
+        self.target = self.server(save="3600 1")
+        for rules, warns in ((RESTORE_RULES, True), ("+config|get", True), ("+bgsave", False)):
+            self.target.ask("ACL", "SETUSER", "tool", "on", ">secret", *rules.split())
+            self.assertEqual(warns, "+bgsave" in self.restore(self.path, "--requirepass", "secret", address=f"tool@{self.target.address}"))
+
+    def test_a_standalone_primary_waits_for_its_replica(self):
+        replica = self.server()
+        follow(replica, self.target)
+        wait_link_up(replica)
+        replica.signal(signal.SIGSTOP)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            restore = pool.submit(self.restore, self.path)
+            try:
+                wait_until(lambda: self.target.info()["blocked_clients"] == "1", 20, "the restore to wait")
+            finally:
+                replica.signal(signal.SIGCONT)
+            self.assertNotIn("warning", restore.result())
+        self.assertEqual(["a"], texts(replica.ask("KEYS", "*")))
+
+    def test_a_sentinels_address(self):
+        for binary in (None, reference_binary()):
+            with Sentinel(binary) as sentinel:
+                for task in ("--backup", "--restore"):
+                    self.assertIn("is a Sentinel", run_tool(task, sentinel.address, self.path, status=1))
 
 
 class Manifests(Restores):

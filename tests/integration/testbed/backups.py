@@ -11,12 +11,12 @@ from .resp import request_bytes
 from .servers import server_binary
 
 
-def run_tool(task, address, path, *options, status=0):
+def run_tool(task, address, path, *options, status=0, with_status=False):
     """Runs --backup or --restore, checks its exit status unless `status` is None, and returns its output."""
     done = subprocess.run([server_binary(), task, address, path, *map(str, options)],
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert status in (None, done.returncode), f"exit status {done.returncode}: {done.stdout}"
-    return done.stdout
+    return (done.stdout, done.returncode) if with_status else done.stdout
 
 
 @contextlib.contextmanager

@@ -11,6 +11,7 @@
 
 #include <skein/append_only/aof_parser.h>
 #include <skein/disk/file_reader.h>
+#include <skein/persist/rdb_writer.h>
 
 namespace skein {
 
@@ -59,6 +60,11 @@ class CommandFile {
   std::uint64_t read_;
   std::uint64_t until_;
 };
+
+// Returns the replication ID and offset at the end of the file, by adding the number of bytes after the last
+// checksum record to that record's offset. The result is exact if other servers may have the same stream (see
+// IncrFile::keep_offset_exact).
+[[nodiscard]] std::optional<RdbFacts::Replication> find_unsealed_end(const append_only::AofParser& reader);
 
 // Returns true if the file starts with an RDB header. A base file contains either an RDB snapshot or
 // commands, and an AOF from before Redis 7 can contain both.

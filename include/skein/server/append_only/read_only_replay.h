@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <skein/base/result.h>
+#include <skein/persist/rdb_writer.h>
 
 namespace skein {
 
@@ -31,7 +32,12 @@ struct ReplayReport {
   std::vector<std::string> losses;  // Messages about writes in the AOF that could not be replayed.
 };
 
+struct ReplayOutcome {
+  ReplayReport report;
+  RdbFacts end;  // The replication position and history of the replayed data, as far as they are known.
+};
+
 // Replays the AOF files into `request.keyspace`. Expiry is suspended, so the result may contain expired keys.
-[[nodiscard]] Result<ReplayReport> replay_read_only(const ReadOnlyReplay& request);
+[[nodiscard]] Result<ReplayOutcome> replay_read_only(const ReadOnlyReplay& request);
 
 }  // namespace skein
