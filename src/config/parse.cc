@@ -106,6 +106,25 @@ class Loader {
     return {};
   }
 
+  // The password is used as it is, because clients that read the same file send the same bytes. The container
+  // image can pass the file's contents as SKEIN_PASSWORD, so both variables are checked.
+  void warn_of_invisible_characters(std::string_view password) {
+    const auto warn_if = [&](bool is_found, const char* cause) {
+      if (!is_found) return;
+      loaded_.warnings.push_back(
+          {Origin{"SKEIN_PASSWORD or SKEIN_PASSWORD_FILE"},
+           std::string("WARNING: the password has ") + cause +
+               ". Clients that omit it get WRONGPASS. Remove it, unless it is intended"});
+    };
+    constexpr std::string_view kSpaces[] = {" ", "\t", "\xC2\xA0", "\xE2\x80\x8B"};
+    warn_if(password.starts_with("\xEF\xBB\xBF"), "a UTF-8 byte order mark (BOM)");
+    warn_if(std::ranges::any_of(kSpaces, [&](std::string_view blank) { return password.starts_with(blank); }),
+            "a leading space or tab");
+    warn_if(std::ranges::any_of(kSpaces, [&](std::string_view blank) { return password.ends_with(blank); }),
+            "a trailing space or tab");
+    warn_if(password.find_first_of("\r\n") != std::string_view::npos, "a line break");
+  }
+
   void warn_if_overridden(const std::string& password) {
     const std::string& actual = loaded_.config->requirepass;
     if (password.empty() || actual == password) return;
@@ -400,6 +419,7 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
   if (auto result = loader.read_text(command_line.options, "command line", false); !result)
     return result.error();
   loader.warn_if_overridden(command_line.password);
+  loader.warn_of_invisible_characters(command_line.password);
   return loader.finish(file_text);
 }
 

@@ -94,6 +94,9 @@ Result<std::string> read_environment_password() {
   }
   if (password.empty())
     return Error(source + " is empty. Provide a password, or unset the variable to run without one");
+  if (password.find('\0') != std::string::npos &&
+      (password.starts_with("\xFF\xFE") || password.starts_with("\xFE\xFF")))
+    return Error(source + " has a UTF-16 byte order mark. Save it as UTF-8 without one");
   if (password.size() > kMaxPasswordBytes || password.find('\0') != std::string::npos)
     return Error(fmt::format("{} must have at most {} bytes, and no zero byte", source, kMaxPasswordBytes));
   return password;

@@ -67,9 +67,20 @@ class PasswordVariables(unittest.TestCase):
         self.assertEqual(b"own", ask(server, "CONFIG", "GET", "requirepass", password="own")[1][1])
         self.assertIn("skein.conf:1: WARNING: requirepass overrides SKEIN_PASSWORD", server.log())
 
+    def test_characters_that_editors_add_get_a_warning(self):
+        for password, cause in (("\ufeffhunter2", "byte order mark"), ("hunter2 ", "trailing space"), ("hunter2\u00a0", "trailing space"),
+                                ("\thunter2", "leading space"), ("\nhunter2", "line break"), ("hunter2 x", None)):
+            self.write("secret", password + "\r\n")
+            server = self.start()
+            ask(server, "PING", password=password)
+            warnings = [line for line in server.log().splitlines() if "SKEIN_PASSWORD_FILE" in line]
+            self.assertEqual([True] if cause else [], [cause in line for line in warnings])
+            self.assertNotIn("hunter2", server.log())
+
     def test_an_unusable_password_stops_the_start(self):
+        (self.folder / "wide").write_text("hunter2", encoding="utf-16")
         for value, file, error in (("", None, "is empty"), (None, "", "is empty"), (None, self.write("blank", "\n"), "is empty"),
-                                   ("a", self.secret, "only one"), (None, self.folder / "missing", "No such file"),
+                                   ("a", self.secret, "only one"), (None, self.folder / "missing", "No such file"), (None, self.folder / "wide", "UTF-16"),
                                    (None, self.folder, "Is a directory"), (None, self.write("binary", "a\0b"), "zero byte"), ("a" * 16385, None, "at most")):
             variables = {name: text for name, text in (("SKEIN_PASSWORD", value), ("SKEIN_PASSWORD_FILE", file)) if text is not None}
             done = subprocess.run([server_binary(), "--port", "0"], env=os.environ | variables, cwd=self.folder, capture_output=True, text=True,
