@@ -32,7 +32,27 @@ std::string check_user_may_run(const std::optional<User>& user, std::initializer
   return {};
 }
 
+bool may_run_any_of(const User& user, const std::bitset<kMaxCommands>& commands) {
+  return user.is_on && std::ranges::any_of(user.selectors, [&](const Selector& selector) {
+           return (selector.commands & commands).any();
+         });
+}
+
 }  // namespace
+
+AdministratorTest::AdministratorTest(const CommandTable& commands) {
+  constexpr std::string_view kChanges[] = {"acl|setuser", "config|set", "cluster|apply"};
+  for (const auto& command : commands.all()) {
+    changes_[command->index] = std::ranges::count(kChanges, command->name) > 0;
+    user_changes_[command->index] = command->name == kChanges[0];
+  }
+}
+
+bool AdministratorTest::matches(const User& user) const { return may_run_any_of(user, changes_); }
+
+bool AdministratorTest::is_open(const User& user) const {
+  return user.takes_any_password && may_run_any_of(user, user_changes_);
+}
 
 std::string encode_shared_user(const User& user) {
   return fmt::format("{}", fmt::join(rules_of(user), "\n"));

@@ -44,6 +44,12 @@ void Users::put(User user) {
   ++revision_;
 }
 
+void Users::mark_unverified(const std::string& name) {
+  if (unverified_.contains(name)) return;
+  const auto before = find(name);
+  unverified_[name].before = before != nullptr ? std::optional(*before) : std::nullopt;
+}
+
 bool Users::remove(std::string_view name) {
   SKEIN_ASSERT(name != kDefaultUserName);
   const auto found = by_name_.find(name);
@@ -55,6 +61,7 @@ bool Users::remove(std::string_view name) {
   } else {
     changed_.erase(found->first);
   }
+  verify(found->first);
   by_name_.erase(found);
   ++revision_;
   return true;
@@ -68,6 +75,7 @@ std::vector<std::string> Users::replace_all(DeclaredUsers declared, const IsShar
     declared_.insert(user.name);
     const std::string& wanted = in_files_[user.name] = describe_user(user);
     if (!is_shared || !is_shared(user.name)) {
+      verify(user.name);
       put(std::move(user));
     } else if (const auto current = find(user.name);
                current == nullptr || describe_user(*current) != wanted) {
@@ -97,7 +105,10 @@ Users::Reread Users::reload_changed(DeclaredUsers declared, const IsShared& is_s
     const std::string& wanted = in_files_[name] = describe_user(user);
     declared_.insert(name);
     const auto current = find(name);
-    if (current != nullptr && describe_user(*current) == wanted) continue;
+    if (current != nullptr && describe_user(*current) == wanted) {
+      verify(name);
+      continue;
+    }
     if (is_shared(name)) {
       reread.shared.push_back(name);
       changed_.insert(name);
@@ -121,6 +132,7 @@ Users::Reread Users::reload_changed(DeclaredUsers declared, const IsShared& is_s
       put(std::move(user));
       changed_.erase(name);
     }
+    if (describe_user(*find(name)) == wanted) verify(name);
     reread.taken.push_back(name);
   }
   for (auto at = by_name_.begin(); at != by_name_.end();) {
@@ -140,6 +152,7 @@ void Users::note_file_written() {
 }
 
 void Users::note_lines_written() {
+  verify_all();
   in_files_.clear();
   for (const auto& [name, user] : by_name_) in_files_[name] = describe_user(*user);
 }

@@ -91,6 +91,7 @@ constexpr FindingKind kKinds[] = {
     {"kRestoreOverridden", "A restored file is not being served"},
     {"kContainerMemory", "maxmemory does not fit in the container"},
     {"kOtherHostsRefused", "Protected mode refuses remote clients"},
+    {"kNodeWithoutPassword", "Some nodes need no password"},
     {"kRequirepassIdle", "requirepass has no effect"},
     {"kPaused", "Clients are paused"},
     {"kFailingOver", "A manual failover is blocking writes"},

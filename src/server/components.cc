@@ -134,6 +134,8 @@ Result<void> Components::add_cluster_member() {
   if (auto attached = settings_record.attach(*cluster); !attached) return attached;
   fingerprints.attach(*cluster);
   fingerprints.update();
+  open_node_guard.attach(cluster->node());
+  retired_settings.attach(cluster->node());
   services.cluster = &cluster->node();
   services.cluster_actions = cluster.get();
   services.shared_settings = &shared_requests;

@@ -74,8 +74,10 @@
 #include "scripting/forked_debugging.h"
 #include "scripting/function_copy.h"
 #include "scripting/long_call.h"
+#include "settings/open_node_guard.h"
 #include "settings/process_tuning.h"
 #include "settings/record_keeper.h"
+#include "settings/retired_settings.h"
 #include "settings/setting_effects.h"
 #include "settings/shared_applier.h"
 #include "settings/shared_requests.h"
@@ -217,8 +219,11 @@ struct Components final : private ClosingListener {
   RecordKeeper settings_record{{loop, config.settings(), log, turn}};
   SettingEffects settings_effects;
   LibraryLoader library_loader{{config.settings(), keyspace, scripts.functions, role, facts, dispatcher}};
+  OpenNodeGuard open_node_guard{{config.settings(), log, keyspace, commands, sessions, access, fingerprints}};
   SharedApplier shared_applier{{config, log, commands, facts, turn, sessions, access, settings_effects,
-                                library_loader, settings_record}};
+                                library_loader, settings_record, open_node_guard}};
+  RetiredSettings retired_settings{
+      {config, log, commands, access, settings_effects, shared_applier, settings_record}};
   SharedRequests shared_requests{
       {config, log, keyspace, commands, facts, access, dispatcher, settings_record}};
   std::unique_ptr<ClusterRunner> cluster;    // This is null outside cluster mode.

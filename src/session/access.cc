@@ -1,5 +1,7 @@
 #include <skein/session/access.h>
 
+#include <charconv>
+
 #include <fmt/format.h>
 
 #include <skein/base/secrets.h>
@@ -12,6 +14,17 @@
 namespace skein {
 
 namespace {
+
+// The values of Session::login_proof. Any other value identifies the password of a user that was unverified
+// at the time, so the login counts once a verified user has that password.
+constexpr std::uint64_t kNoLoginProof = 0;
+constexpr std::uint64_t kVerifiedLogin = 1;
+
+std::uint64_t login_proof_of(std::string_view digest) {
+  std::uint64_t prefix = 0;
+  std::from_chars(digest.data(), digest.data() + std::min<std::size_t>(digest.size(), 16), prefix, 16);
+  return prefix | 2;
+}
 
 // Checks a password without revealing through timing which password matched, or whether the user exists.
 bool accepts_password(const User* user, std::string_view password) {
@@ -92,6 +105,7 @@ std::vector<Session*> Access::refresh_sessions(const SessionRegistry& sessions) 
 void Access::admit(Session& session) const {
   session.user = session.is_discovery() ? guest_ : users_.default_user();
   session.has_logged_in = is_open_to(session);
+  session.login_proof = kNoLoginProof;
   set_gates(session);
 }
 
@@ -103,6 +117,9 @@ bool Access::log_in(Session& session, std::string_view name, std::string_view pa
   if (is_user ||
       (is_guarded && is_same_secret(sha256_hex(settings_.group_discovery_pass), sha256_hex(password)))) {
     session.user = is_user ? user : guest_;
+    session.login_proof = session.user->takes_any_password     ? kNoLoginProof
+                          : users_.unverified().contains(name) ? login_proof_of(sha256_hex(password))
+                                                               : kVerifiedLogin;
     session.has_logged_in = true;
     set_gates(session);
     return true;
@@ -123,6 +140,7 @@ void Access::log_in_by_certificate(Session& session, std::span<const std::string
     auto user = users_.find(name);
     if (user == nullptr || !user->is_on) continue;
     session.user = std::move(user);
+    verify_login(session);
     session.has_logged_in = true;
     return set_gates(session);
   }
@@ -133,6 +151,22 @@ void Access::log_in_by_certificate(Session& session, std::span<const std::string
       fmt::format(
           "The certificate of {} names {}, which is not an enabled user. The client stays the default user",
           session.address, quoted_briefly(names.front())));
+}
+
+bool Access::is_verified(const Session& session) const {
+  return session.user == nullptr ||
+         (!users_.unverified().contains(session.user->name) && has_shown_password(session));
+}
+
+bool Access::has_shown_password(const Session& session) {
+  return session.login_proof == kVerifiedLogin ||
+         std::ranges::count(session.user->digests, session.login_proof, login_proof_of) > 0;
+}
+
+void Access::verify_login(Session& session) { session.login_proof = kVerifiedLogin; }
+
+void Access::before_user_change(const Session& caller, const std::string& name) {
+  if (cluster_check_ && !is_verified(caller)) users_.mark_unverified(name);
 }
 
 void Access::note(const Session& session, const RefusedCall& call, Now now) {

@@ -219,6 +219,8 @@ integration_test(shared_settings/apply_test 180 AREA config)
 integration_test(shared_settings/drift_test 90 AREA config)
 integration_test(shared_settings/record_test 120 AREA config)
 integration_test(shared_settings/lifecycle_test 180 NAME shared_lifecycle_test AREA config ARGS InCluster InGroup)
+integration_test(shared_settings/open_node_test 180 AREA config)
+integration_test(shared_settings/retirement_test 180 AREA config)
 integration_test(shared_settings/rotation_test 180 AREA config EXTRA_TOOLS)
 
 integration_test(slots/atomic_migration_test 180 SHARDS 3)

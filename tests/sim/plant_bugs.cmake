@@ -735,6 +735,12 @@ plant(cluster/node/member.cc
 plant(cluster/node/settings/settings_exchange.cc
   [[&& !proof.is_tls]]
   [[&& !proof.is_tls && !sim::has_settings_bug("send_without_tls")]])
+plant(cluster/settings/store.cc
+  [[id.replaces(resumed.record->id)]]
+  [[id.replaces(resumed.record->id) || sim::has_settings_bug("forget_retired_record")]])
+plant(cluster/node/settings/settings_exchange.cc
+  [[if (must_retire())]]
+  [[if (must_retire() && !sim::has_settings_bug("never_retire"))]])
 plant(cluster/settings/machine.cc
   [[is_promise ? vote.value]]
   [[is_promise && !sim::has_settings_bug("hide_accepted_record") ? vote.value]])

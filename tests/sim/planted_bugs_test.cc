@@ -527,6 +527,8 @@ TEST(PlantedSettingsBug, EachOmittedRuleIsCaught) {
       {"sync_before_record", "new_node_gets_no_data", "before the record"},
       {"never_late", "node_catches_up", "disconnect clients"},
       {"merge_clusters", "two_clusters_meet", "merged|two values"},
+      {"forget_retired_record", "retired_record_resumes", "revoked password returns"},
+      {"never_retire", "retired_record_resumes", "applies by itself"},
       {"trust_unsigned", "peer_does_not_sign", "wrong reply"},
       {"send_without_tls", "bus_lacks_tls", "without TLS"}};
   for (const auto& [bug, name, symptom] : omissions) {

@@ -23,6 +23,20 @@ namespace skein {
 // Returns whether a login that `before` accepted can fail with `after`.
 [[nodiscard]] bool revokes_login(const User& before, const User& after);
 
+// Recognizes the enabled users that can change users or settings.
+class AdministratorTest {
+ public:
+  explicit AdministratorTest(const CommandTable& commands);
+
+  [[nodiscard]] bool matches(const User& user) const;
+  // Returns whether any client can log in as this user, and give itself all rights.
+  [[nodiscard]] bool is_open(const User& user) const;
+
+ private:
+  std::bitset<kMaxCommands> changes_;
+  std::bitset<kMaxCommands> user_changes_;
+};
+
 // These return why the user could not run CLUSTER APPLY ACL SETUSER, or sync with `masterauth`, as the end of
 // a sentence that begins with "the user would". They return "" if it could. Nullopt stands for a deleted
 // user.

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -50,6 +51,21 @@ class Users {
   };
   Reread reload_changed(DeclaredUsers declared, const IsShared& is_shared);
 
+  // A user is unverified once a client without a verified login has changed it (see Access::is_verified).
+  // Loading or saving its rules verifies it.
+  struct Undo {
+    std::optional<User> before{};  // Nullopt if the user did not exist.
+    bool is_possible = true;
+  };
+  using Unverified = std::map<std::string, Undo, std::less<>>;
+  [[nodiscard]] const Unverified& unverified() const { return unverified_; }
+  // Must be called before the change.
+  void mark_unverified(const std::string& name);
+  // Marks an existing user that comes from a former cluster as unverified.
+  void mark_inherited(const std::string& name) { unverified_.try_emplace(name, Undo{.is_possible = false}); }
+  void verify(const std::string& name) { unverified_.erase(name); }
+  void verify_all() { unverified_.clear(); }
+
   // Returns the ACL file contents for ACL SAVE.
   [[nodiscard]] std::string file_text() const;
   // Returns the current users and their rules, for CONFIG REWRITE.
@@ -63,6 +79,7 @@ class Users {
 
  private:
   ByName by_name_;
+  Unverified unverified_;
   std::uint64_t revision_ = 0;
   std::shared_ptr<const User> default_;
   // Maps each user name to the user's rules as of the last read or write of the ACL or configuration file.

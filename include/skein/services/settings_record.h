@@ -19,7 +19,7 @@ class SettingsRecord {
  public:
   struct Document {
     // Each CLUSTER APPLY, RELEASE or TAKEOVER adds one. Version 0 has no bytes, and means that nothing is
-    // shared any more, because of CLUSTER RESET HARD or `cluster-settings no`.
+    // shared any more, because of CLUSTER RESET or `cluster-settings no`.
     std::uint64_t version = 0;
     std::string_view bytes;
     bool is_at_startup = false;  // No port is open, no data is loaded, and there is no ClusterNode yet.

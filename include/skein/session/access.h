@@ -24,6 +24,9 @@ class SessionRegistry;
 // The features restricted by enable-debug-command, enable-module-command and enable-protected-configs.
 enum class Guarded : std::uint8_t { kDebug, kModules, kProtectedSettings };
 
+// The actions through which a client of an open node could gain rights on the other nodes.
+enum class ClusterRight : std::uint8_t { kChangeShared, kReadSecrets, kConfigureSharing, kSaveUsers };
+
 class Access {
  public:
   // Writes a line to the server log, with a separate rate limit for each `cause`.
@@ -41,6 +44,8 @@ class Access {
   // deleted or has lost access to a channel that they are subscribed to.
   [[nodiscard]] std::vector<Session*> refresh_sessions(const SessionRegistry& sessions) const;
 
+  // Returns whether clients need no login.
+  [[nodiscard]] bool is_open() const { return users_.default_user()->is_on && !asks_for_password(); }
   // Returns whether the default user requires a password.
   [[nodiscard]] bool asks_for_password() const { return !users_.default_user()->takes_any_password; }
   // Like the above, but on the discovery port `group-discovery-pass` counts too.
@@ -67,6 +72,21 @@ class Access {
   [[nodiscard]] bool allows(const Session& session, Guarded what) const;
   [[nodiscard]] bool allows_everybody(Guarded what) const { return permit(what) == Permit::kYes; }
 
+  // Returns whether the client has shown a password or certificate, for a user that is not in
+  // Users::unverified().
+  [[nodiscard]] bool is_verified(const Session& session) const;
+  // The same, whether or not the user is verified.
+  [[nodiscard]] static bool has_shown_password(const Session& session);
+  static void verify_login(Session& session);
+  // Must be called before `caller` changes the user `name`.
+  void before_user_change(const Session& caller, const std::string& name);
+  // Returns why the client lacks the right, or "". `session` is null for a client without a login.
+  using ClusterCheck = std::function<std::string_view(const Session* session, ClusterRight right)>;
+  void set_cluster_check(ClusterCheck check) { cluster_check_ = std::move(check); }
+  [[nodiscard]] std::string_view check_right(const Session* session, ClusterRight right) const {
+    return cluster_check_ ? cluster_check_(session, right) : std::string_view();
+  }
+
   struct RefusedCall {
     Verdict verdict;
     const Command& command;
@@ -79,13 +99,13 @@ class Access {
 
  private:
   [[nodiscard]] Permit permit(Guarded what) const;
-  [[nodiscard]] bool is_open() const { return users_.default_user()->is_on && !asks_for_password(); }
   [[nodiscard]] bool is_open_to(const Session& session) const;
   void set_gates(Session& session) const;
   void add_refusal(const Session& session, AclLog::Refusal refusal, Now now);
 
   const Settings& settings_;
   Audit audit_;
+  ClusterCheck cluster_check_;
   Users users_;
   // The user of discovery clients that have no ACL login. It has no permissions.
   std::shared_ptr<const User> guest_;

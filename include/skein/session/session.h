@@ -206,6 +206,7 @@ class Session {
   // In whose name its calls run. Null for the primary's stream and the append-only file, which nobody judges.
   std::shared_ptr<const User> user;
   std::string name;
+  std::uint64_t login_proof = 0;           // What the client has shown to log in. Only Access interprets it.
   std::unique_ptr<ClientLibrary> library;  // null: it has named none
   std::string address;                     // "ip:port", or "path:0" of a unix socket
   std::string local_address;

@@ -313,17 +313,22 @@ Result<void> Commands::reset(Args args, Now) {
   if (self().is_primary() && keys_.total_keys() != 0 && (!settings_.is_group() || self().is_voter())) {
     return refusal("CLUSTER RESET can't be called with master nodes containing keys");
   }
-  const bool was_replica = self().is_replica();
-  leave_cluster(hard);
-  if (was_replica) outbox_.push(EmptyDataset{});
+  leave_cluster(hard ? Departure::kHardReset : Departure::kSoftReset);
   if (!hard) return {};
   log(EventLevel::kVerbose, "configEpoch set to 0 via CLUSTER RESET HARD");
   log(EventLevel::kNotice, fmt::format("Node hard reset, now I'm {}", self().id.view()));
   return {};
 }
 
-void Commands::leave_cluster(bool hard) {
+// State that belongs to the cluster ends here, and state that belongs to the node ID, such as votes, ends
+// only with that ID. docs/reference/stored-files.md lists the result for every file.
+void Commands::leave_cluster(Departure departure) {
+  const bool hard = departure != Departure::kSoftReset;
+  const bool was_replica = self().is_replica();
+  const bool was_member = topology_.node_count() > 1 || topology_.assigned_slots() > 0;
   save_first();
+  shared_.has_left_cluster = true;
+  shared_.has_protected_peers = false;
   uses_.forming.on_reset();
   uses_.records.on_reset(hard);
   uses_.marks.set({});
@@ -346,6 +351,8 @@ void Commands::leave_cluster(bool hard) {
   }
   uses_.versions.on_new_shard();
   uses_.recovery_log.replace({});
+  if (departure != Departure::kDissolution && (was_replica || (was_member && keys_.total_keys() == 0)))
+    outbox_.push(EmptyDataset{.only_dump = !was_replica});
 }
 
 Result<void> Commands::set_config_epoch(std::string_view text) {

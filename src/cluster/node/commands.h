@@ -65,8 +65,9 @@ class Commands final : public Part {
   Result<void> replicate(std::string_view id, Now now);
   Result<void> forget(std::string_view text, Now now);
   Result<void> reset(Args args, Now now);
-  // Forgets all other nodes and slots, and keeps the data. If `hard` is set, the node also takes a new ID.
-  void leave_cluster(bool hard);
+  enum class Departure : std::uint8_t { kSoftReset, kHardReset, kDissolution };
+  // Forgets all other nodes and slots, and decides what becomes of the node's other stored state.
+  void leave_cluster(Departure departure);
   Result<void> set_config_epoch(std::string_view epoch);
   Result<std::string> bump_epoch();
   Result<std::int64_t> count_failure_reports(std::string_view id, Now now);

@@ -118,7 +118,7 @@ void GroupMembership::leave(NodeIndex last_primary, Now now) {
   shared_.group_state = GroupState::kPlain;
   shared_.wants_dissolution = waits_for_seeds_ = false;
   uses_.mf_state.end_failover();
-  uses_.commands.leave_cluster(true);
+  uses_.commands.leave_cluster(Commands::Departure::kDissolution);
   uses_.decisions.decide(
       EventLevel::kWarning, "kDissolved",
       fmt::format(

@@ -66,6 +66,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
   records.restore(saved.sync);
   marks.restore(saved);
   settings_exchange.restore(saved.has_settings_file);
+  shared_.has_protected_peers = saved.has_protected_peers;
   failback.restore(saved);
   shared_.exchange_partner = saved.exchange_partner;
   forming.restore(saved.forming, now);
@@ -239,6 +240,7 @@ UnsavedState Member::unsaved_state(Now now) const {
   unsaved.state.group = shared_.group;
   unsaved.state.exchange_partner = shared_.exchange_partner;
   unsaved.state.has_settings_file = settings_exchange.has_file();
+  unsaved.state.has_protected_peers = shared_.has_protected_peers;
   unsaved.state.recovery_points = recovery_log.points();
   unsaved.lines.resize(topology_.index_limit());
   topology_.for_each_node([&](NodeIndex index, const Node& node) {

@@ -312,6 +312,9 @@ void ClusterNode::set_plain_passwords(const NodeId& node, std::uint32_t hash) {
   member_->drift.set_plain_passwords(node, hash);
 }
 const KnownFingerprint& ClusterNode::fingerprint(const NodeId& node) const { return member_->drift.of(node); }
+PeerLogins ClusterNode::compare_logins(const Fingerprint& own) const {
+  return member_->drift.compare_logins(own);
+}
 std::string ClusterNode::describe_drift(const NodeId& target, const NodeId& source) const {
   return member_->drift.describe(target, source);
 }

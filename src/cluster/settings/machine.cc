@@ -16,6 +16,21 @@ void Machine::reset(const NodeId& self) {
   store_.reset(self);
 }
 
+void Machine::retire() {
+  requests_.refuse_all(store_.status().takes_part ? Verdict::kNotJoined : Verdict::kTurnedOff);
+  round_.reset();
+  attempts_ = {};
+  for (auto& [id, peer] : peers_.all()) peer.owed_vote.reset();
+  store_.retire();
+}
+
+void Machine::revalidate() {
+  Request* const request = requests_.current();
+  if (request == nullptr || request->is_sent) return;
+  request->document.reset();
+  if (round_request_ == request->id) round_.reset();
+}
+
 void Machine::on_message(const NodeId& from, const Message& message, MonoTime now) {
   peers_.on_message(from, message, now);
   if (!store_.status().takes_part || !message.status.takes_part) return;

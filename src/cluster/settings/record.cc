@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <concepts>
+#include <utility>
 
 #include <skein/base/checksums.h>
 
@@ -25,9 +26,9 @@ void fields(auto& io, Is<Ballot> auto& ballot) { io(ballot.round, ballot.propose
 void fields(auto& io, Is<Record> auto& record) {
   io(record.id, record.acceptors, record.requests, record.document);
 }
-void fields(auto& io, Is<State> auto& state) {
-  io(state.node, state.record, state.vote.promised, state.vote.accepted, state.vote.value,
-     state.has_lost_votes);
+void fields(auto& io, Is<Vote> auto& vote) { io(vote.promised, vote.accepted, vote.value); }
+void fields(auto& io, Is<Retired> auto& retired) {
+  io(retired.record, retired.vote, retired.has_lost_votes, retired.keeps.password, retired.keeps.aof);
 }
 void fields(auto& io, Is<Status> auto& status) {
   io(status.process, status.revision, status.takes_part, status.can_vote, status.saved, status.applied,
@@ -74,6 +75,7 @@ class Reader {
     (read(values), ...);
     return is_valid_;
   }
+  [[nodiscard]] bool is_at_end() const { return rest_.empty(); }
 
  private:
   bool require(bool condition) { return is_valid_ = is_valid_ && condition; }
@@ -124,9 +126,9 @@ class Reader {
   bool is_valid_ = true;
 };
 
-std::string to_bytes(const auto& value) {
+std::string to_bytes(const auto&... values) {
   Writer writer;
-  writer(value);
+  writer(values...);
   return std::move(writer.bytes);
 }
 
@@ -135,6 +137,31 @@ std::optional<T> from_bytes(std::string_view bytes) {
   T value;
   if (!Reader(bytes)(value)) return std::nullopt;
   return value;
+}
+
+struct ParsedFile {
+  State state;
+  bool is_extended = false;  // It has the fields that 0.3.0 has added.
+};
+
+bool is_vote_on_successor(const Vote& vote, const RecordPtr& record) {
+  return !vote.value || vote.value->id.is_successor_of(id_of(record));
+}
+
+Result<ParsedFile> parse_any_file(std::string_view bytes) {
+  if (bytes.size() < kFileMagic.size() + kNumberBytes) return Error("it is truncated");
+  if (!bytes.starts_with(kFileMagic)) return Error("its header is unknown");
+  const std::string_view body = bytes.substr(0, bytes.size() - kNumberBytes);
+  if (!bytes.ends_with(to_bytes(crc64(0, body)))) return Error("its checksum does not match");
+  Reader read(body.substr(kFileMagic.size()));
+  State state;
+  bool is_valid = read(state.node, state.record, state.vote, state.has_lost_votes);
+  const bool is_extended = !read.is_at_end();
+  if (is_extended) is_valid = read(state.has_lost_votes, state.retired, state.former_clusters);
+  if (!is_valid || !is_vote_on_successor(state.vote, state.record) ||
+      !is_vote_on_successor(state.retired.vote, state.retired.record))
+    return Error("its contents are invalid");
+  return ParsedFile{std::move(state), is_extended};
 }
 
 }  // namespace
@@ -159,32 +186,55 @@ std::optional<Message> parse_message(std::string_view bytes) {
   return message;
 }
 
+bool State::retire(Safeguards keeps) {
+  if (!record) {
+    // Every node must accept the first record, so the others have it if it was chosen.
+    vote.accepted = {};
+    return std::exchange(vote.value, nullptr) != nullptr;
+  }
+  std::erase(former_clusters, record->id.cluster);
+  if (retired.record) former_clusters.insert(former_clusters.begin(), retired.record->id.cluster);
+  former_clusters.resize(std::min(former_clusters.size(), kMaxListItems));
+  retired = {std::exchange(record, nullptr), std::exchange(vote, {}), std::exchange(has_lost_votes, false),
+             keeps};
+  return true;
+}
+
+// Skein 0.2.0 reads only the first four fields, so a retired vote is lost to it.
 std::string encode_file(const State& state) {
-  std::string bytes = std::string(kFileMagic) + to_bytes(state);
+  const bool is_lost_after_downgrade = state.has_lost_votes || (!state.record && state.retired.record);
+  std::string bytes =
+      std::string(kFileMagic) + to_bytes(state.node, state.record, state.vote, is_lost_after_downgrade,
+                                         state.has_lost_votes, state.retired, state.former_clusters);
   bytes += to_bytes(crc64(0, bytes));
   return bytes;
 }
 
 Result<State> parse_file(std::string_view bytes) {
-  if (bytes.size() < kFileMagic.size() + kNumberBytes) return Error("it is truncated");
-  if (!bytes.starts_with(kFileMagic)) return Error("its header is unknown");
-  const std::string_view body = bytes.substr(0, bytes.size() - kNumberBytes);
-  if (!bytes.ends_with(to_bytes(crc64(0, body)))) return Error("its checksum does not match");
-  auto state = from_bytes<State>(body.substr(kFileMagic.size()));
-  if (!state || (state->vote.value && !state->vote.value->id.is_successor_of(id_of(state->record))))
-    return Error("its contents are invalid");
-  return std::move(*state);
+  auto parsed = parse_any_file(bytes);
+  if (!parsed) return parsed.error();
+  return std::move(parsed->state);
 }
 
-Result<State> decide_start(const std::optional<std::string>& file, const NodeId& self, bool is_expected) {
+Result<State> decide_start(const std::optional<std::string>& file, const NodeId& self, bool is_expected,
+                           Participation participation) {
   if (!file && is_expected) return Error("the file is missing");
   if (!file) return State{self};
-  auto state = parse_file(*file);
-  if (!state) return state.error().within("the file is corrupt");
-  if (state->node == self) return state;
-  // An unexpected file is left over from an earlier identity. An expected one is a copy of another node's.
-  if (!is_expected) return State{self};
-  return State{.node = self, .record = state->record, .has_lost_votes = true};
+  auto parsed = parse_any_file(*file);
+  if (!parsed) return parsed.error().within("the file is corrupt");
+  State state = std::move(parsed->state);
+  if (state.node != self) {
+    // An unexpected file is left over from an earlier identity. An expected one is a copy of another node's.
+    if (!is_expected) return State{self};
+    state = {.node = self, .record = state.record, .has_lost_votes = true};
+  }
+  // Earlier releases left the file in place while they ran without it, and 0.1.0 drops the note in
+  // nodes.conf. The node may then have had no password for months, and its AOF may be as old.
+  const bool was_in_use = is_expected && (participation.takes_part || parsed->is_extended);
+  if (!participation.takes_part || (!is_expected && state.record) ||
+      (participation.is_alone && state.has_other_acceptors()))
+    state.retire({.password = was_in_use, .aof = was_in_use});
+  return state;
 }
 
 }  // namespace skein::settings_record

@@ -1,6 +1,7 @@
 #include <skein/cluster/settings/store.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace skein::settings_record {
 
@@ -33,16 +34,33 @@ void Store::report_saved() {
 
 void Store::restore(const State& loaded) {
   state_ = saved_ = loaded;
-  is_file_outdated_ = loaded.has_lost_votes;
+  // decide_start() may have changed such a state.
+  is_file_outdated_ = loaded.has_lost_votes || (!loaded.record && !loaded.is_empty());
   report_saved();
 }
 
 void Store::reset(const NodeId& self) {
   is_file_outdated_ = is_file_outdated_ || !state_.is_empty();
   state_ = saved_ = State{self};
+  has_left_ = true;
   late_ = {};
   received_at_.clear();
   report_saved();
+}
+
+void Store::retire() {
+  if (!state_.retire({.password = true, .aof = true})) return;
+  saved_ = State{state_.node};
+  is_save_obsolete_ = saving_.has_value();
+  has_left_ = status_.takes_part;
+  late_ = {};
+  received_at_.clear();
+  report_saved();
+}
+
+void Store::limit_safeguards(Safeguards needed) {
+  Safeguards& keeps = state_.retired.keeps;
+  keeps = {keeps.password && needed.password, keeps.aof && needed.aof};
 }
 
 void Store::set_takes_part(bool takes_part) {
@@ -65,6 +83,15 @@ void Store::adopt(RecordPtr record, bool is_late, MonoTime now) {
     resume_voting();
   state_.record = std::move(record);
   state_.vote = {};
+  if (!before.is_none()) return;
+  const RecordId id = state_.record->id;
+  if (std::ranges::count(state_.former_clusters, id.cluster) > 0) state_.has_lost_votes = true;
+  if (!state_.retired.record || id.is_foreign_to(state_.retired.record->id)) return;
+  Retired resumed = std::exchange(state_.retired, {});
+  state_.has_lost_votes = resumed.has_lost_votes;
+  if (id.replaces(resumed.record->id)) return;
+  state_.record = std::move(resumed.record);
+  state_.vote = std::move(resumed.vote);
 }
 
 bool Store::vote(const RecordId& base, const Ballot& ballot, const RecordPtr& value) {
@@ -82,13 +109,15 @@ std::optional<MonoTime> Store::received_after(const RecordId& id) const {
 
 std::optional<State> Store::take_save() {
   if (saving_ || (!is_file_outdated_ && state_ == saved_)) return std::nullopt;
-  if (!status_.takes_part && !state_.is_empty()) return std::nullopt;
+  // An unreadable file stays in place while the node does not need it.
+  if (!status_.takes_part && state_ == State{.node = state_.node, .has_lost_votes = true})
+    return std::nullopt;
   is_file_outdated_ = false;
   return saving_ = state_;
 }
 
 void Store::on_saved() {
-  if (saving_ && saving_->node == state_.node) saved_ = *saving_;
+  if (!std::exchange(is_save_obsolete_, false) && saving_ && saving_->node == state_.node) saved_ = *saving_;
   saving_.reset();
   report_saved();
 }

@@ -15,6 +15,7 @@
 #include <skein/config/config.h>
 #include <skein/doctor/condition.h>
 #include <skein/services/process_actions.h>
+#include <skein/session/access.h>
 #include <skein/stats/command_stats.h>
 #include <skein/stats/slowlog.h>
 
@@ -138,6 +139,8 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
       to.field("cluster_slot_migration_wait", wait);
     to.field("cluster_settings_version", from.services.cluster->settings_version(),
              gauge("redis_cluster_settings_version"));
+    if (const auto why = from.services.access.check_right(nullptr, ClusterRight::kChangeShared); !why.empty())
+      to.field("cluster_settings_login_needed", why);
     write_sync_replication(from, to);
     const ShardOutages outages = from.services.cluster->shard_outages(from.now.mono);
     to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));

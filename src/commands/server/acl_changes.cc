@@ -26,6 +26,14 @@ void disconnect_revoked_clients(Call& call) {
   }
 }
 
+bool may_save_users(Call& call) {
+  const std::string_view why = call.node.access.check_right(&call.session, ClusterRight::kSaveUsers);
+  if (!why.empty())
+    call.reply.error(
+        fmt::format("ERR Cannot save users that were changed without a verified login, because {}", why));
+  return why.empty();
+}
+
 namespace {
 
 constexpr std::uint32_t kChangeFlags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale;
@@ -55,6 +63,7 @@ void acl_setuser(Call& call) {
   }
   if (changes_shared_user(call.node.settings, users.find(name).get(), user))
     return refuse_shared_user(call, name);
+  call.node.access.before_user_change(call.session, user.name);
   users.put(std::move(user));
   call.reply.ok();
   // Scan the clients only if this user has connections, so that creating many users stays cheap.
@@ -115,7 +124,7 @@ void acl_load(Call& call) {
 }
 
 void acl_save(Call& call) {
-  if (!has_user_file(call)) return;
+  if (!has_user_file(call) || !may_save_users(call)) return;
   const auto saved = services_of(call).config_actions.write_user_file(call.node.access.users().file_text());
   if (saved) {
     call.node.access.users().note_file_written();

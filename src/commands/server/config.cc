@@ -28,7 +28,10 @@ void config_get(Call& call) {
   call.reply.map(found.size());
   for (const auto& [name, value] : found) {
     call.reply.bulk(name);
-    call.reply.bulk(value);
+    const Directive* const row = find_directive(name);
+    const bool is_hidden = row != nullptr && row->is(kSensitive) && !value.empty() &&
+                           !call.node.access.check_right(&call.session, ClusterRight::kReadSecrets).empty();
+    call.reply.bulk(is_hidden ? std::string_view("(redacted)") : std::string_view(value));
   }
 }
 
@@ -71,10 +74,25 @@ bool names_requirepass(std::span<const std::string_view> names_and_values) {
   return false;
 }
 
+// These directives decide whether the node follows the shared users, and who receives them.
+std::optional<SetRefusal> check_sharing_directives(const Call& call,
+                                                   std::span<const std::string_view> names_and_values) {
+  for (std::size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
+    const Directive* const row = find_directive(names_and_values[i]);
+    if (row == nullptr ||
+        !(row->name.starts_with("cluster-settings") || row->name.starts_with("cluster-secret")))
+      continue;
+    const std::string_view why = call.node.access.check_right(&call.session, ClusterRight::kConfigureSharing);
+    if (!why.empty()) return failed_to_apply(*row, fmt::format("it needs a verified login, because {}", why));
+  }
+  return std::nullopt;
+}
+
 void config_set(Call& call) {
   Config& config = services_of(call).config;
   const auto words = call.arguments.subspan(2);
   for (const std::size_t position : sensitive_positions(words)) call.keep_secret(position + 2);
+  if (const auto refusal = check_sharing_directives(call, words)) return refuse(call, *refusal);
   Access& access = call.node.access;
   const SetContext context{
       .may_set_protected = access.allows(call.session, Guarded::kProtectedSettings),
@@ -107,6 +125,7 @@ void config_set(Call& call) {
   }
   call.reply.ok();
   if (config->requirepass == change.before().requirepass) return;
+  access.before_user_change(call.session, std::string(kDefaultUserName));
   access.apply_requirepass();
   disconnect_revoked_clients(call);
 }
@@ -142,6 +161,7 @@ void config_rewrite(Call& call) {
     call.reply.error("ERR The server is running without a config file");
     return;
   }
+  if (!may_save_users(call)) return;
   const auto written = services_of(call).config_actions.rewrite_config(RewriteExtent::kNeeded);
   if (written) {
     call.reply.ok();

@@ -18,5 +18,7 @@ extern const CommandSpec kShutdown;
 
 // After a change of users, and behind the call's reply: sessions get their new rights, or are closed.
 void disconnect_revoked_clients(Call& call);
+// Replies with an error and returns false if the caller lacks ClusterRight::kSaveUsers.
+[[nodiscard]] bool may_save_users(Call& call);
 
 }  // namespace skein

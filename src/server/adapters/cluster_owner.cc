@@ -137,6 +137,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void discard_data() override { node_->replication.discard_data(); }
 
+  void retire_dump() override { node_->replication.overwrite_own_dump(/*keeps_old=*/true); }
+
   void close_primary_link() override { node_->replication.close_link("the primary has restarted"); }
 
   void pause_writers(MonoTime until) override { node_->gatekeeper.pause_for_manual_failover(until); }

@@ -55,6 +55,8 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { fingerprints.update(); });
   cron.add(kEveryTick, [this](MonoTime) { shared_applier.update(); });
+  cron.add(kEveryTick, [this](MonoTime) { retired_settings.update(); });
+  cron.add(kEveryTick, [this](MonoTime) { open_node_guard.update(); });
   cron.add(kEveryTick, [this](MonoTime) { shutdown.update(); });
   cron.add(kEveryTick, [this](MonoTime) { role_changes.update_write_fence(); });
   cron.add(kEveryTick, [this](MonoTime) {

@@ -395,7 +395,9 @@ void ClusterRunner::follow_source() {
 
 void ClusterRunner::carry_out(const ClosePrimaryLink&) { owner_.close_primary_link(); }
 
-void ClusterRunner::carry_out(const EmptyDataset&) { owner_.discard_data(); }
+void ClusterRunner::carry_out(const EmptyDataset& effect) {
+  effect.only_dump ? owner_.retire_dump() : owner_.discard_data();
+}
 
 void ClusterRunner::carry_out(const PauseWriters& effect) {
   owner_.pause_writers(effect.until);

@@ -103,12 +103,12 @@ Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
   return done;
 }
 
-Result<void> NodesFile::save_settings(std::string_view bytes) {
+Result<void> NodesFile::save_settings(std::string_view bytes, bool may_retire) {
   const std::lock_guard hold(mutex_);
   if (of_start_ && (::access(of_start_->path().c_str(), F_OK) == 0 || errno != ENOENT)) {
     if (auto kept = write_settings_file(of_start_->path(), bytes); !kept) return kept;
   }
-  return write_settings_file(file_.path(), bytes);
+  return may_retire ? update_settings_file(file_.path(), bytes) : write_settings_file(file_.path(), bytes);
 }
 
 Result<void> NodesFile::move_to(const std::string& path, const std::string& text) {

@@ -8,6 +8,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/disk/file_stamp.h>
+#include <skein/disk/retired_file.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/snapshots/dump_keeper.h>
 
@@ -408,12 +409,21 @@ void Replication::discard_data() {
 
 // A full sync leaves an RDB file even without save points, and the next start would load it. A file that an
 // operator has put there is left alone.
-void Replication::overwrite_own_dump() {
+void Replication::overwrite_own_dump(bool keeps_old) {
   if (parts_.snapshots.is_saving()) parts_.snapshots.kill_child();
   const std::string dump = parts_.snapshots.path();
   if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) ||
       parts_.snapshots.dumps().check(dump) == OldDump::kForeign)
     return;
+  if (keeps_old) {
+    const auto retired = retire_file(dump);
+    parts_.logger.notice(
+        retired
+            ? fmt::format(
+                  "Renamed the RDB file from before CLUSTER RESET to {}. Delete it once the other nodes have saved its keys",
+                  *retired)
+            : "Overwriting the RDB file from before CLUSTER RESET: " + retired.error().message());
+  }
   if (parts_.snapshots.save()) return;
   parts_.logger.warning(fmt::format(
       "Could not overwrite {} after CLUSTER RESET. A restart may load the old keys; fix the error and run SAVE.",

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/acl/rules.h>
+#include <skein/acl/shared_users.h>
 #include <skein/acl/verdict.h>
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
@@ -52,26 +53,38 @@ void Fingerprints::hash_users() {
   if (std::exchange(users_revision_, users.revision()) == users.revision() && secret == secret_) return;
   std::string rules;
   std::string passwords;
+  std::string administrators;
+  bool is_open = false;
+  const AdministratorTest administrator(parts_.commands);
   for (const auto& [name, user] : users.all()) {
-    rules += describe_without_passwords(*user) + '\n';
+    const std::string described = describe_without_passwords(*user);
+    rules += described + '\n';
     std::vector<std::string> digests = user->digests;
     std::ranges::sort(digests);
     if (!digests.empty()) passwords += fmt::format("{} {}\n", name, fmt::join(digests, " "));
+    if (administrator.matches(*user))
+      administrators += fmt::format("{} {}\n", described, fmt::join(digests, " "));
+    is_open = is_open || administrator.is_open(*user);
   }
+  const auto keyed = [&](std::string_view text) {
+    const Hmac::Sum sum = Hmac(secret).of({"fingerprint ", text});
+    return fingerprint_of({sum.data(), sum.size()});
+  };
   own_.users = fingerprint_of(rules);
+  own_.administrators = is_open          ? Fingerprint::kOpen
+                        : secret.empty() ? Fingerprint::kNoSecret
+                                         : keyed(sha256_hex(administrators));
   if (!passwords.empty()) passwords = sha256_hex(passwords);
   if (passwords == passwords_ && secret == secret_) return;
   passwords_ = std::move(passwords);
   secret_ = secret;
-  const auto keyed = [&](std::string_view text) {
-    const Hmac::Sum sum = Hmac(secret_).of({"fingerprint ", text});
-    return fingerprint_of({sum.data(), sum.size()});
-  };
   own_.secret = secret_.empty() ? 0 : keyed("");
   own_.passwords = passwords_.empty() ? 0
                    : secret_.empty()  ? fingerprint_of(Random::from_system().hex(16))
                                       : keyed(passwords_);
 }
+
+bool Fingerprints::has_current_users() const { return users_revision_ == parts_.access.users().revision(); }
 
 void Fingerprints::hash_settings() {
   for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i) {

@@ -37,6 +37,15 @@ class Fingerprints {
   // Passes a changed fingerprint to the cluster node.
   void update();
 
+  // Returns this node's fingerprint, in which the hashes of the users are up to date.
+  [[nodiscard]] const Fingerprint& with_current_users() {
+    hash_users();
+    return own_;
+  }
+  // Returns the fingerprint that was computed last, which can be a few seconds old.
+  [[nodiscard]] const Fingerprint& last() const { return own_; }
+  [[nodiscard]] bool has_current_users() const;
+
   // Requests the password hashes that are missing. If this returns true, `on_fetched` follows within seconds.
   bool fetch_passwords();
   // Returns the reply to CLUSTER SUMMARY PASSWORDS, or nullopt if `user` may not see password hashes.

@@ -1,6 +1,7 @@
 #include "record_keeper.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <fmt/ranges.h>
 #include <asio/post.hpp>
@@ -15,31 +16,38 @@
 namespace skein {
 
 Result<void> RecordKeeper::apply_file() {
-  if (!parts_.settings.is_on_bus() || !parts_.settings.cluster_settings) return {};
-  const auto state = peek_settings_file(LockedFile::resolve(parts_.settings.cluster_config_file));
-  if (!state) return state.error();
+  if (!parts_.settings.is_on_bus()) return {};
+  const bool takes_part = parts_.settings.cluster_settings;
+  const auto state = peek_settings_file(LockedFile::resolve(parts_.settings.cluster_config_file), takes_part);
+  if (!state) return takes_part ? state.error() : Result<void>();
   if (state->record) apply(state->record, false);
+  if (const settings_record::Retired& retired = state->retired; retired.record && on_retired_)
+    on_retired_({.document = retired.record->document, .keeps = retired.keeps, .is_at_startup = true});
   return {};
 }
 
 // The file is read again, because an earlier process may have changed it before nodes.conf was locked.
 Result<void> RecordKeeper::attach(ClusterRunner& runner) {
   ClusterNode& node = runner.node();
-  auto state = load_settings_file(runner.config_path(), node.id(), node.has_settings_file());
+  const bool is_alone = node.topology().node_count() == 1 && node.topology().assigned_slots() == 0;
+  auto state = load_settings_file(runner.config_path(), node.id(), node.has_settings_file(),
+                                  {parts_.settings.cluster_settings, is_alone});
   if (!state && parts_.settings.cluster_settings) return state.error();
-  if (!state) state = settings_record::State{.node = node.id(), .has_lost_votes = node.has_settings_file()};
-  if (!state->is_empty() && !parts_.settings.cluster_settings) {
+  const std::string path = settings_file_of(runner.config_path());
+  std::error_code ignored;
+  if (!state || (state->is_empty() && std::filesystem::exists(path, ignored))) {
     parts_.log.warning(fmt::format(
-        "Ignoring the cluster-wide settings in {}, because cluster-settings is no. This node uses the users and "
-        "settings of its own files, so revoked passwords may work here",
-        settings_file_of(runner.config_path())));
+        "Ignoring the cluster-wide settings in {}, because {}. This node uses its own files, so a shared password or "
+        "appendonly setting does not apply, and revoked passwords may work here",
+        path, state ? "they belong to another node ID" : "they cannot be read and cluster-settings is no"));
+    state = settings_record::State{.node = node.id(), .has_lost_votes = node.has_settings_file()};
   } else if (state->has_lost_votes) {
     parts_.log.notice(
         "This node has lost its votes on the cluster-wide settings. It votes again once the other "
         "acceptors have completed a round");
   }
   runner_ = &runner;
-  node.settings_machine().store().on_applied(applied_);
+  node.settings_machine().store().on_applied(id_of(applied_));
   node.settings_machine().store().report(ignored_, failed_);
   node.on_settings_loaded(*state, read_clocks());
   on_cluster_input();
@@ -47,9 +55,9 @@ Result<void> RecordKeeper::attach(ClusterRunner& runner) {
 }
 
 void RecordKeeper::apply(const settings_record::RecordPtr& record, bool is_late) {
-  applied_ = id_of(record);
+  applied_ = record;
   if (!apply_) return;
-  apply_({.version = applied_.version,
+  apply_({.version = id_of(record).version,
           .bytes = record ? record->document : std::string_view(),
           .is_at_startup = runner_ == nullptr,
           .is_late = is_late});
@@ -66,15 +74,20 @@ void RecordKeeper::on_cluster_input() {
 
 void RecordKeeper::start_save(const settings_record::State& state) {
   retry_save_at_.reset();
-  // The file is deleted on this thread, so that it is gone when CLUSTER RESET HARD replies.
-  if (state.is_empty()) {
-    asio::post(parts_.loop, [this, deleted = runner_->file()->save_settings({})] { finish_save(deleted); });
+  const bool may_retire = !runner_->node().settings_machine().store().saved().record;
+  // A record is retired on this thread, so that the file has normally changed when CLUSTER RESET or CONFIG
+  // SET replies.
+  if (!state.record && state.vote == settings_record::Vote{}) {
+    const auto outcome =
+        runner_->file()->save_settings(state.is_empty() ? "" : encode_file(state), may_retire);
+    asio::post(parts_.loop, [this, outcome] { finish_save(outcome); });
     return;
   }
   if (writer_ == nullptr) writer_ = std::make_unique<JobThread>(parts_.loop);
   const auto outcome = std::make_shared<Result<void>>();
-  writer_->submit([outcome, state,
-                   file = runner_->file()] { *outcome = file->save_settings(encode_file(state)); },
+  writer_->submit([outcome, state, may_retire,
+                   file =
+                       runner_->file()] { *outcome = file->save_settings(encode_file(state), may_retire); },
                   [this, outcome] { finish_save(*outcome); });
 }
 
@@ -104,8 +117,12 @@ void RecordKeeper::run_callbacks() {
   settings_record::Machine& machine = runner_->node().settings_machine();
   settings_record::Store& store = machine.store();
   if (store.needs_apply()) {
+    if (applied_ && id_of(store.to_apply()).cluster != applied_->id.cluster && on_retired_)
+      on_retired_({.document = applied_->document,
+                   .keeps = store.state().retired.keeps,
+                   .has_left = store.has_left()});
     apply(store.to_apply(), store.is_late());
-    store.on_applied(applied_);
+    store.on_applied(id_of(applied_));
   }
   if (const auto request = machine.wanted_edit()) {
     const settings_record::RecordPtr base = store.to_apply();
@@ -165,8 +182,8 @@ Result<SettingsRecord::Confirmation> RecordKeeper::describe(const settings_recor
     case kChosen: break;
     case kNoQuorum:
       return Error(fmt::format("NOQUORUM Nothing was changed, because {} did not agree in time{}",
-                               applied_.is_none() ? "the first change needs all nodes, and they"
-                                                  : "a majority of the acceptors",
+                               !applied_ ? "the first change needs all nodes, and they"
+                                         : "a majority of the acceptors",
                                absent));
     case kUncertain:
       return Error(
@@ -204,7 +221,7 @@ std::vector<SettingsRecord::NodeStatus> RecordKeeper::nodes() const {
                    .takes_part = status.takes_part,
                    .is_reachable = index == kSelf || peer.is_reachable(),
                    .is_acceptor = record && std::ranges::count(record->acceptors, node.id) > 0,
-                   .version = status.applied.is_foreign_to(applied_) ? 0 : status.applied.version,
+                   .version = status.applied.is_foreign_to(id_of(applied_)) ? 0 : status.applied.version,
                    .ignored = status.ignored,
                    .failed = status.failed});
   });

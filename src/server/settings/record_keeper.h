@@ -34,6 +34,15 @@ class RecordKeeper final : public SettingsRecord {
   // Must be called after each input to the cluster node.
   void on_cluster_input();
 
+  struct Retirement {
+    std::string_view document;
+    settings_record::Safeguards keeps;  // The values that the node starts with, unless its files have them.
+    bool is_at_startup = false;
+    bool has_left = false;  // The node has left its cluster, rather than turned sharing off.
+  };
+  // `listener` is called when the applied record is retired, and at startup if there is a retired one.
+  void on_retired(std::function<void(const Retirement&)> listener) { on_retired_ = std::move(listener); }
+
   void on_document(Apply apply) override { apply_ = std::move(apply); }
   void report(std::vector<std::string> ignored, std::vector<std::string> failed) override;
   RequestId propose(Edit edit, Done done) override;
@@ -59,7 +68,8 @@ class RecordKeeper final : public SettingsRecord {
   Parts parts_;
   ClusterRunner* runner_ = nullptr;
   Apply apply_;
-  settings_record::RecordId applied_;
+  std::function<void(const Retirement&)> on_retired_;
+  settings_record::RecordPtr applied_;
   std::vector<std::string> ignored_;
   std::vector<std::string> failed_;
   std::map<RequestId, Callbacks> callbacks_;

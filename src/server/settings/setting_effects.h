@@ -65,6 +65,8 @@ class SettingEffects final : public ConfigActions {
   // Reloads the TLS certificates and the cluster bus secrets on SIGHUP. If a file is invalid, the error is
   // logged and the previous values stay in use.
   void reload_secrets();
+  // Loads the configuration as the next start would.
+  [[nodiscard]] Result<LoadedConfig> load_files() const;
 
  private:
   [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
@@ -73,8 +75,6 @@ class SettingEffects final : public ConfigActions {
   [[nodiscard]] Result<void> apply_directory();
   [[nodiscard]] Result<void> apply_client_limit();
   void warn_of_memory_limit();
-  // Loads the configuration as the next start would.
-  [[nodiscard]] Result<LoadedConfig> load_files() const;
   void log_edits(const RewritePlan& plan);
   [[nodiscard]] Result<ReloadReport> apply_files(bool may_set_protected);
 

@@ -16,6 +16,8 @@
 #include <skein/session/access.h>
 #include <skein/session/session_registry.h>
 
+#include "open_node_guard.h"
+
 namespace skein {
 
 namespace {
@@ -181,6 +183,7 @@ SharedApplier::Names SharedApplier::apply_users(bool is_late) {
                 [&](const auto& failed) { return enforced_entry(settings, failed.first) == nullptr; });
   Names changed;
   std::set<const User*> revoked;
+  const bool is_distrusted = parts_.guard.distrusts_record();
   const auto before = std::exchange(applied_users_, settings.shared);
   for (const std::string& name : names_missing_from(before.get(), settings.shared.get(), true)) {
     const SharedName split = split_shared_name(name);
@@ -197,13 +200,44 @@ SharedApplier::Names SharedApplier::apply_users(bool is_late) {
       user = new_user(split.subject, context);
     }
     const auto running = users.find(split.subject);
+    is_distrusted ? users.mark_unverified(user->name) : users.verify(user->name);
     if (!changes_shared_user(settings, running.get(), *user)) continue;
     if (is_late && running != nullptr && revokes_login(*running, *user)) revoked.insert(running.get());
     users.put(std::move(*user));
     changed.push_back(name);
   }
-  if (!changed.empty()) disconnect_clients(revoked);
+  if (changed.empty()) return changed;
+  disconnect_clients(revoked);
+  parts_.guard.on_users_applied(is_late);
   return changed;
+}
+
+void SharedApplier::set_locally(const SharedDocument& values, bool is_at_startup) {
+  const RuleContext context = rule_context(parts_.config.settings(), parts_.commands);
+  Users& users = parts_.access.users();
+  std::vector<std::string_view> words;
+  std::set<const User*> revoked;
+  for (const auto& [name, entry] : values.entries) {
+    const SharedName split = split_shared_name(name);
+    if (split.kind == SharedKind::kDirective && entry.value) words.insert(words.end(), {name, *entry.value});
+    if (split.kind != SharedKind::kUser) continue;
+    if (!entry.value && split.subject != kDefaultUserName) {
+      users.remove(split.subject);
+      continue;
+    }
+    User user = decode_shared_user(split.subject, entry.value.value_or(""), context)
+                    .value_or(new_user(split.subject, context));
+    if (const auto running = users.find(user.name); running != nullptr && revokes_login(*running, user))
+      revoked.insert(running.get());
+    users.put(std::move(user));
+  }
+  disconnect_clients(revoked);
+  if (words.empty() || !set_directives(words, is_at_startup)) return;
+  for (std::size_t i = 0; i < words.size(); i += 2) {
+    if (const auto refusal = set_directives({words[i], words[i + 1]}, is_at_startup))
+      parts_.log.warning(
+          fmt::format("Cannot set {}, so it keeps its running value: {}", words[i], refusal->reason));
+  }
 }
 
 // The clients of a `revoked` user may have logged in here with a password that the other nodes already

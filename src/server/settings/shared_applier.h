@@ -17,6 +17,7 @@ class Access;
 class CommandTable;
 class ConfigActions;
 class Log;
+class OpenNodeGuard;
 class SessionRegistry;
 class Turn;
 struct User;
@@ -34,6 +35,7 @@ class SharedApplier {
     ConfigActions& effects;
     LibraryLoader& libraries;
     SettingsRecord& record;
+    OpenNodeGuard& guard;
   };
   explicit SharedApplier(Parts parts);
 
@@ -41,6 +43,8 @@ class SharedApplier {
   void on_settings_changed(const SettingsChange& change);
   // Applies whatever has become possible or necessary since the last call. It must not run during a command.
   void update();
+  // Sets the directives and users in `values` without sharing them, and logs those that fail.
+  void set_locally(const SharedDocument& values, bool is_at_startup);
   // Fails if the last document could not be decoded.
   [[nodiscard]] const Result<void>& status() const { return status_; }
 

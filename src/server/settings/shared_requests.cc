@@ -78,6 +78,9 @@ Result<void> SharedRequests::authorize(const Session& client, const Request& req
     return Error(describe_denial(parts_.config->compat().denial_for_client, verdict, *client.user, *command,
                                  arguments));
   }
+  if (const auto why = parts_.access.check_right(&client, ClusterRight::kChangeShared); !why.empty())
+    return Error(
+        fmt::format("NOPERM A change of the shared settings needs a verified login, because {}", why));
   return {};
 }
 
@@ -86,6 +89,7 @@ Result<std::string> SharedRequests::edit(const Session& client, std::string_view
   Request& request = requests_.at(&client);
   // A change that was chosen meanwhile may have revoked the caller's permissions.
   if (const auto allowed = authorize(client, request); !allowed) return allowed.error();
+  request.was_open = parts_.access.is_open() && nodes().size() > 1;
   const Ticks began = read_ticks();
   auto document = decode_shared_document(current);
   if (!document) return Error("ERR This node cannot make the change: " + document.error().message());
@@ -109,6 +113,8 @@ Result<std::string> SharedRequests::edit(const Session& client, std::string_view
 void SharedRequests::finish(Session& client, const Result<SettingsRecord::Confirmation>& outcome) {
   const auto request = requests_.extract(&client);
   if (request.empty() || client.suspended == nullptr) return;
+  // The client that has set the first password on all nodes can go on without logging in.
+  if (outcome && request.mapped().was_open && !parts_.access.is_open()) Access::verify_login(client);
   const std::string_view error = outcome ? std::string_view() : outcome.error().message();
   const auto call = client.answer_suspended([&](ReplyWriter& reply) {
     if (!outcome) return reply.error(error);

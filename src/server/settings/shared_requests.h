@@ -45,6 +45,7 @@ class SharedRequests final : public SharedSettingsActions {
     std::uint64_t secrets = 0;  // As Call::secrets.
     Ticks work = 0;             // The time spent on validation, which SLOWLOG shows.
     SettingsRecord::RequestId id = 0;
+    bool was_open = false;  // When the change was validated, this node had peers and needed no login.
   };
 
   [[nodiscard]] Result<void> authorize(const Session& client, const Request& request);

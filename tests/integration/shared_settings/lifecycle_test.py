@@ -14,7 +14,7 @@ from testbed.groups import Group  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.shared_settings import (SHARING, SharingTest, accepts, apply, as_map, library, listing, setting, sharing_cluster,  # noqa: E402
                                      wait_enabled, wait_function)
-from testbed.sync import pause, request, resume, wait_info  # noqa: E402
+from testbed.sync import pause, request, resume, wait_info, wait_log  # noqa: E402
 
 
 class InCluster(SharingTest):
@@ -143,6 +143,7 @@ class InCluster(SharingTest):
         self.change("FUNCTION", "LOAD", "REPLACE", library("lib", 2))
         self.cluster.password = None
         new = self.cluster.launch()
+        wait_log(new, "Applying version")  # This disconnects the clients that have not logged in.
         wait_until(lambda: accepts(new, "app", "shared"))
         self.assert_error(request(new, "PING"), "NOAUTH")
         new.password = "first"

@@ -63,7 +63,7 @@ class OneNode(SharingTest):
             self.server.options["dir"] = folder
             self.assertTrue(accepts(self.server.start(), "app", "second"))
 
-    def test_only_a_hard_reset_deletes_the_file(self):
+    def test_only_a_hard_reset_ends_the_votes(self):
         self.server.ask("CLUSTER", "RESET", "SOFT")
         self.assertTrue(self.file.exists())
         self.server.ask("CLUSTER", "RESET", "HARD")

@@ -11,7 +11,11 @@ settings_record::Machine& SettingsStore::machine() const { return host_.node_->s
 
 void SettingsStore::on_start() {
   changes_.clear();
-  const auto state = settings_record::decide_start(file, host_.node_id(), host_.node_->has_settings_file());
+  const Topology& topology = host_.node_->topology();
+  const auto state =
+      settings_record::decide_start(file, host_.node_id(), host_.node_->has_settings_file(),
+                                    {host_.settings().shares_settings,
+                                     topology.node_count() == 1 && topology.assigned_slots() == 0});
   if (!state)
     return host_.journal_().violation(host_.name() + " refuses to start: " + state.error().message());
   host_.node_->on_settings_loaded(*state, host_.now());

@@ -169,12 +169,34 @@ void two_clusters_meet(SettingsStage& s) {
   s.replace(2);
   SettingsRules other_cluster(s.sim.hosts(), s.sim.journal());
   s.host(2).share_settings(other_cluster);
+  const std::string_view slot[] = {"100"};
+  s.host(2).operate([&](ClusterNode& node, Now now) { return node.add_slots(slot, now); });
   for (int i = 0; i < 5; ++i) s.store(2).submit();
   s.sim.run_for(1s);
   s.sim.run_until([&] { return s.repair_membership(); }, 10s);
   s.sim.run_for(2s);
   s.expect(s.store(0).applied == "(1)" && reports(s, 0, "kSettingsNotApplied"), "two records have merged");
   s.replace(2);
+}
+
+void set_sharing(SettingsStage& s, std::uint32_t node, bool is_on) {
+  s.host(node).configure([=](NodeSettings& settings) { settings.shares_settings = is_on; });
+  s.sim.run_for(300ms);
+}
+
+// Only nodes 1 and 2 know the second change. Node 2 then resumes with the older record of node 0.
+void retired_record_resumes(SettingsStage& s) {
+  s.apply(0);
+  s.sim.cut_off(HostId{0});
+  s.sim.run_for(3s);
+  s.apply(1);
+  s.host(1).lose_power();
+  set_sharing(s, 2, false);
+  set_sharing(s, 2, true);
+  s.expect(s.store(2).applied.empty(), "a retired record applies by itself");
+  s.sim.network().mend_all();
+  s.sim.run_for(3s);
+  s.apply(0);
 }
 
 void peer_does_not_sign(SettingsStage& s) {
@@ -215,6 +237,7 @@ constexpr SettingsScenario kAll[] = {{"concurrent_changes", 5, concurrent_change
                                      {"new_node_gets_no_data", 3, new_node_gets_no_data},
                                      {"node_catches_up", 3, node_catches_up},
                                      {"two_clusters_meet", 3, two_clusters_meet},
+                                     {"retired_record_resumes", 3, retired_record_resumes},
                                      {"peer_does_not_sign", 2, peer_does_not_sign},
                                      {"bus_lacks_tls", 3, bus_lacks_tls}};
 

@@ -50,6 +50,7 @@ struct State;
 }  // namespace settings_record
 struct Fingerprint;
 struct KnownFingerprint;
+struct PeerLogins;
 
 class ClusterNode {
  public:
@@ -273,6 +274,7 @@ class ClusterNode {
   void set_fingerprint(const Fingerprint& own, MonoTime now);
   void set_plain_passwords(const NodeId& node, std::uint32_t hash);
   [[nodiscard]] const KnownFingerprint& fingerprint(const NodeId& node) const;
+  [[nodiscard]] PeerLogins compare_logins(const Fingerprint& own) const;
   // Returns a warning if `target`, which is to get data from `source`, differs from it, or else an empty
   // string.
   [[nodiscard]] std::string describe_drift(const NodeId& target, const NodeId& source) const;

@@ -29,6 +29,11 @@ class Machine {
 
   // Forgets everything, because the node has a new ID.
   void reset(const NodeId& self);
+  // Gives up the record but keeps the vote on it, because the node has left its cluster or turned sharing
+  // off.
+  void retire();
+  // Makes the owner validate the current request again, unless its change has been sent.
+  void revalidate();
   // `from` must be one of peers(), and the message must have been signed.
   void on_message(const NodeId& from, const Message& message, MonoTime now);
   void on_tick(milliseconds node_timeout, MonoTime now);

@@ -19,8 +19,8 @@ inline constexpr std::size_t kMaxDocumentBytes = std::size_t{1} << 20;
 // The limit for every list in a record or status.
 inline constexpr std::size_t kMaxListItems = 32;
 inline constexpr std::size_t kMaxNameBytes = 80;
-// A file can hold two documents: the record's and the vote's.
-inline constexpr std::size_t kMaxFileBytes = 3 * kMaxDocumentBytes;
+// A file can hold four documents: those of the record and the vote, both current and retired.
+inline constexpr std::size_t kMaxFileBytes = 5 * kMaxDocumentBytes;
 // Messages travel in MODULE packets with this module ID, which is "SkeinSet" in ASCII.
 inline constexpr std::uint64_t kBusModuleId = 0x536b65696e536574;
 
@@ -67,14 +67,36 @@ using RecordPtr = std::shared_ptr<const Record>;
 using Ballot = paxos::Ballot<std::uint64_t>;
 using Vote = paxos::Vote<std::uint64_t, RecordPtr>;
 
+// The shared values that a node still starts with after it has retired their record.
+struct Safeguards {
+  bool password = false;
+  bool aof = false;
+  friend bool operator==(const Safeguards&, const Safeguards&) = default;
+};
+
+// A record that the node neither applies nor offers. It resumes when a peer sends a record of that cluster.
+struct Retired {
+  RecordPtr record{};
+  Vote vote{};
+  bool has_lost_votes = false;
+  Safeguards keeps{};
+  friend bool operator==(const Retired&, const Retired&) = default;
+};
+
 // The contents of a node's file.
 struct State {
   NodeId node;
   RecordPtr record{};
   Vote vote{};  // The vote on the successor of `record`.
   bool has_lost_votes = false;
+  Retired retired{};
+  std::vector<std::uint64_t> former_clusters{};  // The clusters of the records that `retired` has displaced.
   friend bool operator==(const State&, const State&) = default;
 
+  // Retires the record, or withdraws an accepted first record. Returns false if there is neither.
+  bool retire(Safeguards keeps);
+  // Returns whether the record shows that this node has shared it with others.
+  [[nodiscard]] bool has_other_acceptors() const { return record && record->acceptors != std::vector{node}; }
   // A node with an empty state has no file.
   [[nodiscard]] bool is_empty() const { return *this == State{node}; }
 };
@@ -121,9 +143,13 @@ struct Message {
 [[nodiscard]] std::string encode_file(const State& state);
 [[nodiscard]] Result<State> parse_file(std::string_view bytes);
 
+struct Participation {
+  bool takes_part = true;  // The value of `cluster-settings`.
+  bool is_alone = false;   // nodes.conf has no other node and no slot.
+};
 // Returns the state with which the node `self` starts. `file` is nullopt if there is none, and `is_expected`
 // says whether nodes.conf notes that one exists.
 [[nodiscard]] Result<State> decide_start(const std::optional<std::string>& file, const NodeId& self,
-                                         bool is_expected);
+                                         bool is_expected, Participation participation = {});
 
 }  // namespace skein::settings_record

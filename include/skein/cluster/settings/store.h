@@ -23,6 +23,12 @@ class Store {
   // Drops the record and the vote, because the node has a new ID.
   void reset(const NodeId& self);
   void set_takes_part(bool takes_part);
+  // See State::retire. It takes effect before it is saved.
+  void retire();
+  // Ends the safeguards that are not in `needed`.
+  void limit_safeguards(Safeguards needed);
+  // Returns whether the node has given up its last record because it changed clusters.
+  [[nodiscard]] bool has_left() const { return has_left_; }
 
   // Replaces the record with a newer one. `is_late` is Message::is_late.
   void adopt(RecordPtr record, bool is_late, MonoTime now);
@@ -55,6 +61,8 @@ class Store {
   State saved_;
   std::optional<State> saving_;
   bool is_file_outdated_ = false;  // The file does not hold `saved_`.
+  bool is_save_obsolete_ = false;  // `saving_` has a record or vote that has since been retired.
+  bool has_left_ = false;
   Status status_;
   RecordId late_;                     // The last record that arrived late.
   std::deque<MonoTime> received_at_;  // One entry for each of the latest versions, the newest first.

@@ -42,6 +42,8 @@ class ClusterOwner {
   // Deletes all keys and functions, in memory and on disk. Called when CLUSTER RESET makes this replica a
   // primary.
   virtual void discard_data() = 0;
+  // Called instead when a primary without keys is reset.
+  virtual void retire_dump() = 0;
   virtual void close_primary_link() = 0;
 
   // Pauses writes for a manual failover, until `until` at the latest.

@@ -27,7 +27,8 @@ class NodesFile {
   // state was taken.
   Result<void> save(const std::string& text, std::uint64_t notes);
   // Writes the settings file (settings_file.h) beside each nodes.conf that is in use. Any thread may call it.
-  Result<void> save_settings(std::string_view bytes);
+  // With `may_retire`, it first reads the old file, to keep a record that ends here.
+  Result<void> save_settings(std::string_view bytes, bool may_retire);
   // Another path is meant from now on: makes and locks the file there with this text, the newest. Refused
   // when it is in use, or holds the identity of another node. The file of the start, which the configuration
   // on disk still names, is saved with it: the next start may come before that is rewritten, and must not

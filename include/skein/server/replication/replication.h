@@ -119,6 +119,8 @@ class Replication final : public ReplicationActions,
   // Deletes all keys and functions of a former replica, so that a restart does not bring them back. If a full
   // sync is still loading, its data is deleted too, when it has loaded.
   void discard_data();
+  // Saves over this server's RDB file, if it has one. With `keeps_old`, that file is renamed first.
+  void overwrite_own_dump(bool keeps_old = false);
 
   // This node's append-only file is on the disk up to there; nothing: there is none.
   void on_file_kept(std::optional<ReplOffset> until);
@@ -179,7 +181,6 @@ class Replication final : public ReplicationActions,
   void remember_position(DatasetPosition position);
   void adopt_ancestry(const RdbFacts& facts);
   void refresh_feed();
-  void overwrite_own_dump();
   void end_failover(std::string_view why);
   void judge_failover(MonoTime now);
 

@@ -82,33 +82,32 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   header.answers_ping = is_answer && !link.is_inbound() && settings_.mark_packets;
   // The hostname is sent to every node, as Redis 7.0 does. A Redis 7.0 node without a hostname of its own
   // understands extensions, although it never says so.
-  auto bytes =
-      encode_heartbeat(header, gossip,
-                       {.hostname = self().hostname,
-                        .forgotten = forgotten,
-                        .open_slots = open_slots,
-                        .held_data = extras.held ? extras.held : uses_.guard_state.held_data_for(to),
-                        .data_position = extras.held ? uses_.guard_state.own_position()
-                                                     : uses_.guard_state.position_for(to),
-                        .heir_question = extras.question,
-                        .heir_answer = extras.answer,
-                        .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
-                        .shard = shard_id_for(to),
-                        .identity = identity_for(to),
-                        .forming = extras.forming,
-                        .group = settings_.wish.group,
-                        .dissolved_by = shared_.group.dissolved_by,
-                        .placement = placement,
-                        .valkey_zone = valkey_zone_for(to),
-                        .outage = placement ? health(kSelf).outage : std::string_view{},
-                        .fault = placement ? health(kSelf).fault : std::string_view{},
-                        .sync = sync,
-                        .sync_has_claims = sync.starts_with(insync::kClaimsPrefix),
-                        .migration = migration,
-                        .settings = shared_.settings_status,
-                        .fingerprint = placement ? shared_.fingerprint : std::string_view{},
-                        .dataset = placement ? uses_.datasets.report_for(to, now.mono) : std::nullopt},
-                       settings_.mark_packets);
+  auto bytes = encode_heartbeat(
+      header, gossip,
+      {.hostname = self().hostname,
+       .forgotten = forgotten,
+       .open_slots = open_slots,
+       .held_data = extras.held ? extras.held : uses_.guard_state.held_data_for(to),
+       .data_position = extras.held ? uses_.guard_state.own_position() : uses_.guard_state.position_for(to),
+       .heir_question = extras.question,
+       .heir_answer = extras.answer,
+       .doubts = is_answer ? uses_.open_votes.doubts_for(to, now.mono) : Doubts{},
+       .shard = shard_id_for(to),
+       .identity = identity_for(to),
+       .forming = extras.forming,
+       .group = settings_.wish.group,
+       .dissolved_by = shared_.group.dissolved_by,
+       .placement = placement,
+       .valkey_zone = valkey_zone_for(to),
+       .outage = placement ? health(kSelf).outage : std::string_view{},
+       .fault = placement ? health(kSelf).fault : std::string_view{},
+       .sync = sync,
+       .sync_has_claims = sync.starts_with(insync::kClaimsPrefix),
+       .migration = migration,
+       .settings = shared_.settings_status,
+       .fingerprint = placement || settings_.shares_settings ? shared_.fingerprint : std::string_view{},
+       .dataset = placement ? uses_.datasets.report_for(to, now.mono) : std::nullopt},
+      settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))
           : send(link, type, std::move(shared), send_deadline(now.mono));
@@ -267,14 +266,15 @@ void Heartbeats::broadcast_pong(Now now) {
   auto header = own_header(MessageType::kPong);
   header.understands_extensions = true;
   const std::vector<ShownSlot> open_slots = uses_.open_slots.open_slots_for_all();
-  const auto bytes =
-      std::make_shared<const std::string>(encode_heartbeat(header, {},
-                                                           {.hostname = self().hostname,
-                                                            .forgotten = {},
-                                                            .open_slots = open_slots,
-                                                            .group = settings_.wish.group,
-                                                            .settings = shared_.settings_status},
-                                                           settings_.mark_packets));
+  const auto bytes = std::make_shared<const std::string>(
+      encode_heartbeat(header, {},
+                       {.hostname = self().hostname,
+                        .forgotten = {},
+                        .open_slots = open_slots,
+                        .group = settings_.wish.group,
+                        .settings = shared_.settings_status,
+                        .fingerprint = settings_.shares_settings ? shared_.fingerprint : std::string_view{}},
+                       settings_.mark_packets));
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
     const bool knows_less = !open_slots.empty() && !health(index).marks_packets;

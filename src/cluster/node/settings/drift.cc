@@ -50,8 +50,8 @@ void Drift::set_plain_passwords(const NodeId& id, Fingerprint::Hash hash) {
   (id == self().id ? own_ : peers_[id]).plain_passwords = hash;
 }
 
-// Skein's broadcasts carry neither a placement nor a fingerprint. Any other heartbeat without a fingerprint
-// is from a server that has none.
+// A heartbeat with a placement but no fingerprint is from a server that has none. With cluster-settings yes,
+// every heartbeat has one, so a node is known to be protected before it can be asked for a vote.
 void Drift::on_heartbeat(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   if (revision_ == 0 || arrival.responder().is_none() || arrival.responder() == kSelf) return;
@@ -60,12 +60,52 @@ void Drift::on_heartbeat(const Arrival& arrival) {
     return;
   }
   Entry& peer = peers_[packet.sender];
-  if (packet.placement) peer.update(Fingerprint::parse(packet.fingerprint), arrival.now.mono);
+  if (packet.placement || !packet.fingerprint.empty())
+    peer.update(Fingerprint::parse(packet.fingerprint), arrival.now.mono);
   has_untold_peers_ = has_untold_peers_ || peer.told_revision != revision_;
+  if (peer.announced.is_protected() && !shared_.has_protected_peers) track_protected_peers();
+}
+
+// nodes.conf notes that other nodes need a password until all nodes of a working cluster have said otherwise.
+// A client of an open node therefore gains nothing from a restart or from CLUSTER FORGET.
+void Drift::track_protected_peers() {
+  if (!settings_.shares_settings && !shared_.has_protected_peers) return;
+  bool is_any_protected = false;
+  bool is_complete = topology_.node_count() > 1 && topology_.assigned_slots() > 0;
+  each_other([&](NodeIndex index) {
+    const Fingerprint& peer = of(topology_.node(index).id).announced;
+    is_any_protected = is_any_protected || peer.is_protected();
+    is_complete = is_complete && !topology_.node(index).in_handshake() && peer.users != 0;
+  });
+  const bool noted =
+      settings_.shares_settings && (is_any_protected || (shared_.has_protected_peers && !is_complete));
+  if (std::exchange(shared_.has_protected_peers, noted) != noted) save_lazily();
+}
+
+PeerLogins Drift::compare_logins(const Fingerprint& own) const {
+  PeerLogins peers;
+  bool is_any_different = own.administrators == Fingerprint::kNoSecret;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == kSelf || node.in_handshake()) return;
+    const Fingerprint& peer = of(node.id).announced;
+    if (health_.at(index).data_received != MonoTime{} && !doctor::is_unreachable(node))
+      peers.reaches_any = true;
+    if (peer.users == 0) peers.knows_all = false;
+    if (!peer.is_protected()) return;
+    peers.any_protected = true;
+    if (peer.administrators != own.administrators)
+      is_any_different = true;
+    else if (peer.users == own.users && peer.passwords == own.passwords)
+      peers.same_users = true;
+  });
+  peers.same_administrators = peers.any_protected && !is_any_different;
+  peers.any_protected = peers.any_protected || shared_.has_protected_peers;
+  return peers;
 }
 
 // Announces a change now, because the next regular heartbeat may be half a node timeout away.
 void Drift::on_tick(Now now) {
+  track_protected_peers();
   if (shared_.ticks % 100 == 0)
     std::erase_if(peers_, [&](const auto& peer) { return topology_.find(peer.first).is_none(); });
   if (!std::exchange(has_untold_peers_, false)) return;
@@ -104,6 +144,22 @@ std::string Drift::name_outliers(std::span<const Sample> nodes,
                      others.size() > 1 ? fmt::format(" and {} more", others.size() - 1) : "");
 }
 
+std::vector<Diagnosis> Drift::find_open_nodes(std::span<const Sample> nodes) const {
+  std::vector<std::string> open;
+  bool is_any_protected = false;
+  for (const auto& [index, known] : nodes) {
+    if (known->announced.administrators == Fingerprint::kOpen)
+      open.push_back(name_node(topology_.node(index)));
+    is_any_protected = is_any_protected || known->announced.is_protected();
+  }
+  if (!settings_.shares_settings || !is_any_protected || open.empty()) return {};
+  return {
+      {"kNodeWithoutPassword", Severity::kWarning,
+       "unlike the other nodes, these can be administered without a password, so they refuse CLUSTER APPLY from such clients: " +
+           doctor::list(open, std::identity{}),
+       "send CLUSTER APPLY ACL SETUSER default to a node that has the password, or add it to their configuration. Then check ACL LIST there"}};
+}
+
 std::vector<Diagnosis> Drift::findings(MonoTime now) const {
   if (std::ranges::all_of(peers_, [&](const auto& peer) {
         return peer.second.announced == own_.announced && peer.second.plain_passwords == 0;
@@ -117,7 +173,7 @@ std::vector<Diagnosis> Drift::findings(MonoTime now) const {
   });
   std::ranges::sort(nodes, {}, [&](const Sample& node) { return topology_.node(node.first).id; });
 
-  std::vector<Diagnosis> found;
+  std::vector<Diagnosis> found = find_open_nodes(nodes);
   const auto check = [&](const char* name, std::string_view subject, std::string_view show,
                          std::string_view change,
                          const std::function<Fingerprint::Hash(const Sample&)>& hash_of) {

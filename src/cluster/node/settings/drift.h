@@ -26,6 +26,7 @@ class Drift final : public Part {
   void on_heartbeat(const Arrival& arrival);
   void on_tick(Now now);
 
+  [[nodiscard]] PeerLogins compare_logins(const Fingerprint& own) const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   // Returns a warning if `target`, which is to get the data of `source`, differs from it.
   [[nodiscard]] std::string describe(const NodeId& target, const NodeId& source) const;
@@ -39,6 +40,8 @@ class Drift final : public Part {
   };
   using Sample = std::pair<NodeIndex, const Entry*>;
   [[nodiscard]] const Entry& entry(const NodeId& id) const;
+  void track_protected_peers();
+  [[nodiscard]] std::vector<Diagnosis> find_open_nodes(std::span<const Sample> nodes) const;
   [[nodiscard]] std::string name_outliers(
       std::span<const Sample> nodes, const std::function<Fingerprint::Hash(const Sample&)>& hash_of) const;
 

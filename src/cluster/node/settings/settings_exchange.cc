@@ -4,10 +4,24 @@
 
 #include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/node/shard_record/acceptors.h>
+#include <skein/cluster/node/types/fingerprint.h>
 
 #include "links/heartbeats.h"
 
 namespace skein::member {
+
+namespace {
+
+// Returns whether the sender has something to lose to another node's settings: slots, or its own
+// administrators.
+bool is_established(const Packet& heartbeat, std::string_view own_fingerprint) {
+  const Fingerprint sender = Fingerprint::parse(heartbeat.fingerprint);
+  return heartbeat.slots.find_first_not_of('\0') != std::string_view::npos ||
+         (sender.is_protected() &&
+          sender.administrators != Fingerprint::parse(own_fingerprint).administrators);
+}
+
+}  // namespace
 
 // The seed comes from a copy of the node's generator, so that the node's other choices do not depend on it.
 SettingsExchange::SettingsExchange(Knowledge& shared, const Uses& uses)
@@ -112,6 +126,11 @@ void SettingsExchange::on_heartbeat(const Arrival& arrival) {
   machine_.peers().set_reach(id, reach_of(sender), arrival.now.mono);
   const auto status = settings_record::parse_status(bytes).value_or(settings_record::Status{});
   if (machine_.peers().on_status(id, status, arrival.now.mono)) on_input();
+  // A record that this node has made before it had a cluster must not spread to the cluster that it joins.
+  const settings_record::State& own = machine_.store().state();
+  if (!knew_slots_ && own.record && !own.has_other_acceptors() &&
+      status.saved.cluster != own.record->id.cluster && is_established(arrival.packet, shared_.fingerprint))
+    shared_.has_left_cluster = true;
 }
 
 void SettingsExchange::on_message(const Arrival& arrival) {
@@ -152,6 +171,14 @@ bool SettingsExchange::awaits_first_record() const {
   return machine_.is_behind() || (!primary.is_none() && health_.at(primary).data_received == MonoTime{});
 }
 
+// A node that has forgotten all others has left without a reset. decide_start() has the same rules.
+bool SettingsExchange::must_retire() const {
+  const settings_record::State& state = machine_.store().state();
+  if (!settings_.shares_settings) return state.record || state.vote.value;
+  return shared_.has_left_cluster ||
+         (topology_.node_count() == 1 && topology_.assigned_slots() == 0 && state.has_other_acceptors());
+}
+
 void SettingsExchange::update(MonoTime now) {
   settings_record::Store& store = machine_.store();
   if (store.state().node != self().id) {
@@ -164,6 +191,15 @@ void SettingsExchange::update(MonoTime now) {
     refresh_peers(now);
     on_input();
   }
+  if (must_retire()) {
+    machine_.retire();
+    on_input();
+  }
+  shared_.has_left_cluster = false;
+  knew_slots_ = topology_.assigned_slots() > 0;
+  // The caller of a waiting change may now need a password.
+  if (std::exchange(had_protected_peers_, shared_.has_protected_peers) != shared_.has_protected_peers)
+    machine_.revalidate();
   if (is_file_saved_ && outbox_.is_saved(note_barrier_)) {
     is_file_saved_ = false;
     store.on_saved();

@@ -43,6 +43,7 @@ class SettingsExchange final : public Part {
   [[nodiscard]] settings_record::Reach reach_of(NodeIndex index) const;
   [[nodiscard]] std::vector<NodeId> choose_acceptors(const std::vector<NodeId>& current) const;
   [[nodiscard]] bool awaits_first_record() const;
+  [[nodiscard]] bool must_retire() const;
   void refresh_peers(MonoTime now);
   void ping_unproven_links(Now now);
   void set_has_file(bool has_file);
@@ -52,6 +53,8 @@ class SettingsExchange final : public Part {
   const Uses uses_;
   settings_record::Machine machine_;
   bool has_input_ = true;
+  bool had_protected_peers_ = false;
+  bool knew_slots_ = false;               // Any slot was assigned before the current input.
   std::uint64_t refreshed_revision_ = 0;  // The topology from which the machine has its peers.
   bool has_file_ = false;
   std::uint64_t note_barrier_ = 0;  // The Outbox barrier that saves `has_file_`.

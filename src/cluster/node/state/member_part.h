@@ -153,7 +153,9 @@ struct Knowledge {
   // The heartbeat extensions of SettingsExchange and Drift.
   std::string settings_status;
   std::string fingerprint;
-  bool awaits_settings = false;  // This node must get no data, because it lacks the settings record.
+  bool awaits_settings = false;      // This node must get no data, because it lacks the settings record.
+  bool has_left_cluster = false;     // SettingsExchange has yet to retire the record.
+  bool has_protected_peers = false;  // See Drift::track_protected_peers.
 
   // While a lent replica still has its former shard's data, it and its former primary name each other here.
   NodeId exchange_partner;

@@ -8,6 +8,8 @@ void for_each_hash(auto& fingerprint, const auto& visit) {
   for (auto* hash : {&fingerprint.users, &fingerprint.libraries, &fingerprint.secret, &fingerprint.passwords})
     visit(*hash);
   for (auto& hash : fingerprint.directives) visit(hash);
+  static_assert(kSafetyDirectives.size() == 15, "visit later directives after `administrators`");
+  visit(fingerprint.administrators);
 }
 
 }  // namespace

@@ -95,6 +95,7 @@ std::string UnsavedState::text() const {
   if (!state.migration.shard.is_none()) text += " slotMigration " + encode(state.migration);
   if (state.is_migration_unclaimed) text += " slotMigrationUnclaimed 1";
   if (state.has_settings_file) text += " settingsFile 1";
+  if (state.has_protected_peers) text += " protectedPeers 1";
   for (const OpenVote& vote : state.open_votes) {
     text += fmt::format(" openVote {},{}", state.topology.node(vote.primary).id.view(),
                         state.topology.node(vote.candidate).id.view());

@@ -193,6 +193,7 @@ struct Vars {
   MigrationMarks migration;
   bool is_migration_unclaimed = false;
   bool has_settings_file = false;
+  bool has_protected_peers = false;
   std::vector<std::pair<NodeId, NodeId>> open_votes;  // primary and candidate
   std::vector<SavedVote> last_votes;
   std::vector<NodeId> witnesses;
@@ -285,6 +286,7 @@ Result<Vars> parse_vars_line(const std::vector<std::string_view>& fields) {
     }
     if (fields[i] == "slotMigrationUnclaimed") vars.is_migration_unclaimed = fields[i + 1] == "1";
     if (fields[i] == "settingsFile") vars.has_settings_file = true;
+    if (fields[i] == "protectedPeers") vars.has_protected_peers = true;
     if (fields[i] == "shardId") vars.shard_id = NodeId::parse(fields[i + 1]).value_or(NodeId{});
     if (fields[i] == "peerShards") vars.peer_shards = parse_peer_shards(fields[i + 1]);
     if (fields[i] == "recoveries") vars.recovery_points = RecoveryPoints::parse(fields[i + 1]);
@@ -432,6 +434,7 @@ Result<SavedState> parse_nodes_conf(std::string_view text) {
   state.shard_id = vars.shard_id.is_none() ? lines.front().shard_id : vars.shard_id;
   state.last_votes = vars.last_votes;
   state.has_settings_file = vars.has_settings_file;
+  state.has_protected_peers = vars.has_protected_peers;
   state.sync = vars.sync;
   state.migration = vars.migration;
   state.is_migration_unclaimed = vars.is_migration_unclaimed;

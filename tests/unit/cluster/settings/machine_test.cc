@@ -1,10 +1,12 @@
-// The limits of the settings record. The simulator tests the protocol.
+// The limits and the retirement of the settings record. The simulator tests the protocol.
 #include <skein/cluster/settings/machine.h>
 
 #include <algorithm>
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <skein/base/checksums.h>
 
 namespace skein::settings_record {
 namespace {
@@ -74,6 +76,60 @@ TEST_F(SettingsMachine, IsUncertainIfItCannotTellWhoWon) {
   machine_.advance(now_);
   receive(2, {.kind = Message::Kind::kRecord, .record = record(100)});
   EXPECT_EQ(verdict(), Verdict::kUncertain);
+}
+
+TEST_F(SettingsMachine, ResumesARetiredRecordWithItsVote) {
+  State state{node(1), record(5), {{3, 4}, {3, 4}, record(6)}};
+  ASSERT_TRUE(state.retire({}));
+  for (const std::uint64_t received : {4U, 5U, 6U}) {
+    Store store(node(1), 1);
+    store.restore(*parse_file(encode_file(state)));
+    EXPECT_TRUE(store.status().saved.is_none());
+    store.adopt(record(received), false, now_);
+    EXPECT_EQ(store.state().record->id.number, std::max<std::uint64_t>(received, 5));
+    EXPECT_EQ(store.state().vote.value != nullptr, received <= 5);
+    EXPECT_FALSE(store.state().has_lost_votes);
+  }
+}
+
+TEST_F(SettingsMachine, AbstainsOnlyWhereItsRetiredVoteWasDisplaced) {
+  Store& store = machine_.store();
+  Record foreign = *record(1);
+  ++foreign.id.cluster;
+  store.retire();
+  store.adopt(std::make_shared<const Record>(foreign), false, now_);
+  EXPECT_FALSE(store.state().has_lost_votes);
+  store.retire();
+  store.adopt(record(1), false, now_);
+  EXPECT_TRUE(store.state().has_lost_votes);
+}
+
+TEST_F(SettingsMachine, ARunningSaveDoesNotUndoARetirement) {
+  Store& store = machine_.store();
+  store.adopt(record(2), false, now_);
+  ASSERT_TRUE(store.take_save());
+  store.retire();
+  store.on_saved();
+  EXPECT_EQ(store.to_apply(), nullptr);
+  EXPECT_EQ(id_of(store.take_save().value().retired.record), record(2)->id);
+}
+
+TEST_F(SettingsMachine, RetiresAFileThatRelease020HasLeftBehind) {
+  Record shared = *record(1);
+  shared.acceptors.push_back(node(2));
+  std::string file = encode_file({node(1), std::make_shared<const Record>(shared)});
+  constexpr std::size_t kLaterFieldsAndChecksum = 46 + 8;
+  file.resize(file.size() - kLaterFieldsAndChecksum);
+  const std::uint64_t checksum = crc64(0, file);
+  for (int shift = 0; shift < 64; shift += 8) file += static_cast<char>(checksum >> shift);
+  ASSERT_TRUE(parse_file(file).has_value());
+  EXPECT_EQ(id_of(decide_start(file, node(1), true)->record), shared.id);
+  EXPECT_TRUE(decide_start(file, node(1), true, {.is_alone = true})->retired.keeps.password);
+  for (const auto& unused :
+       {decide_start(file, node(1), true, {.takes_part = false}), decide_start(file, node(1), false)}) {
+    EXPECT_EQ(id_of(unused->retired.record), shared.id);
+    EXPECT_EQ(unused->retired.keeps, Safeguards{});
+  }
 }
 
 }  // namespace

@@ -115,7 +115,9 @@ struct StopReplicating {};
 struct ClosePrimaryLink {};
 
 // Throw away all keys: CLUSTER RESET on a replica.
-struct EmptyDataset {};
+struct EmptyDataset {
+  bool only_dump = false;  // The node was a primary without keys, but its RDB file can still have some.
+};
 
 // A replica is about to take over on request: clients' writes wait, until `until` at most.
 struct PauseWriters {

@@ -13,7 +13,8 @@ struct SafetyDirective {
   std::string_view name;
   bool concerns_data = true;  // It does not matter on a witness.
 };
-// The order is part of the wire format, so new directives go at the end.
+// The order is part of the wire format, so new directives go at the end. On the wire, they must follow
+// Fingerprint::administrators.
 inline constexpr auto kSafetyDirectives = std::to_array<SafetyDirective>({
     {"sync-replication", false},
     {"cluster-quorum", false},
@@ -42,11 +43,25 @@ struct Fingerprint {
   // if no user has a password.
   Hash passwords = 0;
   std::array<Hash, kSafetyDirectives.size()> directives{};
+  // An HMAC of the users that can change users or settings, which is odd, or one of the following values.
+  Hash administrators = 0;
+  static constexpr Hash kOpen = 2;      // A client can run ACL SETUSER without a password.
+  static constexpr Hash kNoSecret = 4;  // The node is protected, but has no key for the HMAC.
+  [[nodiscard]] bool is_protected() const { return administrators != 0 && administrators != kOpen; }
   friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 
   [[nodiscard]] std::string encode() const;
   // Missing hashes are unknown, and extra ones are ignored.
   [[nodiscard]] static Fingerprint parse(std::string_view bytes);
+};
+
+// How the users of the other nodes compare with this node's.
+struct PeerLogins {
+  bool reaches_any = false;
+  bool knows_all = true;             // Every node has said whether it is open.
+  bool any_protected = false;        // This includes nodes that are down or forgotten.
+  bool same_administrators = false;  // All known protected nodes have them, and there is at least one.
+  bool same_users = false;           // Some protected node has exactly this node's users and passwords.
 };
 
 // The fingerprint of one node, as this node knows it.

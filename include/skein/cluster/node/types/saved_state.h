@@ -59,6 +59,7 @@ struct SavedState {
   std::vector<std::pair<NodeId, NodeId>> peer_shards{};  // The other primaries, each with its shard ID.
   SavedGroup group{};
   bool has_settings_file = false;
+  bool has_protected_peers = false;
   NodeId
       exchange_partner{};  // The replica that this primary has lent, or the primary that has lent this node.
 };
