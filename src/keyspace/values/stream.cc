@@ -54,6 +54,35 @@ void reserve_in_node(std::string& bytes, std::size_t size, std::size_t limit) {
   larger.append(bytes).swap(bytes);
 }
 
+// Calls `write`, which appends this many elements to the node, and restores the node's header and end marker.
+template <typename Write>
+void extend_node(std::string& bytes, std::int64_t elements, const Write& write) {
+  const char end = bytes.back();
+  bytes.pop_back();
+  write();
+  bytes.push_back(end);
+  packed::splice(bytes, {.at = bytes.size() - 1, .elements = static_cast<int>(elements)});
+}
+
+// Returns a node with only a master entry, and with capacity for the entry that has these pairs.
+std::string make_node_for(std::span<const std::string_view> pairs) {
+  constexpr std::size_t kNumberBytes =
+      16;  // Both entries have four numbers, which usually take two bytes each.
+  std::size_t size = kNumberBytes;
+  for (const std::string_view part : pairs) size += packed::element_size(part);
+  std::string bytes = packed::empty_listpack();
+  reserve_in_node(bytes, size, 0);
+  const auto fields = static_cast<std::int64_t>(pairs.size() / 2);
+  extend_node(bytes, fields + 4, [&] {
+    packed::append_element(bytes, std::int64_t{0});
+    packed::append_element(bytes, std::int64_t{0});
+    packed::append_element(bytes, fields);
+    for (std::size_t i = 0; i < pairs.size(); i += 2) packed::append_element(bytes, pairs[i]);
+    packed::append_element(bytes, std::int64_t{0});
+  });
+  return bytes;
+}
+
 void count(std::string& bytes, std::int64_t live, std::int64_t deleted) {
   const Listpack list(bytes);
   const std::int64_t now_live = list.at(list.begin()).number + live;
@@ -241,21 +270,13 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
     return limits.entries != 0 && live_of(list) + deleted_of(list) >= limits.entries;
   };
   const auto fields = static_cast<std::int64_t>(pairs.size() / 2);
-  std::string added;
-  added.reserve(size + 10 * (pairs.size() + 5));  // An element has at most ten bytes of overhead.
   if (nodes_.empty() || is_full(nodes_.back())) {
     if (!nodes_.empty() && !nodes_.back().is_in_shared_block()) {
       const NodeEdit edit(*this, nodes_.back());
       std::string& full = nodes_.back().edit();
       if (fits_smaller_allocation(full.size() + 1, full.capacity() + 1)) full.shrink_to_fit();
     }
-    packed::append_element(added, std::int64_t{0});
-    packed::append_element(added, std::int64_t{0});
-    packed::append_element(added, fields);
-    for (std::size_t i = 0; i < pairs.size(); i += 2) packed::append_element(added, pairs[i]);
-    packed::append_element(added, std::int64_t{0});
-    push_node(id, packed::make_listpack(added, pairs.size() / 2 + 4));
-    added.clear();
+    push_node(id, make_node_for(pairs));
   }
   Node& node = nodes_.back();
   const NodeEdit edit(*this, node);
@@ -268,17 +289,24 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
     same = packed::SearchValue(pairs[i]).is(list.at(field));
   }
 
-  packed::append_element(added, same ? kSameFields : 0);
-  packed::append_element(added, static_cast<std::int64_t>(id.ms - node.first.ms));
-  packed::append_element(added, static_cast<std::int64_t>(id.seq - node.first.seq));
-  if (!same) packed::append_element(added, fields);
-  for (std::size_t i = same ? 1 : 0; i < pairs.size(); i += same ? 2 : 1)
-    packed::append_element(added, pairs[i]);
+  // The pairs may be large, so they are written directly into the node.
+  std::string numbers;
+  packed::append_element(numbers, same ? kSameFields : 0);
+  packed::append_element(numbers, static_cast<std::int64_t>(id.ms - node.first.ms));
+  packed::append_element(numbers, static_cast<std::int64_t>(id.seq - node.first.seq));
+  if (!same) packed::append_element(numbers, fields);
+  const std::size_t leading = numbers.size();
   const std::int64_t elements = 3 + fields + (same ? 0 : 1 + fields);
-  packed::append_element(added, elements);
-  reserve_in_node(bytes, added.size(), limits.bytes);
-  packed::splice(bytes,
-                 {.at = bytes.size() - 1, .inserted = added, .elements = static_cast<int>(elements) + 1});
+  packed::append_element(numbers, elements);
+  const std::size_t step = same ? 2 : 1;
+  std::size_t added = numbers.size();
+  for (std::size_t i = step - 1; i < pairs.size(); i += step) added += packed::element_size(pairs[i]);
+  reserve_in_node(bytes, added, limits.bytes);
+  extend_node(bytes, elements + 1, [&] {
+    bytes.append(numbers, 0, leading);
+    for (std::size_t i = step - 1; i < pairs.size(); i += step) packed::append_element(bytes, pairs[i]);
+    bytes.append(numbers, leading);
+  });
   count(bytes, 1, 0);
   if (++size_ == 1) first_id_ = id;
   ++entries_added_;
