@@ -29,10 +29,10 @@ std::size_t find_command_after_torn(std::string_view line) {
 
 }  // namespace
 
-std::size_t AofParser::read(std::string_view input, const Take& take, const Find& find) {
+std::size_t AofParser::read(std::string_view input, const Take& take, const Find& find, std::size_t limit) {
   std::size_t at = 0;
   summed_ = 0;
-  for (Step step = Step::kGoOn; step == Step::kGoOn && at < input.size() && !is_broken();) {
+  for (Step step = Step::kGoOn; step == Step::kGoOn && at < std::min(input.size(), limit) && !is_broken();) {
     const std::size_t before = at;
     switch (input[at]) {
       case '#': step = read_line(input, at, find); break;

@@ -45,8 +45,12 @@ class AofParser {
   void collect_flaws() { collects_flaws_ = true; }
 
   // Parses `input` and returns the number of bytes consumed. The caller must pass the incomplete remainder
-  // again at the start of the next chunk. After an error, nothing more is consumed.
-  std::size_t read(std::string_view input, const Take& take, const Find& find = nullptr);
+  // again at the start of the next chunk. After an error, nothing more is consumed. No command or line that
+  // starts at or after `limit` is parsed.
+  std::size_t read(std::string_view input, const Take& take, const Find& find = nullptr,
+                   std::size_t limit = SIZE_MAX);
+  // Returns a lower bound for the size of the incomplete command at which read() stopped.
+  [[nodiscard]] std::size_t wanted() const { return parser_.in_request() ? parser_.wanted() : 0; }
 
   // Returns the total number of bytes consumed so far.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }

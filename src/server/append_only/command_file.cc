@@ -24,22 +24,31 @@ Result<CommandFile> CommandFile::open(const std::string& path, std::uint64_t at,
 
 Result<bool> CommandFile::step(const append_only::AofParser::Take& take) {
   filled_ -= used_;
-  std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(used_), filled_, bytes_.begin());
+  if (used_ > 0) std::memmove(bytes_.data(), bytes_.data() + used_, filled_);
   used_ = 0;
-  // Grow the buffer if an incomplete command leaves too little space for the next read.
-  if (bytes_.size() - filled_ < kFileReadSize)
-    bytes_.resize(std::max(2 * bytes_.size(), filled_ + kFileReadSize));
-  const std::size_t room = std::min<std::uint64_t>(bytes_.size() - filled_, until_ - read_);
+  // The buffer has the size of the incomplete command and one more read. A corrupt length prefix cannot make
+  // it larger than the file.
+  const std::uint64_t unread = file_.size() - std::min(read_, file_.size());
+  const std::size_t command = std::clamp<std::uint64_t>(reader_.wanted(), filled_, filled_ + unread);
+  const bool is_long = command > kFileReadSize;
+  const std::size_t size = std::max(command, kFileReadSize) + kFileReadSize;
+  if (allocation_size(size) != bytes_.capacity()) bytes_.reallocate(size, filled_);
+  const std::size_t room = std::min<std::uint64_t>(command - filled_ + kFileReadSize, until_ - read_);
   const auto got = file_.read_at(read_, std::span(bytes_.data() + filled_, room));
   if (!got) return got.error();
   if (*got == 0) return true;
   read_ += *got;
   filled_ += *got;
-  used_ = reader_.read({bytes_.data(), filled_}, take,
-                       [this](std::uint64_t from, std::uint64_t until, std::string_view text) {
-                         const auto found = find_in_file(file_, begin_ + from, begin_ + until, text);
-                         return found ? std::optional(*found - begin_) : std::nullopt;
-                       });
+  used_ = reader_.read(
+      {bytes_.data(), filled_}, take,
+      [this](std::uint64_t from, std::uint64_t until, std::string_view text) {
+        const auto found = find_in_file(file_, begin_ + from, begin_ + until, text);
+        return found ? std::optional(*found - begin_) : std::nullopt;
+      },
+      is_long ? 1 : SIZE_MAX);
+  // A long command ends the step, and what follows it is read again. MULTI copies its commands, so the buffer
+  // must shrink before EXEC makes a third copy.
+  if (is_long && used_ > 0) read_ -= std::exchange(filled_, used_) - used_;
   return false;
 }
 

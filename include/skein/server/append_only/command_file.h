@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <skein/append_only/aof_parser.h>
+#include <skein/base/owned_bytes.h>
 #include <skein/disk/file_reader.h>
 #include <skein/persist/rdb_writer.h>
 
@@ -53,7 +54,7 @@ class CommandFile {
 
   FileReader file_;
   append_only::AofParser reader_;
-  std::vector<char> bytes_;
+  OwnedBytes bytes_;
   std::size_t filled_ = 0;
   std::size_t used_ = 0;  // This many buffered bytes have been parsed. The rest begin the next command.
   std::uint64_t begin_;
