@@ -7,6 +7,8 @@
 #include <skein/base/text.h>
 #include <skein/modules/json/parser.h>
 
+#include "unicode_escape.h"
+
 namespace skein::json {
 
 namespace {
@@ -44,7 +46,7 @@ class PathParser {
     // The ERR code makes a replica drop its link, instead of skipping the write (resp/key_errors.h).
     error_ = fmt::format(
         "{0}Error occurred at position {1}, Error at position {1}: expected one of the following: {2}",
-        sender_ == Sender::kPrimary ? "ERR " : "", position, choices);
+        sender_ != Sender::kClient ? "ERR " : "", position, choices);
     return false;
   }
 
@@ -69,17 +71,37 @@ class PathParser {
     return text_.substr(start, at_ - start);
   }
 
-  // A backslash escapes only a quote or a backslash. Elsewhere it stands for itself, as regular expressions
-  // need.
-  bool take_string(std::string& out) {
+  // A backslash escapes a quote or a backslash, and in a client's string it also starts JSON's other escapes.
+  // Elsewhere it stands for itself. A pattern keeps those escapes, because it gives them its own meaning. So
+  // do the AOF and a primary's stream, which must mean the same as in version 0.2.0.
+  bool take_string(std::string& out, bool is_pattern = false) {
     if (!is_at_quote()) return false;
     const char delimiter = text_[at_++];
-    for (; at_ < text_.size() && text_[at_] != delimiter; ++at_) {
-      const std::string_view pair = text_.substr(at_, 2);
-      if (pair == "\\\\" || pair == "\\\"" || pair == "\\'") ++at_;
-      out += text_[at_];
+    const bool decodes = sender_ == Sender::kClient && !is_pattern;
+    while (at_ < text_.size() && text_[at_] != delimiter) {
+      if (text_[at_] != '\\' || at_ + 1 == text_.size()) {
+        out += text_[at_++];
+      } else if (!take_escape(out, decodes)) {
+        return false;
+      }
     }
     return accept({&delimiter, 1});
+  }
+
+  bool take_escape(std::string& out, bool decodes_json) {
+    if (const UnicodeEscape escape = read_unicode_escape(text_.substr(at_));
+        decodes_json && escape.size > 0) {
+      append_utf8(out, escape.code_point);
+      at_ += escape.size;
+      return !escape.is_unpaired_surrogate();
+    }
+    constexpr std::string_view kLetters = "\\\"'/bfnrt";
+    constexpr std::string_view kCharacters = "\\\"'/\b\f\n\r\t";
+    const std::size_t row = kLetters.find(text_[at_ + 1]);
+    const bool is_escape = row < (decodes_json ? kLetters.size() : kLetters.find('/'));
+    out += is_escape ? kCharacters[row] : '\\';
+    at_ += is_escape ? 2 : 1;
+    return true;
   }
 
   std::optional<std::int64_t> take_integer() {
@@ -181,12 +203,12 @@ class PathParser {
     for (const auto& [token, type] : kComparisons) {
       if (!accept(token)) continue;
       out.type = type;
-      return read_operand(out.right);
+      return read_operand(out.right, type == Condition::Type::kMatches);
     }
     return out.left.type != Operand::Type::kLiteral || expected(kExpectOperator, at_);
   }
 
-  bool read_operand(Operand& out) {
+  bool read_operand(Operand& out, bool is_pattern = false) {
     if (peek() == '@' || peek() == '$') {
       out.type = text_[at_++] == '@' ? Operand::Type::kCurrent : Operand::Type::kRoot;
       return read_selectors(out.selectors);
@@ -195,7 +217,7 @@ class PathParser {
     Builder literal;
     if (is_at_quote()) {
       std::string text;
-      if (!take_string(text)) return expected(kExpectFilter, start);
+      if (!take_string(text, is_pattern)) return expected(kExpectFilter, start);
       literal.add(Value::of_string(text));
     } else if (parse_text(to_lower(take_word("[]()=!<>&|")), 0, literal).error != nullptr) {
       return expected(kExpectFilter, start);

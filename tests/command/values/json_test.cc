@@ -111,11 +111,20 @@ TEST_F(JsonCommands, AReplicaDistinguishesUnknownSyntaxFromOtherData) {
   ask(R"(JSON.SET k $ {"a":["é"]})");
   for (const char* command :
        {"JSON.DEL k $.a[?(@.length()>1)]", "JSON.DEL k $.a[?(@.n+1>1)]", R"(JSON.DEL k $.a[?(@=~"(?x)a")])",
-        R"(JSON.DEL k $.a[?(@=~"\b")])", "JSON.SET k $ 1 FORMAT BSON", "JSON.SET k $ {"})
+        R"(JSON.DEL k $.a[?(@=~"[a&&b]")])", "JSON.SET k $ 1 FORMAT BSON", "JSON.SET k $ {"})
     EXPECT_EQ(from_primary(command), FailureVerdict::kNotUnderstood) << command;
   for (const char* command : {"JSON.CLEAR none", "JSON.SET none a 1", "JSON.TOGGLE k a",
                               "JSON.ARRINSERT k a 5 1", "JSON.SET k a[5] 1"})
     EXPECT_EQ(from_primary(command), FailureVerdict::kDataDiffer) << command;
+}
+
+TEST_F(JsonCommands, EscapesMeanTheSameToAllVersionsOfAReplica) {
+  const std::string members = R"({"é\n":1,"\\u00e9\\n":2})";
+  EXPECT_EQ(effects_on(members, R"(JSON.DEL k $.v["\u00e9\n"])"), "JSON.DEL k $[\"v\"][\"é\n\"]");
+  EXPECT_EQ(effects_on(members, "JSON.DEL k $.v[?(@==2)]"), R"(JSON.DEL k $["v"]["\\u00e9\\n"])");
+  run("JSON.SET", "k", "$", members);
+  from_primary(R"(JSON.DEL k $["\u00e9\n"])");
+  EXPECT_EQ(ask("JSON.GET k $.*"), bulk("[1]"));
 }
 
 TEST_F(JsonCommands, APrimaryIsExemptFromTheLimitsOfClients) {

@@ -18,6 +18,7 @@ class Budget {
 
   explicit Budget(Sender sender) : sender_(sender) {}
 
+  [[nodiscard]] Sender sender() const { return sender_; }
   [[nodiscard]] bool is_limited() const { return sender_ == Sender::kClient; }
   // The error reply, or empty while the command may continue.
   [[nodiscard]] std::string_view error() const { return error_; }

@@ -11,7 +11,7 @@
 namespace skein::json {
 
 // A primary or the AOF has already accepted its commands, so they are exempt from the limits for clients.
-enum class Sender : std::uint8_t { kClient, kPrimary };
+enum class Sender : std::uint8_t { kClient, kPrimary, kAof };
 
 inline constexpr std::size_t kMaxPathSize = 64 * 1024;
 inline constexpr std::size_t kMaxFilterDepth = 32;
@@ -71,7 +71,8 @@ struct Path {
 
 // An error's message is the reply to send.
 [[nodiscard]] Result<Path> parse_path(std::string_view text, Sender sender);
-// Returns a path such as `$["a"][3]`.
+// Returns a path such as `$["a"][3]`. It escapes only quotes and backslashes, which all versions and Redis
+// read alike.
 [[nodiscard]] std::string literal_path(Address address);
 
 }  // namespace skein::json

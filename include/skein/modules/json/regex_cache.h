@@ -13,7 +13,8 @@ class RegexCache {
   RegexCache();
   ~RegexCache();
 
-  // Returns whether the pattern matches a part of the text. A client's invalid pattern matches nothing.
+  // Returns whether the pattern matches a part of the text. As in Redis, a client's malformed pattern
+  // matches nothing. Unsupported syntax fails the budget.
   [[nodiscard]] bool matches(std::string_view text, std::string_view pattern, Budget& budget);
 
  private:
