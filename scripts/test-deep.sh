@@ -273,6 +273,7 @@ deep_upgrade() {
     echo "== $commit: $("$SKEIN_PREVIOUS" --version)"
     run_unskipped failover/best_candidate_test.py MixedShards || status=1
     run_unskipped replicas/newer_writes_test.py || status=1
+    [ $commit != 55edf33c ] || run_unskipped modules/json_paths_test.py Versions || status=1
     [ $commit = 55edf33c ] || run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.

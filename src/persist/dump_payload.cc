@@ -140,11 +140,6 @@ bool is_unsummed_payload(std::string_view payload) {
          lineage_of_payload(payload) == rdb::Lineage::kRedis;
 }
 
-std::size_t load_memory_factor(std::string_view payload) {
-  const auto module = module_of_payload(payload);
-  return module ? module_type(*module).load_memory_factor : 1;
-}
-
 std::size_t dump_memory(const Entry& entry) {
   const auto measure =
       is_module_type(entry.type()) ? module_type(module_of(entry.type())).save_memory : nullptr;

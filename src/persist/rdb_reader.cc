@@ -136,8 +136,7 @@ std::optional<Reader::String> Reader::any_string() {
     case StringHead::Coding::kCompressed: break;
   }
   char* out = scratch_.room(head.plain);
-  if (head.plain == 0 || !decode_lzf({body, head.size}, {out, head.plain}))
-    return refuse("a string does not decompress to its declared length");
+  if (head.plain == 0 || !decode_lzf({body, head.size}, {out, head.plain})) return refuse(kBadCompression);
   return String{{out, head.plain}, std::nullopt};
 }
 

@@ -76,6 +76,8 @@ struct LengthCode {
 // The greatest size that LZF can unpack so many bytes to: three of them stand for up to 264.
 [[nodiscard]] constexpr std::uint64_t most_unpacked(std::uint64_t size) { return size / 3 * 264 + 264; }
 
+inline constexpr const char* kBadCompression = "a string does not decompress to its declared length";
+
 // A string up to where its bytes begin.
 struct StringHead {
   enum class Coding : std::uint8_t { kPlain, kInteger, kCompressed };

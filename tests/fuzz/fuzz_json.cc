@@ -6,6 +6,7 @@
 #include <skein/modules/json/evaluator.h>
 #include <skein/modules/json/parser.h>
 #include <skein/modules/json/printer.h>
+#include <skein/modules/json/stream_parser.h>
 
 #include "targets.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 // Returns the text of the loaded document, or nothing if the loader rejects it.
 std::optional<std::string> load_document(unsigned version, std::string_view bytes) {
-  const auto loader = json_module_type().make_loader(version);
+  const auto loader = json_module_type().make_loader(version, {});
   if (loader->take({.kind = ModuleItem::Kind::kString, .string = ExactBytes(bytes).view()}) != nullptr)
     return std::nullopt;
   if (version == 2) {
@@ -25,7 +26,17 @@ std::optional<std::string> load_document(unsigned version, std::string_view byte
       expect(loader->take({.kind = ModuleItem::Kind::kString}) == nullptr, "an index has two strings");
   }
   expect(loader->end() == nullptr, "the document is complete");
-  return std::string(json::printed(json::root_of(*loader->finish("k", {}))).text());
+  return std::string(json::printed(json::root_of(*loader->finish("k"))).text());
+}
+
+void check_streamed(decltype(json::make_text_stream_parser) make, std::string_view bytes,
+                    const std::optional<std::string>& expected) {
+  for (const std::size_t window : {1UL, 24UL}) {
+    const auto parser = make({.layout = {.packed_bytes = 16, .run_bytes = 16}, .window = window});
+    expect(parser->feed(bytes, true) == nullptr ? json::printed(parser->root()).text() == expected
+                                                : !expected,
+           "parsing in pieces gives the same result");
+  }
 }
 
 void check_saved_document(const std::optional<std::string>& text) {
@@ -60,6 +71,7 @@ void fuzz_json_text(Input input) {
   const auto loaded = load_document(3, text);
   expect(load_document(2, text) == loaded, "versions 2 and 3 have the same text");
   check_saved_document(loaded);
+  check_streamed(json::make_text_stream_parser, text, loaded);
   // The other parser skips a byte order mark, stops at a NUL, and has no limit on nesting.
   const bool is_valid =
       !text.starts_with('\xef') && text.find('\0') == std::string_view::npos && nlohmann::json::accept(text);
@@ -69,7 +81,11 @@ void fuzz_json_text(Input input) {
   expect(!loaded || nlohmann::json::parse(text) == nlohmann::json::parse(*loaded), "the value is unchanged");
 }
 
-void fuzz_json_cbor(Input input) { check_saved_document(load_document(4, text_of(input))); }
+void fuzz_json_cbor(Input input) {
+  const auto loaded = load_document(4, text_of(input));
+  check_saved_document(loaded);
+  check_streamed(json::make_cbor_stream_parser, text_of(input), loaded);
+}
 
 void fuzz_json_path(Input input) {
   constexpr std::string_view kDocument =

@@ -23,6 +23,7 @@ struct ModuleItem {
   std::uint64_t number = 0;
   double real = 0;
   std::string_view string{};  // Valid only during ModuleLoader::take().
+  bool continues = false;     // Whether the next item has more of the same string.
 };
 
 class ModuleWriter {
@@ -37,14 +38,17 @@ class ModuleWriter {
 inline constexpr char kUnsupportedModuleValue[] = "this variant of the format is not supported";
 
 // Builds one value from untrusted items, on any thread. take() and end() return null, or a static text that
-// says what is wrong. Nothing is called after an error.
+// says what is wrong. Nothing is called after an error. A loader must not need more than twice the memory of
+// its value, plus a constant. A string counts towards that, unless it arrives in pieces.
 class ModuleLoader {
  public:
   virtual ~ModuleLoader() = default;
+  // Returns whether a long string may be passed as several items.
+  [[nodiscard]] virtual bool accepts_pieces() const { return false; }
   [[nodiscard]] virtual const char* take(const ModuleItem& item) = 0;
   [[nodiscard]] virtual const char* end() = 0;
   // Returns the entry, without an expiry. It is not called if the value is only being checked.
-  [[nodiscard]] virtual OwnedEntry finish(std::string_view key, const ValueRules& rules) = 0;
+  [[nodiscard]] virtual OwnedEntry finish(std::string_view key) = 0;
 };
 
 using EmitCommand = std::function<void(std::initializer_list<std::string_view> arguments)>;
@@ -54,16 +58,14 @@ struct ModuleType {
   unsigned version;  // The version of the format that `save` writes.
   void (*save)(const Entry& entry, ModuleWriter& out);
   // Returns null if that version of the format is not supported.
-  std::unique_ptr<ModuleLoader> (*make_loader)(unsigned version);
+  std::unique_ptr<ModuleLoader> (*make_loader)(unsigned version, const ValueRules& rules);
   // Emits the commands that recreate the value, without its expiry, where the key does not exist.
   void (*write_commands)(const Entry& entry, const EmitCommand& emit);
   // Feeds the whole content to DEBUG DIGEST. The result must not depend on the encoding.
   void (*digest)(const Entry& entry, ValueDigest& digest);
-  // A type that converts its values to another form sets these two, so that DUMP and RESTORE can refuse a
-  // value for which there is no memory. They give the bytes that `save` allocates, and those that the loader
-  // allocates for each byte of input.
+  // Returns the bytes that `save` allocates. A type that converts its values to another form sets it, so that
+  // DUMP can refuse a value for which there is no memory.
   std::size_t (*save_memory)(const Entry& entry) = nullptr;
-  std::size_t load_memory_factor = 1;
 };
 
 }  // namespace skein

@@ -47,8 +47,6 @@ class ValueDumper {
 // How large the value is once it is unpacked, or the payload where that says no more. Of bytes that passed
 // is_dump_payload; the value itself may still be damaged.
 [[nodiscard]] std::size_t unpacked_size(std::string_view payload);
-// Returns how many bytes restore_value() allocates for each unpacked byte of this payload.
-[[nodiscard]] std::size_t load_memory_factor(std::string_view payload);
 // Estimates the memory for producing the uncompressed payload of a value.
 [[nodiscard]] std::size_t dump_memory(const Entry& entry);
 

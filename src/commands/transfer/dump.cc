@@ -226,7 +226,7 @@ void restore(Call& call) {
   }
   const std::size_t unpacked = unpacked_size(call.arg(3));
   // The unpacked bytes and the loader's memory are needed at the same time.
-  const std::size_t peak = (1 + load_memory_factor(call.arg(3))) * unpacked;
+  const std::size_t peak = 2 * unpacked;
   if (unpacked > call.arg(3).size() && !has_room(call, unpacked, peak)) return;
   const auto expiry = expiry_of(call, *ttl, options->absolute);
   const auto log_remark = [&](std::string_view remark) {

@@ -104,7 +104,7 @@ class FilterLoader final : public ModuleLoader {
     const bool is_complete = next_ == kCapacity && filter_->layers().size() == layers_;
     return is_complete && filter_->total(&LayerInfo::items) == items_ ? nullptr : kInvalid;
   }
-  OwnedEntry finish(std::string_view key, const ValueRules& /*rules*/) override {
+  OwnedEntry finish(std::string_view key) override {
     return OwnedEntry(Entry::create_object(key, kBloomEncoding, std::move(filter_), std::nullopt));
   }
 
@@ -152,7 +152,7 @@ class FilterLoader final : public ModuleLoader {
   std::unique_ptr<Filter> filter_;
 };
 
-std::unique_ptr<ModuleLoader> make_filter_loader(unsigned version) {
+std::unique_ptr<ModuleLoader> make_filter_loader(unsigned version, const ValueRules& /*rules*/) {
   return version == kFormatVersion ? std::make_unique<FilterLoader>() : nullptr;
 }
 

@@ -6,9 +6,13 @@
 
 #include <skein/modules/json/parser.h>
 
+#include "windowed_parser.h"
+
 namespace skein::json {
 
 namespace {
+
+constexpr char kInvalidCbor[] = "invalid CBOR in a JSON document";
 
 // The result of one call of libcbor's streaming decoder.
 struct CborItem {
@@ -92,11 +96,10 @@ class CborReader {
 
   ParseOutcome read() {
     if (read_value(0) && rest_.empty()) return {nullptr, depth_};
-    return {depth_ > kMaxLoadedDepth ? kNestedTooDeeply : "invalid CBOR in a JSON document"};
+    return {depth_ > kMaxLoadedDepth ? kNestedTooDeeply : kInvalidCbor};
   }
 
- private:
-  using Type = CborItem::Type;
+  [[nodiscard]] std::size_t left() const { return rest_.size(); }
 
   CborItem next() {
     static const cbor_callbacks callbacks = make_cbor_callbacks();
@@ -125,6 +128,30 @@ class CborReader {
     }
   }
 
+  bool read_child(bool is_member, std::size_t depth) {
+    return (!is_member || add_text(next())) && read_value(depth);
+  }
+
+  bool add_typed_array(const TypedArray& array, std::string_view bytes) {
+    if (bytes.size() % array.width != 0) return false;
+    const std::size_t start = out_.open();
+    for (std::size_t at = 0; at < bytes.size(); at += array.width) {
+      const Value element{bytes.data() + at, array.width, array.form};
+      if (element.is_integer()) {
+        out_.add_integer(element.integer());
+      } else if (!add_real(element.size == 2
+                               ? decode_16_bit_float(load_as<std::uint16_t>(element.data), array.tag)
+                               : element.real())) {
+        return false;
+      }
+    }
+    out_.close_array(start);
+    return true;
+  }
+
+ private:
+  using Type = CborItem::Type;
+
   bool add_real(double value) {
     if (std::isfinite(value)) out_.add_real(value);
     return std::isfinite(value);
@@ -142,7 +169,7 @@ class CborReader {
     if (item.type == Type::kTag) return read_typed_array(item.number);
     const std::size_t start = out_.open();
     for (std::uint64_t i = 0; i < item.number; ++i) {
-      if ((item.type == Type::kMap && !add_text(next())) || !read_value(depth)) return false;
+      if (!read_child(item.type == Type::kMap, depth)) return false;
     }
     item.type == Type::kMap ? out_.close_object(start) : out_.close_array(start);
     return true;
@@ -151,20 +178,8 @@ class CborReader {
   bool read_typed_array(std::uint64_t tag) {
     const TypedArray* const array = std::ranges::find(kTypedArrays, tag, &TypedArray::tag);
     const CborItem bytes = next();
-    if (array == std::end(kTypedArrays) || bytes.type != Type::kBytes || bytes.number % array->width != 0)
-      return false;
-    const std::size_t start = out_.open();
-    for (std::size_t at = 0; at < bytes.number; at += array->width) {
-      const Value element{bytes.data + at, array->width, array->form};
-      if (element.is_integer()) {
-        out_.add_integer(element.integer());
-      } else if (!add_real(element.size == 2 ? decode_16_bit_float(load_as<std::uint16_t>(element.data), tag)
-                                             : element.real())) {
-        return false;
-      }
-    }
-    out_.close_array(start);
-    return true;
+    return array != std::end(kTypedArrays) && bytes.type == Type::kBytes &&
+           add_typed_array(*array, {bytes.data, bytes.number});
   }
 
   std::string_view rest_;
@@ -172,7 +187,134 @@ class CborReader {
   std::size_t depth_ = 0;
 };
 
+class CborStreamParser final : public WindowedParser {
+ public:
+  using WindowedParser::WindowedParser;
+
+ private:
+  // CBOR's major types, which are the top three bits of an item.
+  enum Major : std::uint8_t { kBytes = 2, kText, kArray, kMap, kTag };
+  struct OpenItem {
+    Major major;
+    std::uint64_t left;  // The children or bytes that have not been started.
+  };
+
+  const char* step() override {
+    if (open_.empty() && std::exchange(has_root_, true)) return kInvalidCbor;
+    if (const char* error = open_.empty() ? begin_item() : continue_item(open_.back())) return error;
+    for (; !open_.empty() && open_.back().left == 0 && !is_after_name(); open_.pop_back()) {
+      if (open_.back().major != kText) {
+        document_.close();
+      } else if (const char* error = end_string()) {
+        return error;
+      }
+    }
+    return nullptr;
+  }
+  const char* end() override { return has_root_ && open_.empty() ? nullptr : kInvalidCbor; }
+
+  [[nodiscard]] bool is_after_name() const { return open_.back().major == kMap && !document_.expects_name(); }
+  [[nodiscard]] Major next_major_type() const {
+    return static_cast<Major>(static_cast<std::uint8_t>(rest_[0]) >> 5);
+  }
+
+  const char* continue_item(OpenItem& item) {
+    if (item.major == kText) return continue_text(item) ? nullptr : kInvalidCbor;
+    if (item.major == kBytes) return continue_typed_array(item) ? nullptr : kInvalidCbor;
+    if (is_after_name()) return begin_item();
+    if (read_batch(item)) return nullptr;
+    --item.left;
+    return item.major == kMap && next_major_type() != kText ? kInvalidCbor : begin_item();
+  }
+
+  // Stops before a child that is incomplete or invalid. Returns false if that is the first one.
+  bool read_batch(OpenItem& container) {
+    const std::string_view window = batch_window();
+    Builder batch;
+    CborReader reader(window, batch);
+    const std::size_t start = batch.open();
+    std::size_t used = 0;
+    std::size_t built = 0;
+    for (; container.left > 0 && reader.read_child(container.major == kMap, document_.depth());
+         --container.left) {
+      used = window.size() - reader.left();
+      built = batch.bytes().size();
+    }
+    searched_ += window.size() - reader.left();
+    if (used == 0) return false;
+    batch.truncate(built);
+    container.major == kMap ? batch.close_object(start) : batch.close_array(start);
+    document_.add_children(batch.value());
+    rest_.remove_prefix(used);
+    return true;
+  }
+
+  // Consumes the head of an item, and returns its size or tag. libcbor reports a string only once it is
+  // complete, so the head is decoded as an unsigned integer, which has the same layout.
+  std::optional<std::uint64_t> take_head() {
+    std::string head(rest_.substr(0, 1 + sizeof(std::uint64_t)));
+    head[0] &= 0x1f;
+    Builder unused;
+    CborReader reader(head, unused);
+    const CborItem item = reader.next();
+    rest_.remove_prefix(head.size() - reader.left());
+    return item.type == CborItem::Type::kUnsigned ? std::optional(item.number) : std::nullopt;
+  }
+
+  const char* begin_item() {
+    Major major = next_major_type();
+    if (major < kText || major > kTag) return read_scalar() ? nullptr : kInvalidCbor;
+    auto number = take_head();
+    if (number && major == kTag) {
+      typed_ = std::ranges::find(kTypedArrays, *number, &TypedArray::tag);
+      if (typed_ == std::end(kTypedArrays) || rest_.empty() || next_major_type() != kBytes)
+        return kInvalidCbor;
+      major = kBytes;
+      number = take_head();
+    }
+    if (!number) return kInvalidCbor;
+    open_.push_back({major, *number});
+    return major == kText ? nullptr : open(major == kMap);
+  }
+
+  bool read_scalar() {
+    Builder scalar;
+    CborReader reader(rest_, scalar);
+    if (!reader.read_value(0)) return false;
+    document_.add(scalar.value());
+    rest_.remove_prefix(rest_.size() - reader.left());
+    return true;
+  }
+
+  std::string_view take_bytes(OpenItem& item, std::size_t most) {
+    const std::string_view bytes = rest_.substr(0, std::min<std::uint64_t>(item.left, most));
+    item.left -= bytes.size();
+    rest_.remove_prefix(bytes.size());
+    return bytes;
+  }
+  bool continue_text(OpenItem& item) {
+    const std::string_view piece = take_bytes(item, align_to_character(options_.window));
+    document_.extend_string(Value::of_string(piece));
+    return is_utf8(piece);
+  }
+  bool continue_typed_array(OpenItem& item) {
+    const std::string_view bytes = take_bytes(item, (options_.window / typed_->width + 1) * typed_->width);
+    Builder elements;
+    if (!CborReader({}, elements).add_typed_array(*typed_, bytes)) return false;
+    document_.add_children(elements.value());
+    return true;
+  }
+
+  std::vector<OpenItem> open_;
+  const TypedArray* typed_ = nullptr;
+  bool has_root_ = false;
+};
+
 }  // namespace
+
+std::unique_ptr<StreamParser> make_cbor_stream_parser(const StreamOptions& options) {
+  return std::make_unique<CborStreamParser>(options);
+}
 
 ParseOutcome parse_cbor(std::string_view bytes, Builder& out) { return CborReader(bytes, out).read(); }
 

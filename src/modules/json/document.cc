@@ -61,11 +61,17 @@ std::size_t text_size(const Entry& entry) {
 
 Entry* store_document(std::string_view key, Entry* entry, const Builder& document, const Layout& layout) {
   const Value root = document.value();
-  if (!root.is_container() || document.bytes().size() <= layout.packed_bytes) {
-    return entry != nullptr ? Entry::assign(entry, kPackedJson, document.bytes(), true)
-                            : Entry::create(key, kPackedJson, document.bytes(), std::nullopt);
-  }
-  auto tree = std::make_unique<Tree>(root, layout.hash_seed, layout.run_bytes);
+  if (!root.is_container() || document.bytes().size() <= layout.packed_bytes)
+    return store_packed(key, entry, document.bytes(), {});
+  return store_tree(key, entry, std::make_unique<Tree>(root, layout.hash_seed, layout.run_bytes));
+}
+
+Entry* store_packed(std::string_view key, Entry* entry, std::string_view bytes, OwnedBytes own) {
+  return entry != nullptr ? Entry::assign(entry, kPackedJson, bytes, true, std::move(own))
+                          : Entry::create(key, kPackedJson, bytes, std::nullopt, std::move(own));
+}
+
+Entry* store_tree(std::string_view key, Entry* entry, std::unique_ptr<Tree> tree) {
   return entry != nullptr ? Entry::assign_object(entry, kJsonTree, std::move(tree), true)
                           : Entry::create_object(key, kJsonTree, std::move(tree), std::nullopt);
 }

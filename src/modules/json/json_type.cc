@@ -6,6 +6,7 @@
 #include <skein/modules/json/document.h>
 #include <skein/modules/json/parser.h>
 #include <skein/modules/json/printer.h>
+#include <skein/modules/json/stream_parser.h>
 
 namespace skein {
 
@@ -14,40 +15,51 @@ namespace {
 
 class DocumentLoader final : public ModuleLoader {
  public:
-  explicit DocumentLoader(unsigned version) : is_cbor_(version == 4), expected_(version == 2 ? 2 : 1) {}
+  DocumentLoader(unsigned version, const ValueRules& rules)
+      : layout_{rules.hash_seed}, is_cbor_(version == 4), expected_(version == 2 ? 2 : 1) {}
+
+  [[nodiscard]] bool accepts_pieces() const override { return true; }
 
   const char* take(const ModuleItem& item) override {
-    const std::size_t position = taken_++;
+    const std::size_t position = item.continues ? taken_ : taken_++;
     if (position >= expected_ ||
         item.kind != (position == 1 ? ModuleItem::Kind::kNumber : ModuleItem::Kind::kString))
       return "unexpected item in a JSON document";
-    if (position == 0 && !can_allocate(kParserMemoryFactor * item.string.size()))
-      return "not enough memory to parse a JSON document";
-    if (position == 0)
-      return (is_cbor_ ? parse_cbor(item.string, document_)
-                       : parse_text(item.string, kMaxLoadedDepth, document_))
-          .error;
+    if (position == 0) return parse(item);
     if (position == 1 && item.number != 0) expected_ += 2;
     return nullptr;
   }
 
   const char* end() override {
     if (taken_ != expected_) return "incomplete JSON document";
-    const Value root = document_.value();
+    const Value root = stream_ ? stream_->root() : document_.value();
     return max_text_size(root) > kMaxTextSize && text_size(root) > kMaxTextSize
                ? "JSON document too large to be saved as text"
                : nullptr;
   }
 
-  OwnedEntry finish(std::string_view key, const ValueRules& rules) override {
-    return OwnedEntry(store_document(key, nullptr, document_, {rules.hash_seed}));
+  OwnedEntry finish(std::string_view key) override {
+    return OwnedEntry(stream_ ? stream_->store(key, nullptr)
+                              : store_document(key, nullptr, document_, layout_));
   }
 
  private:
+  const char* parse(const ModuleItem& item) {
+    if (!stream_ && item.continues)
+      stream_ = is_cbor_ ? make_cbor_stream_parser({layout_}) : make_text_stream_parser({layout_});
+    if (stream_) return stream_->feed(item.string, !item.continues);
+    if (!can_allocate(kParserMemoryFactor * item.string.size())) return kNoMemoryToParse;
+    return (is_cbor_ ? parse_cbor(item.string, document_)
+                     : parse_text(item.string, kMaxLoadedDepth, document_))
+        .error;
+  }
+
+  Layout layout_;
   bool is_cbor_;
   std::size_t expected_;
   std::size_t taken_ = 0;
   Builder document_;
+  std::unique_ptr<StreamParser> stream_;  // It has the document if that arrives in pieces.
 };
 
 // The printer's buffer grows in steps, so it counts twice. Only a text that may be long is measured.
@@ -60,8 +72,8 @@ std::size_t printing_memory(const Entry& entry) {
 constexpr ModuleType kDocumentType{
     .version = 3,
     .save = [](const Entry& entry, ModuleWriter& out) { out.string(printed(root_of(entry)).text()); },
-    .make_loader = [](unsigned version) -> std::unique_ptr<ModuleLoader> {
-      return version >= 2 && version <= 4 ? std::make_unique<DocumentLoader>(version) : nullptr;
+    .make_loader = [](unsigned version, const ValueRules& rules) -> std::unique_ptr<ModuleLoader> {
+      return version >= 2 && version <= 4 ? std::make_unique<DocumentLoader>(version, rules) : nullptr;
     },
     .write_commands =
         [](const Entry& entry, const EmitCommand& emit) {
@@ -69,7 +81,6 @@ constexpr ModuleType kDocumentType{
         },
     .digest = [](const Entry& entry, ValueDigest& digest) { digest.mix(printed(root_of(entry)).text()); },
     .save_memory = printing_memory,
-    .load_memory_factor = kParserMemoryFactor,
 };
 
 }  // namespace

@@ -1,12 +1,18 @@
 #include "name_index.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace skein::json {
 
 void NameIndex::insert(std::string_view name, std::size_t position) {
   if (++size_ * 4 > cells_.size() * 3) resize(std::max(kMinCells, cells_.size() * 2));
   store({hash_of(name), static_cast<std::uint32_t>(position)});
+}
+
+std::size_t NameIndex::memory_to_add(std::size_t names) const {
+  const std::size_t cells = std::bit_ceil((size_ + names) * 4 / 3 + 1);
+  return cells > cells_.size() ? cells * sizeof(Cell) : 0;
 }
 
 void NameIndex::erase(std::string_view name, std::size_t position) {

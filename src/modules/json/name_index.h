@@ -30,6 +30,8 @@ class NameIndex {
   void erase(std::string_view name, std::size_t position);
 
   [[nodiscard]] std::size_t memory() const { return cells_.capacity() * sizeof(Cell); }
+  // Returns the size of the table that this many more names would need, or 0 if they fit.
+  [[nodiscard]] std::size_t memory_to_add(std::size_t names) const;
   void defragment(Relocator& relocator) { relocator.relocate(cells_); }
 
  private:

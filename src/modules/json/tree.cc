@@ -96,6 +96,23 @@ void Tree::splice(NodeId id, std::size_t position, std::size_t removed, const Va
   });
 }
 
+void Tree::put(NodeId id, Run child) {
+  const std::string_view name = Value::unpack(child.bytes.data()).bytes();
+  const auto old = nodes_[id].is_object ? view(id).member(name) : std::nullopt;
+  const std::size_t position = old ? old->position : view(id).count();
+  const std::size_t removed = old ? 1 : 0;
+  forget_children(id, position, removed);
+  change_node(id, [&](Node& node) {
+    if (node.is_object) node.names.insert(name, position);
+    node.runs.splice(position, removed, Value::of(Form::kArray), run_bytes_, std::move(child));
+  });
+}
+
+void Tree::shrink_to_fit(NodeId id) {
+  change_node(id, [](Node& node) { node.runs.shrink_to_fit(); });
+  if (id == 0) nodes_.shrink_to_fit();
+}
+
 void Tree::erase_member(NodeId id, std::size_t position) {
   forget_children(id, position, 1);
   change_node(id, [&](Node& node) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include <skein/keyspace/entry.h>
 #include <skein/keyspace/values/value_object.h>
 
 #include "node.h"
@@ -19,6 +20,7 @@ class Tree final : public ValueObject {
   Tree(const Tree& other);
 
   [[nodiscard]] Value view(NodeId id = 0) const { return nodes_[id].view(); }
+  [[nodiscard]] std::size_t node_count() const { return nodes_.size(); }
   [[nodiscard]] NodeId id_of(const Value& node) const {
     return static_cast<NodeId>(&node.node() - nodes_.data());
   }
@@ -31,6 +33,14 @@ class Tree final : public ValueObject {
   // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise
   // returns null.
   [[nodiscard]] char* extend(NodeId id, std::size_t position, std::size_t bytes);
+
+  // Adds a node, which the caller must either refer to in a child of `parent`, or free.
+  NodeId add_node(NodeId parent, const Value& packed);
+  void free_node(NodeId id);
+  // Appends the only child of a run, or replaces the member that has its name. A large child is not copied.
+  void put(NodeId id, Run child);
+  // Frees the spare capacity of a node, and for the root also that of the table of nodes.
+  void shrink_to_fit(NodeId id);
 
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override { return std::make_unique<Tree>(*this); }
   [[nodiscard]] std::size_t memory() const override;
@@ -46,8 +56,6 @@ class Tree final : public ValueObject {
  private:
   template <typename Change>
   void change_node(NodeId id, Change&& change);
-  NodeId add_node(NodeId parent, const Value& packed);
-  void free_node(NodeId id);
   void forget_children(NodeId id, std::size_t position, std::size_t count);
 
   std::vector<Node> nodes_;
@@ -57,5 +65,9 @@ class Tree final : public ValueObject {
   std::size_t node_memory_ = 0;
   std::size_t runs_ = 0;
 };
+
+// These are store_document() for a document that already has its stored form. `own` is as in Entry::create().
+[[nodiscard]] Entry* store_tree(std::string_view key, Entry* entry, std::unique_ptr<Tree> tree);
+[[nodiscard]] Entry* store_packed(std::string_view key, Entry* entry, std::string_view bytes, OwnedBytes own);
 
 }  // namespace skein::json

@@ -31,6 +31,7 @@ class HashBuilder final : public ValueBuilder {
     }
     HashEditor hash(target.key, hash_.release(), *target.rules);
     const bool is_new = hash.put(field_, text);
+    release_if_long(field_);
     hash_.reset(hash.entry());
     return is_new || !target.refuses_twice ? nullptr : kFieldTwice;
   }

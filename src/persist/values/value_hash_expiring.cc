@@ -47,7 +47,11 @@ class RedisTtlBuilder final : public ExpiringHashBuilder {
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     packed::Element::Scratch scratch;
     switch (value_at_ - index) {
-      case 0: return put(target, field_, part.text(scratch), expiry_);
+      case 0: {
+        const char* const problem = put(target, field_, part.text(scratch), expiry_);
+        release_if_long(field_);
+        return problem;
+      }
       case 1: field_ = part.text(scratch); return nullptr;
       case 2: return take_distance(part.number);
       case 3: return nullptr;
@@ -108,7 +112,11 @@ class ValkeyTtlBuilder final : public ExpiringHashBuilder {
     if (index == 2 && target.keep) value_ = part.text(scratch);
     if (index != 3) return nullptr;
     const auto time = load_le<std::int64_t>(part.bytes.data());
-    return put(target, field_, value_, time != -1 ? std::optional(UnixMillis{time}) : std::nullopt);
+    const char* const problem =
+        put(target, field_, value_, time != -1 ? std::optional(UnixMillis{time}) : std::nullopt);
+    release_if_long(field_);
+    release_if_long(value_);
+    return problem;
   }
 
  private:

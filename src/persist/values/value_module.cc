@@ -39,11 +39,13 @@ class ModuleValueBuilder final : public ValueBuilder {
   void begin() override {
     layout_.begin();
     loader_.reset();
+    is_held_ = false;
   }
   const char* take(const ValueTarget& target, std::size_t index, const PartValue& part) override {
     if (const char* problem = layout_.take(target, index, part)) return problem;
     if (index == kIdIndex) {
-      choose_loader(part.number);
+      choose_loader(part.number, *target.rules);
+      keeps_ = target.keep;
     } else if (index == kOpcodeIndex) {
       opcode_ = part.number;
     } else if (loader_ != nullptr) {
@@ -52,12 +54,20 @@ class ModuleValueBuilder final : public ValueBuilder {
     return nullptr;
   }
   [[nodiscard]] bool reads_strings() const override { return is_held(); }
+  [[nodiscard]] bool accepts_pieces() const override { return loader_->accepts_pieces(); }
+  const char* take_piece(std::string_view piece) override {
+    return loader_->take({.kind = ModuleItem::Kind::kString, .string = piece, .continues = true});
+  }
   bool goes_on(std::size_t index) override { return layout_.goes_on(index); }
-  const char* end() override { return is_held() ? skip_if_unsupported(loader_->end()) : nullptr; }
-  [[nodiscard]] bool is_held() const override { return loader_ != nullptr; }
+  const char* end() override {
+    const char* const problem = is_held() ? skip_if_unsupported(loader_->end()) : nullptr;
+    if (!keeps_) loader_.reset();
+    return problem;
+  }
+  [[nodiscard]] bool is_held() const override { return is_held_; }
   [[nodiscard]] bool is_empty() const override { return false; }
   OwnedEntry finish(const ValueTarget& target) override {
-    return expiring(loader_->finish(target.key, *target.rules), target);
+    return expiring(std::exchange(loader_, nullptr)->finish(target.key), target);
   }
   [[nodiscard]] std::string module() const override { return layout_.module(); }
 
@@ -66,9 +76,10 @@ class ModuleValueBuilder final : public ValueBuilder {
   static constexpr std::size_t kIdIndex = 0;
   static constexpr std::size_t kOpcodeIndex = 2;
 
-  void choose_loader(std::uint64_t id) {
+  void choose_loader(std::uint64_t id, const ValueRules& rules) {
     const auto version = static_cast<unsigned>(id % (1U << kModuleVersionBits));
-    if (const auto index = module_of_id(id)) loader_ = module_type(*index).make_loader(version);
+    if (const auto index = module_of_id(id)) loader_ = module_type(*index).make_loader(version, rules);
+    is_held_ = loader_ != nullptr;
   }
 
   const char* take_operand(const PartValue& part) {
@@ -86,11 +97,14 @@ class ModuleValueBuilder final : public ValueBuilder {
   const char* skip_if_unsupported(const char* problem) {
     if (problem != std::data(kUnsupportedModuleValue)) return problem;
     loader_.reset();
+    is_held_ = false;
     return nullptr;
   }
 
   ModuleSkipper layout_{kModuleData};
   std::unique_ptr<ModuleLoader> loader_;  // Null if the value is being skipped.
+  bool is_held_ = false;
+  bool keeps_ = false;
   std::uint64_t opcode_ = kEndOfItems;
 };
 

@@ -3,6 +3,8 @@
 #include <skein/base/assert.h>
 #include <skein/keyspace/packed/listpack.h>
 
+#include "rdb_format.h"
+
 namespace skein::rdb {
 
 namespace {
@@ -85,7 +87,52 @@ void ValueReader::begin(Shape shape, ValueBuilder& builder, const ValueTarget& t
   reads_strings_ = builder.reads_strings();
   target_ = target;
   next_ = depth_ = 0;
+  long_.reset();
   builder.begin();
+}
+
+// Returns whether `bytes` start or continue a long string. One that is known to be truncated does not count.
+inline bool ValueReader::is_long_string(std::string_view bytes, bool is_all) const {
+  if (long_ != nullptr) return true;
+  if (bytes.empty() || static_cast<std::uint8_t>(bytes[0]) < kLength32) [[likely]]
+    return false;
+  const StringHead head = read_string_head(bytes, 0);
+  if (head.found != Found::kWhole || std::max(head.size, head.plain) <= LongString::kThreshold) return false;
+  const Found found = Extent().pass_string(bytes);
+  return found == Found::kWhole || (found == Found::kMore && !is_all);
+}
+
+ValueReader::Look ValueReader::take_long_string(std::string_view bytes) {
+  if (long_ == nullptr) {
+    const StringHead head = read_string_head(bytes, 0);
+    long_ = std::make_unique<LongString>(head);
+    bytes.remove_prefix(head.body_at);
+    taken_ += head.body_at;
+  }
+  bytes = long_->advance(bytes);
+  taken_ += bytes.size();
+  wanted_ = 1;
+  const bool has_builder = from_string_ == nullptr;
+  const char* problem = nullptr;
+  PartValue value;
+  if (has_builder && !reads_strings_) {
+    value.number = long_->is_compressed() ? long_->size() : 0;
+  } else if (has_builder && builder_->accepts_pieces()) {
+    problem = long_->decode(bytes, [this](std::string_view piece) { return builder_->take_piece(piece); });
+  } else if (!long_->is_compressed() && bytes.size() == long_->size()) {
+    value.bytes = bytes;
+  } else {
+    problem = long_->collect(bytes);
+    value.bytes = long_->collected();
+  }
+  if (problem == nullptr) {
+    if (!long_->is_complete()) return Look::kMore;
+    problem = has_builder ? builder_->take(target_, next_++, value) : from_string_(target_, value, made_);
+  }
+  long_.reset();
+  if (problem == nullptr) return Look::kWhole;
+  problem_ = problem;
+  return Look::kDamaged;
 }
 
 ValueReader::Look ValueReader::take_parts(std::string_view bytes, bool is_all) {
@@ -103,6 +150,8 @@ ValueReader::Look ValueReader::take_parts(std::string_view bytes, bool is_all) {
 // Nearly all of them are there whole, so they are read before anybody asks how far they reach.
 ValueReader::Look ValueReader::take_string(std::string_view bytes, bool is_all) {
   taken_ = 0;
+  if (is_long_string(bytes, is_all)) [[unlikely]]
+    return take_long_string(bytes);
   Reader reader(bytes, scratch_);
   const auto string = reader.string();
   if (!string) [[unlikely]] {
@@ -181,6 +230,8 @@ ValueReader::Look ValueReader::take_part(std::string_view bytes, bool is_all) {
     reads_strings_ = builder_->reads_strings();
     return Look::kWhole;
   }
+  if (part.kind == Part::Kind::kString && is_long_string(bytes, is_all)) [[unlikely]]
+    return take_long_string(bytes);
   if (!is_all) {
     Extent extent;
     if (find_end(extent, bytes, part) == Found::kMore) {

@@ -19,6 +19,7 @@
 #include <skein/keyspace/entry.h>
 #include <skein/keyspace/value_rules.h>
 
+#include "long_string.h"
 #include "losses.h"
 #include "rdb_reader.h"
 
@@ -58,6 +59,11 @@ struct PartValue {
     return integer ? std::string_view{scratch.data(), write_int64(scratch.data(), *integer)} : bytes;
   }
 };
+
+// A builder calls this once it has used its copy of a part, so that a long copy does not outlast its element.
+inline void release_if_long(std::string& copy) {
+  if (copy.capacity() > LongString::kThreshold) std::string().swap(copy);
+}
 
 inline constexpr const char* kFieldTwice = "duplicate field";
 inline constexpr const char* kMemberTwice = "duplicate member";
@@ -123,6 +129,10 @@ class ValueBuilder {
   // False: strings are not unpacked for it, and come without bytes; a compressed one has its unpacked size in
   // `number`. It is asked again at each kWhile part.
   [[nodiscard]] virtual bool reads_strings() const { return true; }
+  // If this returns true, a long string goes to take_piece() as it arrives, and take() then gets an empty
+  // one.
+  [[nodiscard]] virtual bool accepts_pieces() const { return false; }
+  [[nodiscard]] virtual const char* take_piece(std::string_view /*piece*/) { return nullptr; }
   // Asked at a kWhile part, before each round. A round takes a byte at least.
   [[nodiscard]] virtual bool goes_on(std::size_t /*index*/) { return false; }
   // All parts have come. Null, or what is wrong with them together.
@@ -166,6 +176,7 @@ class ValueReader {
     from_string_ = from_string;
     target_ = target;
     made_.is_empty = false;
+    long_.reset();
   }
   // How much memory the strings of a whole value take once they are unpacked, or as far as it can be read.
   // From a kWhile part on, the most that the bytes can unpack to.
@@ -212,6 +223,8 @@ class ValueReader {
 
   [[nodiscard]] Look take_string(std::string_view bytes, bool is_all);
   [[nodiscard]] Look take_parts(std::string_view bytes, bool is_all);
+  [[nodiscard]] bool is_long_string(std::string_view bytes, bool is_all) const;
+  [[nodiscard]] Look take_long_string(std::string_view bytes);
   [[nodiscard]] bool is_at_end();
   template <typename Visit>
   std::size_t walk_parts(std::string_view bytes, Visit&& visit);
@@ -220,7 +233,8 @@ class ValueReader {
 
   Scratch& scratch_;
   FromString from_string_ = nullptr;
-  Made made_;  // by it
+  Made made_;                         // by it
+  std::unique_ptr<LongString> long_;  // The long string that is being read, if any.
   Shape shape_;
   ValueBuilder* builder_ = nullptr;
   bool reads_strings_ = true;  // the builder

@@ -29,7 +29,7 @@ class ZsetBuilder final : public ValueBuilder {
     is_empty_ = false;
     if (index == 1) {
       packed::Element::Scratch scratch;
-      member_ = part.text(scratch);
+      if (target.keep) member_ = part.text(scratch);
       return nullptr;
     }
     const auto score =
@@ -39,6 +39,7 @@ class ZsetBuilder final : public ValueBuilder {
     ZsetEditor set(target.key, set_.release(), *target.rules);
     if (set.entry() == nullptr) set.unpack(expected_);
     const auto put = set.put(member_, *score);
+    release_if_long(member_);
     set_.reset(set.entry());
     return put == SortedSet::Put::kAdded || !target.refuses_twice ? nullptr : kMemberTwice;
   }

@@ -82,7 +82,7 @@ class Limits(ModuleTest):
     def test_regular_expressions(self):
         self.store(text(["a" * 100_000]))
         self.assertEqual(0, self.node.ask("JSON.DEL", "k", '$[?(@=~"(a+)+b")]'))
-        self.refuses("more than 1 MB", "DEL", r'$[?(@=~"\pL{1000}")]')
+        self.refuses("more than 1 MB", "DEL", '$[?(@=~"' + ".{1000}a" * 20 + '")]')
         self.refuses("more than 1 MB", "DEL", '$[?(@=~"' + r"\pL" * 20_000 + '")]')
         self.refuses("too many steps", "DEL", '$[?(@=~"' + "[ab]{1000}a?" * 20 + 'c")]')
         self.store(text([f"{i}.{{900}}" for i in range(5000)]))
@@ -123,16 +123,37 @@ class Limits(ModuleTest):
         self.node.ask("JSON.ARRAPPEND", "k", "a", 1)
         self.assertEqual(MIB, len(self.node.ask("JSON.GET", "k")))
 
+    def test_a_long_document_is_stored_like_a_short_one(self):
+        document = text({"a": [{"b": "é" * 100}] * 4000})
+        self.store("1")
+        self.node.ask("EXPIRE", "k", 9999)
+        self.refuses("invalid JSON", "SET", "$", document[:-1])
+        self.refuses("recursion limit", "SET", "$", "[" * 125 + document + "]" * 125)
+        self.assertIsNone(self.node.ask("JSON.SET", "k", "$", document, "NX"))
+        self.node.ask("JSON.MSET", "k", ".", document, "k", "$", document)
+        self.assertEqual(json.loads(document), json.loads(self.node.ask("JSON.GET", "k")))
+        self.assertGreater(self.node.ask("TTL", "k"), 0)
+        self.assertEqual(4000, self.node.ask("JSON.DEL", "k", "$..b"))
+
     def test_the_parser_does_not_keep_large_buffers(self):
         before = int(self.node.info()["used_memory"])
         self.store(" " * (4 * MIB) + "1")
         self.assertLess(int(self.node.info()["used_memory"]), before + 6 * MIB)
         if self.is_capped:
-            self.refuses("OOM", "SET", "$", " " * (40 * MIB) + "1")
-            source = self.server()
-            source.ask("JSON.SET", "k", "$", text("x" * (40 * MIB)))
-            self.assert_error("(ERR|OOM)", self.node, "RESTORE", "k", 0, source.ask("DUMP", "k"), "REPLACE")
-            self.assertEqual(b"1", self.node.ask("JSON.GET", "k"))
+            self.refuses("OOM", "MERGE", "$", " " * (40 * MIB) + "1")
+
+    def test_a_long_document_needs_no_more_than_twice_its_memory(self):
+        source = self.server()
+        source.ask("JSON.SET", "k", "$", text(["x" * 1000] * 30_000))
+        self.node.ask("RESTORE", "k", 0, source.ask("DUMP", "k"))
+        self.assertEqual(30_000, self.node.ask("JSON.ARRLEN", "k"))
+        if not self.is_capped:
+            return
+        # When memory runs out, the server must refuse a document instead of exiting.
+        with self.node.connect() as client:
+            document = text(["x" * 1000] * 5000)
+            replies = (client.request("JSON.SET", key, "$", document) for key in range(100))
+            self.assertRegex(next(reply for reply in replies if reply != b"+OK\r\n"), b"^-OOM")
 
 
 class Effects(ModuleTest):

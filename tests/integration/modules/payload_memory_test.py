@@ -30,7 +30,7 @@ class PayloadMemory(ModuleTest):
         for _ in range(25):
             source.ask("JSON.STRAPPEND", "k", "$", '"' + r"\u0001" * 200_000 + '"')
         payload = self.check_under_cap(source, 40, "DUMP", "k")
-        self.check_under_cap(target, 100, "RESTORE", "k", 0, payload)
+        self.check_under_cap(target, 40, "RESTORE", "k", 0, payload)
         self.assertEqual(5_000_000, target.ask("JSON.STRLEN", "k"))
 
 

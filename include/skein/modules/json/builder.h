@@ -11,6 +11,8 @@ class Builder {
   // Returns the first value, which must be complete. The view is valid until something is added.
   [[nodiscard]] Value value() const { return Value::unpack(out_.view().data()); }
   [[nodiscard]] std::string_view bytes() const { return out_.view(); }
+  // Discards what was added since bytes() had this size.
+  void truncate(std::size_t size) { out_.truncate(size); }
   void reserve(std::size_t bytes) { out_.spare(bytes); }
 
   // Adds a copy of a value in either form. The name of a member is added as a string, before its value.

@@ -23,6 +23,11 @@ std::size_t depth_limit(const Call& call) {
   return sender_of(call) == Sender::kClient ? kMaxDepth : kMaxLoadedDepth;
 }
 
+bool is_parsed(Call& call, const char* error) {
+  if (error == std::data(kNoMemoryToParse)) return refuse(call, errors::kOutOfMemory);
+  return error == nullptr || refuse(call, concat({"ERR invalid JSON: ", error}));
+}
+
 // Measures texts only if the document may be near the limit. A document above the limit may still shrink.
 bool exceeds_text_limit(const Entry* entry, const Growth& growth, std::size_t limit) {
   const auto added_with = [&](std::size_t each) { return Integer{each} * growth.copies + growth.other_text; };
@@ -46,7 +51,17 @@ bool Input::parse(Call& call, std::size_t position) {
     return refuse(call, errors::kOutOfMemory);
   const ParseOutcome outcome = parse_text(text, depth_limit(call), packed);
   depth = std::max(depth, outcome.depth);
-  return outcome.error == nullptr || refuse(call, concat({"ERR invalid JSON: ", outcome.error}));
+  return is_parsed(call, outcome.error);
+}
+
+bool Input::parse_document(Call& call, std::size_t position) {
+  const std::string_view text = call.arg(position);
+  if (text.size() <= kMaxUnstreamedText) return parse(call, position);
+  const bool may_refuse = sender_of(call) == Sender::kClient;
+  streamed = make_text_stream_parser({layout_of(call), depth_limit(call), may_refuse});
+  if (!is_parsed(call, streamed->feed(text, true))) return false;
+  // Propagating or saving the document takes another copy of its text.
+  return !may_refuse || can_allocate(text.size()) || refuse(call, errors::kOutOfMemory);
 }
 
 bool Input::parse_elements(Call& call, std::size_t first) {

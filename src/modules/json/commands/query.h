@@ -5,6 +5,7 @@
 #include <skein/command/call.h>
 #include <skein/modules/json/evaluator.h>
 #include <skein/modules/json/printer.h>
+#include <skein/modules/json/stream_parser.h>
 #include <skein/resp/key_errors.h>
 
 namespace skein::json {
@@ -20,8 +21,10 @@ inline bool refuse(Call& call, std::string_view error) {
   return false;
 }
 [[nodiscard]] inline Sender sender_of(const Call& call) {
-  return call.origin == CallOrigin::kPrimary ? Sender::kPrimary : Sender::kClient;
+  if (call.origin != CallOrigin::kPrimary) return Sender::kClient;
+  return call.session.id() != 0 ? Sender::kPrimary : Sender::kAof;  // The AOF's session has no client ID.
 }
+[[nodiscard]] inline Layout layout_of(const Call& call) { return {call.db().value_rules().hash_seed}; }
 // Returns the path at `position`, which defaults to the root in the legacy syntax.
 [[nodiscard]] inline std::string_view path_argument(const Call& call, std::size_t position) {
   return position < call.size() ? call.arg(position) : ".";
@@ -31,12 +34,16 @@ inline bool refuse(Call& call, std::string_view error) {
 // A parsed JSON argument.
 struct Input {
   Builder packed;
+  std::unique_ptr<StreamParser>
+      streamed;  // If this is set, it has the value, and the other members are unused.
   std::size_t depth = 0;
 
   [[nodiscard]] bool parse(Call& call, std::size_t position);
+  // Parses an argument that becomes a whole document. A long one is built directly in its stored form.
+  [[nodiscard]] bool parse_document(Call& call, std::size_t position);
   // Parses all arguments from `first` on as the elements of one array.
   [[nodiscard]] bool parse_elements(Call& call, std::size_t first);
-  [[nodiscard]] Value value() const { return packed.value(); }
+  [[nodiscard]] Value value() const { return streamed ? streamed->root() : packed.value(); }
 };
 
 // An upper bound for the effect of a write on its document.

@@ -62,8 +62,8 @@ class Assignment {
   void apply(Call& call, KeyEvent event) {
     if (action_ == Action::kStore) {
       if (options_.float_type != nullptr && call.effects != nullptr)
-        return write_document(call, position_, event, input_.packed, printed(input_.value()).text());
-      return write_document(call, position_, event, input_.packed, call.arg(position_ + 2));
+        return write_document(call, position_, event, input_, printed(input_.value()).text());
+      return write_document(call, position_, event, input_, call.arg(position_ + 2));
     }
     if (action_ == Action::kNothing) return;
     Writer::run(call, position_, event, [&](Writer& writer) {
@@ -79,6 +79,9 @@ class Assignment {
   enum class Action : std::uint8_t { kNothing, kStore, kReplace, kMerge, kAddMember };
 
   bool parse_value(Call& call) {
+    const std::string_view path = call.arg(position_ + 1);
+    if ((path == "$" || path == ".") && !options_.merges && options_.float_type == nullptr)
+      return input_.parse_document(call, position_ + 2);
     if (!input_.parse(call, position_ + 2)) return false;
     if (options_.float_type == nullptr) return true;
     Builder rounded;

@@ -8,12 +8,6 @@
 
 namespace skein::json {
 
-namespace {
-
-Layout layout_of(const Call& call) { return {call.db().value_rules().hash_seed}; }
-
-}  // namespace
-
 Writer::Writer(Call& call, std::string_view key, Entry* entry)
     : call_(call), key_(key), editor_(entry, layout_of(call)) {}
 
@@ -126,11 +120,12 @@ void Writer::propagate() {
   }
 }
 
-void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document,
+void write_document(Call& call, std::size_t position, KeyEvent event, Input& document,
                     std::string_view text) {
   const KeyRef key = call.key(position);
   call.db().overwrite(key, event, [&](Entry* entry) {
-    return store_document(key.bytes, entry, document, layout_of(call));
+    return document.streamed ? document.streamed->store(key.bytes, entry)
+                             : store_document(key.bytes, entry, document.packed, layout_of(call));
   });
   call.propagate({"JSON.SET", key.bytes, "$", text});
 }

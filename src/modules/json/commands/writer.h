@@ -7,6 +7,8 @@
 #include <skein/command/call.h>
 #include <skein/modules/json/document.h>
 
+#include "query.h"
+
 namespace skein::json {
 
 class Writer {
@@ -51,8 +53,7 @@ class Writer {
 
 // Replaces or creates the whole document at an argument position, and propagates that. `text` is its JSON
 // text.
-void write_document(Call& call, std::size_t position, KeyEvent event, const Builder& document,
-                    std::string_view text);
+void write_document(Call& call, std::size_t position, KeyEvent event, Input& document, std::string_view text);
 void delete_document(Call& call, std::size_t position, KeyEvent event);
 
 }  // namespace skein::json
