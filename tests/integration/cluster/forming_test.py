@@ -129,6 +129,40 @@ class ByItself(Forming):
         used.ask("CLUSTER", "RESET")
         self.wait_formed(replicas=0)
 
+    def test_a_seed_that_owns_all_slots_says_why_it_waits(self):
+        self.prepare(3)
+        *others, used = self.start_from_dumps([f"{{{tag_of_slot(slot)}}}" for slot in range(16384)])
+
+        def wait_for_reason(server, reason):
+            wait_until(lambda: reason in obstacle(server), 15, f"the finding: {reason}")
+            self.assertIn(reason, server.info("cluster")["cluster_forming_wait"])
+
+        for server in (used, *others):
+            wait_for_reason(server, "leave no slots for the other shards")
+        used.ask("CLUSTER", "DELSLOTSRANGE", 0, 16383)
+        wait_for_reason(used, "this node has keys")
+        used.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        used.ask("FLUSHALL")
+        wait_for_reason(used, "has no keys, but still owns slots")
+        wait_until(lambda: "still owns slots. Fix: CLUSTER RESET" in used.log(), 15, "the reason in the log")
+        used.ask("CLUSTER", "RESET")
+        self.wait_formed(replicas=0)
+        wait_until(lambda: not any(map(obstacle, self.cluster.servers)), 15, "the findings to end")
+
+    def test_a_seed_that_is_loading_says_so(self):
+        self.prepare(3, **{"key-load-delay": 10000, "loading-process-events-interval-bytes": 1024})
+        with Server() as former:
+            former.ask("MSET", *(word for number in range(3000) for word in (f"{{a}}{number}", os.urandom(2000))))
+            former.ask("SAVE")
+            slow = Server(port=self.places[0][1], **self.cluster.options)
+            self.cluster.servers.append(slow)
+            (slow.folder / "dump.rdb").write_bytes((former.folder / "dump.rdb").read_bytes())
+        slow.launch()
+        wait_until(lambda: "this node is still loading" in slow.log(), 15, "the reason in the log")
+        self.assertIn("still loading", slow.info("cluster")["cluster_forming_wait"])
+        slow.ask("CONFIG", "SET", "key-load-delay", 0)
+        wait_until(lambda: "do not answer" in slow.info("cluster")["cluster_forming_wait"], 15, "the next reason")
+
     def test_a_seed_of_another_cluster_is_left_alone(self):
         with Cluster(count=3) as other:
             other.create(replicas=0)

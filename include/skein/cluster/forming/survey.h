@@ -71,7 +71,8 @@ struct SurveyFinding {
 
 // The advice to the operator when a node cannot join or form a cluster because it already has keys.
 inline constexpr std::string_view kRestoreAdvice =
-    "move the RDB files into one directory, restart these nodes without data, and load the files with "
+    "stop these nodes with SHUTDOWN SAVE, move their RDB files into one directory, restart them without data "
+    "files and nodes.conf, and load the RDB files with "
     "skein-server --restore HOST:PORT DIRECTORY";
 
 // Returns the reply of this node, if it has answered the query. Otherwise returns null.

@@ -73,11 +73,17 @@ Findings minority(const Patient& p) {
            std::move(cure)}};
 }
 
+// A node that waits may already own all slots, if it has loaded the dump of a standalone server.
+Findings cluster_not_formed(const Patient& p) {
+  if (p.not_formed == nullptr) return {};
+  return {{Ailment::kNotFormed,
+           fmt::format("the {} is not formed yet: {}", p.settings.kind_name(), p.not_formed->reason),
+           p.not_formed->cure}};
+}
+
 Findings slots_without_owner(const Patient& p) {
   if (p.topology.assigned_slots() == kSlotCount) return {};  // INFO asks often
-  if (p.not_formed != nullptr)
-    return {
-        {Ailment::kNotFormed, "the cluster is not formed yet: " + p.not_formed->reason, p.not_formed->cure}};
+  if (p.not_formed != nullptr) return {};
   SlotBitmap unowned;
   for (std::uint16_t s = 0; s < kSlotCount; ++s) {
     if (p.topology.owner({s}).is_none()) unowned.set({s});
@@ -298,9 +304,9 @@ Findings low_node_timeout(const Patient& p) {
 
 Findings examine_service(const Patient& patient) {
   constexpr Examination kExaminations[] = {
-      state_fail,         minority,         slots_without_owner, failed_primaries,
-      holding_back,       no_write_lease,   equal_epochs,        too_few_primaries,
-      failed_nodes_known, low_node_timeout, deferred_forgets,
+      state_fail,        minority,           cluster_not_formed, slots_without_owner,
+      failed_primaries,  holding_back,       no_write_lease,     equal_epochs,
+      too_few_primaries, failed_nodes_known, low_node_timeout,   deferred_forgets,
   };
   return collect(kExaminations, patient);
 }

@@ -226,7 +226,8 @@ void Forming::advance(Now now) {
 }
 
 void Forming::seek(Now now) {
-  if (!own_status().is_free() || learn_plan(now)) return;
+  if (!own_status().is_free()) return note_obstacle(find_data_obstacle(), now);
+  if (learn_plan(now)) return;
   const auto survey = uses_.seeds.survey();
   forming::ClusterSpec wish = is_manual() ? request_->wish : settings_.wish;
   wish.seeds = seeds_to_ask(now.mono);
@@ -542,9 +543,23 @@ std::optional<forming::SurveyFinding> Forming::find_own_obstacle(bool is_alone, 
   }
   if (state_.stage == Stage::kJoining)
     return {{SurveyVerdict::kInProgress, "the seeds do not know this node yet", "open its bus port to them"}};
+  // With a single seed, a node that was given slots by hand is a complete cluster.
+  const bool expects_others = settings_.wish.seeds.size() > 1 || settings_.wish.shards > 1;
+  if (is_automatic() && expects_others && count_members() == 1) return find_data_obstacle();
   if (!is_alone || settings_.wish.seeds.empty() || is_standalone(shared_.group_state)) return std::nullopt;
   return {{SurveyVerdict::kNotASeed, "this node has left a cluster, so automatic joining is off",
            "CLUSTER BOOTSTRAP COMMIT"}};
+}
+
+std::optional<forming::SurveyFinding> Forming::find_data_obstacle() const {
+  if (!data_.is_whole)
+    return {{SurveyVerdict::kLoading, "this node is still loading its dataset",
+             "none: wait for loading to finish"}};
+  if (keys_.total_keys() > 0)
+    return {{SurveyVerdict::kHasData, "this node has keys", std::string(forming::kRestoreAdvice)}};
+  if (self().slot_count == 0) return std::nullopt;
+  return {{SurveyVerdict::kOtherCluster, "this node has no keys, but still owns slots",
+           "CLUSTER RESET here releases them"}};
 }
 
 std::vector<Diagnosis> Forming::findings() const {

@@ -126,6 +126,8 @@ class Forming final : public Part {
   template <typename Wanted>
   bool meet_seeds(Wanted&& wanted, MonoTime now);
   [[nodiscard]] std::optional<forming::SurveyFinding> find_own_obstacle(bool is_alone, MonoTime now) const;
+  // Returns why this node's own keys or slots keep it from forming or joining a cluster, if they do.
+  [[nodiscard]] std::optional<forming::SurveyFinding> find_data_obstacle() const;
   void note_obstacle(std::optional<forming::SurveyFinding> finding, Now now);
 
   // These are for replica groups, and are in forming_group.cc.

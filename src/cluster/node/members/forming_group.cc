@@ -49,7 +49,8 @@ bool Forming::would_lose_data_by_joining() const {
 void Forming::await_adoption(Now now) {
   using forming::AdoptionVerdict;
   planner_.stop();
-  if (!data_.is_whole || learn_plan(now)) return;
+  if (!data_.is_whole) return note_obstacle(find_data_obstacle(), now);
+  if (learn_plan(now)) return;
   const forming::Plan plan = state_.plan();
   const bool is_primary = plan.nodes.front().id == self().id;
   AdoptionVerdict verdict = forming::decide_adoption(state_, self().id, uses_.seeds.survey());
