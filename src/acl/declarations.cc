@@ -7,6 +7,7 @@
 #include <skein/acl/rules.h>
 #include <skein/base/assert.h>
 #include <skein/base/sha256.h>
+#include <skein/base/text.h>
 #include <skein/config/edited_text.h>
 #include <skein/config/parse.h>
 
@@ -37,6 +38,19 @@ std::vector<std::string_view> split_at(char separator, std::string_view text) {
     if (end == std::string_view::npos) return pieces;
     text.remove_prefix(end + 1);
   }
+}
+
+// Returns Redis's text for the error, and adds the cause if the rule or selector limits a user to some
+// databases, as Valkey 9.1 can.
+std::string explain_rule_error(RuleError error, std::string_view rule) {
+  if (rule.starts_with('(')) rule = rule.substr(1, rule.size() - 2);
+  const bool limits_databases = std::ranges::any_of(split_at(' ', rule), [](std::string_view word) {
+    return equals_ignore_case(word.substr(0, 3), "db=") || equals_ignore_case(word, "resetdbs");
+  });
+  return std::string(text_of(error)) +
+         (error == RuleError::kSyntax && limits_databases
+              ? " (Skein does not have Valkey's rules db= and resetdbs; use alldbs if the user may access every database)"
+              : "");
 }
 
 // Parses an ACL file line by line. The format has no quoting, and single spaces separate the rules. Error
@@ -83,7 +97,7 @@ class UserFileReader {
         errors += fmt::format("{}:{}: Error in applying operation '{}': {}. ", file_, number_, rule,
                               text_of(error));
       } else if (error != RuleError::kNone && !std::exchange(has_reported_error, true)) {
-        errors += fmt::format("{}:{}: {}. ", file_, number_, text_of(error));
+        errors += fmt::format("{}:{}: {}. ", file_, number_, explain_rule_error(error, rule));
       }
     }
   }
@@ -107,7 +121,7 @@ Result<User> read_user_line(const std::vector<std::string>& line, const RuleCont
     if (error == RuleError::kNone) continue;
     const std::string shown =
         error == RuleError::kUnknownName ? "'" + joined.rules[i] + "'" : std::to_string(i + 1);
-    return Error(fmt::format("Error in rule {}: {}", shown, text_of(error)));
+    return Error(fmt::format("Error in rule {}: {}", shown, explain_rule_error(error, joined.rules[i])));
   }
   return user;
 }

@@ -43,12 +43,13 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
   return lines;
 }
 
-Result<TakeoverReport> ask_server(const std::string& named, const Settings& settings) {
-  const auto target = parse_login(named, settings);
+Result<TakeoverReport> ask_server(const CommandLine& command_line, const Settings& settings) {
+  const auto target = parse_login(command_line.checked_server, settings);
   if (!target) return target.error();
   BlockingClient server;
   if (auto connected = server.connect(*target, target->address); !connected) return connected.error();
-  return check_takeover([&](const std::vector<AskedWords>& requests) { return server.ask(requests); });
+  return check_takeover([&](const std::vector<AskedWords>& requests) { return server.ask(requests); },
+                        !command_line.config_file.empty());
 }
 
 }  // namespace
@@ -65,7 +66,7 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
   const std::string here = DiskConfigFiles().directory();
   CheckedConfig checked = check_on_disk(command_line, standard_input, here);
   const Config config = checked.loaded ? checked.loaded->config : Config();
-  auto found = ask_server(command_line.checked_server, config.settings());
+  auto found = ask_server(command_line, config.settings());
   if (!found) {
     for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
     const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;

@@ -18,6 +18,7 @@
 #include <skein/keyspace/encoding.h>
 
 #include "library_check.h"
+#include "takeover_options.h"
 
 namespace skein {
 
@@ -47,7 +48,7 @@ std::string shown_word(std::string_view text) { return quote(text.substr(0, 100)
 
 class TakeoverCheck {
  public:
-  explicit TakeoverCheck(const Ask& ask) : ask_(ask) {}
+  TakeoverCheck(const Ask& ask, bool has_config_file) : ask_(ask), has_config_file_(has_config_file) {}
 
   Result<TakeoverReport> run() {
     const auto info = ask_({{"INFO", "everything"}});
@@ -57,23 +58,26 @@ class TakeoverCheck {
     info_ = fields_in(info->front().text);
     const bool is_valkey = info_.contains("valkey_version");
     const std::string mode = info_[info_.contains("server_mode") ? "server_mode" : "redis_mode"];
-    found_.server = fmt::format("{} {}, mode {}", is_valkey ? "Valkey" : "Redis",
-                                info_[is_valkey ? "valkey_version" : "redis_version"], mode);
+    const std::string& version = info_[is_valkey ? "valkey_version" : "redis_version"];
+    peer_ = {is_valkey, parse_release_number(version)};
+    found_.server = fmt::format("{} {}, mode {}", is_valkey ? "Valkey" : "Redis", version, mode);
     found_.config_file = info_["config_file"];
     found_.is_sentinel = mode == "sentinel";
+    check_options();
     if (found_.is_sentinel) return std::move(found_);
-    advise_version();
+    found_.start_options = start_options_for(peer_);
     check_commands();
     check_settings();
     check_users();
     check_functions();
     const bool has_modules = check_modules();
     if (mode == "cluster") check_cluster();
-    // Scan the keys only if the server may have unsupported types, which come from modules or arrays (ARSET).
+    // Scan the keys only for streams or unsupported types, which come from modules or arrays (ARSET).
     const auto arrays = ask_one({"COMMAND", "INFO", "ARSET"}, "");
-    if (has_modules || !arrays || (!arrays->parts.empty() && arrays->parts[0].kind != Reply::Kind::kNull))
+    if (has_modules || checks_streams_ || !arrays ||
+        (!arrays->parts.empty() && arrays->parts[0].kind != Reply::Kind::kNull))
       check_keys();
-    advise_modules(is_valkey);
+    advise_modules();
     return std::move(found_);
   }
 
@@ -90,17 +94,43 @@ class TakeoverCheck {
     return std::nullopt;
   }
 
-  // Recommends a redis-compat-version. Servers newer than 7.0 get 7.4, because most replies that differ
-  // between 7.0 and 7.4 changed in 7.2. This includes Valkey, which reports version 7.2.
-  void advise_version() {
-    const std::string& version = info_["redis_version"];
-    const bool is_older =
-        version.starts_with("7.0.") || parse_uint64(version.substr(0, version.find('.'))).value_or(0) < 7;
-    found_.compat_advice =
-        is_older
-            ? "Leave redis-compat-version unset (7.0), so that clients get the replies they know."
-            : "Add `redis-compat-version 7.4` to the configuration, because this server's replies are closer to "
-              "those of Redis 7.4 than to Skein's default of 7.0.";
+  [[nodiscard]] bool may_have_run(std::string_view command) const {
+    if (found_.is_sentinel) return command.starts_with("sentinel|");  // A Sentinel has no command statistics.
+    const auto figures = info_.find(fmt::format("cmdstat_{}", command));
+    return figures != info_.end() && first_value_in(figures->second) != "0";
+  }
+
+  void check_options() {
+    for (const UnsupportedOption& option : unsupported_options_of(peer_)) {
+      if (!may_have_run(option.command)) continue;
+      const std::string text =
+          fmt::format("command {}: Skein rejects it {}", quote(option.command), option.form);
+      switch (option.use) {
+        case UnsupportedOption::Use::kByApplications:
+          found_.unchecked.push_back(
+              text + ". Clients use this command, so look for that form in their code or in MONITOR");
+          break;
+        case UnsupportedOption::Use::kByOperators:
+          found_.notes.push_back(text + ". Check your administration scripts");
+          break;
+        case UnsupportedOption::Use::kShownByStreams:
+          found_.notes.push_back(text + ". This report names such a stream only if it still exists");
+          checks_streams_ = true;
+          break;
+      }
+    }
+  }
+
+  // Some settings cannot be changed on a running server, so a corrected file must be enough to pass.
+  void report_unsupported_setting(const std::string& text) {
+    if (has_config_file_) {
+      found_.notes.push_back(
+          text +
+          ". The running server has this value: make sure that nothing depends on it, and keep it out of Skein's command line");
+    } else {
+      found_.obstacles.push_back(
+          text + ". If nothing depends on it, pass a configuration file without it after the address");
+    }
   }
 
   void check_commands() {
@@ -141,21 +171,38 @@ class TakeoverCheck {
         if (const LaterValue* newer = find_later_value(row->name, std::span(&value, 1))) {
           found_.notes.push_back("setting " + newer->warning());
         } else if (auto set = config_.set(*row, value); !set) {
-          (tolerates_invalid_value(row->name) ? found_.notes : found_.obstacles)
-              .push_back(fmt::format("setting {}{}: {}", name,
-                                     row->is(kSensitive) ? "" : " " + shown_word(value),
-                                     set.error().message()));
+          const std::string text =
+              fmt::format("setting {}{}: {}", name, row->is(kSensitive) ? "" : " " + shown_word(value),
+                          set.error().message());
+          tolerates_invalid_value(row->name) ? found_.notes.push_back(text)
+                                             : report_unsupported_setting(text);
         }
       } else if (later == nullptr) {
         unknown.push_back(shown_word(name));
       } else if (judge_later_line(*later, std::span(&value, 1)) == LaterVerdict::kRefused) {
-        found_.obstacles.push_back(
+        report_unsupported_setting(
             fmt::format("setting {} {}: in Skein, {}", name, shown_word(value), later->lacking));
       }
     }
     if (!unknown.empty())
       found_.notes.push_back(
           fmt::format("unknown settings to omit from Skein's configuration: {}", fmt::join(unknown, ", ")));
+    if (config_->cluster_enabled && parse_uint64(all->field("cluster-databases")).value_or(1) > 1)
+      check_selected_databases();
+    if (const std::string_view codec = all->field("rdbcompression"); codec == "lz4" || codec == "zstd") {
+      found_.unchecked.push_back(fmt::format(
+          "data files: Skein cannot load those written with rdbcompression {}. Set it to yes, and run SAVE and, with an AOF, BGREWRITEAOF",
+          codec));
+    }
+  }
+
+  // A database can be in use although it has no keys at the moment.
+  void check_selected_databases() {
+    const auto clients = ask_one({"CLIENT", "LIST", "TYPE", "normal", "NOT-DB", "0"}, "databases in use");
+    if (!clients || clients->text.empty()) return;
+    found_.obstacles.push_back(fmt::format(
+        "{} clients have selected another database (CLIENT LIST NOT-DB 0): a Skein cluster has only database 0",
+        std::ranges::count(clients->text, '\n')));
   }
 
   void check_users() {
@@ -227,23 +274,23 @@ class TakeoverCheck {
     return has_types;
   }
 
-  void advise_modules(bool is_valkey) {
-    if (is_valkey && !written_modules_.empty()) {
+  void advise_modules() {
+    if (peer_.is_valkey && !written_modules_.empty()) {
       found_.obstacles.push_back(fmt::format(
           "{}: Skein cannot replicate them from or to Valkey, whose commands have other effects than Redis's. Stop the "
           "writers, and start Skein on an RDB file of this server",
           written_modules_.values()));
     }
     if (const ModuleSet modules = used_modules_ | written_modules_; !modules.empty()) {
-      found_.notes.push_back(fmt::format(
-          "this server has {}: add `builtin-modules {}` to Skein's configuration, because their commands are off by default",
-          modules.values(), modules.names(" ")));
+      found_.start_options.push_back(
+          fmt::format("`--builtin-modules {}`, because this server has {}, whose commands are off by default",
+                      modules.names(" "), modules.values()));
     }
     for (const Directive& row : all_directives()) {
       if (!row.name.starts_with("bf-") || config_.is_default(row)) continue;
-      found_.notes.push_back(fmt::format(
-          "set `{} {}` in Skein before it replicates this server, because Redis does not propagate the defaults of a new filter",
-          row.name, config_.text(row)));
+      found_.start_options.push_back(
+          fmt::format("`--{} {}`, because Redis does not propagate the defaults of a new filter", row.name,
+                      config_.text(row)));
     }
   }
 
@@ -299,13 +346,42 @@ class TakeoverCheck {
       }
       const std::string& type = (*types)[i].text;
       if (const auto module = find_module(&BuiltinModule::type_name, type)) written_modules_.add(*module);
+      if (type == "stream" && checks_streams_) check_producers(keys[i].text);
       if (type != "none" && !parse_type_name(type))
         ++by_type.try_emplace(type, 0, keys[i].text).first->second.first;
     }
     return true;
   }
 
+  // Reports the first stream that has entries of an idempotent producer. The other streams are then skipped.
+  void check_producers(const std::string& key) {
+    const auto replies = ask_({{"XINFO", "STREAM", key}});
+    if (!replies || replies->front().kind == Reply::Kind::kError) {
+      const std::string& error = replies ? replies->front().text : replies.error().message();
+      if (error == "ERR no such key") return;
+      found_.unchecked.push_back("streams: XINFO failed with " + shown_word(error));
+      checks_streams_ = false;
+      return;
+    }
+    const std::vector<Reply>& fields = replies->front().parts;
+    const auto has = [&](std::string_view name) {
+      const auto field = std::ranges::find(fields, name, &Reply::text);
+      return fields.end() - field > 1 && field[1].number > 0;
+    };
+    if (!has("iids-added")) return;
+    // Redis tracks an ID only for the stream's IDMP-DURATION, but never resets the total.
+    const bool is_recent = has("iids-tracked");
+    (is_recent ? found_.obstacles : found_.unchecked)
+        .push_back(fmt::format(
+            "stream {} {} XADD with IDMP or IDMPAUTO, which Skein rejects. Check the producers of all streams",
+            shown_word(key), is_recent ? "receives" : "once received"));
+    checks_streams_ = false;
+  }
+
   const Ask& ask_;
+  const bool has_config_file_;
+  PeerRelease peer_;
+  bool checks_streams_ = false;
   const CommandTable commands_{all_command_specs()};
   Config config_;  // Holds the settings of the server that is being checked.
   InfoFields info_;
@@ -316,7 +392,9 @@ class TakeoverCheck {
 
 }  // namespace
 
-Result<TakeoverReport> check_takeover(const Ask& ask) { return TakeoverCheck(ask).run(); }
+Result<TakeoverReport> check_takeover(const Ask& ask, bool has_config_file) {
+  return TakeoverCheck(ask, has_config_file).run();
+}
 
 std::string TakeoverReport::text() const {
   std::string text = server + "\n";
@@ -324,7 +402,15 @@ std::string TakeoverReport::text() const {
        {std::pair{"Blockers", &obstacles}, {"Not checked", &unchecked}, {"Notes", &notes}}) {
     if (!lines->empty()) text += fmt::format("\n{}:\n- {}\n", title, fmt::join(*lines, "\n- "));
   }
-  if (!compat_advice.empty()) text += "\n" + compat_advice + "\n";
+  if (!start_options.empty()) {
+    text += fmt::format(
+        "\nStart Skein with these command-line options:\n- {}\n"
+        "Keep them out of the configuration file, because this server would reject it after a rollback. "
+        "CONFIG REWRITE, which Sentinels also send, saves them there, so check the file before you roll back.\n",
+        fmt::join(start_options, "\n- "));
+  } else if (!is_sentinel) {
+    text += "\nLeave redis-compat-version unset (7.0), so that clients get the replies they know.\n";
+  }
   if (exit_code() == 0) text += "\nNothing was found that prevents Skein from replacing this server.\n";
   return text;
 }

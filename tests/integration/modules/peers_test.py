@@ -195,7 +195,7 @@ class OtherImplementations(PeerTest):
     def test_takeover_check(self):
         server = self.server(bf_initial_size=7)
         self.assert_creates(server)
-        self.assertRegex(self.check_takeover(server, 0), "(?s)`builtin-modules json bloom`.*`bf-initial-size 7`")
+        self.assertRegex(self.check_takeover(server, 0), "(?s)`--builtin-modules json bloom`.*`--bf-initial-size 7`")
         info = b"valkey_version:9.1.0\r\ncmdstat_json.set:calls=1\r\n"
         valkey = ScriptedServer({"INFO": b"$%d\r\n%s\r\n" % (len(info), info)})
         self.assertIn("JSON documents: Skein cannot replicate them from or to Valkey", self.check_takeover(valkey, 1))

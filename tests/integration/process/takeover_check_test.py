@@ -2,19 +2,22 @@
 """--check-takeover, and what clients are told of commands that later versions have."""
 
 import os
+import re
 import subprocess
 import sys
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, free_port, reference_binary, server_binary  # noqa: E402
+from modules.peers_test import ScriptedServer  # noqa: E402
+from testbed import Server, free_port, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.common_data import fill_common, holds_field_expiries, read_key  # noqa: E402
 from testbed.families import for_each, needs, newer_than_reference, release  # noqa: E402
-from testbed.resp import texts  # noqa: E402
+from testbed.resp import request_bytes, texts  # noqa: E402
 from testbed.tls import tls_server  # noqa: E402
 
 KEEP_THE_DEFAULT_VERSION = "Leave redis-compat-version unset"
-SELECT_THE_NEWER_VERSION = "Add `redis-compat-version 7.4`"
+SELECT_THE_NEWER_VERSION = "`--redis-compat-version 7.4`"
 
 
 def check(address, *words, **environment):
@@ -123,10 +126,37 @@ class AsItComes:
             with self.release.server(cluster_enabled=cluster) as server:
                 code, told = check(server.address)
                 self.assertEqual(0, code, told)
-                self.assertIn(KEEP_THE_DEFAULT_VERSION if self.release.version < (7, 2) else SELECT_THE_NEWER_VERSION, told)
+                self.assertEqual(self.release.version >= (7, 2), SELECT_THE_NEWER_VERSION in told)
+
+    def test_the_advice_allows_a_rollback(self):
+        expiries = holds_field_expiries(self.release)
+        with self.release.server() as server:
+            with server.connect() as client:
+                names = [*fill_common(client.ask, field_expiries=expiries), "boundary"]
+                client.ask("XADD", "boundary", "1-1", "f", "x" * 16378)
+                expected = [read_key(client.ask, name, expiries) for name in names]
+            advice = " ".join(re.findall(r"`(--.*?)`", check(server.address)[1])).split()
+            for binary, arguments in ((server_binary(), advice), (self.release.binary, ["--sanitize-dump-payload", "yes"])):
+                server.ask("SAVE")
+                server.terminate()
+                server.binary, server.arguments = binary, arguments
+                server.start()
+            with server.connect() as client:
+                self.assertEqual(expected, [read_key(client.ask, name, expiries) for name in names])
 
 
 class InUse(unittest.TestCase):
+    def assert_reports(self, status, text, *arguments):
+        code, output = check(*arguments)
+        self.assertEqual(status, code, output)
+        self.assertIn(text, output)
+
+    def scripted(self, info, *settings):
+        """Returns the address of an empty server with this INFO and these settings."""
+        replies = dict.fromkeys(("ACL", "FUNCTION", "MODULE", "COMMAND"), b"*0\r\n")
+        server = ScriptedServer(replies | {"INFO": f"${len(info)}\r\n{info}\r\n".encode(), "CONFIG": request_bytes(*settings)})
+        return f"{server.host}:{server.port}"
+
     @needs("redis-8.8")
     def test_types_commands_and_settings_of_redis(self):
         with release("redis-8.8").server(maxmemory_policy="allkeys-lrm") as server, server.connect() as client:
@@ -145,9 +175,57 @@ class InUse(unittest.TestCase):
     @needs("valkey-9.1")
     def test_databases_in_a_cluster_of_valkey(self):
         with release("valkey-9.1").server(cluster_enabled="yes", cluster_databases=4) as server:
-            self.assertIn('setting cluster-databases "4"', check(server.address)[1])
-            server.ask("ACL", "SETUSER", "ann", "db=1")
-            self.assertIn("users: ACL LIST:1", check(server.address)[1])
+            setting = 'setting cluster-databases "4"'
+            self.assert_reports(1, setting, server.address)
+            file = server.folder / "new.conf"
+            file.write_text(f"dir {server.folder}\ncluster-enabled yes\ncluster-databases 4\n")
+            self.assert_reports(1, "new.conf:3: cluster-databases", server.address, file)
+            file.write_text(f"dir {server.folder}\ncluster-enabled yes\n")
+            self.assert_reports(0, setting, server.address, file)
+            for rule in ("db=0", "resetdbs", "(+get db=1,2)"):
+                server.ask("ACL", "SETUSER", "ann", "reset", rule)
+                self.assert_reports(1, "rules db= and resetdbs", server.address, file)
+            server.ask("ACL", "SETUSER", "ann", "clearselectors", "db=0", "alldbs")
+            self.assert_reports(0, setting, server.address, file)
+            server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            with server.connect() as client:
+                client.ask("SELECT", 2)
+                self.assert_reports(1, "1 clients have selected another database", server.address, file)
+                wait_until(lambda: client.request("SET", "k", "v") == b"+OK\r\n", 15, "the node to serve")
+            self.assert_reports(1, "1 keys in db2", server.address, file)
+
+    @needs("redis-8.8")
+    def test_idempotent_producers(self):
+        with release("redis-8.8").server() as server:
+            server.ask("XADD", "jobs", "*", "f", "v")
+            self.assert_reports(0, 'command "xadd"', server.address)
+            server.ask("XADD", "jobs", "IDMPAUTO", "producer", "*", "f", "v")
+            self.assert_reports(1, 'stream "jobs" receives XADD with IDMP', server.address)
+            server.ask("XCFGSET", "jobs", "IDMP-DURATION", 1)  # This forgets the tracked IDs.
+            server.ask("CONFIG", "RESETSTAT")
+            server.ask("XADD", "jobs", "*", "f", "v")
+            self.assert_reports(2, 'stream "jobs" once received', server.address)
+            server.ask("ACL", "SETUSER", "default", "-xinfo")
+            self.assert_reports(2, "streams: XINFO failed", server.address)
+
+    def test_an_option_is_reported_only_if_the_server_has_it_and_the_command_is_used(self):
+        for version, command, calls, status in (("valkey_version:8.0.1", "bitcount", 1, 2), ("valkey_version:10.0.0", "geosearch", 1, 2),
+                                                ("valkey_version:9.0.0", "bitcount", 0, 0), ("valkey_version:8.1.0", "geosearch", 1, 0),
+                                                ("redis_version:8.8.0", "bitcount", 1, 0)):
+            with self.subTest(version=version, command=command):
+                address = self.scripted(f"{version}\r\ncmdstat_{command}:calls={calls}")
+                self.assert_reports(status, f'Not checked:\n- command "{command}"' if status else "Nothing was found", address)
+
+    def test_files_in_another_compression_are_not_approved(self):
+        self.assert_reports(2, "data files: Skein cannot load", self.scripted("valkey_version:9.2.0", "rdbcompression", "lz4"))
+
+    def test_a_database_rule_in_a_file_is_named(self):
+        with Server(reference_binary()) as redis:
+            file, users = redis.folder / "new.conf", redis.folder / "users.acl"
+            users.write_text("user ann on (+get db=1)\n")
+            for line in ("user ann on resetdbs", f"aclfile {users}"):
+                file.write_text(line + "\n")
+                self.assert_reports(1, "rules db= and resetdbs", redis.address, file)
 
     @needs("valkey-9.1")
     def test_a_library_that_does_not_load(self):
