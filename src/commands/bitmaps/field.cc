@@ -1,6 +1,9 @@
 // Implements BITFIELD and BITFIELD_RO.
 #include "family.h"
 
+#include <string>
+#include <vector>
+
 #include <skein/base/text.h>
 #include <skein/keyspace/values/bits.h>
 
@@ -22,6 +25,7 @@ struct FieldStep {
   std::uint64_t offset = 0;
   std::int64_t operand = 0;
   Overflow overflow = Overflow::kWrap;
+  std::size_t position = 0;  // The argument index of GET, SET or INCRBY.
 };
 
 // This type holds the sum of any two 64-bit integers without overflow.
@@ -94,7 +98,7 @@ std::optional<std::vector<FieldStep>> read_steps(Call& call) {
                          : op == FieldOp::kRead ? std::optional<std::int64_t>(0)
                                                 : call.integer(i + 3);
     if (!operand) return std::nullopt;
-    steps.push_back({op, *type, *offset, *operand, overflow});
+    steps.push_back({op, *type, *offset, *operand, overflow, i});
     i += op == FieldOp::kRead ? 2 : 3;
   }
   return steps;
@@ -124,6 +128,22 @@ bool write_bitfield(Call& call, const FieldStep& step, std::span<char> bytes) {
   return *after != before;
 }
 
+// If a SET saturated to the minimum of a signed field, propagates the command with that minimum as the value.
+// For a value near -2^63, Redis's range check overflows, and a Redis replica would store the maximum.
+void propagate_saturated(Call& call, std::span<const FieldStep> steps) {
+  std::vector<std::string> args;
+  for (const FieldStep& step : steps) {
+    if (step.overflow != Overflow::kSaturate || step.op != FieldOp::kWrite || !step.type.is_signed) continue;
+    const auto min = static_cast<std::int64_t>(-(Int128{1} << (step.type.bits - 1)));
+    if (step.operand >= min) continue;
+    if (args.empty()) args = std::vector<std::string>(call.arguments.begin(), call.arguments.end());
+    args[step.position + 3] = std::to_string(min);
+  }
+  if (args.empty()) return;
+  args[0] = "BITFIELD";
+  call.propagate(std::vector<std::string_view>(args.begin(), args.end()));
+}
+
 void bitfield(Call& call, bool is_read_only) {
   const auto steps = read_steps(call);
   if (!steps) return;
@@ -141,9 +161,9 @@ void bitfield(Call& call, bool is_read_only) {
     return;
   }
   if (is_read_only) return call.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
+  std::size_t changes = 0;
   edit_bits(call, (end + 7) / 8, [&](std::span<char> bytes, bool has_grown) {
     call.reply.array(steps->size());
-    std::size_t changes = 0;
     for (const FieldStep& step : *steps) {
       if (step.op == FieldOp::kRead) {
         reply_bitfield(call, step, {bytes.data(), bytes.size()});
@@ -153,6 +173,7 @@ void bitfield(Call& call, bool is_read_only) {
     }
     return has_grown ? std::max<std::size_t>(changes, 1) : changes;
   });
+  if (changes != 0 && call.effects != nullptr) propagate_saturated(call, *steps);
 }
 
 void bitfield(Call& call) { bitfield(call, false); }

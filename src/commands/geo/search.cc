@@ -4,6 +4,7 @@
 
 #include <memory_resource>
 
+#include <skein/command/handling/stored_zset.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
 #include <skein/resp/key_errors.h>
@@ -79,6 +80,8 @@ void reply_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const
   }
 }
 
+// The result is propagated by value. Servers differ in which of several equally distant members COUNT keeps,
+// and in how they round a distance, which also decides about members at the edge of the area.
 void store_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const GeoSearchOptions& options,
                        KeyEvent event) {
   const KeyRef target = call.key(options.target_at);
@@ -86,8 +89,11 @@ void store_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const
   members.reserve(locations.size());
   for (const GeoMatch& match : locations)
     members.push_back({options.stores_distance ? match.distance / options.unit : match.score, match.member});
+  const std::vector<ScoredMember> propagated =
+      call.effects != nullptr ? members : std::vector<ScoredMember>();
   OwnedEntry result(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  if (store_value(call, target, std::move(result), event, locations.size())) options.odd.propagate(call);
+  if (store_value(call, target, std::move(result), event, locations.size()))
+    propagate_zset(call, target.bytes, propagated);
   call.reply.integer(static_cast<std::int64_t>(locations.size()));
 }
 

@@ -47,12 +47,8 @@ class GeoSearchParser {
     return false;
   }
   [[nodiscard]] bool has_more(std::size_t at, std::size_t count) const { return call_.size() - at > count; }
-  void note_numbers(std::size_t at, std::size_t count) {
-    for (std::size_t i = at; i < at + count; ++i) options_.odd.note(call_, i);
-  }
 
   bool read_centre(std::size_t at) {
-    note_numbers(at, 2);
     const auto point = read_point(call_, at);
     if (point) options_.area.centre = *point;
     options_.has_centre = true;
@@ -67,7 +63,6 @@ class GeoSearchParser {
     return true;
   }
   bool read_radius(std::size_t at) {
-    note_numbers(at, 1);
     const auto radius = read_float(call_, at, "ERR need numeric radius");
     if (!radius) return false;
     if (*radius < 0) return refuse("ERR radius cannot be negative");
@@ -78,7 +73,6 @@ class GeoSearchParser {
     return true;
   }
   bool read_box(std::size_t at) {
-    note_numbers(at, 2);
     const auto width = read_float(call_, at, "ERR need numeric width");
     const auto height = width ? read_float(call_, at + 1, "ERR need numeric height") : std::nullopt;
     if (!height) return false;

@@ -5,7 +5,6 @@
 #include <optional>
 
 #include <skein/command/call.h>
-#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/keyspace/values/geohash.h>
 
 namespace skein {
@@ -32,7 +31,6 @@ struct GeoSearchOptions {
   bool any = false;
   std::size_t target_at = 0;  // The argument index of the destination key, or 0 if there is none.
   bool stores_distance = false;
-  NonstandardFloats odd;
 };
 
 // Parses the command's arguments. `source` is the source sorted set, or null if the key does not exist.

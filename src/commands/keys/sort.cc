@@ -40,6 +40,9 @@ struct SortOptions {
   // True if the command has a GET option, or a BY pattern that contains "*". A BY counts even if a later BY
   // overrides it.
   bool has_patterns = false;
+  // True if BY is repeated or a pattern contains a NUL byte. Neither is specified, and Redis reads both
+  // differently.
+  bool has_unspecified_patterns = false;
   bool is_descending = false;
   bool alpha = false;
   std::int64_t offset = 0;
@@ -54,7 +57,6 @@ struct SortOptions {
 struct SortElements {
   StringArena arena;
   std::vector<ScoredMember> all;  // The score is the weight of a numeric sort, and otherwise 0.
-  bool is_set = false;
   bool has_odd_weights = false;
 };
 
@@ -78,6 +80,10 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
   const bool may_read_others = !call.session.shuts(gate::kRights) ||
                                may_read_any_key_in(*call.session.user, call.command, call.arguments);
   SortOptions options;
+  const auto read_pattern = [&](std::size_t at) {
+    if (call.arg(at).find('\0') != std::string_view::npos) options.has_unspecified_patterns = true;
+    return call.arg(at);
+  };
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t more = call.size() - i - 1;
     if (call.is_word(i, "asc") || call.is_word(i, "desc")) {
@@ -94,7 +100,8 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
     } else if (may_store && more >= 1 && call.is_word(i, "store")) {
       options.target_at = ++i;
     } else if (more >= 1 && call.is_word(i, "by")) {
-      const std::string_view pattern = call.arg(++i);
+      const std::string_view pattern = read_pattern(++i);
+      if (options.by || options.keeps_order) options.has_unspecified_patterns = true;
       options.keeps_order = pattern.find('*') == std::string_view::npos;
       if (!options.keeps_order && is_cluster && !stays_in_slot(pattern, call.arg(1)))
         return refuse_in_cluster("BY");
@@ -103,7 +110,7 @@ std::optional<SortOptions> read_sort_options(Call& call, bool may_store) {
       options.by = options.keeps_order ? std::nullopt : std::optional(pattern);
       options.has_patterns = options.has_patterns || !options.keeps_order;
     } else if (more >= 1 && call.is_word(i, "get")) {
-      const std::string_view pattern = call.arg(++i);
+      const std::string_view pattern = read_pattern(++i);
       if (is_cluster && pattern != "#" && !stays_in_slot(pattern, call.arg(1)))
         return refuse_in_cluster("GET");
       if (!may_read_others)
@@ -361,8 +368,9 @@ void reply_sorted(Call& call, const SortOptions& options, std::span<const Scored
 // hexadecimal floats, and any replica would read expired hash fields that have not been deleted yet.
 bool must_propagate_result(const Call& call, const SortOptions& options, const SortElements& elements) {
   if (call.effects == nullptr) return false;
-  // Members with equal sort keys stay in the order of the set's hash table, which differs between servers.
-  if (elements.is_set && options.alpha && options.by) return true;
+  // An ALPHA sort does not break ties between weights, so their order depends on the sorting algorithm and on
+  // the order of a set's hash table.
+  if ((options.alpha && options.by) || options.has_unspecified_patterns) return true;
   return elements.has_odd_weights || (options.has_patterns && (call.keyspace.context().rules.cluster_mode ||
                                                                call.db().expiring_hashes() > 0));
 }
@@ -414,7 +422,6 @@ void sort(Call& call, bool may_store) {
     const ValueType type = entry->type();
     if (type != ValueType::kList && type != ValueType::kSet && type != ValueType::kZset)
       return call.reply.error(errors::kWrongType);
-    elements.is_set = type == ValueType::kSet;
     // A set's iteration order differs between servers, so force an ALPHA sort if the result is stored or used
     // by a script.
     if (options->keeps_order && type == ValueType::kSet && (options->target_at != 0 || call.is_of_script())) {

@@ -7,7 +7,7 @@
 
 #include "family.h"
 
-#include <skein/command/handling/effect_unit.h>
+#include <skein/command/handling/stored_zset.h>
 #include <skein/command/table/grammar.h>
 #include <skein/keyspace/set_algebra.h>
 
@@ -126,21 +126,6 @@ void reply_zset_result(Call& call, SetOperation operation) {
   for (const ScoredMember& one : result) reply_member(call, request->with_scores, one.member, one.score);
 }
 
-void propagate_result(Call& call, std::span<const ScoredMember> result) {
-  constexpr std::size_t kMembersPerCommand = 500;
-  const EffectUnit unit(call);
-  call.propagate({"DEL", call.arg(1)});
-  std::vector<std::array<char, kMaxDoubleText>> scores(std::min(result.size(), kMembersPerCommand));
-  for (std::size_t first = 0; first < result.size(); first += kMembersPerCommand) {
-    std::vector<std::string_view> args{"ZADD", call.arg(1)};
-    for (std::size_t i = first; i < std::min(first + kMembersPerCommand, result.size()); ++i) {
-      args.push_back(format_double(scores[i - first], result[i].score, DoubleFormat::kSeventeenDigits));
-      args.push_back(result[i].member);
-    }
-    call.propagate(args);
-  }
-}
-
 void store_zset_result(Call& call, SetOperation operation, KeyEvent event) {
   auto request = read_zset_request(call, 2, {.operation = operation, .stores = true});
   if (!request) return;
@@ -156,7 +141,7 @@ void store_zset_result(Call& call, SetOperation operation, KeyEvent event) {
   }
   OwnedEntry entry(create_zset(target.bytes, std::move(members), call.db().value_rules()));
   if (store_value(call, target, std::move(entry), event))
-    request->has_aggregate_count ? propagate_result(call, result) : request->odd.propagate(call);
+    request->has_aggregate_count ? propagate_zset(call, target.bytes, result) : request->odd.propagate(call);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 

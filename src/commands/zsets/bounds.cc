@@ -126,4 +126,14 @@ RankRange ZsetBounds::find(const ZsetView& set, bool backwards) const {
   return first < end ? RankRange{first, end - first} : RankRange{};
 }
 
+bool ZsetBounds::is_unspecified_for(const ZsetView& set) const {
+  if (by_ != RangeBy::kLex) return false;
+  const auto score_at = [&](std::size_t rank) {
+    double found = 0;
+    set.walk(rank, 1, false, [&](std::string_view, double score) { found = score; });
+    return found;
+  };
+  return score_at(0) != score_at(set.size() - 1);
+}
+
 }  // namespace skein

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include <skein/base/text.h>
 #include <skein/command/call.h>
 #include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/table/grammar.h>
@@ -17,6 +18,10 @@ enum class RangeBy : std::uint8_t { kRank, kScore, kLex };
 struct RankRange {
   std::size_t first = 0;
   std::size_t count = 0;
+
+  // Return the bounds as the arguments of a range by rank. The range must not be empty.
+  [[nodiscard]] Digits start() const { return Digits{static_cast<std::int64_t>(first)}; }
+  [[nodiscard]] Digits stop() const { return Digits{static_cast<std::int64_t>(first + count - 1)}; }
 };
 
 // The minimum and maximum of a sorted set range. They are parsed before the key is looked up.
@@ -29,6 +34,9 @@ class ZsetBounds {
   // Returns the ascending ranks of the members in the range. With `backwards`, rank bounds count from the
   // highest score, as in ZREVRANGE.
   [[nodiscard]] RankRange find(const ZsetView& set, bool backwards = false) const;
+  // Returns whether this is a lexicographic range and the scores differ. The result of find() then depends on
+  // the set's layout in memory, so a write must propagate the ranks instead of the bounds.
+  [[nodiscard]] bool is_unspecified_for(const ZsetView& set) const;
   [[nodiscard]] const NonstandardFloats& odd_numbers() const { return odd_; }
 
  private:

@@ -86,6 +86,11 @@ void walk_ranks(const ZsetView& set, const RankRange& range, bool backwards, Vis
     set.walk(backwards ? range.first + range.count - 1 : range.first, range.count, backwards, visit);
 }
 
+void propagate_stored_ranks(Call& call, const RankRange& range) {
+  if (range.count == 0) return call.propagate({"DEL", call.arg(1)});
+  call.propagate({"ZRANGESTORE", call.arg(1), call.arg(2), range.start(), range.stop()});
+}
+
 // Stores the selected members of `from` at ZRANGESTORE's destination key. `from` is null if the source does
 // not exist.
 void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const ZrangeOptions& options) {
@@ -93,9 +98,13 @@ void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const 
   const ValueRules& rules = call.db().value_rules();
   std::vector<ScoredMember> members;
   StringArena arena;
+  RankRange range;
+  bool propagates_ranks = false;
   if (from != nullptr) {
     const ZsetView set(*from);
-    const RankRange range = apply_limit(bounds.find(set, options.backwards), options);
+    range = apply_limit(bounds.find(set, options.backwards), options);
+    // A negative offset selects nothing, but some later servers count it from the end of a large set.
+    propagates_ranks = call.effects != nullptr && (options.offset < 0 || bounds.is_unspecified_for(set));
     // Redis adds the members to a listpack until one does not fit, which turns their scores of -0 into 0. It
     // skips the listpack only for a range by rank that exceeds the limit.
     bool drops_sign = options.by != RangeBy::kRank || range.count <= rules.zset_entries;
@@ -109,7 +118,7 @@ void store_range(Call& call, const Entry* from, const ZsetBounds& bounds, const 
   const std::size_t size = members.size();
   OwnedEntry result(create_zset(target.bytes, std::move(members), rules));
   if (store_value(call, target, std::move(result), KeyEvent::kZrangestore))
-    bounds.odd_numbers().propagate(call);
+    propagates_ranks ? propagate_stored_ranks(call, range) : bounds.odd_numbers().propagate(call);
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 

@@ -12,15 +12,21 @@ namespace {
 void remove_range(Call& call, RangeBy by, KeyEvent event) {
   const auto bounds = ZsetBounds::read(call, by, 2, 3);
   if (!bounds) return;
-  std::size_t removed = 0;
+  RankRange removed;
+  bool propagates_ranks = false;
   const bool done = edit_zset(call, call.key(1), event, [&](ZsetEditor& set) -> std::size_t {
     if (set.empty()) return 0;
-    const RankRange range = bounds->find(ZsetView(*set.entry()));
-    set.erase_ranks(range.first, range.count);
-    return removed = range.count;
+    const ZsetView view(*set.entry());
+    propagates_ranks = call.effects != nullptr && bounds->is_unspecified_for(view);
+    removed = bounds->find(view);
+    set.erase_ranks(removed.first, removed.count);
+    return removed.count;
   });
-  if (removed != 0) bounds->odd_numbers().propagate(call);
-  if (done) call.reply.integer(static_cast<std::int64_t>(removed));
+  if (removed.count != 0) {
+    propagates_ranks ? call.propagate({"ZREMRANGEBYRANK", call.arg(1), removed.start(), removed.stop()})
+                     : bounds->odd_numbers().propagate(call);
+  }
+  if (done) call.reply.integer(static_cast<std::int64_t>(removed.count));
 }
 
 void zremrangebyrank(Call& call) { remove_range(call, RangeBy::kRank, KeyEvent::kZremrangebyrank); }

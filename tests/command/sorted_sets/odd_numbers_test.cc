@@ -36,15 +36,15 @@ TEST_F(OddSpellings, OfRanges) {
   EXPECT_THAT(effects_of("ZRANGESTORE", "d", "z", " inf", "(0x10", "BYSCORE", "REV"),
               ElementsAre("0 ZRANGESTORE d z inf (16 BYSCORE REV"));
   EXPECT_THAT(effects_of("ZREMRANGEBYSCORE", "z", "", "(\t2"), ElementsAre("0 ZREMRANGEBYSCORE z 0 (2"));
+  run("ZREM", "z", "c");
   EXPECT_THAT(effects_of("ZREMRANGEBYLEX", "z", "(0x", "+"), ElementsAre("0 ZREMRANGEBYLEX z (0x +"));
 }
 
 TEST_F(OddSpellings, OfPlaces) {
   EXPECT_THAT(effects_of("GEOADD", "g", "0x2", "0x1", "0x"), ElementsAre("0 GEOADD g 2 1 0x"));
-  EXPECT_THAT(effects_of("GEORADIUS", "g", "1", "0x1", "0x10", "km", "STORE", "d"),
-              ElementsAre("0 GEORADIUS g 1 1 16 km STORE d"));
-  EXPECT_THAT(effects_of("GEOSEARCHSTORE", "d", "g", "FROMMEMBER", "0x", "BYBOX", "0x1", "0x2", "m"),
-              ElementsAre("0 GEOSEARCHSTORE d g FROMMEMBER 0x BYBOX 1 2 m"));
+  EXPECT_THAT(effects_of("GEOSEARCHSTORE", "d", "g", "FROMMEMBER", "0x", "BYBOX", "0x1", "0x2", "m",
+                         "STOREDIST"),
+              testing::Contains("0 ZADD d 0 0x"));
 }
 
 TEST_F(OddSpellings, AmongWhatIsSortedBringTheResultItself) {

@@ -82,7 +82,7 @@ def set_value(key, random):
 
 
 def sorted_set(key, random):
-    # The generator uses the key `names` for lexicographic ranges, which are defined only if all scores are equal.
+    # Lexicographic ranges are defined only if all scores are equal, as in the key `names`. ambiguous.py has the other case.
     score = one(b"0") if key.endswith(b"names") else one(small, small, b"0.1", b"-inf", b"1e300", b"5e-300")
     yield ["ZADD", key, *(word for member in members(random) for word in (*score(random), member))]
 

@@ -18,6 +18,7 @@ from diffing.newer_writes import LIBRARIES, NEWER_WRITES, VERSION_DEPENDENT_ROWS
 from diffing.redis8 import DATA_ROWS
 from diffing.streams import new_id, stream
 
+from .ambiguous import AMBIGUOUS_ROWS, AMBIGUOUS_VALUES, PREFIX
 from .module_values import MODULE_ROWS
 from .values import LAST_STREAM_ID, create_value
 
@@ -69,7 +70,7 @@ def names_of(command):
 def rows_by_name():
     """Returns the generator's rows for each command. One row can generate several commands."""
     random, found = Random(0), collections.defaultdict(list)
-    tables = (GROUPS, NEWER_WRITES, DATA_ROWS, VERSION_DEPENDENT_ROWS, {"": FIELD_ROWS + EXTRA_ROWS + MODULE_ROWS})
+    tables = (GROUPS, NEWER_WRITES, DATA_ROWS, VERSION_DEPENDENT_ROWS, {"": FIELD_ROWS + EXTRA_ROWS + AMBIGUOUS_ROWS + MODULE_ROWS})
     for row in (row for table in tables for rows in table.values() for row in rows):
         for name in {name for _ in range(40) for name in names_of(expand(row[1:3], random))}:
             found[name].append(row)
@@ -85,12 +86,13 @@ def count_changes(info):
 
 
 class Workload:
-    def __init__(self, random, sink, in_cluster, tick):
-        """`sink` is an empty server, which receives the keys of MIGRATE. `tick` advances the clock by a few milliseconds."""
+    def __init__(self, random, sink, in_cluster, tick, groups=None):
+        """`sink` is an empty server, which receives the keys of MIGRATE. `tick` advances the clock by a few milliseconds.
+        `groups` limits the commands to those of some groups in COMMAND DOCS."""
         self.random, self.in_cluster, self.tick = random, in_cluster, tick
         with sink.connect() as client:
             self.commands = {name: each for name, each in write_commands(client).items()
-                             if not (in_cluster and name in STANDALONE_ONLY)}
+                             if not (in_cluster and name in STANDALONE_ONLY) and (groups is None or each.group in groups)}
             replies = ask_all(client, [["RPUSH", "k", 1, "a"], ["DUMP", "k"], ["FUNCTION", "LOAD", LIBRARIES[0]], ["FUNCTION", "DUMP"]])
         self.arguments = {SINK_PORT: b"%d" % sink.port, PAYLOAD: replies[1], LIBRARY_PAYLOAD: replies[3]}
         missing = [name for name in self.commands if name not in rows_by_name()]
@@ -172,10 +174,12 @@ class Workload:
     def _prepare(self, episode, command, keys):
         """Returns the commands that create the keys, and those that call `command` directly, in a transaction or in a script."""
         random, setup = self.random, []
-        command = [episode.prefix + word if word in keys else word for word in command]
+        command = [episode.prefix + word if word in keys else word.replace(PREFIX, episode.prefix) for word in command]
         keys = [episode.prefix + each for each in keys]
         for each in keys:
-            if each not in self.created and random.random() < 0.8:
+            if create := AMBIGUOUS_VALUES.get(each.removeprefix(episode.prefix)):
+                setup += [] if each in self.created else create(each, random)
+            elif each not in self.created and random.random() < 0.8:
                 setup += create_value(each, self.commands[episode.name].categories, random)
             self.created.add(each)
         form = random.random()
