@@ -34,6 +34,8 @@ def comparable(stream):
         elif words[0].upper() in (b"XADD", b"XTRIM") and b"=" in words:
             at = words.index(b"=")
             kept.append(words[:at] + [word.removesuffix(b"-0") for word in words[at + 2:]])
+        elif words[0].upper() == b"ZRANGESTORE" and words[-3].upper() == b"LIMIT" and words[-2].startswith(b"-"):
+            kept.append([b"DEL", words[1]])  # A negative offset selects nothing, and Skein propagates that effect.
         elif words[0].upper() not in (b"XCLAIM", b"XGROUP"):
             kept.append(words)
     return canonical(kept)
