@@ -1,4 +1,7 @@
-"""Append-only folders in which something was changed, cut or taken away: loaded equal, or refused with a reason, and never a crash."""
+"""Corrupts, truncates or deletes files in an AOF directory. The server must never crash, and must give a reason if it refuses to start.
+
+If Skein wrote the files, a server that starts must have the original data or report a truncation.
+"""
 
 import os
 import pathlib
@@ -18,8 +21,8 @@ from testbed.resp import Closed  # noqa: E402
 EDITS = int(os.environ.get("SKEIN_EDITS", "60"))
 
 
-def change(path, chance):
-    """Does something to a file and says what."""
+def corrupt_file(path, chance):
+    """Damages or deletes the file at random and returns a description of the change."""
     whole = path.read_bytes()
     at = chance.randrange(len(whole))
     size = chance.choice((1, 1, 1, 4, 100, 5000))
@@ -35,7 +38,7 @@ def change(path, chance):
 
 
 class FolderDamageTest(unittest.TestCase):
-    def damage(self, binary, seals):
+    def check_corruptions(self, binary, seals):
         chance = random.Random(f"ours: {seals}")
         first = Server(binary, appendonly="yes", enable_debug_command="yes")
         self.addCleanup(first.stop)
@@ -45,7 +48,7 @@ class FolderDamageTest(unittest.TestCase):
         first.wait_rewritten()
         work(first, 1500, 2)
         with first.connect() as client:
-            # Its time may not be over before it is compared.
+            # Remove all TTLs so that no key expires before the digests are compared.
             for number in range(16):
                 client.ask("SELECT", number)
                 for _, key in client.ask("KEYS", "*"):
@@ -62,14 +65,14 @@ class FolderDamageTest(unittest.TestCase):
             folder.mkdir()
             for name, content in whole.items():
                 (folder / name).write_bytes(content)
-            what = change(folder / chance.choice(sorted(whole)), chance)
+            what = corrupt_file(folder / chance.choice(sorted(whole)), chance)
             first.log_path.unlink()
             server.launch()
             with self.subTest(number=number, what=what):
                 outcome = self.outcome(server, wanted)
                 outcomes[outcome] += 1
                 if seals:
-                    self.assertNotEqual(outcome, "other", f"loaded as if nothing were wrong\n{server.log()[-2000:]}")
+                    self.assertNotEqual(outcome, "other", f"the server loaded different data without a warning\n{server.log()[-2000:]}")
             server.kill()
         self.assertGreater(outcomes["refused"], EDITS // 5, outcomes)
 
@@ -81,7 +84,7 @@ class FolderDamageTest(unittest.TestCase):
                 with server.connect(timeout=5) as client:
                     return client.request("PING").startswith(b"+PONG")
             except Closed:
-                return False  # it ends
+                return False  # The server is exiting.
 
         wait_until(has_started, 30)
         code = server.process.poll()
@@ -94,11 +97,11 @@ class FolderDamageTest(unittest.TestCase):
             return "equal"
         return "cut" if re.search("Truncating the AOF|bytes shorter than at shutdown", server.log()) else "other"
 
-    def test_of_ours(self):
-        self.damage(server_binary(), True)
+    def test_aof_written_by_skein(self):
+        self.check_corruptions(server_binary(), True)
 
-    def test_of_redis_server(self):
-        self.damage(reference_binary(), False)
+    def test_aof_written_by_redis(self):
+        self.check_corruptions(reference_binary(), False)
 
 
 if __name__ == "__main__":

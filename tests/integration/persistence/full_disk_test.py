@@ -1,4 +1,4 @@
-"""A disk that takes no more of the append-only file: who is answered what, and what an ordered end does."""
+"""Tests replies and graceful shutdown when the disk is too full for AOF writes."""
 
 import os
 import resource
@@ -20,7 +20,7 @@ LARGE = 20_000
 
 
 class Writer(threading.Thread):
-    """Writes keys of its own until a write is refused, and reads one then: what it was answered, and the longest wait."""
+    """Writes unique keys until a write is refused, then reads a key. Records the replies and the highest write latency."""
 
     def __init__(self, server, name):
         super().__init__(daemon=True)
@@ -49,17 +49,17 @@ class FullDiskTest(unittest.TestCase):
         self.addCleanup(server.stop)
         return server.start()
 
-    def limit(self, server, size=resource.RLIM_INFINITY):
+    def limit_file_size(self, server, size=resource.RLIM_INFINITY):
         resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
-    def is_in_trouble(self, server):
+    def has_aof_write_error(self, server):
         return server.info("persistence")["aof_last_write_status"] == "err"
 
     def unwritten(self, server):
         return int(server.info("persistence")["aof_unwritten_acknowledged_bytes"])
 
-    def full(self, policy, has_room_for_base=False):
-        """A server with one write that is in no file, and the client that sent it."""
+    def start_with_full_disk(self, policy, has_room_for_base=False):
+        """Returns a server that failed to append one write to its AOF, and the client that sent the write."""
         server = self.server(policy)
         server.ask("MSET", "before", "1", "changed", "old")
         for number in range(100):
@@ -67,18 +67,18 @@ class FullDiskTest(unittest.TestCase):
         return server, self.fill_up(server)
 
     def fill_up(self, server):
-        """The client whose write the disk has not taken."""
-        self.limit(server, int(server.info("persistence")["aof_current_size"]) + 200)
+        """Limits the file size, sends a write that exceeds the limit, and returns the client that sent it."""
+        self.limit_file_size(server, int(server.info("persistence")["aof_current_size"]) + 200)
         client = server.connect(timeout=60)
         self.addCleanup(client.close)
         client.send(request_bytes("SET", "changed", os.urandom(LARGE)))
-        wait_until(lambda: self.is_in_trouble(server), 20, "the disk to be full")
+        wait_until(lambda: self.has_aof_write_error(server), 20, "the disk to be full")
         return client
 
-    def goes_on_with(self, server, *keys):
-        """There is room, and all of these come through a crash."""
-        self.limit(server)
-        wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 20, "writes to go on")
+    def assert_recovers_with(self, server, *keys):
+        """Lifts the file size limit, then checks that writes resume and that `keys` survive a crash."""
+        self.limit_file_size(server)
+        wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 20, "writes to resume")
         self.assertEqual(self.unwritten(server), 0)
         kill_written(server)
         server.start()
@@ -86,13 +86,13 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual(server.ask("EXISTS", "again", *keys), 1 + len(keys))
 
     @beyond_redis
-    def test_nobody_who_writes_is_left_without_an_answer(self):
+    def test_every_writer_gets_misconf_and_acknowledged_writes_are_recovered(self):
         for policy in ("everysec", "no"):
             with self.subTest(policy):
                 server = self.server(policy)
                 server.ask("SET", "before", "1")
                 writers = [Writer(server, f"writer{number}") for number in range(40)]
-                self.limit(server, 1_000_000)
+                self.limit_file_size(server, 1_000_000)
                 for writer in writers:
                     writer.start()
                 for writer in writers:
@@ -102,17 +102,17 @@ class FullDiskTest(unittest.TestCase):
                 self.assertGreater(self.unwritten(server), 0)
                 self.assertLess(self.unwritten(server), 40 * 2 * SMALL)
                 self.assertRegex(server.log(), r"\d+ bytes of acknowledged writes are not in the AOF")
-                self.goes_on_with(server, *(key for writer in writers for key in writer.acknowledged))
+                self.assert_recovers_with(server, *(key for writer in writers for key in writer.acknowledged))
 
     @beyond_redis
-    def test_nothing_is_on_the_disk_before_the_first_base(self):
+    def test_waitaof_counts_no_server_before_its_first_aof_rewrite_finishes(self):
         primary, replica = (Server(repl_diskless_sync_delay=0).start() for _ in range(2))
         for server in (primary, replica):
             self.addCleanup(server.stop)
         with primary.connect() as client:
             client.ask("SET", "key", "1")
             follow(replica, primary)
-            self.assertEqual(client.request("WAITAOF", 0, 1, 200), b"*2\r\n:0\r\n:0\r\n", "a replica without the file")
+            self.assertEqual(client.request("WAITAOF", 0, 1, 200), b"*2\r\n:0\r\n:0\r\n", "a replica without an AOF must not be counted")
             for server in (primary, replica):
                 server.ask("CONFIG", "SET", "rdb-key-save-delay", 1_500_000, "appendonly", "yes")
             kept = client.ask("WAITAOF", 1, 1, 100)
@@ -122,8 +122,8 @@ class FullDiskTest(unittest.TestCase):
             self.assertIn("AOF rewrite finished", primary.log())
 
     @beyond_redis
-    def test_always_acknowledges_nothing_and_keeps_nobody_for_ever(self):
-        server, writer = self.full("always")
+    def test_appendfsync_always_hides_the_failed_write_and_disconnects_the_writer(self):
+        server, writer = self.start_with_full_disk("always")
         with server.connect() as other:
             self.assertEqual(other.ask("GET", "before"), b"1")
             self.assertIn(b"This command would read a change that is not in the AOF yet", other.request("GET", "changed"))
@@ -139,10 +139,10 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual(writer.read_until_closed(), b"")
         self.assertIn("executed but not acknowledged, and may not be durable", server.log())
         self.assertEqual(self.unwritten(server), 0)
-        self.goes_on_with(server, "changed")
+        self.assert_recovers_with(server, "changed")
 
     @beyond_redis
-    def test_keys_that_expire_meanwhile_are_missing_and_nothing_else(self):
+    def test_key_that_expires_during_an_aof_error_reads_as_nil(self):
         server = self.server("always")
         server.ask("SET", "expires", "1", "PX", 1500)
         self.fill_up(server).close()
@@ -150,47 +150,48 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual(answer(server, "GET", "expires"), b"$-1\r\n")
 
     @beyond_redis
-    def test_another_policy_acts_at_once(self):
-        server, writer = self.full("always")
+    def test_switching_to_everysec_releases_the_pending_reply(self):
+        server, writer = self.start_with_full_disk("always")
         server.ask("CONFIG", "SET", "appendfsync", "everysec")
         self.assertEqual(writer.read_reply(), b"+OK\r\n")
         self.assertGreater(self.unwritten(server), LARGE)
-        # What was acknowledged stays so, and keeps nobody waiting.
+        # The write is already acknowledged, so switching back to `always` must not block reads of it.
         server.ask("CONFIG", "SET", "appendfsync", "always")
         self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
-        self.goes_on_with(server, "changed")
+        self.assert_recovers_with(server, "changed")
 
     @beyond_redis
-    def test_switched_off_it_keeps_nobody_waiting(self):
-        server, writer = self.full("always")
+    def test_disabling_the_aof_releases_the_pending_reply(self):
+        server, writer = self.start_with_full_disk("always")
         server.ask("CONFIG", "SET", "appendonly", "no")
         self.assertEqual(writer.read_reply(), b"+OK\r\n")
         self.assertEqual(writer.request("SET", "more", "1"), b"+OK\r\n")
 
     @beyond_redis
-    def test_an_end_that_would_lose_something_is_refused(self):
-        server, writer = self.full("everysec")
+    def test_shutdown_is_refused_if_it_would_lose_acknowledged_writes(self):
+        server, writer = self.start_with_full_disk("everysec")
         self.assertEqual(writer.read_reply(), b"+OK\r\n")
         reply = answer(server, "SHUTDOWN")
         self.assertRegex(reply, rb"-ERR Errors trying to SHUTDOWN. Check logs. .*File too large.* lacks \d+ bytes .*NOSAVE")
         for number in range(2, 5):
             server.signal((signal.SIGTERM, signal.SIGINT)[number % 2])
             wait_until(lambda number=number: server.log().count(", can't exit") == number, 20, "the signal to be refused")
-            # The log tells of the refusal before the server is done with it: only after a reply is the next signal no second one.
+            # The server logs the refusal before it finishes cancelling the shutdown. Wait for a reply so that the next signal starts a new
+            # shutdown instead of counting as a repeated signal.
             self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
-        self.limit(server)
+        self.limit_file_size(server)
         self.assertEqual(server.terminate(), 0)
         server.start()
         self.assertEqual(server.ask("STRLEN", "changed"), LARGE)
 
     @beyond_redis
-    def test_an_end_that_loses_nothing_is_not(self):
-        for name, policy, words, kept in (("a new base has room", "everysec", [], LARGE),
-                                          ("nobody was told", "always", [], 3),
-                                          ("told to", "everysec", ["NOSAVE"], 3),
+    def test_shutdown_succeeds_if_forced_or_no_acknowledged_write_is_lost(self):
+        for name, policy, words, kept in (("a new base file fits", "everysec", [], LARGE),
+                                          ("the write was not acknowledged", "always", [], 3),
+                                          ("NOSAVE was given", "everysec", ["NOSAVE"], 3),
                                           ("forced", "everysec", ["FORCE"], 3)):
             with self.subTest(name):
-                server, writer = self.full(policy, has_room_for_base=kept == LARGE)
+                server, writer = self.start_with_full_disk(policy, has_room_for_base=kept == LARGE)
                 with server.connect() as client:
                     client.send(request_bytes("SHUTDOWN", *words))
                     self.assertEqual(client.read_until_closed(), b"")
@@ -200,16 +201,16 @@ class FullDiskTest(unittest.TestCase):
                 self.assertEqual(server.ask("STRLEN", "changed"), kept)
 
     @beyond_redis
-    def test_a_replica_ends_without_what_its_primary_has(self):
+    def test_replica_shuts_down_despite_an_aof_write_error(self):
         primary = Server(repl_diskless_sync_delay=0).start()
         self.addCleanup(primary.stop)
         replica = self.server("everysec", replica_ignore_disk_write_errors="yes")
         follow(replica, primary)
         replica.wait_rewritten()
-        self.limit(replica, 10)
+        self.limit_file_size(replica, 10)
         primary.ask("SET", "key", "1")
         wait_caught_up(primary, replica)
-        wait_until(lambda: self.is_in_trouble(replica), 20, "the disk to be full")
+        wait_until(lambda: self.has_aof_write_error(replica), 20, "the disk to be full")
         self.assertEqual(replica.terminate(), 0)
 
 

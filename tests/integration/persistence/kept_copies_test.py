@@ -1,4 +1,4 @@
-"""Data files that may hold the only copy of something: they stay, under another name."""
+"""Tests that the server keeps a data file under another name when it may hold the only copy of some data."""
 
 import os
 import pathlib
@@ -14,7 +14,7 @@ from testbed import Server, reference_binary, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.replication import follow  # noqa: E402
 
-# A file that would be longer than the limit is an error, and no signal.
+# Ignore SIGXFSZ so that a write beyond the file size limit fails instead of killing the server.
 IGNORE_LIMIT = ["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"]
 
 
@@ -44,21 +44,21 @@ class Kept(unittest.TestCase):
         return server
 
     def again(self, server, **options):
-        """Another start in the same folder, after an ordered end if it still runs."""
+        """Shuts the server down gracefully if it is running, then restarts it in the same directory."""
         server.terminate()
         server.options |= {name.replace("_", "-"): value for name, value in options.items()}
         return server.start()
 
     def background(self, server):
         server.ask("BGSAVE")
-        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the child to end")
+        wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "BGSAVE to finish")
 
     def rewrite(self, server):
         server.ask("BGREWRITEAOF")
         server.wait_rewritten()
 
     def keys_in(self, folder, binary=None, **options):
-        """What a server finds that is led to a copy, in a folder of its own."""
+        """Starts a server on a temporary copy of `folder` and returns the number of keys that it loads."""
         place = pathlib.Path(shutil.copytree(folder, folder.parent / f"{folder.name}-looked-into"))
         server = Server(binary=binary, folder=place, **options).start()
         try:
@@ -70,7 +70,7 @@ class Kept(unittest.TestCase):
 
 class Saves(Kept):
     def replaced_dump(self, save):
-        """A backup of 300 keys is put in the place of a running server's dump."""
+        """Replaces a running server's RDB file with a backup of 300 keys, calls `save`, and returns the server."""
         backup = self.start(300)
         backup.ask("SAVE")
         server = self.start(1)
@@ -80,7 +80,7 @@ class Saves(Kept):
         self.assertEqual(len(copies(server)), 1, server.log())
         return server
 
-    def test_a_backup_that_was_put_there_stays(self):
+    def test_save_keeps_a_backup_that_was_copied_over_the_rdb(self):
         def end(server):
             server.ask("CONFIG", "SET", "save", "3600 1000000")
             server.terminate()
@@ -100,7 +100,7 @@ class Saves(Kept):
         (server.folder / copies(server)[0]).unlink()
         self.assertEqual(server.info("persistence")["kept_copies"], "0")
 
-    def test_a_dump_whose_keys_have_all_expired_stays(self):
+    def test_save_keeps_an_rdb_whose_keys_have_all_expired(self):
         server = self.start()
         server.ask("SET", "key", "value", "PX", 500)
         server.ask("SAVE")
@@ -110,14 +110,14 @@ class Saves(Kept):
         server.ask("SAVE")
         self.assertEqual(len(copies(server)), 1)
 
-    def test_somebodys_file_under_a_new_name_stays(self):
+    def test_save_keeps_an_existing_file_at_a_new_dbfilename(self):
         server = self.start(1)
         (server.folder / "other.rdb").write_text("precious")
         server.ask("CONFIG", "SET", "dbfilename", "other.rdb")
         server.ask("SAVE")
         self.assertEqual([(server.folder / each).read_text() for each in copies(server, "other.rdb")], ["precious"])
 
-    def test_a_server_s_own_dumps_leave_no_copies(self):
+    def test_server_keeps_no_copy_of_its_own_rdb_files(self):
         server = self.start(10, save="3600 1000000")
         for _ in range(2):
             self.background(server)
@@ -135,7 +135,7 @@ class Saves(Kept):
             server.ask("SAVE")
         self.assertEqual(copies(server) + copies(server, "second.rdb"), [])
 
-    def test_nor_do_those_beside_an_append_only_file(self):
+    def test_server_with_aof_keeps_no_copy_of_its_own_files(self):
         server = self.start(100, appendonly="yes")
         server.ask("SAVE")
         self.again(server)
@@ -151,25 +151,25 @@ class Saves(Kept):
 
 
 class FullDisks(Kept):
-    """There is no room for the manifest of a copy."""
+    """The disk is too full to write the manifest of a kept AOF copy."""
 
     @staticmethod
     def limit(server, size=resource.RLIM_INFINITY):
         resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
     def assert_old_data_stays(self, server):
-        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 60, "the new base")
+        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 60, "the AOF rewrite")
         name = next(each for each in copies(server, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
         self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=name), 100)
 
-    def test_what_a_full_sync_replaces_is_kept_once_there_is_room(self):
+    def test_aof_replaced_by_a_full_sync_is_kept_once_space_is_available(self):
         replica = self.start(100, "old", appendonly="yes", repl_diskless_load="swapdb", prefix=IGNORE_LIMIT)
         self.limit(replica, 10)
         follow(replica, self.start(10, "new"))
         self.limit(replica)
         self.assert_old_data_stays(replica)
 
-    def test_so_is_what_a_second_attempt_replaces(self):
+    def test_old_aof_is_kept_when_enabling_the_aof_is_retried(self):
         server = self.start(100, "old", appendonly="yes", prefix=IGNORE_LIMIT)
         self.again(server, appendonly="no")
         self.limit(server, 10)
@@ -180,8 +180,8 @@ class FullDisks(Kept):
         self.assert_old_data_stays(server)
 
 
-class UnderTheServer(Kept):
-    """Append-only files that somebody puts in the place of those that a running server writes."""
+class AofReplacedWhileRunning(Kept):
+    """An operator replaces the AOF files of a running server."""
 
     def assert_kept(self, server, keys):
         names = [each.removesuffix(".manifest") for each in copies(server, "appendonly.aof") if each.endswith(".manifest")]
@@ -190,26 +190,26 @@ class UnderTheServer(Kept):
         self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=names[0]), keys)
 
     def emptied(self):
-        """One that had 100 keys, which its files still hold, and the folder as it was then."""
+        """Returns a server with 100 keys in its AOF, and a backup of its AOF directory."""
         server = self.start(100, appendonly="yes", save="")
         self.rewrite(server)
         backup = shutil.copytree(server.folder / "appendonlydir", server.folder / "backup")
         return server, backup
 
-    def test_a_file_that_was_edited_meanwhile_stays(self):
+    def test_edited_incremental_aof_is_kept(self):
         server = self.start(100, appendonly="yes", save="")
         server.ask("FLUSHALL")
         file = next(server.folder.glob("appendonlydir/*.incr.aof"))
         edited = file.with_suffix(".edited")
         edited.write_bytes(file.read_bytes().replace(b"*1\r\n$8\r\nFLUSHALL\r\n", b""))
         edited.rename(file)
-        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 30, "a new base")
+        wait_until(lambda: "AOF rewrite finished successfully" in server.log(), 30, "an AOF rewrite")
         self.assert_kept(server, 100)
         self.again(server)
         self.assertEqual(server.ask("DBSIZE"), 0)
 
-    def test_a_backup_that_is_written_into_the_file_is_loaded(self):
-        """As by redis-server; with what came behind it."""
+    def test_backup_written_into_the_open_aof_is_loaded(self):
+        """Like redis-server, Skein loads the backup and the writes that were appended after it."""
         server = self.start(100, appendonly="yes", save="")
         file = next(server.folder.glob("appendonlydir/*.incr.aof"))
         backup = file.read_bytes()
@@ -220,8 +220,8 @@ class UnderTheServer(Kept):
         self.again(server)
         self.assertEqual((server.ask("DBSIZE"), server.ask("EXISTS", "key99", "later2")), (103, 2), server.log())
 
-    def test_one_that_is_copied_slowly_stays(self):
-        """The server has written its own data again before all of it is there."""
+    def test_slowly_restored_backup_is_kept(self):
+        """The server rewrites its AOF before the last file of the backup arrives."""
         server, backup = self.emptied()
         server.ask("FLUSHALL")
         self.fill(server, 5)
@@ -231,15 +231,15 @@ class UnderTheServer(Kept):
         folder.mkdir()
         for file in files[:-1]:
             file.rename(folder / file.name)
-        wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 1, 30, "a new base")
+        wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 1, 30, "an AOF rewrite")
         files[-1].rename(folder / files[-1].name)
         self.again(server)
         self.assertEqual(server.ask("DBSIZE"), 5, server.log())
         self.assert_kept(server, 100)
 
-    def test_a_folder_that_was_put_back_stays(self):
+    def test_restored_aof_directory_is_kept(self):
         def wait_for_base(server):
-            wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 2, 30, "a new base")
+            wait_until(lambda: server.log().count("AOF rewrite finished successfully") > 2, 30, "an AOF rewrite")
         for wait in (wait_for_base, lambda server: None):
             server, backup = self.emptied()
             server.ask("FLUSHALL")
@@ -254,7 +254,7 @@ class UnderTheServer(Kept):
 
 
 class FullSyncs(Kept):
-    def test_a_fuller_data_set_stays_in_its_dump(self):
+    def test_rdb_with_more_keys_than_the_primary_is_kept(self):
         for way in ("disabled", "swapdb"):
             replica = self.start(100, "old", repl_diskless_load=way)
             replica.ask("SAVE")
@@ -265,14 +265,14 @@ class FullSyncs(Kept):
             replica.ask("SAVE")
             self.assertEqual(self.keys_in(replica.folder), 10)
 
-    def test_two_stay_at_most(self):
+    def test_at_most_two_copies_are_kept(self):
         replica = self.start(100)
         replica.ask("SAVE")
         for keys in (10, 50, 9, 30, 8):
             follow(replica, self.start(keys))
         self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [100, 30])
 
-    def test_key_counts_decide_only_for_data_without_a_history(self):
+    def test_key_counts_decide_only_for_data_that_was_never_replicated(self):
         replica = self.start(10)
         replica.ask("SAVE")
         follow(replica, self.start(10))
@@ -280,7 +280,7 @@ class FullSyncs(Kept):
         follow(replica, self.start(11))
         self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [10])
 
-    def test_a_replica_that_was_away_for_several_ids_keeps_no_copy(self):
+    def test_replica_that_missed_several_replication_ids_keeps_no_copy(self):
         primary, replica, successor = self.start(10), self.start(), self.start(save="3600 1")
         follow(replica, primary)
         replica.kill()
@@ -327,7 +327,7 @@ class FullSyncs(Kept):
         self.assertIn("full resync", (replica.log() + primary.log()).lower())
         self.assertEqual((replica.ask("DBSIZE"), copies(replica)), (50, []))
 
-    def test_what_the_append_only_files_held_stays_too(self):
+    def test_replaced_aof_is_kept(self):
         replica = self.start(100, "old", appendonly="yes")
         follow(replica, self.start(10, "new"))
         replica.wait_rewritten()
@@ -346,14 +346,14 @@ class FullSyncs(Kept):
         replica.start()
         return replica
 
-    def test_a_kill_before_the_new_base_brings_back_no_old_data(self):
+    def test_crash_before_the_aof_rewrite_does_not_restore_pre_sync_data(self):
         replica = self.killed_before_the_base()
         self.assertEqual((replica.ask("DBSIZE"), replica.ask("EXISTS", "new1")), (10, 1), replica.log())
         replica.ask("SET", "more", "1")
         self.again(replica)
         self.assertEqual(replica.ask("DBSIZE"), 11)
 
-    def test_what_was_saved_without_the_append_only_file_is_loaded(self):
+    def test_rdb_saved_after_disabling_the_aof_is_loaded(self):
         for way in ("disabled", "swapdb"):
             replica = self.start(100, "old", appendonly="yes", repl_diskless_load=way)
             replica.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
@@ -364,7 +364,7 @@ class FullSyncs(Kept):
             self.fill(replica, 20, "more")
             replica.ask("SAVE")
             replica.kill()
-            # All of that may happen in one tick of the kernel's clock for files.
+            # Simulate all of these steps happening within one tick of the file timestamp clock.
             dump = (replica.folder / "dump.rdb").stat().st_mtime_ns
             os.utime(next(replica.folder.glob("appendonlydir/*.lock")), ns=(dump, dump))
             for _ in range(2):
@@ -372,7 +372,7 @@ class FullSyncs(Kept):
                 self.assertEqual(replica.ask("DBSIZE"), 30, replica.log())
                 replica.kill()
 
-    def test_where_no_file_has_the_new_data_there_is_none(self):
+    def test_crash_after_diskless_load_restarts_empty_and_keeps_the_old_aof(self):
         replica = self.killed_before_the_base(repl_diskless_load="swapdb")
         self.assertEqual(replica.ask("DBSIZE"), 0)
         self.assertEqual(len([each for each in copies(replica, "appendonly.aof") if each.endswith(".manifest")]), 1)
@@ -381,9 +381,9 @@ class FullSyncs(Kept):
         self.assertEqual(replica.ask("DBSIZE"), 1)
 
 
-class Unloaded(Kept):
+class UnloadedFiles(Kept):
     def told(self, first, then, prepare=lambda server: None):
-        """A start that finds nothing, and what it names."""
+        """Restarts a server with options under which it loads no data. Returns the log line that lists the ignored files."""
         server = self.start(100, **first)
         prepare(server)
         server.terminate()
@@ -394,14 +394,14 @@ class Unloaded(Kept):
         self.assertEqual(server.ask("DBSIZE"), 0)
         return next((line for line in server.log().splitlines() if "Starting with an empty dataset" in line), "")
 
-    def test_a_start_without_data_names_what_it_has_passed_over(self):
+    def test_empty_start_logs_the_ignored_data_files(self):
         on = {"appendonly": "yes"}
         self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, {}))
         self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, on | {"appendfilename": "redis.aof"}))
         self.assertIn("appendonlydir/appendonly.aof.manifest", self.told(on, on | {"appenddirname": "aof"}))
         self.assertIn("dump.rdb", self.told({}, {"dbfilename": "redis.rdb"}, lambda server: server.ask("SAVE")))
 
-    def test_a_backup_beside_an_empty_append_only_file_is_named_and_stays(self):
+    def test_rdb_backup_next_to_an_empty_aof_is_logged_and_kept(self):
         backup = self.start(100)
         backup.ask("SAVE")
         server = self.start(appendonly="yes")
@@ -412,7 +412,7 @@ class Unloaded(Kept):
         server.ask("SAVE")
         self.assertEqual(len(copies(server)), 1)
 
-    def test_a_backup_beside_an_append_only_file_with_data_is_named(self):
+    def test_rdb_backup_next_to_a_nonempty_aof_is_logged(self):
         told = "with the AOF off, but with 'appendonly yes'"
         backup = self.start(100)
         backup.ask("SAVE")
@@ -427,24 +427,24 @@ class Unloaded(Kept):
         self.assertEqual(server.ask("DBSIZE"), 5)
         self.assertIn(f"{server.folder}/dump.rdb was not loaded. It was copied here", server.log())
         self.assertIn(told, server.log())
-        # What the line says helps.
+        # Following the advice in the log line loads the backup.
         server.kill()
         shutil.rmtree(server.folder / "appendonlydir")
         server.start()
         self.assertEqual(server.ask("DBSIZE"), 100)
 
-    def test_append_only_files_that_were_not_loaded_stay_when_new_ones_are_made(self):
+    def test_unloaded_aof_is_kept_when_a_new_one_is_created(self):
         for words in (["CONFIG", "SET", "appendonly", "yes"], ["BGREWRITEAOF"]):
             server = self.start(100, appendonly="yes")
             self.again(server, appendonly="no")
             server.ask("SET", "key", "value")
             server.ask(*words)
-            wait_until(lambda found=server: "AOF rewrite finished successfully" in found.log(), 30, "the new base")
+            wait_until(lambda found=server: "AOF rewrite finished successfully" in found.log(), 30, "the AOF rewrite")
             name = next(each for each in copies(server, "appendonly.aof") if each.endswith(".manifest")).removesuffix(".manifest")
             self.assertEqual(self.keys_in(server.folder, appendonly="yes", appendfilename=name), 100)
             self.assertEqual(self.keys_in(server.folder, appendonly="yes"), 1)
 
-    def test_an_empty_folder_and_empty_files_are_passed_over_in_silence(self):
+    def test_data_files_without_keys_are_ignored_without_a_warning(self):
         server = self.start(appendonly="yes")
         server.ask("SAVE")
         self.again(server, appendonly="no", dbfilename="other.rdb")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Dumps, payloads and append-only folders that newer Redis and Valkey have written: tests/data/families."""
+"""Tests RDB files, DUMP payloads and AOF directories written by newer Redis and Valkey versions (see tests/data/families)."""
 
 import ast
 import os
@@ -37,7 +37,7 @@ def check(kind, path):
     return done.returncode, done.stdout
 
 
-def with_sum(data):
+def with_checksum(data):
     crc = 0
     for byte in data:
         crc ^= byte
@@ -78,8 +78,8 @@ class NewerFilesTest(unittest.TestCase):
         link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s%s" % (b"a" * 40, len(dump), dump, stream))
 
 
-class OfEachVersion(NewerFilesTest):
-    def test_a_dump_loads_and_is_saved_again(self):
+class EachVersion(NewerFilesTest):
+    def test_rdb_loads_and_survives_a_reload(self):
         self.assertGreaterEqual(len(FOLDERS), 6)
         for folder in FOLDERS:
             with self.subTest(folder.name):
@@ -99,11 +99,11 @@ class OfEachVersion(NewerFilesTest):
                     server.ask("RESTORE", name, 0, payload)
                 self.assert_holds(server, folder / "all.txt", keys_expire=False)
 
-    def test_an_append_only_folder_loads(self):
+    def test_aof_directory_loads(self):
         for folder in FOLDERS:
             with self.subTest(folder.name):
-                code, said = check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")
-                self.assertEqual((0, False), (code, "are unknown" in said), said)
+                code, output = check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")
+                self.assertEqual((0, False), (code, "are unknown" in output), output)
                 server = self.server(appendonly="yes")
                 shutil.copytree(folder / "appendonlydir", server.folder / "appendonlydir")
                 self.assert_holds(server.start(), folder / "appendonlydir.txt")
@@ -111,20 +111,20 @@ class OfEachVersion(NewerFilesTest):
 
 
 class Streams(NewerFilesTest):
-    def test_what_was_given_back_can_be_claimed_here_and_in_redis_7_0(self):
+    def test_entries_released_by_xnack_can_be_claimed_in_skein_and_redis_7_0(self):
         server = self.server(NEWEST / "all.rdb").start()
         self.assertNotIn("XNACK", server.log())
         self.assertRegex(server.log(), r'1 key \("idempotent"\): the idempotent ids')
         server.ask("DEL", "expiring:small", "expiring:large")
         server.ask("SAVE")
         older = self.server(server.folder / "dump.rdb", binary=reference_binary()).start()
-        # Longer than any entry that was delivered can have been idle.
+        # No delivered entry can have been idle for this long.
         idle = 50 * 365 * 86400 * 1000
         for each in (server, older):
             claimed = each.ask("XAUTOCLAIM", "stream", "readers", "next", idle, 0, "JUSTID")[1][1]
             self.assertEqual([b"2-1", b"3-1"], [entry for _, entry in claimed])
 
-    def test_a_full_sync_says_what_it_drops(self):
+    def test_full_sync_logs_dropped_idempotent_ids(self):
         for way in ("disabled", "swapdb"):
             replica = self.server(repl_diskless_load=way).start()
             self.fake_primary(replica, (NEWEST / "all.rdb").read_bytes())
@@ -134,13 +134,13 @@ class Streams(NewerFilesTest):
 
 
 class Payloads(NewerFilesTest):
-    def test_replicas_get_a_version_that_redis_7_0_takes(self):
+    def test_restore_is_propagated_in_a_format_that_redis_7_0_accepts(self):
         server, older = self.server().start(), self.server(binary=reference_binary()).start()
         with BareReplica(server) as replica:
             for ttl, name in enumerate(("stream", "set:small")):
                 server.ask("RESTORE", name, ttl * 10**9, payloads_of(NEWEST)[name])
-            # As tools write it that copy keys between servers.
-            server.ask("RESTORE", "copied", 0, with_sum(payloads_of(NEWEST)["set:small"][:-10] + b"\6\0"))
+            # Tools that copy keys between servers label newer encodings with an old RDB version, as here.
+            server.ask("RESTORE", "copied", 0, with_checksum(payloads_of(NEWEST)["set:small"][:-10] + b"\6\0"))
             server.ask("SET", "last", 1)
             for words in replica.read_until([b"SET", b"last", b"1"]):
                 older.ask(*words)
@@ -150,20 +150,20 @@ class Payloads(NewerFilesTest):
         server.ask("RESTORE", "idempotent", 0, payloads_of(NEWEST)["idempotent"])
         self.assertIn('RESTORE of 1 key ("idempotent"): the idempotent ids', server.log())
 
-    def test_only_a_primary_may_leave_the_checksum_out(self):
+    def test_payload_without_checksum_is_accepted_only_from_the_primary(self):
         unsummed = payloads_of(NEWEST)["number"][:-8] + bytes(8)
         server = self.server().start()
         with server.connect() as client:
             self.assertIn(b"version or checksum are wrong", client.request("RESTORE", "moved", 0, unsummed))
-        self.fake_primary(server, with_sum(b"REDIS0014\xff"), request_bytes("RESTORE", "moved", 0, unsummed))
+        self.fake_primary(server, with_checksum(b"REDIS0014\xff"), request_bytes("RESTORE", "moved", 0, unsummed))
         wait_until(lambda: server.info("replication").get("slave_repl_offset", "0") not in ("0", "1"), 20, "the command")
         self.assertEqual(b"-40000", server.ask("GET", "moved"))
 
 
-class WhatCannotBeHeld(NewerFilesTest):
+class UnsupportedData(NewerFilesTest):
     COUNTED = r'2 keys \(the first is "vectors:."\) of type 7 \(module value "vectorset"\)'
 
-    def with_folder(self, **options):
+    def server_with_aof(self, **options):
         server = self.server(appendonly="yes", **options)
         folder = server.folder / "appendonlydir"
         folder.mkdir()
@@ -173,8 +173,8 @@ class WhatCannotBeHeld(NewerFilesTest):
             "file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n")
         return server
 
-    def test_it_stops_a_start_and_is_counted(self):
-        for server in (self.server(UNSUPPORTED), self.with_folder()):
+    def test_startup_fails_and_logs_unsupported_key_counts(self):
+        for server in (self.server(UNSUPPORTED), self.server_with_aof()):
             self.assertNotEqual(0, server.launch().wait())
             last = server.log().splitlines()[-1]
             self.assertRegex(last, self.COUNTED)
@@ -182,7 +182,7 @@ class WhatCannotBeHeld(NewerFilesTest):
             self.assertIn("rdb-skip-unsupported yes", last)
             self.assertEqual([], list(server.folder.rglob("*.kept-*")))
 
-    def test_the_rest_of_a_dump_loads_and_the_original_stays(self):
+    def test_skipping_loads_the_rest_of_an_rdb_and_keeps_the_original(self):
         for appendonly in ("no", "yes"):
             server = self.server(UNSUPPORTED, rdb_skip_unsupported="yes", appendonly=appendonly).start()
             self.assertRegex(server.log(), "skipped unsupported data.*" + self.COUNTED)
@@ -196,8 +196,8 @@ class WhatCannotBeHeld(NewerFilesTest):
             del server.options["rdb-skip-unsupported"]
             self.assertEqual(2, server.start().ask("DBSIZE"))
 
-    def test_the_rest_of_a_folder_loads_and_the_originals_stay(self):
-        server = self.with_folder(rdb_skip_unsupported="yes").start()
+    def test_skipping_loads_the_rest_of_an_aof_and_keeps_the_originals(self):
+        server = self.server_with_aof(rdb_skip_unsupported="yes").start()
         self.assertEqual(4, server.ask("INCR", "b"))
         server.terminate()
         kept = {path.suffix: path.read_bytes() for path in server.folder.glob("appendonlydir/*.kept-*")}
@@ -205,38 +205,38 @@ class WhatCannotBeHeld(NewerFilesTest):
         del server.options["rdb-skip-unsupported"]
         self.assertEqual((2, b"4"), (server.start().ask("DBSIZE"), server.ask("GET", "b")))
 
-    def test_a_command_is_never_left_out(self):
-        server = self.with_folder(rdb_skip_unsupported="yes")
+    def test_unknown_aof_command_is_never_skipped(self):
+        server = self.server_with_aof(rdb_skip_unsupported="yes")
         folder = server.folder / "appendonlydir"
         (folder / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("INCR", "b") + 2 * request_bytes("VREM", "v", "e"))
-        code, said = check("aof", folder / "appendonly.aof.manifest")
+        code, output = check("aof", folder / "appendonly.aof.manifest")
         self.assertEqual(0, code)
-        self.assertRegex(said, ': 2 of its commands are unknown, the first is "VREM".*BGREWRITEAOF')
+        self.assertRegex(output, ': 2 of its commands are unknown, the first is "VREM".*BGREWRITEAOF')
         self.assertNotEqual(0, server.launch().wait())
         self.assertRegex(server.log().splitlines()[-1], "VREM.*BGREWRITEAOF")
         self.assertEqual(UNSUPPORTED.read_bytes(), (folder / "appendonly.aof.1.base.rdb").read_bytes())
 
-    def test_a_value_that_a_key_left_out_had_replaced_does_not_come_back(self):
-        server = self.with_folder(rdb_skip_unsupported="yes")
+    def test_startup_fails_if_the_aof_renames_a_skipped_key(self):
+        server = self.server_with_aof(rdb_skip_unsupported="yes")
         (server.folder / "appendonlydir" / "appendonly.aof.1.incr.aof").write_bytes(request_bytes("RENAME", "array", "b"))
         self.assertNotEqual(0, server.launch().wait())
         self.assertRegex(server.log().splitlines()[-1], "may need keys that were skipped.*'rename'.*BGREWRITEAOF")
 
-    def test_nothing_is_served_where_the_original_cannot_be_kept(self):
-        # The name of a copy is longer than a file's may be.
+    def test_startup_fails_if_the_original_cannot_be_kept(self):
+        # The name of the kept copy would exceed the file name length limit.
         server = self.server(rdb_skip_unsupported="yes", dbfilename="d" * 240)
         shutil.copy(UNSUPPORTED, server.folder / ("d" * 240))
         self.assertNotEqual(0, server.launch().wait())
         self.assertIn("Fatal error keeping", server.log())
 
-    def test_a_part_of_a_data_set_goes_on_with_no_history(self):
+    def test_skipping_keys_discards_the_replication_id(self):
         history = b"\xfa\x07repl-id\x28" + b"c" * 40 + b"\xfa\x0brepl-offset\x0277"
         for records, goes_on in ((b"\xff", True), (UNSUPPORTED.read_bytes()[9:-8], False)):
             server = self.server(rdb_skip_unsupported="yes")
-            (server.folder / "dump.rdb").write_bytes(with_sum(b"REDIS0014" + history + records))
+            (server.folder / "dump.rdb").write_bytes(with_checksum(b"REDIS0014" + history + records))
             self.assertEqual(goes_on, "c" * 40 in server.start().info("replication").values())
 
-    def test_a_full_sync_never_leaves_it_out(self):
+    def test_full_sync_never_skips_unsupported_keys(self):
         for way in ("disabled", "swapdb"):
             replica = self.server(rdb_skip_unsupported="yes", repl_diskless_load=way).start()
             replica.ask("SET", "own", 1)
@@ -246,17 +246,17 @@ class WhatCannotBeHeld(NewerFilesTest):
             self.assertRegex(replica.log(), self.COUNTED)
             self.assertEqual([("$", b"own")], replica.ask("KEYS", "*"))
 
-    def test_the_checkers_tell_it_from_damage(self):
-        folder = self.with_folder().folder
-        for code, said in (check("rdb", UNSUPPORTED), check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")):
+    def test_check_tools_distinguish_unsupported_data_from_corruption(self):
+        folder = self.server_with_aof().folder
+        for code, output in (check("rdb", UNSUPPORTED), check("aof", folder / "appendonlydir" / "appendonly.aof.manifest")):
             self.assertEqual(0, code)
-            self.assertRegex(said, self.COUNTED)
-        unknown = with_sum(b"REDIS0017\x64\x01k...\xff")
-        for data, wanted, words in ((unknown, 0, "The file is not corrupt"), (with_sum(b"VALKEY099...\xff"), 0, "The file is not corrupt"),
+            self.assertRegex(output, self.COUNTED)
+        unknown = with_checksum(b"REDIS0017\x64\x01k...\xff")
+        for data, wanted, words in ((unknown, 0, "The file is not corrupt"), (with_checksum(b"VALKEY099...\xff"), 0, "The file is not corrupt"),
                                     (unknown[:-1], 1, "may be intact"), (UNSUPPORTED.read_bytes()[:-20], 1, "ERROR DETECTED")):
             (folder / "other.rdb").write_bytes(data)
-            code, said = check("rdb", folder / "other.rdb")
-            self.assertEqual((wanted, True), (code, words in said), said)
+            code, output = check("rdb", folder / "other.rdb")
+            self.assertEqual((wanted, True), (code, words in output), output)
 
 
 if __name__ == "__main__":

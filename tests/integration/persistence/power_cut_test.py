@@ -1,7 +1,7 @@
-"""The append-only file after a power cut: what was acknowledged is there, as far as `appendfsync` promises it.
+"""Tests that acknowledged writes survive a power failure to the extent that `appendfsync` guarantees.
 
-The server's files are written down while it works (power/disk_recorder.cc); after a kill the folder is made anew with what a
-disk may have of them (power/disk_model.py), and a server starts there, on a machine that has started anew, too.
+power/disk_recorder.cc records the server's file operations. After the server is killed, power/disk_model.py rebuilds the directory in a
+state that a power failure could have left. A new server then starts there with a different boot ID.
 """
 
 import os
@@ -23,12 +23,12 @@ from testbed.replication import follow  # noqa: E402
 
 RECORDER = os.environ.get("SKEIN_DISK_RECORDER")
 TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", "5"))
-DISKS = 4  # what each trial may have left
+DISKS = 4  # Each trial checks this many possible disk states.
 EVERYSEC_LOSES = 2.0
 
 
-class Timed(Counter):
-    """Knows when how much was acknowledged."""
+class TimedCounter(Counter):
+    """Records the time of each acknowledgement."""
 
     def __init__(self, *arguments):
         self.moments = []
@@ -47,8 +47,8 @@ class Timed(Counter):
         return sum(1 for each in self.moments if each <= moment)
 
 
-def before(counters, end, seconds):
-    """The moment so long before the end. While nobody was answered the server stood still, which does not count."""
+def time_before(counters, end, seconds):
+    """Returns the time `seconds` before `end`. A server stall, in which no client got a reply, counts as at most 0.1 seconds."""
     for moment in sorted((each for counter in counters for each in counter.moments), reverse=True):
         seconds -= min(end - moment, 0.1)
         if seconds <= 0:
@@ -66,7 +66,7 @@ class PowerCutTest(unittest.TestCase):
         self.port = free_port(("127.0.0.1",))
 
     def server(self, folder, boot, record=None, **options):
-        """On a machine that has started for the `boot`th time."""
+        """Starts a server that sees a simulated kernel boot ID derived from `boot`."""
         boot_id = self.folder / f"boot{boot}"
         boot_id.write_text(f"boot-{boot}\n")
         words = ["env", f"LD_PRELOAD={RECORDER}", f"DISK_BOOT={boot_id}"]
@@ -85,7 +85,7 @@ class PowerCutTest(unittest.TestCase):
             root.mkdir()
             record = self.folder / "record"
             server = self.server(root, 1, record, appendfsync=policy, auto_aof_rewrite_percentage=0)
-            counters = [Timed(server, f"writer:{number}", depth) for number, depth in enumerate((1, 1, 7, 30))]
+            counters = [TimedCounter(server, f"writer:{number}", depth) for number, depth in enumerate((1, 1, 7, 30))]
             for counter in counters:
                 counter.start()
             wait_until(lambda: all(counter.acknowledged > 3 for counter in counters), 60)
@@ -99,18 +99,18 @@ class PowerCutTest(unittest.TestCase):
             disk = Disk(root, record.read_bytes())
             for number in range(DISKS):
                 with self.subTest(trial=trial, disk=number):
-                    self.judge(disk, root, counters, before(counters, killed, keeps_for) if keeps_for else killed)
+                    self.check_recovery(disk, root, counters, time_before(counters, killed, keeps_for) if keeps_for else killed)
             shutil.rmtree(root)
 
-    def judge(self, disk, root, counters, kept_until):
+    def check_recovery(self, disk, root, counters, kept_until):
         left = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
         write_folder(disk.after_power_cut(self.chance), root, left)
         server = self.server(left, 2)
         for counter in counters:
             a, b = (int(server.ask("GET", f"{counter.name}:{key}") or 0) for key in "ab")
-            self.assertEqual((a, server.ask("LLEN", f"{counter.name}:list")), (b, b), "a part of a unit")
-            self.assertGreaterEqual(b, counter.until(kept_until), f"lost\n{server.log()[-3000:]}")
-            self.assertLessEqual(b, counter.sent, "invented")
+            self.assertEqual((a, server.ask("LLEN", f"{counter.name}:list")), (b, b), "an atomic write was partly applied")
+            self.assertGreaterEqual(b, counter.until(kept_until), f"writes were lost\n{server.log()[-3000:]}")
+            self.assertLessEqual(b, counter.sent, "the server has writes that were never sent")
         server.ask("SET", "it", "goes on")
         server.terminate()
         shutil.rmtree(left)
@@ -118,13 +118,13 @@ class PowerCutTest(unittest.TestCase):
     def test_always_loses_nothing(self):
         self.cut_power("always", 0, lambda server: None)
 
-    def test_always_loses_nothing_while_it_is_rewritten(self):
+    def test_always_loses_nothing_during_an_aof_rewrite(self):
         self.cut_power("always", 0, lambda server: server.ask("BGREWRITEAOF"))
 
     def test_everysec_loses_two_seconds_at_most(self):
         self.cut_power("everysec", EVERYSEC_LOSES, lambda server: None)
 
-    def test_data_that_a_primary_has_replaced_does_not_come_back(self):
+    def test_data_replaced_by_a_full_sync_does_not_reappear(self):
         primaries = [Server(repl_diskless_sync_delay=0, enable_debug_command="yes").start() for _ in range(2)]
         for number, primary in enumerate(primaries):
             self.addCleanup(primary.stop)
@@ -135,7 +135,7 @@ class PowerCutTest(unittest.TestCase):
             record = self.folder / "record"
             replica = self.server(root, 1, record, repl_diskless_load=self.chance.choice(("disabled", "swapdb")))
             follow(replica, primaries[0])
-            wait_until(lambda server=replica: "AOF rewrite finished successfully" in server.log(), 30, "the first data's base")
+            wait_until(lambda server=replica: "AOF rewrite finished successfully" in server.log(), 30, "the first AOF rewrite")
             replica.ask("CONFIG", "SET", "rdb-key-save-delay", self.chance.choice((1, 100_000)))
             follow(replica, primaries[1])
             wait_until(lambda server=replica: server.ask("EXISTS", "data1:1") == 1, 30, "the new data")

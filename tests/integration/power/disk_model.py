@@ -1,7 +1,7 @@
-"""What a power cut may leave of a folder, by the record of disk_recorder.cc.
+"""Models the state of a directory after a power failure, using the trace from disk_recorder.cc.
 
-What was synced stays. Of the rest any sector may be there or not, in the state after any of the writes to it, and any name
-may have changed or not: the strictest disk that still keeps its word.
+Fsynced data always survives. Any other sector may be lost or hold the state after any write to it, and any directory change that was not
+fsynced may be lost. This is the worst behaviour of a disk that still honours fsync.
 """
 
 import dataclasses
@@ -13,17 +13,17 @@ SECTOR = 512
 @dataclasses.dataclass
 class File:
     is_folder: bool = False
-    steps: list = dataclasses.field(default_factory=list)  # (place in the record, offset, bytes) or (place, size)
-    synced: int = 0                                        # steps before this place are on the disk
+    steps: list = dataclasses.field(default_factory=list)  # (trace position, offset, bytes) or (trace position, size)
+    synced: int = 0                                        # Steps before this trace position are durable.
 
 
 class Disk:
-    """`begin` is the folder before the server was started; it is on the disk."""
+    """Replays the trace `record` of file operations under the directory `root`."""
 
     def __init__(self, root, record):
         self.root = str(root)
-        self.names = {self.root: File(is_folder=True)}  # as the server sees them
-        self.name_steps = []                            # (place, folder, {name: file or None})
+        self.names = {self.root: File(is_folder=True)}  # The paths that the running server sees.
+        self.name_steps = []                            # (trace position, directory, {name: file or None})
         descriptors = {}
         at = 0
         while at < len(record):
@@ -34,9 +34,9 @@ class Disk:
                 process, descriptor, *words = rest.split(" ", 3 if what == "O" else -1)
                 who = process, descriptor
             if what == "O":
-                path = words[1].rstrip("/")  # a folder is the same one with a slash behind it
+                path = words[1].rstrip("/")  # A trailing slash names the same directory.
                 if path not in self.names:
-                    # Nobody makes a folder by opening it; what was there before has been synced.
+                    # open() cannot create a directory, so a directory first seen here already existed.
                     self._name(place, {path: File(is_folder=pathlib.Path(path).is_dir())})
                 descriptors[who] = self.names[path]
             elif what == "D":
@@ -71,7 +71,7 @@ class Disk:
                 self.names[path] = file
 
     def after_power_cut(self, chance):
-        """{path: bytes, or None for a folder}."""
+        """Returns one random outcome as {path: content}. The content of a directory is None."""
         names = {self.root: self.names[self.root]}
         luck = chance.choice((0, 0.5, 1))
         for place, folder, changes in self.name_steps:
@@ -94,7 +94,7 @@ class Disk:
             _apply(content, step)
         if not later:
             return bytes(content)
-        # How much of what came later got there: none, all, or some of it, the length apart from the bytes.
+        # Choose whether none, some or all of the unsynced writes survive. The file size persists independently of the data.
         luck = chance.choice((0, 0.5, 0.9, 1))
         length = later[:chance.randint(0, len(later))] if 0 < luck < 1 else later if luck else []
         sized = bytearray(content)
@@ -113,7 +113,7 @@ class Disk:
                     begin = max(offset, sector * SECTOR)
                     piece = data[begin - offset:(sector + 1) * SECTOR - offset]
                     _apply(whole, (0, begin, piece))
-                    # Written on later, the sector may stay as it is.
+                    # Later writes to this sector may be lost.
                     states[sector] = luck == 1 or chance.random() < 0.9
         return bytes(whole[:size].ljust(size, b"\0"))
 
@@ -131,7 +131,7 @@ def _apply(content, step):
 
 
 def write_folder(files, root, into):
-    """What `after_power_cut` says of `root`, as a folder `into`."""
+    """Writes the `files` that `after_power_cut` returned for `root` to the directory `into`."""
     for path, content in files.items():
         target = pathlib.Path(into) / pathlib.Path(path).relative_to(root)
         if content is None:

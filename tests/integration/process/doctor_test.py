@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""CLUSTER DOCTOR of a server in no cluster: whatever makes it refuse or delay its clients is a finding, with its cure."""
+"""Tests that CLUSTER DOCTOR on a standalone server reports the conditions that make it refuse or delay clients."""
 
 import json
 import os
@@ -26,11 +26,11 @@ class Doctor(unittest.TestCase):
         wait_until(lambda: findings(self.server) == list(names), 20, f"the findings {names}")
         self.assertEqual(str(len(names)), self.server.info("cluster")["cluster_doctor_findings"])
 
-    def test_a_healthy_server_has_none(self):
+    def test_healthy_server_has_no_findings(self):
         self.expect()
         self.assertIn("Nothing is wrong", self.server.ask_text("CLUSTER", "DOCTOR"))
 
-    def test_no_memory(self):
+    def test_maxmemory_reached(self):
         self.server.ask("SET", "k", "v" * 1_000_000)
         self.server.ask("CONFIG", "SET", "maxmemory", "1000000")
         with self.server.connect() as client:
@@ -53,13 +53,13 @@ class Doctor(unittest.TestCase):
         self.expect("kLastSnapshotFailed", "kEndRefused")
         (self.server.folder / "dump.rdb").rmdir()
 
-    def test_a_pause(self):
+    def test_client_pause(self):
         self.server.ask("CLIENT", "PAUSE", 60_000, "WRITE")
         self.expect("kPaused")
         self.server.ask("CLIENT", "UNPAUSE")
         self.expect()
 
-    def test_replicas_and_their_primary(self):
+    def test_too_few_replicas_and_primary_link_down(self):
         self.server.ask("CONFIG", "SET", "min-replicas-to-write", 1)
         self.expect("kTooFewReplicas")
         replica = Server(replica_serve_stale_data="no").start()
@@ -70,9 +70,9 @@ class Doctor(unittest.TestCase):
         self.assertEqual([], findings(replica))
         self.server.signal(signal.SIGKILL)
         self.server.wait()
-        wait_until(lambda: findings(replica) == ["kPrimaryLinkDown", "kStaleReadsRefused"], 20, "the loss to be told")
+        wait_until(lambda: findings(replica) == ["kPrimaryLinkDown", "kStaleReadsRefused"], 20, "the replica to report the lost link")
 
-    def test_writes_that_a_replica_lacks(self):
+    def test_failed_replicated_writes_are_reported_until_a_full_sync(self):
         replica = self.enterContext(Server(replica_read_only="no"))
         follow(replica, self.server)
         replica.ask("SET", "n", "its own text")

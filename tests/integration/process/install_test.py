@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What `cmake --install` puts where, and that it works there."""
+"""Tests which files `cmake --install` installs, and that the installed programs run."""
 
 import os
 import pathlib
@@ -16,7 +16,7 @@ from testbed import Server  # noqa: E402
 
 class Built(unittest.TestCase):
     def test_without_a_compiler_cache(self):
-        """As on a machine that has nothing but what the quickstart installs."""
+        """The build must work on a machine that has only the packages listed in the quickstart."""
         source = pathlib.Path(__file__).resolve().parents[3]
         with tempfile.TemporaryDirectory(prefix="skein-build-") as build:
             for words in (["-S", source, "-B", build, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release", "-DCCACHE_PROGRAM=0", "-DSKEIN_TESTS=OFF"],
@@ -26,7 +26,7 @@ class Built(unittest.TestCase):
 
 
 class Quickstart(unittest.TestCase):
-    def test_it_names_the_password_that_a_node_wants(self):
+    def test_script_reports_that_a_node_requires_a_password(self):
         root = pathlib.Path(tempfile.mkdtemp(prefix="skein-quickstart-"))
         self.addCleanup(shutil.rmtree, root)
         (root / "scripts").mkdir()
@@ -48,7 +48,7 @@ class Installed(unittest.TestCase):
         subprocess.run(["cmake", "--install", os.environ["SKEIN_BUILD"], "--prefix", str(self.prefix)], check=True,
                        stdout=subprocess.DEVNULL)
 
-    def test_everything_is_there_and_nothing_else(self):
+    def test_exactly_the_expected_files_are_installed(self):
         folders = {str(path.relative_to(self.prefix)) for path in self.prefix.rglob("*") if path.is_dir()}
         manual = {f"share/doc/skein/docs{part}" for part in ("", "/guide", "/reference", "/internals")}
         self.assertEqual({"bin", "share", "share/skein", "share/doc", "share/doc/skein", "share/man", "share/man/man1", "share/bash-completion",
@@ -66,7 +66,7 @@ class Installed(unittest.TestCase):
         for name in ("LICENSE", "README.md", "CHANGELOG.md"):
             self.assertEqual((source / name).read_bytes(), (share / "doc/skein" / name).read_bytes())
 
-    def test_the_server_starts_with_an_installed_file(self):
+    def test_server_starts_with_an_installed_config_file(self):
         server = Server(str(self.prefix / "bin/skein-server"), arguments=[self.prefix / "share/skein/cluster-node.conf"])
         server.start()
         self.addCleanup(server.stop)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""CONFIG RELOAD, USR2 and --check-config; and that HUP reads no configuration."""
+"""Tests CONFIG RELOAD, SIGUSR2 and --check-config, and that SIGHUP does not reload the configuration."""
 
 import os
 import signal
@@ -35,10 +35,10 @@ class Reload(unittest.TestCase):
         return texts(self.client.ask("CONFIG", "GET", name))[1]
 
     def reload(self):
-        """Applied, kept, and what needs a restart."""
+        """Runs CONFIG RELOAD. Returns the settings that were applied, that kept their runtime value, and that need a restart."""
         return tuple(texts(self.client.ask("CONFIG", "RELOAD"))[1::2])
 
-    def test_changed_lines_act_and_what_was_set_stays(self):
+    def test_changed_lines_are_applied_and_other_runtime_values_are_kept(self):
         self.start("maxmemory 1gb", "timeout 100", "hz 20", "databases 4", "slowlog-max-len 5")
         self.assertEqual(([], [], []), self.reload())
         self.client.ask("CONFIG", "SET", "timeout", "200", "slowlog-max-len", "6")
@@ -64,7 +64,7 @@ class Reload(unittest.TestCase):
             self.assertEqual(["", "yes", "orders"], [self.get(each) for each in ("save", "appendonly", name)])
             self.assertEqual(b"paid", self.client.ask("GET", "order"))
 
-    def test_an_aof_starts_at_once_when_its_path_stays(self):
+    def test_aof_is_enabled_immediately_if_its_path_is_unchanged(self):
         self.start()
         self.write("appendonly yes", "databases 4")
         self.assertEqual((["appendonly"], [], ["databases"]), self.reload())
@@ -105,7 +105,7 @@ class Reload(unittest.TestCase):
         self.restart()
         self.assertEqual("", self.get("replicaof"))
 
-    def test_rewrite_keeps_a_pending_move_of_the_users(self):
+    def test_rewrite_keeps_a_pending_switch_between_aclfile_and_user_lines(self):
         self.start("user ann on")
         self.users.write_text("user bob on\n")
         for line, user in ((f"aclfile {self.users}", "bob"), ("user cat on", "cat")):
@@ -115,12 +115,12 @@ class Reload(unittest.TestCase):
             self.restart()
             self.assertEqual([user, "default"], texts(self.client.ask("ACL", "USERS")))
 
-    def test_the_command_line_keeps_the_last_word(self):
+    def test_command_line_overrides_the_file(self):
         self.start("hz 20", hz=30)
         self.write("hz 40")
         self.assertEqual(([], [], []), self.reload())
 
-    def test_what_rewrite_has_written_is_no_edit(self):
+    def test_lines_written_by_rewrite_do_not_count_as_edits(self):
         self.start("hz 20")
         self.client.ask("CONFIG", "SET", "hz", "30")
         self.client.ask("ACL", "SETUSER", "ann", "on")
@@ -129,7 +129,7 @@ class Reload(unittest.TestCase):
         self.client.ask("ACL", "DELUSER", "ann")
         self.assertEqual(([], ["hz", "user ann"], []), self.reload())
 
-    def test_an_included_file_goes_on_deciding_after_a_rewrite(self):
+    def test_included_file_still_applies_after_a_rewrite(self):
         self.start()
         shared = self.server.folder / "shared.conf"
         shared.write_text("maxmemory 1gb\ncluster-seeds a:1 b:1\n")
@@ -143,7 +143,7 @@ class Reload(unittest.TestCase):
         self.server.terminate()
         self.assertEqual("a:1 d:1", texts(self.server.start().ask("CONFIG", "GET", "cluster-seeds"))[1])
 
-    def test_one_fault_and_nothing_changes(self):
+    def test_reload_changes_nothing_if_any_line_fails(self):
         with socket.create_server(("127.0.0.1", free_port())) as taken:
             self.start(users="")
             self.server.terminate()
@@ -151,18 +151,18 @@ class Reload(unittest.TestCase):
             self.write(f"port {self.server.port}")
             self.client = self.server.start().connect()
             self.addCleanup(self.client.close)
-            for line, user, told in (("maxmemori 1", "", "skein.conf:3: maxmemori: unknown directive"),
+            for line, user, message in (("maxmemori 1", "", "skein.conf:3: maxmemori: unknown directive"),
                                      ("", "user bob +nothing\n", "users.acl:2"),
                                      (f"port {taken.getsockname()[1]}", "", "port: Unable to listen"),
                                      (f"tls-port {free_port()}", "", "Unable to update TLS")):
                 self.write(f"port {self.server.port}", "hz 50", line)
                 self.users.write_text("user ann on\n" + user)
-                self.assertIn(told, self.client.request("CONFIG", "RELOAD").decode())
+                self.assertIn(message, self.client.request("CONFIG", "RELOAD").decode())
                 self.assertEqual(("10", ["default"]), (self.get("hz"), texts(self.server.ask("ACL", "USERS"))))
         self.write(f"port {self.server.port}", "hz 50")
         self.assertEqual((["hz", "user ann"], [], []), self.reload())
 
-    def test_users_are_taken_one_by_one(self):
+    def test_acl_users_are_reloaded_individually(self):
         self.start(users="user ann on >a +@all ~*\nuser bob on >b +@all ~*\nuser cat on >c +@all ~*\n")
         self.client.ask("ACL", "SETUSER", "ann", ">also")
         self.client.ask("ACL", "SETUSER", "dan", "on")
@@ -175,18 +175,18 @@ class Reload(unittest.TestCase):
             self.assertRaises((Closed, OSError), cat.request, "PING")
             self.assertEqual(b"OK", bob.ask("AUTH", "ann", "also"))
 
-    def test_a_new_password_holds_and_is_not_logged(self):
+    def test_new_password_takes_effect_and_is_not_logged(self):
         self.start()
         self.client.ask("ACL", "SETUSER", "default", "-flushall")
         self.write("requirepass hush-hush")
         self.assertEqual((["requirepass", "user default"], [], []), self.reload())
-        with self.server.connect() as stranger:
-            self.assertIn(b"NOAUTH", stranger.request("PING"))
-            self.assertEqual(b"OK", stranger.ask("AUTH", "hush-hush"))
-            self.assertIn(b"NOPERM", stranger.request("FLUSHALL"))
+        with self.server.connect() as new_client:
+            self.assertIn(b"NOAUTH", new_client.request("PING"))
+            self.assertEqual(b"OK", new_client.ask("AUTH", "hush-hush"))
+            self.assertIn(b"NOPERM", new_client.request("FLUSHALL"))
         self.assertNotIn("hush", self.server.log())
 
-    def test_a_password_that_would_not_hold_is_refused(self):
+    def test_requirepass_that_would_have_no_effect_is_refused(self):
         self.start(users="user default on nopass +@all ~*\n")
         self.write("requirepass new")
         self.assertIn(b"requires no password. Change that line", self.client.request("CONFIG", "RELOAD"))
@@ -200,7 +200,7 @@ class Reload(unittest.TestCase):
             file.write_text("# nothing\n" if file == self.file else "user bob on\n")
         self.assertEqual(["hz", "user ann", "user bob"], sorted(self.reload()[0]))
 
-    def test_output_limits_are_taken_class_by_class(self):
+    def test_output_buffer_limits_are_reloaded_per_client_class(self):
         name = "client-output-buffer-limit"
         self.start(f"{name} normal 100000 0 0")
         self.client.ask("CONFIG", "SET", name, "replica 9 8 7")
@@ -209,7 +209,7 @@ class Reload(unittest.TestCase):
         self.assertIn("normal 200000 0 0 slave 9 8 7 ", self.get(name))
         self.assertEqual(([], [name], []), self.reload())
 
-    def test_a_limit_that_the_start_has_lowered_is_no_obstacle(self):
+    def test_maxclients_lowered_at_startup_does_not_prevent_a_reload(self):
         self.start("maxclients 10000", prefix=["prlimit", "--nofile=200:200"])
         self.write("maxclients 10000", "hz 50")
         self.assertEqual(["hz"], self.reload()[0])
@@ -225,7 +225,7 @@ class Reload(unittest.TestCase):
         wait_until(lambda: "CONFIG RELOAD: applied: hz; kept the values set at runtime: timeout" in self.server.log())
         self.assertEqual("30", self.get("hz"))
 
-    def test_defaults_of_the_environment_give_way_to_the_file(self):
+    def test_file_overrides_defaults_from_the_environment(self):
         self.start("hz 30", prefix=["env", "SKEIN_DEFAULTS=protected-mode no\nhz 20"])
         self.assertEqual(["no", "30"], [self.get("protected-mode"), self.get("hz")])
         self.client.ask("CONFIG", "SET", "protected-mode", "yes")
@@ -233,7 +233,7 @@ class Reload(unittest.TestCase):
         self.server.terminate()
         self.assertEqual("yes", texts(self.server.start().ask("CONFIG", "GET", "protected-mode"))[1])
 
-    def test_the_check_names_every_line_that_would_stop_a_start(self):
+    def test_check_config_reports_every_line_that_would_prevent_startup(self):
         self.start("hz 20")
 
         def check():

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The system around a server: filters of system calls, signals to its whole group, process 1, kernels that refuse."""
+"""Tests the server under seccomp filters, with failing system calls, with signals to its process group, and as PID 1."""
 
 import errno
 import os
@@ -19,12 +19,12 @@ from testbed.replication import follow, wait_caught_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
 
-# Units of before 2020 know neither io_uring nor close_range.
+# systemd units from before 2020 allow neither io_uring nor close_range.
 OLD_UNIT = [*DEBIANS_UNIT, "io_uring_setup", "io_uring_enter", "io_uring_register", "close_range"]
 
 
 def children(pid):
-    """State by pid."""
+    """Returns {pid: process state} for the children of `pid`."""
     found = {}
     for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
         try:
@@ -42,12 +42,12 @@ class SystemTest(unittest.TestCase):
         return server.start()
 
     def save_slowly(self, server):
-        """The pid of the child."""
+        """Starts a slow BGSAVE and returns the PID of the child process."""
         server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
         server.ask("CONFIG", "SET", "rdb-key-save-delay", 100_000)
         server.ask("BGSAVE")
         child = wait_until(lambda: next(iter(children(server.pid)), None), 10, "the child")
-        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "its file")
+        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "the temporary RDB file")
         return child
 
     def wait_saved(self, server):
@@ -55,7 +55,7 @@ class SystemTest(unittest.TestCase):
         self.assertEqual("ok", server.info("persistence")["rdb_last_bgsave_status"])
 
 
-class Limited(SystemTest):
+class ContainerMemoryLimit(SystemTest):
     @needs_mounts
     def test_maxmemory_above_the_container_limit_is_reported_until_one_of_them_changes(self):
         files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
@@ -72,10 +72,10 @@ class Limited(SystemTest):
         wait_until(lambda: b"kContainerMemory" not in server.ask("CLUSTER", "DOCTOR", "JSON"))
 
 
-class Filtered(SystemTest):
+class SeccompFilter(SystemTest):
     def serve_many(self, server):
         clients = [server.connect() for _ in range(10)]
-        server.signal(signal.SIGSTOP)  # all are ready in one turn
+        server.signal(signal.SIGSTOP)  # Make all requests arrive in one event loop iteration.
         for client in clients:
             client.send(request_bytes("PING"))
         server.signal(signal.SIGCONT)
@@ -145,7 +145,7 @@ class Filtered(SystemTest):
 
 
 @beyond_redis
-class Refused(SystemTest):
+class FailingSystemCalls(SystemTest):
     def test_without_close_range_a_child_keeps_no_socket(self):
         server = self.start(Server(prefix=under(f"close_range:{errno.ENOSYS}")))
         with server.connect():
@@ -154,9 +154,9 @@ class Refused(SystemTest):
         self.assertEqual([], [name for name in held if name.startswith("socket:")])
         self.wait_saved(server)
 
-    def test_a_client_that_cannot_be_watched_is_closed(self):
+    def test_client_is_disconnected_if_epoll_ctl_fails(self):
         add, highest = 1, 60
-        # The other set is the listeners', and stands in the clients'.
+        # The listeners have their own epoll set, which is registered in the clients' set.
         one_thread = ["env", "-u", "SKEIN_TEST_IO_THREADS"]  # Other threads have epoll sets of their own.
         with Server(prefix=one_thread) as alike:
             one, other = (str(number) for number, name in descriptors_of(alike.pid).items() if "eventpoll" in name)
@@ -177,14 +177,14 @@ class Refused(SystemTest):
 
 
 @beyond_redis
-class Group(SystemTest):
-    def test_a_child_leaves_term_to_its_parent(self):
+class ProcessGroupSignals(SystemTest):
+    def test_bgsave_child_ignores_sigterm(self):
         server = self.start(Server(save="3600 1000"))
         os.kill(self.save_slowly(server), signal.SIGTERM)
         self.wait_saved(server)
         server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
 
-    def test_term_to_both_ends_both_and_the_data_is_saved(self):
+    def test_sigterm_to_parent_and_child_stops_both_and_saves_the_data(self):
         server = self.start(Server(save="3600 1000"))
         child = self.save_slowly(server)
         server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
@@ -195,7 +195,7 @@ class Group(SystemTest):
 
 
 @unittest.skipUnless(is_permitted("--pid", "--fork", "--mount-proc"), "namespaces of processes are not permitted here")
-class FirstProcess(SystemTest):
+class RunningAsPid1(SystemTest):
     PREFIX = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
     def leave_orphans(self, server):
@@ -205,7 +205,7 @@ class FirstProcess(SystemTest):
         return first
 
     @beyond_redis
-    def test_a_server_collects_orphans_and_hears_of_its_own_children(self):
+    def test_server_reaps_orphans_and_still_gets_bgsave_results(self):
         server = self.start(Server(prefix=self.PREFIX, hz=500))
         first = self.leave_orphans(server)
         for _ in range(50):
@@ -213,7 +213,7 @@ class FirstProcess(SystemTest):
             self.wait_saved(server)
         wait_until(lambda: not children(first), 10, "no orphan to be left")
 
-    def test_a_sentinel_collects_orphans(self):
+    def test_sentinel_reaps_orphans(self):
         first = self.leave_orphans(self.start(Sentinel(prefix=self.PREFIX)))
         wait_until(lambda: not children(first), 10, "no orphan to be left")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""--check-takeover, and what clients are told of commands that later versions have."""
+"""Tests --check-takeover, and the errors for commands that only newer Redis and Valkey versions have."""
 
 import os
 import re
@@ -26,17 +26,17 @@ def check(address, *words, **environment):
     return done.returncode, done.stdout
 
 
-class OfTheReference(unittest.TestCase):
-    def test_nothing_is_in_the_way_and_nothing_is_written(self):
+class ReferenceRedis(unittest.TestCase):
+    def test_default_server_passes_and_is_not_modified(self):
         with Server(reference_binary()) as redis:
             redis.ask("SET", "k", "v")
-            code, told = check(redis.address)
-            self.assertEqual(0, code, told)
-            self.assertIn("Redis 7.0.15, mode standalone", told)
-            self.assertIn(KEEP_THE_DEFAULT_VERSION, told)
+            code, report = check(redis.address)
+            self.assertEqual(0, code, report)
+            self.assertIn("Redis 7.0.15, mode standalone", report)
+            self.assertIn(KEEP_THE_DEFAULT_VERSION, report)
             self.assertEqual("1", redis.info("persistence")["rdb_changes_since_last_save"])
 
-    def test_its_file_gives_the_password_and_is_judged_line_by_line(self):
+    def test_config_file_supplies_the_password_and_is_checked_line_by_line(self):
         redis = Server(reference_binary())
         self.addCleanup(redis.stop)
         file = redis.folder / "redis.conf"
@@ -46,15 +46,15 @@ class OfTheReference(unittest.TestCase):
         self.assertEqual(2, check(redis.address)[0])
         self.assertIn("set REDISCLI_AUTH", check(redis.address)[1])
         self.assertIn("WRONGPASS", check(redis.address, REDISCLI_AUTH="wrong")[1])
-        code, told = check(redis.address, REDISCLI_AUTH="secret")
+        code, report = check(redis.address, REDISCLI_AUTH="secret")
         self.assertEqual(2, code)
-        self.assertIn(f'with "{file}" after the address', told)
+        self.assertIn(f'with "{file}" after the address', report)
         self.assertEqual(0, check(redis.address, file)[0])
         file.write_text("loadmodule json.so\nrequirepass secret\nimport-mode yes\n")
-        code, told = check(redis.address, file)
+        code, report = check(redis.address, file)
         self.assertEqual(1, code)
-        self.assertIn("redis.conf:1: loadmodule", told)
-        self.assertIn("redis.conf:3: import-mode", told)
+        self.assertIn("redis.conf:1: loadmodule", report)
+        self.assertIn("redis.conf:3: import-mode", report)
 
     def test_a_server_that_reports_7_4_needs_that_version(self):
         with Server(redis_compat_version="7.4") as server:
@@ -66,11 +66,11 @@ class OfTheReference(unittest.TestCase):
             client.ask("ACL", "SETUSER", "default", "off")
             self.assertEqual(0, check(f"admin@{redis.address}", REDISCLI_AUTH="a")[0])
 
-    def test_a_function_may_ask_for_the_clock(self):
+    def test_function_that_calls_os_clock_passes(self):
         with Server(reference_binary()) as redis:
             redis.ask("FUNCTION", "LOAD", "#!lua name=timed\nredis.register_function('now', function() return os.clock() end)")
-            code, told = check(redis.address)
-            self.assertEqual(0, code, told)
+            code, report = check(redis.address)
+            self.assertEqual(0, code, report)
 
     def test_a_library_is_reported_exactly_when_it_fails_in_skein(self):
         with Server(reference_binary()) as redis, Server() as skein, skein.connect() as client:
@@ -93,20 +93,20 @@ class OfTheReference(unittest.TestCase):
             redis.ask("ACL", "SETUSER", "copier", "+cluster|failover")
             self.assertNotIn("masteruser", check(redis.address)[1])
 
-    def test_a_sentinels_file_is_judged_as_one(self):
+    def test_sentinel_config_is_checked_in_sentinel_mode(self):
         sentinel = Server(reference_binary())
         self.addCleanup(sentinel.stop)
         file = sentinel.folder / "sentinel.conf"
         file.write_text(f"sentinel monitor mine 127.0.0.1 {free_port()} 1\n")
         sentinel.arguments = [file, "--sentinel"]
-        code, told = check(sentinel.start().address, file)
-        self.assertEqual(0, code, told)
+        code, report = check(sentinel.start().address, file)
+        self.assertEqual(0, code, report)
 
-    def test_what_it_will_not_tell_is_not_called_fine(self):
+    def test_unreadable_settings_are_reported_as_not_checked(self):
         with Server(reference_binary(), rename_command=["CONFIG", "OTHER"]) as redis:
-            code, told = check(redis.address)
+            code, report = check(redis.address)
             self.assertEqual(2, code)
-            self.assertIn("Not checked:\n- settings: CONFIG failed with", told)
+            self.assertIn("Not checked:\n- settings: CONFIG failed with", report)
 
     def test_over_tls(self):
         with tls_server(reference_binary()) as redis:
@@ -114,19 +114,19 @@ class OfTheReference(unittest.TestCase):
             words = [word for name, value in redis.options.items() if name.startswith("tls-") for word in (f"--{name}", value)]
             self.assertEqual(0, check(redis.address, *words)[0])
 
-    def test_where_nobody_is(self):
+    def test_unreachable_or_malformed_address(self):
         self.assertEqual(2, check(f"127.0.0.1:{free_port()}")[0])
         self.assertIn("is not host:port", check("127.0.0.1")[1])
 
 
 @for_each()
-class AsItComes:
-    def test_nothing_is_in_the_way(self):
+class DefaultConfiguration:
+    def test_check_passes(self):
         for cluster in ("no", "yes"):
             with self.release.server(cluster_enabled=cluster) as server:
-                code, told = check(server.address)
-                self.assertEqual(0, code, told)
-                self.assertEqual(self.release.version >= (7, 2), SELECT_THE_NEWER_VERSION in told)
+                code, report = check(server.address)
+                self.assertEqual(0, code, report)
+                self.assertEqual(self.release.version >= (7, 2), SELECT_THE_NEWER_VERSION in report)
 
     def test_the_advice_allows_a_rollback(self):
         expiries = holds_field_expiries(self.release)
@@ -145,7 +145,7 @@ class AsItComes:
                 self.assertEqual(expected, [read_key(client.ask, name, expiries) for name in names])
 
 
-class InUse(unittest.TestCase):
+class FeaturesInUse(unittest.TestCase):
     def assert_reports(self, status, text, *arguments):
         code, output = check(*arguments)
         self.assertEqual(status, code, output)
@@ -165,12 +165,12 @@ class InUse(unittest.TestCase):
             client.ask("XDELEX", "jobs", "IDS", "1", "1-1")
             client.ask("SELECT", "3")
             client.ask("VADD", "vectors", "VALUES", "2", "1", "1", "one")
-            code, told = check(server.address)
+            code, report = check(server.address)
         self.assertEqual(1, code)
         for line in ('1 keys of type "array", such as "array"', '1 keys of type "vectorset", such as "vectors"',
                      'command "arset", with 1 calls', 'setting maxmemory-policy "allkeys-lrm"'):
-            self.assertIn(line, told)
-        self.assertNotIn("xdelex", told)
+            self.assertIn(line, report)
+        self.assertNotIn("xdelex", report)
 
     @needs("valkey-9.1")
     def test_databases_in_a_cluster_of_valkey(self):
@@ -234,8 +234,8 @@ class InUse(unittest.TestCase):
             self.assertIn('library "app" does not load in Skein', check(server.address)[1])
 
 
-class LaterCommands(unittest.TestCase):
-    def test_the_reason_stands_behind_the_words_of_redis(self):
+class NewerCommands(unittest.TestCase):
+    def test_explanation_is_appended_to_the_redis_error(self):
         with Server() as skein, Server(reference_binary()) as redis, skein.connect() as ours, redis.connect() as theirs:
             for words, reason in ((("XCFGSET", "s"), b"(a command of Redis 8.6 that Skein does not have)"),
                                   (("ft.info", "k"), b"(a command of the search module that Skein does not have)"),
@@ -246,7 +246,7 @@ class LaterCommands(unittest.TestCase):
 
 @for_each(newer_than_reference())
 class AllCommands:
-    def test_are_here_or_known_as_later_ones(self):
+    def test_every_command_is_implemented_or_reported_as_unsupported(self):
         with self.release.server() as server, Server() as skein, skein.connect() as client:
             names = {name.lower() for name in texts(server.ask("COMMAND", "LIST"))} - set(texts(client.ask("COMMAND", "LIST")))
             self.assertEqual([], [name for name in names if b"Skein does not have" not in client.request(*name.split("|"))])

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""After each random command of each value type, replicas of both kinds have what their primary has.
+"""Checks after every random command, for each data type, that a Skein replica and a Redis replica match their primary.
 
-A comparison at the end of a run misses a write that reaches replicas wrongly, as later writes cover it up.
-SKEIN_WRITES says how many commands a type gets (1500), SKEIN_SEED which.
+Comparing only at the end would miss an incorrectly replicated write that later writes overwrite. SKEIN_WRITES sets the number of
+commands per type (default 1500), and SKEIN_SEED sets the random seed.
 """
 
 import os
@@ -28,7 +28,7 @@ def fields_of(reply):
 
 
 def groups_of(client, name):
-    """What DEBUG DIGEST leaves out of a stream: its last id, how far each group is, and which consumer has which entry."""
+    """Returns the stream state that DEBUG DIGEST omits: the last ID, and each group's last delivered ID and pending entries."""
     if client.ask("TYPE", name) != b"stream":
         return None
     stream = fields_of(client.ask("XINFO", "STREAM", name, "FULL", "COUNT", 0))
@@ -45,7 +45,7 @@ class EveryWrite(unittest.TestCase):
         self.clients = [self.enterContext(server.connect()) for server in (primary, *replicas)]
 
     def assert_same_data(self, has_streams, after):
-        """A key may expire between two questions, so they are asked until the answers agree."""
+        """Retries until all servers agree, because a key may expire between the queries to two servers."""
         seen = []
 
         def agree():
@@ -64,7 +64,7 @@ class EveryWrite(unittest.TestCase):
             with self.subTest(name):
                 chance = random.Random(f"{name} {SEED}")
                 for number in range(COUNT):
-                    # Small data is compared quickly, and is emptied by a command more often.
+                    # A small dataset is faster to compare, and commands empty its keys more often.
                     if number % 300 == 0:
                         self.clients[0].ask("FLUSHALL")
                     words = random_command(GROUPS[name] + DATA_ROWS.get(name, []), chance)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Hash fields expire while they are written to: a replica and the append-only file come to what the primary has."""
+"""Tests that a replica and the AOF match the primary when hash fields expire during writes."""
 
 import os
 import sys
@@ -12,7 +12,7 @@ from testbed.replication import digest, follow, server_of  # noqa: E402
 
 
 class ExpiringFields(unittest.TestCase):
-    def test_replica_and_file_agree_with_the_primary(self):
+    def test_replica_and_aof_match_the_primary(self):
         primary = self.enterContext(server_of("skein", appendonly="yes"))
         replica = self.enterContext(server_of("skein"))
         assert_replica_keeps_up(self, primary, replica, rounds=4, calls=1500, views=(fields_of, digest))
@@ -27,7 +27,7 @@ class ExpiringFields(unittest.TestCase):
             primary.start()
             self.assertEqual(expected, fields_of(primary), f"with a preamble: {base}")
 
-    def test_a_subscriber_at_a_replica_hears_hdel_when_the_last_fields_expire(self):
+    def test_subscriber_on_a_replica_receives_hdel_when_the_last_fields_expire(self):
         primary = self.enterContext(server_of("skein"))
         replica = self.enterContext(server_of("skein", notify_keyspace_events="KA"))
         follow(replica, primary)

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
-"""A replica that has not got its first whole data set is in sync nowhere: not for the primary that ends, nor for
-WAIT, min-replicas, FAILOVER or a handover in a cluster."""
+"""Tests that a replica does not count as in sync before it completes its first full sync.
+
+This applies to shutdown, WAIT, min-replicas-to-write, FAILOVER and the shutdown handover in a cluster.
+"""
 
 import os
 import signal
@@ -13,12 +15,12 @@ from testbed import Cluster, Server, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.replication import link_is_up, wait_link_up  # noqa: E402
 
-# Longer than any test: nobody is sent a data set but for a reason.
+# This delay outlasts every test, so a full sync starts only if the server skips the delay.
 NEVER = 600
 
 
 def replica_state(primary):
-    """The word INFO has for the only replica; nothing without one."""
+    """Returns the state of the only replica from INFO, or None if there is no replica."""
     for field in primary.info("replication").get("slave0", "").split(","):
         if field.startswith("state="):
             return field.removeprefix("state=")
@@ -26,7 +28,7 @@ def replica_state(primary):
 
 
 class FirstSync(unittest.TestCase):
-    def make(self, **options):
+    def start_pair(self, **options):
         primary = Server(**options).start()
         self.addCleanup(primary.stop)
         replica = Server().start()
@@ -36,8 +38,8 @@ class FirstSync(unittest.TestCase):
     def wait_for_state(self, primary, state):
         wait_until(lambda: replica_state(primary) == state, 20, f"the replica to be at {state}")
 
-    def test_a_primary_that_ends_gives_its_data_first(self):
-        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
+    def test_primary_completes_the_full_sync_before_shutting_down(self):
+        primary, replica = self.start_pair(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
         primary.ask("SET", "kept", "1")
         replica.ask("REPLICAOF", primary.host, primary.port)
         self.wait_for_state(primary, "wait_bgsave")
@@ -59,19 +61,19 @@ class FirstSync(unittest.TestCase):
             wait_until(lambda: not link_is_up(replica), 10, "the link to close")
             self.assertGreaterEqual(int(replica.info("replication")["master_link_down_since_seconds"]), 2)
 
-    def test_called_off_the_delay_counts_again(self):
-        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60, rdb_key_save_delay=1_000_000)
+    def test_shutdown_abort_during_the_full_sync_resumes_writes(self):
+        primary, replica = self.start_pair(repl_diskless_sync_delay=NEVER, shutdown_timeout=60, rdb_key_save_delay=1_000_000)
         for number in range(30):
             primary.ask("SET", f"k{number}", "1")
         replica.ask("REPLICAOF", primary.host, primary.port)
         self.wait_for_state(primary, "wait_bgsave")
         primary.signal(signal.SIGTERM)
-        wait_until(lambda: "shutdown_in_milliseconds" in primary.info("server"), 10, "the wait")
+        wait_until(lambda: "shutdown_in_milliseconds" in primary.info("server"), 10, "the shutdown to start")
         self.assertEqual(b"OK", primary.ask("SHUTDOWN", "ABORT"))
         self.assertEqual(b"OK", primary.ask("SET", "after", "1"))
 
-    def test_without_it_the_primary_ends_in_time_and_says_so(self):
-        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=1)
+    def test_shutdown_times_out_and_logs_the_incomplete_full_sync(self):
+        primary, replica = self.start_pair(repl_diskless_sync_delay=NEVER, shutdown_timeout=1)
         primary.ask("SET", "kept", "1")
         replica.ask("REPLICAOF", primary.host, primary.port)
         self.wait_for_state(primary, "wait_bgsave")
@@ -81,20 +83,20 @@ class FirstSync(unittest.TestCase):
         self.assertIn("has not completed its full sync", primary.log())
         self.assertIn("0 of 1 replicas are in sync when shutting down.", primary.log())
 
-    def test_of_an_empty_primary_there_is_nothing_to_wait_for(self):
-        primary, replica = self.make(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
+    def test_empty_primary_shuts_down_without_waiting(self):
+        primary, replica = self.start_pair(repl_diskless_sync_delay=NEVER, shutdown_timeout=60)
         replica.ask("REPLICAOF", primary.host, primary.port)
         self.wait_for_state(primary, "wait_bgsave")
         self.assertEqual(0, primary.terminate(60))
         self.assertNotIn("Waiting for replicas", primary.log())
 
-    def test_who_was_sent_a_file_and_has_not_loaded_it_counts_for_nothing(self):
-        primary, replica = self.make(repl_diskless_sync="no", rdb_key_save_delay=20_000)
+    def test_replica_is_not_counted_until_it_has_loaded_the_rdb(self):
+        primary, replica = self.start_pair(repl_diskless_sync="no", rdb_key_save_delay=20_000)
         for number in range(100):
             primary.ask("SET", f"k{number}", "1")
         replica.ask("REPLICAOF", primary.host, primary.port)
         self.wait_for_state(primary, "wait_bgsave")
-        wait_until(lambda: replica.info("replication")["master_sync_in_progress"] == "1", 10, "it to ask")
+        wait_until(lambda: replica.info("replication")["master_sync_in_progress"] == "1", 10, "the full sync to start")
         replica.signal(signal.SIGSTOP)
         self.addCleanup(replica.signal, signal.SIGCONT)
         self.wait_for_state(primary, "online")
@@ -112,8 +114,8 @@ class FirstSync(unittest.TestCase):
         self.assertTrue(link_is_up(replica))
         self.assertEqual(1, primary.ask("WAIT", 1, 20_000))
 
-    def test_one_that_goes_on_from_where_it_was_counts_at_once(self):
-        primary, replica = self.make(repl_diskless_sync_delay=0, min_replicas_to_write=1)
+    def test_replica_is_counted_after_a_partial_resync(self):
+        primary, replica = self.start_pair(repl_diskless_sync_delay=0, min_replicas_to_write=1)
         replica.ask("REPLICAOF", primary.host, primary.port)
         wait_link_up(replica)
         with primary.connect() as client:
@@ -139,9 +141,9 @@ class InACluster(unittest.TestCase):
         first.ask("SET", key, "1")
         replica.ask("CLUSTER", "MEET", first.host, first.port)
         wait_until(lambda: len(nodes(replica)) == 4, 20, "the new node to know the others")
-        wait_until(lambda: replica.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "its role")
-        wait_until(lambda: replica_state(first) == "wait_bgsave", 20, "it to ask for the data")
-        # A voter that does not know the newcomer yet gives it no vote.
+        wait_until(lambda: replica.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "CLUSTER REPLICATE to succeed")
+        wait_until(lambda: replica_state(first) == "wait_bgsave", 20, "the replica to request a full sync")
+        # A primary does not vote for a replica that it does not know yet.
         wait_until(lambda: all(nodes(voter).get(own_id(replica), {}).get("master") == own_id(first) for voter in primaries),
                    20, "the voters to know the replica")
         self.assertEqual(0, first.terminate(60))

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""What is written for other servers (rdb-format), and replicas that hold less than Skein (oldest-peer).
+"""Tests the formats written for other servers (rdb-format), and replicas that support fewer features than Skein (oldest-peer).
 
-redis-server 7.0 is the old replica. Newer ones are sockets that introduce themselves as those do.
+redis-server 7.0 is the old replica. Newer replicas are simulated by sockets that send the same handshake.
 """
 
 import os
@@ -46,7 +46,7 @@ class Case(unittest.TestCase):
         return server
 
     def old_replica(self, primary):
-        """Returns when it has lowered the primary's setting."""
+        """Attaches a Redis 7.0 replica and returns it once the primary has lowered oldest-peer."""
         replica = self.enterContext(server_of("redis", shutdown_timeout=0))
         follow(replica, primary)
         wait_until(lambda: oldest_peer(primary) == "7.0")
@@ -57,7 +57,7 @@ class Case(unittest.TestCase):
 
 
 class Formats(Case):
-    def test_the_data_decides_on_the_version_and_the_setting_on_the_family(self):
+    def test_data_selects_the_rdb_version_and_rdb_format_selects_redis_or_valkey(self):
         server = self.skein()
         for family, magic, version in (("redis", b"REDIS0012", 12), ("valkey", b"VALKEY080", 80)):
             server.ask("CONFIG", "SET", "rdb-format", family)
@@ -66,7 +66,7 @@ class Formats(Case):
                 server.ask("SAVE")
                 self.assertEqual(((server.folder / "dump.rdb").read_bytes()[:9], version_of(server.ask("DUMP", "h"))), wanted)
 
-    def test_payloads_are_laid_out_as_each_family_does(self):
+    def test_dump_payloads_match_the_redis_and_valkey_layouts(self):
         server = self.skein()
         server.ask("HDEL", "h", "g")
         server.ask(*EXPIRE)
@@ -75,7 +75,7 @@ class Formats(Case):
         server.ask("CONFIG", "SET", "rdb-format", "valkey")
         self.assertEqual(server.ask("DUMP", "h")[:-10], b"\x16\x01\x01f\x01v" + when)
 
-    def test_each_form_of_a_base_is_read_again(self):
+    def test_every_aof_base_format_loads(self):
         for options, beginning in (({"rdb_format": "redis"}, b"REDIS0012"), ({"rdb_format": "valkey"}, b"VALKEY080"),
                                    ({"aof_use_rdb_preamble": "no"}, b"#"), ({"oldest_peer": "6.2"}, b"REDIS0009")):
             with self.subTest(options):
@@ -89,7 +89,7 @@ class Formats(Case):
                 self.assertEqual(base.read_bytes()[:len(beginning)], beginning)
                 assert_holds(server.start(), wanted, True)
 
-    def test_a_replica_gets_the_form_of_its_family_and_the_dump_stays_in_ours(self):
+    def test_replica_gets_its_own_rdb_format_and_the_local_rdb_format_is_unchanged(self):
         server = self.skein(repl_diskless_sync="no")
         server.ask(*EXPIRE)
         server.ask("SAVE")
@@ -122,7 +122,7 @@ class Formats(Case):
 
 
 class OldestPeer(Case):
-    def test_refuses_each_way_to_an_expiry_and_nothing_else(self):
+    def test_only_commands_that_create_unsupported_data_are_refused(self):
         server = self.skein()
         server.ask(*EXPIRE)
         payload = server.ask("DUMP", "h")
@@ -141,7 +141,7 @@ class OldestPeer(Case):
         server.ask("CONFIG", "SET", "oldest-peer", "6.2")
         self.assertIn(b"Redis 6.2 cannot hold functions", reply(server, "FUNCTION", "LOAD", "REPLACE", LIBRARY))
 
-    def test_refuses_neither_the_primary_nor_the_file(self):
+    def test_replicated_commands_and_aof_loading_are_not_restricted(self):
         primary = self.skein()
         replica = self.skein(oldest_peer="7.0", appendonly="yes")
         follow(replica, primary)
@@ -151,7 +151,7 @@ class OldestPeer(Case):
         replica.terminate()
         self.assertEqual(replica.start().ask("HPEXPIRETIME", "h", "FIELDS", 1, "f"), [(":", WHEN)])
 
-    def test_a_replica_lowers_it_until_an_operator_raises_it(self):
+    def test_old_replica_lowers_the_setting_until_an_operator_raises_it(self):
         server = server_of("skein")
         configuration = server.folder / "redis.conf"
         configuration.touch()
@@ -175,7 +175,7 @@ class OldestPeer(Case):
         server.kill()
         self.assertEqual((oldest_peer(server.start()), findings(server)), ("none", {}))
 
-    def test_a_replica_that_is_not_in_sync_yet_holds_it_only_while_it_is_there(self):
+    def test_unsynced_replica_restricts_writes_only_while_connected(self):
         server = self.skein(repl_diskless_sync_delay=100)
         with server.connect() as replica:
             replica.ask("REPLCONF", "capa", "eof")
@@ -184,7 +184,7 @@ class OldestPeer(Case):
             self.assert_refuses(server)
         wait_until(lambda: reply(server, *EXPIRE) == b"*1\r\n:1\r\n")
 
-    def test_a_replica_that_cannot_hold_the_data_is_refused_until_it_can(self):
+    def test_old_replica_is_refused_until_unsupported_data_is_removed(self):
         server = self.skein()
         server.ask(*EXPIRE)
         replica = self.enterContext(server_of("redis", replicaof=[server.host, server.port]))
@@ -210,7 +210,7 @@ class OldestPeer(Case):
             self.assertEqual((newer.answer[:9], old.answer[:11]), (b"+CONTINUE", b"+FULLRESYNC"))
         self.assertIn("the backlog has HPEXPIREAT", server.log())
 
-    def test_a_replica_whose_port_is_silent_counts_as_the_operator_says(self):
+    def test_replica_that_ignores_the_version_probe_is_assumed_to_match_oldest_peer(self):
         server = self.skein(oldest_peer="7.4", rdb_format="valkey")
         server.ask(*EXPIRE)
         with socket.create_server(("127.0.0.1", 0)) as silent, \
@@ -226,22 +226,22 @@ class OldestPeer(Case):
             with port.accept()[0] as asked:
                 asked.recv(1024)
                 server.ask("DEBUG", "SLEEP", 1.05)
-                asked.sendall(b"-ERR unknown command\r\n-ERR wrong number of arguments\r\n")  # as Redis 8
-            wait_until(lambda: syncs(server) == (1, 0), 5, "its full sync")
+                asked.sendall(b"-ERR unknown command\r\n-ERR wrong number of arguments\r\n")  # Redis 8 replies like this.
+            wait_until(lambda: syncs(server) == (1, 0), 5, "the full sync")
 
-    def test_a_promoted_skein_waits_for_its_old_sibling(self):
+    def test_promoted_replica_stays_compatible_with_an_old_replica_of_its_former_primary(self):
         primary = self.skein()
-        heir = self.skein(replicaof=[primary.host, primary.port])
-        wait_link_up(heir)
+        promoted = self.skein(replicaof=[primary.host, primary.port])
+        wait_link_up(promoted)
         old = self.old_replica(primary)
-        wait_caught_up(primary, heir, old)
+        wait_caught_up(primary, promoted, old)
         self.assertNotIn("CRITICAL", old.log())
-        self.assertEqual(oldest_peer(heir), "none")
-        heir.ask("REPLICAOF", "NO", "ONE")
-        self.assert_refuses(heir)
-        follow(old, heir)
+        self.assertEqual(oldest_peer(promoted), "none")
+        promoted.ask("REPLICAOF", "NO", "ONE")
+        self.assert_refuses(promoted)
+        follow(old, promoted)
 
-    def test_an_old_replica_at_the_end_of_a_chain_lowers_its_beginning(self):
+    def test_old_sub_replica_lowers_the_setting_on_the_primary(self):
         primary = self.skein()
         middle = self.skein(replicaof=[primary.host, primary.port])
         wait_link_up(middle)
@@ -249,11 +249,11 @@ class OldestPeer(Case):
         wait_until(lambda: oldest_peer(primary) == "7.0")
         self.assert_refuses(primary)
 
-    def test_what_a_replica_hands_on_does_not_reach_one_that_would_not_know_it(self):
+    def test_unsupported_command_is_not_forwarded_to_an_old_sub_replica(self):
         primary = self.skein()
         middle = self.skein(replicaof=[primary.host, primary.port])
         wait_link_up(middle)
-        # The primary hears of the old replica with an ACK, and reads none while it sleeps.
+        # The primary learns of the old replica from a REPLCONF ACK, which it cannot read during DEBUG SLEEP.
         with primary.connect() as client:
             client.send(b"".join(request_bytes(*words) for words in (
                 ("MULTI",), ("DEBUG", "SLEEP", patience(0.3)), EXPIRE, ("EXEC",))))

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Applications and frameworks that depend on Lua scripts do their main job. All but Gitea and huey are Debian's.
+"""Tests the main features of applications and frameworks that depend on Lua scripts. All except Gitea and huey come from Debian.
 
-For the long run only: each test installs its packages, which takes root. Everything listens on loopback, runs from a
-configuration of the test's own and asks nobody outside.
+These tests belong to the long test run only, because each installs its packages, which requires root. Every application listens on
+loopback, uses a configuration written by the test, and contacts no external host.
 """
 
 import asyncio
@@ -159,7 +159,7 @@ http {{
 }}
 """
 
-# The one module that is loaded needs neither maps nor names. A resolver is made all the same, so it gets a socket of the test's.
+# The only loaded module needs neither maps nor DNS. rspamd creates a resolver anyway, so it is pointed at a socket that the test owns.
 RSPAMD = """
 options {{
     pidfile = "{folder}/rspamd.pid"; tempdir = "{folder}"; hs_cache_dir = "{folder}"; url_tld = "{folder}/domains";
@@ -174,7 +174,7 @@ ratelimit {{ rates {{ sender {{ selector = "from"; bucket {{ burst = 3; rate = "
 worker "normal" {{ bind_socket = "127.0.0.1:{port}"; count = 1; }}
 """
 
-# Gitea's look for updates is one of its periodic tasks.
+# Gitea checks for updates in a cron task, which is disabled here.
 GITEA = """
 WORK_PATH = {folder}
 I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
@@ -202,7 +202,7 @@ def python_module(name, *packages):
 
 
 def request(port, method, path, body=None, headers=None):
-    """The response, with its body as `text`."""
+    """Sends an HTTP request and returns the response, with its body in `text`."""
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=patience(30))) as connection:
         connection.request(method, path, body, headers or {})
         response = connection.getresponse()
@@ -210,8 +210,8 @@ def request(port, method, path, body=None, headers=None):
         return response
 
 
-def end_with_children(process):
-    """Workers are in their parent's process group, which has the parent's id."""
+def stop_process_group(process):
+    """Stops the process and its workers. They share a process group whose ID is the parent's PID."""
     process.terminate()
     with contextlib.suppress(subprocess.TimeoutExpired):
         process.wait(patience(10))
@@ -221,7 +221,7 @@ def end_with_children(process):
 
 
 class Applications:
-    """What the tests share, and those whose application knows clusters."""
+    """Holds the shared helpers, and the tests of applications that also support Redis Cluster."""
 
     def setUp(self):
         super().setUp()
@@ -246,7 +246,7 @@ class Applications:
 
     @contextlib.contextmanager
     def running(self, *words):
-        """A program in the background; gives the file with what it prints, and a failure inside quotes that."""
+        """Runs a program in the background and yields the path of its output file. Adds the output to any exception from the block."""
         with tempfile.NamedTemporaryFile(dir=self.folder) as output:
             process = subprocess.Popen([str(word) for word in words], cwd=self.folder, env=self.environment,
                                        stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
@@ -257,7 +257,7 @@ class Applications:
                 error.add_note(f"{words[0]} printed:\n{log.read_text(errors='replace')[-4000:]}")
                 raise
             finally:
-                end_with_children(process)
+                stop_process_group(process)
 
     def test_flask_limiter(self):
         flask_limiter = python_module("flask_limiter", "python3-flask-limiter")
@@ -279,7 +279,7 @@ class Applications:
         return json.loads(self.output_of("php", path, self.server.host, self.server.port, self.kind))
 
     def test_laravel_queue(self):
-        """Sums and attempts of a plain job, one that is put back once, and a delayed one."""
+        """Checks the result and attempt count of a normal job, a job that is released once, and a delayed job."""
         self.assertEqual([[3, 1], [7, 2], [11, 1]], self.laravel(LARAVEL_QUEUE))
         self.assert_scripts_ran()
 
@@ -289,7 +289,7 @@ class Applications:
         self.assert_scripts_ran()
 
     def test_nchan(self):
-        """What is published at one nginx is read at another: stored messages first, then one that a subscriber waits for."""
+        """Messages published on one nginx are read on another: first two stored messages, then one that a subscriber waits for."""
         debian_packages("nginx", "libnginx-mod-nchan")
         publisher, subscriber = free_port(), free_port()
 
@@ -302,7 +302,7 @@ class Applications:
             return request(subscriber, "GET", "/news", headers=seen)
 
         with concurrent.futures.ThreadPoolExecutor(1) as thread, nginx(publisher) as one, nginx(subscriber) as other:
-            # A request that comes sooner may never be answered.
+            # nchan may never answer a request that arrives before it has connected.
             wait_until(lambda: all("store: ready" in log.read_text() for log in (one, other)), 30, "nchan to connect")
             for text in ("first", "second"):
                 self.assertIn(request(publisher, "POST", "/news", text).status, (201, 202))
@@ -316,7 +316,7 @@ class Applications:
         self.assert_scripts_ran()
 
     def test_gitea(self):
-        """A repository is renamed under a lock. The second renaming needs the lock that a script freed after the first."""
+        """Gitea renames a repository under a lock. The second rename succeeds only if a script released the lock after the first."""
         port = free_port()
         path = self.write("app.ini", GITEA.format(folder=self.folder, port=port, url=self.url_with_kind))
         gitea = [conda_package("gitea", "1.25") / "bin" / "gitea", "--work-path", self.folder, "--config", path]
@@ -366,7 +366,7 @@ class OneNode(Applications, OneNodeTest):
         self.assert_scripts_ran()
 
     def test_django_channels(self):
-        """A script delivers to a group, in MessagePack that it must not touch."""
+        """A script delivers a MessagePack message to a group and must not alter its bytes."""
         core = python_module("channels_redis.core", "python3-channels-redis")
         message = {"type": "chat", "bytes": bytes(range(256))}
 
@@ -386,7 +386,7 @@ class OneNode(Applications, OneNodeTest):
         self.assert_scripts_ran()
 
     def test_dogpile_cache(self):
-        """Of several regions that miss a value, one computes it."""
+        """When several cache regions miss the same key, only one computes the value."""
         dogpile = python_module("dogpile.cache", "python3-dogpile.cache")
         arguments = {"url": self.url, "distributed_lock": True, "thread_local_lock": False, "lock_sleep": 0.005}
         computed = []
@@ -423,7 +423,7 @@ class OneNode(Applications, OneNodeTest):
         self.assert_scripts_ran()
 
     def test_phpredis_session_locks(self):
-        """Four processes count in one PHP session and lose nothing."""
+        """Four processes increment a counter in one PHP session without losing an update."""
         debian_packages("php-cli", "php-redis")
         settings = ["session.save_handler=redis", f"session.save_path=tcp://{self.server.address}", "session.use_cookies=0",
                     "redis.session.locking_enabled=1", "redis.session.lock_retries=-1", "redis.session.lock_wait_time=2000"]
@@ -434,7 +434,7 @@ class OneNode(Applications, OneNodeTest):
         self.assert_scripts_ran()
 
     def test_rspamd(self):
-        """A sender's mail is put off once the sender's bucket, which scripts keep, is full."""
+        """rspamd defers a sender's mail once the sender's rate limit bucket, which scripts maintain, is full."""
         debian_packages("rspamd")
         port = free_port()
         resolver = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Generated scripts beside redis-server: the same replies, the same data, and the same stream to a replica.
+"""Runs generated scripts on Skein and redis-server, and compares the replies, the data and the replication streams.
 
-SKEIN_SCRIPTS says how many (4000), SKEIN_SEED which.
+SKEIN_SCRIPTS sets the number of scripts (default 4000), and SKEIN_SEED sets the random seed.
 """
 
 import itertools
@@ -24,9 +24,11 @@ OPTIONS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0, "repl_p
 
 
 def comparable(stream):
-    """Without the forms that are Skein's own (docs/reference/differences.md): what consumer groups have handed out, the units that
-    redis-server needs for that, the id at which a rough trim has stopped, and the -0 of the id that is added with one.
-    every_write_test.py looks at what replicas make of them."""
+    """Removes the intended differences (docs/reference/differences.md) from a replication stream.
+
+    These are consumer group deliveries, the MULTI/EXEC that redis-server wraps them in, the threshold of an approximate trim, and the -0
+    suffix of an ID added with such a trim. every_write_test.py checks their effect on replicas.
+    """
     kept = []
     for words in stream:
         if words == [b"EXEC"] and [b"MULTI"] in kept[-2:]:
@@ -49,14 +51,14 @@ class Compared(unittest.TestCase):
             client.ask("HELLO", 3)
         self.mismatches = []
 
-    def both(self, *words, version=2):
+    def compare_replies(self, *words, version=2):
         ours, theirs = (client.request(*words) for client in self.clients[version])
         if ours != theirs:
             self.mismatches.append(f"{str(words)[-700:]}\n   ours {ours[:400]}\n theirs {theirs[:400]}")
 
     def read_streams(self, replicas):
-        """What each server has sent since the last time."""
-        self.both("PUBLISH", "read", "so far")
+        """Returns the commands that each server has propagated since the previous call."""
+        self.compare_replies("PUBLISH", "read", "so far")
         streams = [replica.read_until([b"PUBLISH", b"read", b"so far"]) for replica in replicas]
         for replica in replicas:
             replica.acknowledge()
@@ -68,7 +70,7 @@ class Compared(unittest.TestCase):
                 self.mismatches.append(f"in the stream\n   ours {ours!r:.400}\n theirs {theirs!r:.400}")
                 return
 
-    def assert_alike(self):
+    def assert_no_mismatches(self):
         self.assertFalse(self.mismatches, f"seed {SEED}, {len(self.mismatches)} in all:\n" + "\n".join(self.mismatches[:12]))
 
     def test_generated_scripts_and_functions(self):
@@ -81,17 +83,17 @@ class Compared(unittest.TestCase):
         for number in range(1, COUNT + 1):
             body, version = grammar.compared(), chance.choice([2, 3])
             if chance.random() < 0.85 or "_G" in body:
-                self.both("EVAL", chance.choice(["", "", "#!lua\n", "#!lua flags=no-writes\n"]) + body, 0, version=version)
+                self.compare_replies("EVAL", chance.choice(["", "", "#!lua\n", "#!lua flags=no-writes\n"]) + body, 0, version=version)
             else:
-                self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function('f', function() {body} end)")
-                self.both("FCALL", "f", 0, version=version)
+                self.compare_replies("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function('f', function() {body} end)")
+                self.compare_replies("FCALL", "f", 0, version=version)
             if number % 100 == 0 or number == COUNT:
                 self.compare_streams(streams)
-        self.both("DEBUG", "DIGEST")
-        self.assert_alike()
+        self.compare_replies("DEBUG", "DIGEST")
+        self.assert_no_mismatches()
         wait_same_data(self.servers[0], replica)
 
-    def test_the_stream_has_effects_in_units(self):
+    def test_script_effects_are_replicated_in_the_same_transactions(self):
         replicas = [self.enterContext(BareReplica(server)) for server in self.servers]
         for script in ("return redis.call('set', 'a', 1)", "return redis.call('get', 'a')",
                        "redis.call('incr', 'a') redis.call('select', 3) return redis.call('rpush', 'l', 1.5)",
@@ -100,56 +102,56 @@ class Compared(unittest.TestCase):
                        "redis.call('sadd', 's', 'x') redis.call('spop', 's')",
                        "redis.set_repl(redis.REPL_NONE) redis.call('set', 'b', 1) redis.set_repl(redis.REPL_REPLICA) "
                        "redis.call('set', 'c', 1) redis.set_repl(redis.REPL_AOF) redis.call('set', 'd', 1)"):
-            self.both("EVAL", script, 0)
+            self.compare_replies("EVAL", script, 0)
         library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'a') end)"
         for words in (("SCRIPT", "LOAD", "return 1"), ("SCRIPT", "FLUSH"), ("function", "load", library), ("MULTI",), ("SET", "x", 1),
                       ("FCALL", "f", 0), ("EXEC",), ("FUNCTION", "LOAD", library), ("FUNCTION", "DELETE", "l"),
                       ("FUNCTION", "FLUSH")):
-            self.both(*words)
+            self.compare_replies(*words)
         self.assertEqual(*self.read_streams(replicas))
-        self.assert_alike()
+        self.assert_no_mismatches()
 
-    def test_heads_of_scripts_and_libraries(self):
+    def test_shebang_lines_of_scripts_and_libraries(self):
         for head in ("#!", "#!lua", "#!\n", "#!LUA\n", "#!lua 'x\n", "#!lua flags=\n", "#!lua flags=no-writes,\n", "#!lua flags=x\n",
                      "#!lua x=1\n", "#!lua name=\n", "#!lua name=a-b\n", "#!lua name=a NAME=b\n", "#!js name=a\n", "#!lua\n", "#!lua name=a\n",
                      "", "#!lua flags=no-cluster flags=allow-oom\n"):
             for command in ("EVAL", "EVAL_RO"):
-                self.both(command, head + "return 1", 0)
-            self.both("FUNCTION", "LOAD", head + "return 1")
-        self.assert_alike()
+                self.compare_replies(command, head + "return 1", 0)
+            self.compare_replies("FUNCTION", "LOAD", head + "return 1")
+        self.assert_no_mismatches()
 
-    def test_registering(self):
+    def test_register_function_arguments_and_load_errors(self):
         function = "function() return 1 end"
         for arguments in ("", "1", "'f'", "'f', 1", f"{{}}, {function}", f"'a b', {function}", f"7, {function}", f"'f', {function}, 3", "{}",
                           "{function_name = 'f'}", f"{{callback = {function}}}", "{function_name = {}}", "{callback = 1}", "{[true] = 1}",
                           "{description = {}}", "{flags = 1}", "{flags = {'x'}}", "{flags = {{}}}", "{other = 1}",
                           f"{{FUNCTION_NAME = 'f', callback = {function}, description = 5, flags = {{'NO-WRITES', 'allow-stale'}}}}"):
-            self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function({arguments})")
+            self.compare_replies("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\nredis.register_function({arguments})")
             for version in (2, 3):
-                self.both("FUNCTION", "LIST", "WITHCODE", version=version)
+                self.compare_replies("FUNCTION", "LIST", "WITHCODE", version=version)
         for code in ("x = 1", "redis.call('ping')", "return string.rep", "redis.x = 1", "return +", "local t = nil t.x = 1", "error('x')"):
-            self.both("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\n{code}")
-        self.both("FUNCTION", "STATS", version=3)
-        self.assert_alike()
+            self.compare_replies("FUNCTION", "LOAD", "REPLACE", f"#!lua name=l\n{code}")
+        self.compare_replies("FUNCTION", "STATS", version=3)
+        self.assert_no_mismatches()
 
-    def test_each_restores_the_libraries_of_the_other(self):
+    def test_each_server_restores_the_function_dump_of_the_other(self):
         for number, server in enumerate(self.servers):
             server.ask("FUNCTION", "LOAD", f"#!lua name=l{number}\n{' ' * 99}redis.register_function('f{number}', function() return {number} end)")
         payloads = [server.ask("FUNCTION", "DUMP") for server in self.servers]
         for policy in ((), ("APPEND",), ("REPLACE",), ("FLUSH",), ("OTHER",), ("FLUSH", "MORE")):
             for server, payload in zip(self.servers, reversed(payloads)):
                 server.ask("FUNCTION", "RESTORE", payload, "REPLACE")
-            self.both("FUNCTION", "RESTORE", payloads[0], *policy)
-            self.both("FCALL", "F0", 0)
-            self.both("FCALL", "f1", 0)
+            self.compare_replies("FUNCTION", "RESTORE", payloads[0], *policy)
+            self.compare_replies("FCALL", "F0", 0)
+            self.compare_replies("FCALL", "f1", 0)
             for server, payload in zip(self.servers, payloads):
                 server.ask("FUNCTION", "RESTORE", payload, "FLUSH")
-        self.assert_alike()
+        self.assert_no_mismatches()
 
-    def test_calls_and_errors_are_counted_alike(self):
+    def test_commandstats_and_errorstats_match(self):
         for script in ("return redis.call('incr')", "return redis.pcall('nosuch')", "redis.call('set', 'k', 'v') return redis.call('incr', 'k')",
                        "return {err = 'MY own'}", "return {1, {err = 'INNER x'}}", "error('x')", "pcall(redis.call, 'lpop', 'k')", "return +"):
-            self.both("EVAL", script, 0)
+            self.compare_replies("EVAL", script, 0)
 
         def counts(server):
             return {name: value.split(",")[:1] + value.split(",")[3:] for name, value in server.info("commandstats", "errorstats").items()
@@ -161,10 +163,10 @@ class Compared(unittest.TestCase):
                       "ошибкаошибка! x", "-ERR\r\n-ERR FAKE"):
             for script in ("return redis.error_reply(ARGV[1])", "return {err = ARGV[1]}", "return {1, {err = ARGV[1]}}",
                            "error(redis.error_reply(ARGV[1]))"):
-                self.both("CONFIG", "RESETSTAT")
-                self.both("EVAL", script, 0, error)
-                self.both("INFO", "errorstats")
-        self.assert_alike()
+                self.compare_replies("CONFIG", "RESETSTAT")
+                self.compare_replies("EVAL", script, 0, error)
+                self.compare_replies("INFO", "errorstats")
+        self.assert_no_mismatches()
 
     def test_a_value_cannot_add_a_line_to_info(self):
         path = self.servers[0].folder / "a\r\ninjected:1"
@@ -175,8 +177,8 @@ class Compared(unittest.TestCase):
     def test_long_keys_are_visited_in_the_same_order(self):
         for length in (31, 32, 72, 256):
             keys = [f"é{number}".encode().center(length, b"x") for number in range(50)]
-            self.both("EVAL", "local t = {} for i, key in ipairs(ARGV) do t[key] = i end return cjson.encode(t)", 0, *keys)
-        self.assert_alike()
+            self.compare_replies("EVAL", "local t = {} for i, key in ipairs(ARGV) do t[key] = i end return cjson.encode(t)", 0, *keys)
+        self.assert_no_mismatches()
 
     def test_opening_brackets_inside_long_strings_and_comments(self):
         chance = random.Random(SEED)
@@ -184,19 +186,19 @@ class Compared(unittest.TestCase):
         forms = ("[[%s]],", "[[\n%s\r\n]],", "[===[%s]]]===],", "--[[%s\n]]", "-- %s\n", "---%s\r", "'%s',", '"%s",')
         for _ in range(500):
             items = [chance.choice(forms) % "".join(chance.choices(pieces, k=chance.randrange(5))) for _ in range(5)]
-            self.both("EVAL", "return {" + " ".join(items) + "}", 0)
+            self.compare_replies("EVAL", "return {" + " ".join(items) + "}", 0)
         for script in ("return [[ [[", "--[[ [[\n]", "--[[ [[\n]]\nerror('line 3')", "--[[ [[ ]] ]]", "--[[ [[ ]] return '\\",
                        "return loadstring('return [[[[]]')()", "--[[ [[ ]]\n" * 2000 + "return 1"):
-            self.both("EVAL", script, 0)
-        self.both("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return [[a[[b]] end)")
-        self.both("FCALL", "f", 0)
-        self.assert_alike()
+            self.compare_replies("EVAL", script, 0)
+        self.compare_replies("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return [[a[[b]] end)")
+        self.compare_replies("FCALL", "f", 0)
+        self.assert_no_mismatches()
 
     def test_a_monitor_sees_the_script_and_then_its_calls(self):
         monitors = [self.enterContext(server.connect()) for server in self.servers]
         for monitor in monitors:
             monitor.ask("MONITOR")
-        self.both("EVAL", "redis.call('select', 2) return redis.call('get', KEYS[1])", 1, "k")
+        self.compare_replies("EVAL", "redis.call('select', 2) return redis.call('get', KEYS[1])", 1, "k")
         ours, theirs = ([monitor.read_reply().split(b" ", 1)[1] for _ in range(3)] for monitor in monitors)
         self.assertIn(b'"EVAL"', ours[0])
         self.assertEqual(theirs[1:], ours[1:])

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""SCRIPT DEBUG: the same session with redis-server and with Skein, and what a session does to the node."""
+"""Compares SCRIPT DEBUG sessions on Skein and redis-server, and tests how a session affects the server."""
 
 import os
 import sys
@@ -31,34 +31,34 @@ class Debugging(unittest.TestCase):
     def setUp(self):
         self.server = self.enterContext(Server())
 
-    def begin(self, mode, script, server=None):
+    def start_session(self, mode, script, server=None):
         client = self.enterContext((server or self.server).connect())
         client.ask("SCRIPT", "DEBUG", mode)
         self.first = client.request("EVAL", script, 1, "k", "a")
         return client
 
-    def test_sessions_read_as_with_redis(self):
+    def test_session_output_matches_redis(self):
         reference = self.enterContext(Server(reference_binary()))
         for mode in ("YES", "SYNC"):
             for script, requests in ((SCRIPT, SESSION), (SCRIPT, ["s", "abort"]), ("return +", []), ("error('x')", ["c"])):
                 with self.subTest(mode=mode, requests=requests[:2]):
-                    told = []
+                    outputs = []
                     for server in (self.server, reference):
-                        client = self.begin(mode, script, server)
+                        client = self.start_session(mode, script, server)
                         lines = [self.first, *(client.request(*words.split()) for words in requests), client.read_until_closed()]
-                        told.append([line for line in b"".join(lines).split(b"\r\n") if b"aborted for user" not in line and line[:1] != b"*"])
-                    self.assertEqual(told[1], told[0])
+                        outputs.append([line for line in b"".join(lines).split(b"\r\n") if b"aborted for user" not in line and line[:1] != b"*"])
+                    self.assertEqual(outputs[1], outputs[0])
 
-    def test_only_sync_keeps_what_is_written(self):
+    def test_only_sync_mode_keeps_writes(self):
         for mode, kept in (("YES", None), ("SYNC", b"3")):
-            client = self.begin(mode, SCRIPT.replace("redis.breakpoint()", ""))
+            client = self.start_session(mode, SCRIPT.replace("redis.breakpoint()", ""))
             client.ask("c")
             self.assertEqual(b"*2\r\n$1\r\n3\r\n$-1\r\n", client.read_until_closed())
             self.assertEqual(kept, self.server.ask("GET", "k"))
 
-    def test_others_are_served_beside_a_copy_and_it_ends_with_its_client(self):
+    def test_forked_session_does_not_block_clients_and_exits_on_disconnect(self):
         self.server.ask("SET", "kept", 1)
-        client = self.begin("YES", "redis.call('flushall')\nreturn string.find(('a'):rep(9999), ('.-'):rep(9) .. 'b')")
+        client = self.start_session("YES", "redis.call('flushall')\nreturn string.find(('a'):rep(9999), ('.-'):rep(9) .. 'b')")
         client.send(request_bytes("c"))
         self.assertEqual(b"1", self.server.ask("GET", "kept"))
         children = f"/proc/{self.server.pid}/task/{self.server.pid}/children"
@@ -70,20 +70,20 @@ class Debugging(unittest.TestCase):
         client.close()
         wait_until(lambda: not has_child())
 
-    def test_there_are_only_so_many_copies(self):
+    def test_at_most_four_forked_sessions_run(self):
         for _ in range(5):
-            self.begin("YES", "return 1")
+            self.start_session("YES", "return 1")
         self.assertIn(b"4 scripts are being debugged already", self.first)
 
-    def test_a_session_in_place_can_be_killed_and_ends_with_its_client(self):
+    def test_sync_session_can_be_killed_and_ends_on_disconnect(self):
         self.server.ask("CONFIG", "SET", "busy-reply-threshold", 50)
-        client = self.begin("SYNC", "while true do end")
+        client = self.start_session("SYNC", "while true do end")
         with self.server.connect() as other:
             self.assertTrue(other.request("PING").startswith(b"-BUSY"))
             client.send(request_bytes("e", "while true do end"))
             other.ask("SCRIPT", "KILL")
             self.assertIn(b"Script killed by user", client.read_until_closed())
-            self.begin("SYNC", "while true do end").close()
+            self.start_session("SYNC", "while true do end").close()
             wait_until(lambda: other.request("PING") == b"+PONG\r\n")
 
     def test_redis_cli_steps_through_a_file(self):

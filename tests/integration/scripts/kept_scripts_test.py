@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What is kept of scripts: libraries in files and on replicas, effects for some readers, files of older servers, and memory."""
+"""Tests persistence and replication of functions and script effects, scripts in AOFs of older servers, and Lua memory."""
 
 import hashlib
 import os
@@ -21,11 +21,11 @@ def results(server, *names):
         return [client.request("FCALL", name, 0)[:2] for name in names]
 
 
-class Kept(unittest.TestCase):
+class ScriptPersistence(unittest.TestCase):
     def start(self, binary=None, **options):
         return self.enterContext(Server(binary, **{"repl_diskless_sync_delay": 0, **options}))
 
-    def test_libraries_of_the_base_and_of_later_calls_outlast_a_kill_and_redis_reads_them(self):
+    def test_libraries_in_base_and_incremental_aof_survive_a_crash_and_load_in_redis(self):
         for preamble in ("yes", "no"):
             server = self.start(appendonly="yes", appendfsync="always", aof_use_rdb_preamble=preamble)
             for name in "abc":
@@ -39,14 +39,14 @@ class Kept(unittest.TestCase):
                 server.kill()
                 self.assertEqual([b":2", b"-E", b":1", b":4"], results(server.start(), *"abcd"))
 
-    def test_a_library_alone_is_worth_the_last_save(self):
+    def test_shutdown_saves_when_the_only_change_is_a_library(self):
         server = self.start(save=[3600, 1])
         server.ask("FUNCTION", "LOAD", library("a", 1))
         self.assertEqual("1", server.info("persistence")["rdb_changes_since_last_save"])
         server.terminate()
         self.assertEqual([b":1"], results(server.start(), "a"))
 
-    def test_a_full_sync_replaces_a_replicas_own(self):
+    def test_full_sync_replaces_the_libraries_of_the_replica(self):
         for ours_leads, load in ((True, "disabled"), (False, "disabled"), (False, "swapdb"), (False, "on-empty-db")):
             primary = self.start(None if ours_leads else reference_binary())
             replica = self.start(reference_binary() if ours_leads else None, repl_diskless_load=load)
@@ -58,7 +58,7 @@ class Kept(unittest.TestCase):
             replica.ask("REPLICAOF", "NO", "ONE")
             self.assertEqual([b"-E", b":1", b":2"], results(replica, "own", "a", "b"))
 
-    def test_effects_reach_the_readers_that_the_script_names(self):
+    def test_set_repl_selects_aof_and_replica_propagation(self):
         server, replica = self.start(appendonly="yes", appendfsync="always"), self.start()
         follow(replica, server)
         names = ["NONE", "AOF", "REPLICA", "ALL"]
@@ -69,7 +69,7 @@ class Kept(unittest.TestCase):
         server.kill()
         self.assertEqual([None, b"2", None, b"1"], [value for _, value in server.start().ask("MGET", *names)])
 
-    def test_a_paused_replica_keeps_its_primarys_writes_waiting(self):
+    def test_paused_replica_delays_replicated_writes(self):
         server, replica = self.start(), self.start()
         follow(replica, server)
         replica.ask("CLIENT", "PAUSE", 600000, "WRITE")
@@ -79,7 +79,7 @@ class Kept(unittest.TestCase):
         replica.ask("CLIENT", "UNPAUSE")
         wait_until(lambda: replica.ask("GET", "k") == b"1")
 
-    def test_scripts_in_the_file_of_an_older_server_run(self):
+    def test_scripts_in_the_aof_of_an_older_server_are_replayed(self):
         add, double = "return redis.call('incrby', KEYS[1], ARGV[1])", "redis.call('set', 'n', 2 * redis.call('get', 'n'))"
         server = Server(appendonly="yes", lua_eval_cache_limit=1, rename_command=["INCRBY", "add"])
         self.addCleanup(server.stop)
@@ -89,7 +89,7 @@ class Kept(unittest.TestCase):
         self.assertEqual(b"7", server.start().ask("GET", "n"))
         self.assertEqual("0", server.info("memory")["number_of_cached_scripts"])
 
-    def test_what_scripts_hold_costs_no_key_and_has_a_limit(self):
+    def test_lua_memory_causes_no_eviction_and_has_its_own_limit(self):
         server = self.start(maxmemory_policy="allkeys-random", lua_memory_limit="64mb")
         server.ask("SET", "k", "v")
         server.ask("CONFIG", "SET", "maxmemory", int(server.info("memory")["used_memory"]) + 10_000_000)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Libraries that depend on Lua scripts do their main job: queues, locks and rate limits, on one node and on a cluster.
+"""Tests queue, lock and rate limit libraries that depend on Lua scripts, on a standalone server and on a cluster.
 
-The programs for node are in node/ and assert their own results. Whole applications are in applications_test.py.
+The Node.js programs are in node/ and check their own results. applications_test.py tests complete applications.
 """
 
 import concurrent.futures
@@ -30,12 +30,12 @@ PACKAGES = ("@fastify/rate-limit@9", "bee-queue@1", "bull@4", "bullmq@5", "expre
 
 # python3-redis writes every MOVED it follows to the log as if it were an error.
 logging.disable(logging.CRITICAL)
-# And it copies nodes half, whose __del__ then complains.
+# It also makes incomplete copies of node objects, whose __del__ then raises an exception.
 sys.unraisablehook = lambda _: None
 
 
 def script_counts(servers):
-    """How many calls of scripts and functions succeeded, how many got NOSCRIPT, and how many failed otherwise."""
+    """Returns how many script and function calls succeeded, got NOSCRIPT, and failed for another reason."""
     calls = failed = unknown = 0
     for server in servers:
         for name, text in server.info("commandstats", "errorstats").items():
@@ -49,7 +49,7 @@ def script_counts(servers):
 
 
 class ScriptsTest(unittest.TestCase):
-    """Has `servers`, and `kind` for the programs."""
+    """Subclasses provide `servers` and `kind` ("single" or "cluster"), which is passed to the programs."""
 
     def setUp(self):
         for server in self.servers:
@@ -68,7 +68,7 @@ class ScriptsTest(unittest.TestCase):
         return client
 
     def node(self, name, in_pause=None):
-        """Runs a program to its end; `in_pause` is called when the program waits for it."""
+        """Runs a Node.js program to completion. Calls `in_pause` when the program prints a line and waits for input."""
         environment = os.environ | {"NODE_PATH": str(node_packages(PACKAGES, "node-scripts"))}
         with subprocess.Popen(["node", PROGRAMS / f"{name}.js", self.servers[0].address, self.kind], env=environment, text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
@@ -86,7 +86,7 @@ class ScriptsTest(unittest.TestCase):
 
 
 class Libraries:
-    """Those that know clusters, too."""
+    """Holds the tests of libraries that also support Redis Cluster."""
 
     def test_bullmq(self):
         self.node("bullmq")
@@ -182,7 +182,7 @@ class ThreePrimaries(Libraries, ClusterTest):
 
 
 class AfterFailover(ClusterTest):
-    """A replica gets a script's effects and not its text, so once promoted it answers NOSCRIPT. Functions it has."""
+    """A replica receives a script's effects but not its source, so it replies NOSCRIPT after promotion. Functions are replicated."""
 
     replicas = 1
 
@@ -195,14 +195,14 @@ class AfterFailover(ClusterTest):
         for server in self.servers:
             server.ask("CONFIG", "RESETSTAT")
 
-    def assert_noscript_was_met(self):
-        """Or the test would show nothing. ioredis never meets it: on a new connection it sends the text first."""
+    def assert_noscript_occurred(self):
+        """Without a NOSCRIPT error the test proves nothing. ioredis never gets one, because it sends the source on each new connection."""
         self.assert_scripts_ran()
         self.assertGreater(script_counts(self.servers)[1], 0)
 
     def test_ioredis_node_redis_and_bullmq(self):
         self.node("through_failover", in_pause=self.replace_primaries)
-        self.assert_noscript_was_met()
+        self.assert_noscript_occurred()
 
     def test_redis_py(self):
         client = self.python_client()
@@ -218,7 +218,7 @@ class AfterFailover(ClusterTest):
         self.assertEqual(b"2", client.fcall("read", 1, "py:0"))
         lock.release()
         self.assertFalse(lock.locked())
-        self.assert_noscript_was_met()
+        self.assert_noscript_occurred()
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Scripts that take long: who is served meanwhile, how they end, and what the cluster makes of them."""
+"""Tests slow scripts: which commands are served while they run, how they are stopped, and how they affect a cluster."""
 
 import os
 import sys
@@ -13,7 +13,7 @@ from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.replication import follow, syncs, wait_caught_up  # noqa: E402
 
 ENDLESS = "while true do end"
-# Runs until the moment ARGV[1], in seconds since 1970.
+# This loop runs until the Unix time ARGV[1], in seconds.
 UNTIL = "repeat local now = redis.call('time') until now[1] + now[2] / 1e6 >= tonumber(ARGV[1]) "
 BUSY = b"-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n"
 SECONDS = float(os.environ.get("SKEIN_SLOW_SCRIPT_SECONDS", 6))  # three node timeouts
@@ -21,7 +21,7 @@ SECONDS = float(os.environ.get("SKEIN_SLOW_SCRIPT_SECONDS", 6))  # three node ti
 
 class WithScripts(unittest.TestCase):
     def begin(self, server, *requests):
-        """Sends the requests, and waits until a script has the node."""
+        """Sends the requests, waits until the server reports a slow script, and returns the client."""
         client = self.enterContext(server.connect(timeout=60))
         client.send(b"".join(request_bytes(*words) for words in requests))
         wait_until(lambda: "kSlowScript" in self.findings(server))
@@ -37,7 +37,7 @@ class OneNode(WithScripts):
         self.server = self.enterContext(Server(busy_reply_threshold=20, appendonly="yes", repl_diskless_sync_delay=0))
         self.addCleanup(self.server.kill)
 
-    def test_whatever_runs_away_is_killed(self):
+    def test_script_kill_stops_every_kind_of_runaway_script(self):
         for script in (ENDLESS,
                        "while true do pcall(function() while true do end end) end",
                        "xpcall(function() while true do end end, function() while true do end end)",
@@ -62,13 +62,13 @@ class OneNode(WithScripts):
                 self.assertRegex(client.read_reply(), b"^-ERR .*Script killed by user")
                 self.assertEqual(2, client.ask("EVAL", "return 2", 0))
 
-    def test_one_in_a_transaction_is_killed_and_the_rest_runs(self):
+    def test_transaction_continues_after_its_script_is_killed(self):
         client = self.begin(self.server, ("MULTI",), ("SET", "a", 1), ("EVAL", ENDLESS, 0), ("INCR", "a"), ("EXEC",))
         self.server.ask("SCRIPT", "KILL")
         replies = [client.read_reply() for _ in range(5)]
         self.assertRegex(replies[-1], b"^[*]3\r\n[+]OK\r\n-ERR Script killed.*\r\n:2\r\n$")
 
-    def test_one_that_has_written_goes_with_the_process_and_leaves_nothing(self):
+    def test_script_that_has_written_needs_shutdown_nosave_and_is_not_persisted(self):
         self.server.ask("SET", "before", 1)
         self.begin(self.server, ("MULTI",), ("SET", "first", 1), ("EVAL", "redis.call('set', 'half', 1) " + ENDLESS, 0),
                    ("SET", "behind", 1), ("EXEC",))
@@ -80,7 +80,7 @@ class OneNode(WithScripts):
             self.assertEqual(0, self.server.wait())
         self.assertEqual([("$", b"before")], self.server.start().ask("KEYS", "*"))
 
-    def test_half_of_it_does_not_become_the_base_that_the_file_needs_at_the_end(self):
+    def test_shutdown_does_not_rewrite_the_aof_from_a_half_finished_script(self):
         self.server.ask("MSET", "from", 100, "to", 0)
         self.server.ask("SAVE")
         self.begin(self.server, ("EVAL", "redis.call('decrby', 'from', 100) " + ENDLESS, 0))
@@ -90,9 +90,9 @@ class OneNode(WithScripts):
         self.server.wait()
         self.assertIn("while a script is still writing", self.server.log())
 
-    def test_nobody_reads_its_write_before_the_file_has_it(self):
+    def test_script_write_is_not_readable_before_it_is_in_the_aof(self):
         self.server.ask("CONFIG", "SET", "appendfsync", "always", "auto-aof-rewrite-percentage", 0, "busy-reply-threshold", 0)
-        # The first write has a sync under way while the script runs, and the large ones make the next sync take its time.
+        # The first write starts an fsync that overlaps the script. The large writes make the next fsync slow.
         megabytes = 5 if self.server.is_sanitized() else 100  # A sanitized server would exceed the AOF's timeout of 10 seconds.
         script = "redis.call('set', 'k', 1) " + UNTIL + f"for i = 1, {megabytes} do redis.call('set', 'large', ('x'):rep(2^20)) end"
         self.begin(self.server, ("SET", "other", 1), ("EVAL", script, 0, time.time() + 1))
@@ -100,7 +100,7 @@ class OneNode(WithScripts):
         self.server.kill()
         self.assertEqual(b"1", self.server.start().ask("GET", "k"))
 
-    def test_what_it_has_pushed_in_time_reaches_who_waited_and_its_time_is_no_calls(self):
+    def test_push_before_the_timeout_serves_blpop_and_slowlog_omits_fast_inner_calls(self):
         waiter = self.enterContext(self.server.connect())
         waiter.send(request_bytes("BLPOP", "q", 1))
         wait_until(lambda: self.server.info("clients")["blocked_clients"] == "1")
@@ -108,14 +108,14 @@ class OneNode(WithScripts):
         self.assertEqual(b"*2\r\n$1\r\nq\r\n$1\r\nx\r\n", waiter.read_reply())
         self.assertNotIn("b'get'", str(self.server.ask("SLOWLOG", "GET")))
 
-    def test_a_pause_inside_a_transaction_makes_no_room_in_memory(self):
+    def test_oom_still_applies_after_a_slow_script_in_a_transaction(self):
         self.server.ask("CONFIG", "SET", "maxmemory", 1)
         with self.server.connect() as client:
             for words in (("MULTI",), ("EVAL", UNTIL, 0, time.time() + 0.2), ("EVAL", "return redis.call('set', 'k', 1)", 0)):
                 client.ask(*words)
             self.assertIn(b"-OOM", client.request("EXEC"))
 
-    def test_before_the_threshold_others_wait(self):
+    def test_other_clients_wait_without_busy_errors_when_the_threshold_is_zero(self):
         self.server.ask("CONFIG", "SET", "busy-reply-threshold", 0)
         client = self.begin(self.server, ("EVAL", ENDLESS, 0))
         others = [self.enterContext(self.server.connect()) for _ in range(2)]
@@ -124,7 +124,7 @@ class OneNode(WithScripts):
         self.server.ask("SCRIPT", "KILL")
         self.assertEqual([b"-", b"+", b"*"], [each.read_reply()[:1] for each in (client, *others)])
 
-    def test_it_is_killed_while_writers_are_paused_and_on_a_replica_without_a_primary(self):
+    def test_script_kill_works_during_a_write_pause_and_on_a_disconnected_replica(self):
         self.server.ask("CLIENT", "PAUSE", 600000, "WRITE")
         for _ in range(2):
             client = self.begin(self.server, ("EVAL_RO", ENDLESS, 0))
@@ -133,7 +133,7 @@ class OneNode(WithScripts):
             self.server.ask("CLIENT", "UNPAUSE")
             self.server.ask("REPLICAOF", "127.0.0.1", 1)
 
-    def test_links_to_replica_and_primary_outlast_it(self):
+    def test_replication_links_survive_a_slow_script(self):
         replica = self.enterContext(Server(repl_timeout=2))
         self.server.ask("CONFIG", "SET", "repl-ping-replica-period", 1, "repl-timeout", 3)
         follow(replica, self.server)
@@ -142,7 +142,7 @@ class OneNode(WithScripts):
         wait_caught_up(self.server, replica)
         self.assertEqual((1, 0), tuple(syncs(self.server)))
 
-    def test_a_full_sync_waits_for_a_function_of_the_libraries_that_it_replaces(self):
+    def test_full_sync_waits_for_a_running_function_before_replacing_libraries(self):
         """CVE-2026-23631."""
         primary = self.enterContext(Server(repl_diskless_sync_delay=0))
         for server, body in ((primary, "return 'theirs'"), (self.server, ENDLESS)):
@@ -161,7 +161,7 @@ class InACluster(WithScripts):
         self.cluster = self.enterContext(Cluster(**{"cluster-node-timeout": 2000, "repl-diskless-sync-delay": 0, "busy-reply-threshold": 500}))
         self.cluster.create()
         self.cluster.wait_replicated()
-        self.primary = self.cluster.servers[0]  # of the key "b"
+        self.primary = self.cluster.servers[0]  # This node owns the key "b".
         self.id = own_id(self.primary)
         self.replica = next(server for server in self.cluster.servers if nodes(server)[own_id(server)]["master"] == self.id)
 
@@ -170,7 +170,7 @@ class InACluster(WithScripts):
         self.assertEqual("0", self.replica.ask_text("CLUSTER", "INFO").partition("auth-req_sent:")[2][:1] or "0")
         self.assertNotIn("fail", str(nodes(self.replica)[self.id]["flags"]))
 
-    def test_a_slow_script_is_no_failover_and_its_write_stands(self):
+    def test_slow_script_causes_no_failover_and_its_write_is_replicated(self):
         client = self.begin(self.primary, ("EVAL", "redis.call('set', KEYS[1], 1) " + UNTIL + "return 7", 1, "b", time.time() + SECONDS))
         with self.primary.connect() as other:
             self.assertEqual(BUSY, other.request("GET", "b"))
@@ -179,7 +179,7 @@ class InACluster(WithScripts):
         wait_caught_up(self.primary, self.replica)
         self.assertEqual(1, self.replica.ask("DBSIZE"))
 
-    def test_many_short_ones_are_none_either(self):
+    def test_long_transaction_of_short_scripts_causes_no_failover(self):
         short = ("local function now() local t = redis.call('time') return t[1] + t[2] / 1e6 end "
                  "local last = now() + 0.005 repeat until now() > last return redis.call('incr', KEYS[1])")
         count = int(SECONDS / 0.005)
@@ -188,7 +188,7 @@ class InACluster(WithScripts):
             self.assertTrue([client.read_reply() for _ in range(count + 2)][-1].endswith(b":%d\r\n" % count))
         self.assert_no_failover()
 
-    def test_a_replica_takes_over_from_one_that_has_written_and_nobody_is_told_that_it_stands(self):
+    def test_manual_failover_discards_a_running_scripts_write_without_acknowledging_it(self):
         self.primary.ask("SET", "b", "before")
         client = self.begin(self.primary, ("EVAL", "redis.call('set', KEYS[1], 'half') " + UNTIL, 1, "b", time.time() + SECONDS))
         self.assertIn("CLUSTER FAILOVER at a replica", self.findings(self.primary))
@@ -203,14 +203,14 @@ class InACluster(WithScripts):
                 reader.ask("READONLY")
                 self.assertEqual(b"before", reader.ask("GET", "b"))
 
-    def test_a_write_to_a_slot_that_is_taken_meanwhile_is_not_acknowledged(self):
+    def test_write_is_not_acknowledged_if_the_slot_moves_during_the_script(self):
         client = self.begin(self.primary, ("EVAL", "redis.call('set', KEYS[1], 1) " + UNTIL, 1, "b", time.time() + SECONDS / 2))
         taker = self.cluster.servers[1]
         taker.ask("CLUSTER", "SETSLOT", 3300, "IMPORTING", self.id)
         taker.ask("CLUSTER", "SETSLOT", 3300, "NODE", own_id(taker))
         self.assertEqual(b"", client.read_until_closed())
 
-    def test_a_cluster_that_goes_down_meanwhile_does_not_cut_a_script_in_two(self):
+    def test_script_completes_even_if_the_cluster_goes_down(self):
         script = "redis.call('incr', KEYS[1]) " + UNTIL + "return redis.call('incr', KEYS[1])"
         self.begin(self.primary, ("EVAL", script, 1, "b", time.time() + SECONDS))
         for server in self.cluster.servers[2:]:
@@ -225,7 +225,7 @@ class InACluster(WithScripts):
             client.ask("READONLY")
             self.assertEqual(0, client.ask("EVAL_RO", UNTIL + "return redis.call('exists', KEYS[1])", 1, "b", time.time() + 0.3))
 
-    def test_libraries_go_to_a_new_primary(self):
+    def test_add_node_copies_libraries_to_the_new_primary(self):
         for server in self.cluster.servers[:3]:
             server.ask("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 5 end)")
         new = self.cluster.launch().wait_ready()

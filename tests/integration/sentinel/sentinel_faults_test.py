@@ -1,12 +1,12 @@
 #!/usr/bin/python3
-"""Three hosts, each with a server and a Sentinel, and one fault after the other.
+"""Injects a series of faults into three hosts that each run a server and a Sentinel.
 
-  sentinel_faults_test.py --faults 20 --seed 5    the kinds in turn, whom they hit by chance
-  sentinel_faults_test.py --mixed                 one of the Sentinels is redis's
+    sentinel_faults_test.py --faults 20 --seed 5    cycles through the fault types, with random targets
+    sentinel_faults_test.py --mixed                 runs one Redis Sentinel among Skein's
 
-A fault is a kill -9, a pause, or a host that is cut off, of the primary or of somebody else, or two of them at once. When it is over
-there has to be one primary within a minute: named by all Sentinels, followed by all others, with equal data. The servers write nothing to
-their disks; what all of them had before the fault is there behind it all the same.
+A fault kills or pauses one or two processes, or partitions a host. Within a minute after it ends, all Sentinels must agree on one
+primary, and the other servers must replicate from it and have the same data. Persistence is off, but data that all servers had before
+the fault must survive.
 """
 
 import argparse
@@ -25,7 +25,7 @@ from testbed.resp import Closed  # noqa: E402
 from testbed.sentinels import Sentinel  # noqa: E402
 
 HOSTS = 3
-WHOLE_WITHIN = 60
+RECOVERY_TIMEOUT = 60
 TEXT = """sentinel monitor shop {host} {port} 2
 sentinel down-after-milliseconds shop 2000
 sentinel failover-timeout shop 10000
@@ -33,8 +33,8 @@ sentinel failover-timeout shop 10000
 OPTIONS = {"protected-mode": "no", "enable-debug-command": "yes"}
 
 
-class Shop:
-    """The servers and their Sentinels; number i of both is on host i."""
+class Deployment:
+    """Holds the servers and their Sentinels. Server i and Sentinel i run on host i."""
 
     def __init__(self, namespaces, mixed):
         self.namespaces = namespaces
@@ -57,7 +57,7 @@ class Shop:
                 "prefix": self.namespaces.inside(self.namespaces.host(number + 1))}
 
     def primary(self):
-        """By what all Sentinels say and all servers do; None while they do not agree."""
+        """Returns the index of the primary, or None unless all Sentinels and servers agree on it."""
         said = {sentinel.primary() for sentinel in self.sentinels}
         if len(said) != 1 or any("down" in sentinel.facts().get("flags", "down") for sentinel in self.sentinels):
             return None
@@ -76,17 +76,17 @@ class Shop:
                 return None
         return primary
 
-    def wait_whole(self):
-        """The primary's number, and how long it took."""
+    def wait_recovered(self):
+        """Waits for recovery and checks the data. Returns the index of the primary and the elapsed seconds."""
         begun = time.monotonic()
         numbers = []
 
-        def whole():
+        def has_agreed_primary():
             number = self.primary()
             numbers.append(number)
             return number is not None
 
-        wait_until(whole, WHOLE_WITHIN, "one primary and one view")
+        wait_until(has_agreed_primary, RECOVERY_TIMEOUT, "all Sentinels and servers to agree on the primary")
         primary = numbers[-1]
         self.rounds += 1
         found = self.servers[primary].ask("INCR", "rounds")
@@ -113,7 +113,7 @@ class Faults:
     def another(self, primary):
         return self.chance.choice([number for number in range(HOSTS) if number != primary])
 
-    # Each gives what ends it.
+    # Each of these methods injects a fault and returns a function that ends it.
     def kill(self, process):
         process.kill()
         return process.start
@@ -151,20 +151,20 @@ class Faults:
         return [self.cut_off(self.another(primary))]
 
     def run(self, number):
-        before, _ = self.shop.wait_whole()
+        before, _ = self.shop.wait_recovered()
         kind = self.kinds[number % len(self.kinds)]
         span = self.chance.uniform(1, 10)
         ends = kind(before)
         time.sleep(span)
         for end in ends:
             end()
-        after, took = self.shop.wait_whole()
+        after, took = self.shop.wait_recovered()
         print(f"{number + 1}: {kind.__name__.replace('_', ' ')} for {span:.1f} s, "
               f"{'another primary' if after != before else 'the same primary'}, whole {took:.1f} s later", flush=True)
 
 
 def run(args, namespaces):
-    shop = Shop(namespaces, args.mixed)
+    shop = Deployment(namespaces, args.mixed)
     try:
         faults = Faults(shop, args.seed)
         for number in range(args.faults):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A primary under Sentinels is stopped in order, and servers that do not take all that a Sentinel sends."""
+"""Tests graceful shutdown of a primary that Sentinels monitor, and servers on which commands that Sentinel uses are renamed."""
 
 import concurrent.futures
 import os
@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from sentinel_test import OURS, STOCK, Watched  # noqa: E402
 from testbed import request_bytes, wait_until  # noqa: E402
 
-# No Sentinel finds the primary down by its silence within a test.
+# These timeouts are so long that no Sentinel marks the primary as down for missed PINGs during a test.
 NEVER_DOWN = "sentinel down-after-milliseconds shop 600000\nsentinel failover-timeout shop 60000\n"
 
 
@@ -23,33 +23,33 @@ class Stopped(Watched):
     def setUp(self):
         super().setUp()
         others = str(len(self.sentinels) - 1)
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels=others), 30, "the sentinels to know everybody")
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels=others), 30, "the Sentinels to discover all instances")
 
     def roles(self):
         return sorted(self.replication(replica)["role"] for replica in self.replicas if replica.running())
 
 
 class HandsOver(Stopped):
-    def test_a_replica_has_its_place_and_all_it_has_acknowledged(self):
+    def test_replica_is_promoted_with_all_acknowledged_writes(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             counted = pool.submit(self.count)
-            wait_until(lambda: int(self.primary.ask("GET", "count") or 0) > 100, 10, "somebody who counts")
+            wait_until(lambda: int(self.primary.ask("GET", "count") or 0) > 100, 10, "the INCR client to make progress")
             self.assertEqual(0, self.primary.terminate(), self.primary.log())
             self.assertIn("as the new primary", self.primary.log())
             self.assertEqual(["master", "slave"], self.roles())
-            heir = self.heir()
-            self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: heir.ask("GET", "count")))
-        wait_until(lambda: self.all_say(port=str(heir.port), config_epoch="1"), 30, "the sentinels to name the heir")
+            promoted = self.heir()
+            self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: promoted.ask("GET", "count")))
+        wait_until(lambda: self.all_say(port=str(promoted.port), config_epoch="1"), 30, "the Sentinels to report the new primary")
 
-    def test_started_again_at_once_it_takes_no_write_that_would_be_lost(self):
+    def test_immediately_restarted_old_primary_refuses_writes(self):
         self.assertEqual(0, self.primary.terminate())
         with self.primary.start().connect() as client:
             self.assertTrue(client.request("SET", "key", "lost").startswith(b"-READONLY"))
         self.assertIn("master_resigned_seconds_left", self.replication(self.primary))
         wait_until(lambda: self.replication(self.primary)["role"] == "slave", 30, "the sentinels to make it a replica")
-        wait_until(lambda: not list(self.primary.folder.glob(".resigned-*")), 5, "its note to go")
+        wait_until(lambda: not list(self.primary.folder.glob(".resigned-*")), 5, "the .resigned file to be deleted")
 
-    def test_a_replica_that_was_cut_off_is_not_promoted(self):
+    def test_disconnected_replica_is_not_promoted(self):
         stale = self.replicas[0]
         stale.ask("CONFIG", "SET", "replica-priority", 1, "masterauth", "wrong", "masteruser", "nobody")
         stale.ask("CLIENT", "KILL", "TYPE", "master")
@@ -58,71 +58,73 @@ class HandsOver(Stopped):
         self.assertIn(f"{stale.port}, which has not caught up", self.primary.log())
         self.assertEqual(["slave", "slave"], self.roles())
         for sentinel in self.sentinels:
-            wait_until(lambda: "announced that it is shutting down" not in sentinel.log() or "-sdown master" in sentinel.log(), 1, "no haste")
+            wait_until(lambda: "announced that it is shutting down" not in sentinel.log() or "-sdown master" in sentinel.log(), 1,
+                       "the Sentinel not to treat the primary as down")
         self.assertEqual(b"OK", self.primary.start().ask("SET", "key", "as before"))
 
 
-class UnderOurs(HandsOver, unittest.TestCase):
+class UnderSkeinSentinels(HandsOver, unittest.TestCase):
     sentinels_of = [OURS] * 3
 
-    def test_a_replica_that_hangs_and_a_sentinel_that_hangs_do_not_prevent_it(self):
-        hung, heir = self.replicas
+    def test_handover_succeeds_despite_a_hung_replica_and_a_hung_sentinel(self):
+        hung, promoted = self.replicas
         hung.signal(signal.SIGSTOP)
         self.sentinels[0].signal(signal.SIGSTOP)
         self.primary.ask("SET", "key", "last")
         self.assertEqual(0, self.primary.terminate(30))
-        wait_until(lambda: self.replication(heir)["role"] == "master", 30, "the heir")
-        self.assertEqual(b"last", self.again(lambda: heir.ask("GET", "key")))
+        wait_until(lambda: self.replication(promoted)["role"] == "master", 30, "the new primary")
+        self.assertEqual(b"last", self.again(lambda: promoted.ask("GET", "key")))
 
-    def test_a_minority_of_sentinels_is_not_asked(self):
+    def test_no_handover_without_a_sentinel_quorum(self):
         for sentinel in self.sentinels[1:]:
             sentinel.kill()
         self.sentinels[0].ask("SENTINEL", "SET", "shop", "down-after-milliseconds", 3000)
-        wait_until(lambda: self.sentinels[0].log().count("+sdown sentinel") == 2, 20, "the others to be down")
+        wait_until(lambda: self.sentinels[0].log().count("+sdown sentinel") == 2, 20, "the other Sentinels to be marked as down")
         self.assertEqual(0, self.primary.terminate())
         self.assertIn("NOQUORUM", self.primary.log())
         self.assertEqual(["slave", "slave"], self.roles())
 
-    def test_it_may_be_switched_off(self):
+    def test_handover_can_be_disabled(self):
         self.primary.ask("CONFIG", "SET", "sentinel-handover-on-shutdown", "no")
         self.assertEqual(0, self.primary.terminate())
         self.assertEqual(["slave", "slave"], self.roles())
 
-    def test_nor_is_one_promoted_that_was_cut_off_and_is_not_listed(self):
+    def test_disconnected_unannounced_replica_prevents_the_handover(self):
         self.replicas[0].ask("CONFIG", "SET", "replica-announced", "no", "masterauth", "wrong", "masteruser", "nobody")
         self.replicas[0].ask("CLIENT", "KILL", "TYPE", "master")
-        wait_until(lambda: all(len(each.ask("SENTINEL", "REPLICAS", "shop")) == 1 for each in self.sentinels), 20, "it to hide")
+        wait_until(lambda: all(len(each.ask("SENTINEL", "REPLICAS", "shop")) == 1 for each in self.sentinels), 20,
+                   "the Sentinels to stop listing the replica")
         self.assertEqual(0, self.primary.terminate())
         self.assertIn("replica-announced no", self.primary.log())
 
-    def spoil_the_disk(self):
+    def make_saves_fail(self):
         (self.primary.folder / "dump.rdb").mkdir()
         self.addCleanup((self.primary.folder / "dump.rdb").rmdir)
         self.primary.ask("CONFIG", "SET", "save", "3600 1")
         self.primary.ask("SET", "key", "last")
 
-    def test_a_primary_that_cannot_save_ends_once_its_heir_has_the_data(self):
-        self.spoil_the_disk()
+    def test_primary_that_cannot_save_exits_once_the_new_primary_has_the_data(self):
+        self.make_saves_fail()
         self.assertEqual(0, self.primary.terminate())
         self.assertEqual(b"last", self.again(lambda: self.heir().ask("GET", "key")))
 
-    def test_one_that_was_to_save_stays_as_a_replica(self):
-        self.spoil_the_disk()
+    def test_failed_shutdown_save_leaves_the_old_primary_running_as_a_replica(self):
+        self.make_saves_fail()
         with self.primary.connect() as client:
             client.send(request_bytes("SHUTDOWN", "SAVE"))
-            wait_until(lambda: self.replication(self.primary)["role"] == "slave", 20, "the primary to follow")
+            wait_until(lambda: self.replication(self.primary)["role"] == "slave", 20, "the primary to become a replica")
         self.assertEqual(str(self.heir().port), self.replication(self.primary)["master_port"])
 
-    def test_one_that_stays_the_primary_takes_its_goodbye_back(self):
-        self.spoil_the_disk()
+    def test_failed_shutdown_without_handover_withdraws_the_shutdown_announcement(self):
+        self.make_saves_fail()
         for sentinel in self.sentinels:
             sentinel.ask("SENTINEL", "SET", "shop", "quorum", 4)
         with self.primary.connect() as client:
             self.assertTrue(client.request("SHUTDOWN").startswith(b"-ERR"))
-        wait_until(lambda: all("-sdown master" in sentinel.log() for sentinel in self.sentinels), 1, "the sentinels to hear it")
+        wait_until(lambda: all("-sdown master" in sentinel.log() for sentinel in self.sentinels), 1, "the Sentinels to clear SDOWN")
         self.assertEqual(b"OK", self.primary.ask("SET", "key", "on"))
 
-    def test_it_takes_writes_again_when_it_is_told_to_or_its_heir_follows_it(self):
+    def test_resigned_primary_accepts_writes_after_replicaof_no_one_failback_or_timeout(self):
         self.primary.terminate()
         for sentinel in self.sentinels:
             sentinel.kill()
@@ -135,7 +137,7 @@ class UnderOurs(HandsOver, unittest.TestCase):
         note.write_text(text)
         self.primary.start()
         self.heir().ask("REPLICAOF", "127.0.0.1", self.primary.port)
-        wait_until(lambda: not note.exists(), 5, "its note to go")
+        wait_until(lambda: not note.exists(), 5, "the .resigned file to be deleted")
         self.assertEqual(b"OK", self.primary.ask("SET", "key", "taken"))
         self.primary.kill()
         note.write_text("")
@@ -143,11 +145,11 @@ class UnderOurs(HandsOver, unittest.TestCase):
         self.assertEqual(b"OK", self.primary.start().ask("SET", "key", "long after"))
 
 
-class UnderStockOnes(HandsOver, unittest.TestCase):
+class UnderRedisSentinels(HandsOver, unittest.TestCase):
     sentinels_of = [STOCK] * 3
 
 
-class UnderBothKinds(HandsOver, unittest.TestCase):
+class UnderMixedSentinels(HandsOver, unittest.TestCase):
     sentinels_of = [OURS, STOCK, OURS]
 
 
@@ -160,7 +162,7 @@ class WithOnePassword(HandsOver, unittest.TestCase):
 
 
 class Renamed(Watched):
-    """The Sentinel has not been told of it."""
+    """A command is renamed on the servers, but the Sentinel has no matching rename-command directive."""
 
     sentinels_of = [OURS]
     command = None
@@ -170,13 +172,13 @@ class Renamed(Watched):
         super().setUp()
         self.sentinels[0].ask("SENTINEL", "SET", "shop", "quorum", 1, "down-after-milliseconds", 1000)
 
-    def test_it_fails_over_and_names_the_directive(self):
+    def test_sentinel_fails_over_and_suggests_rename_command(self):
         sentinel, directive = self.sentinels[0], f"sentinel rename-command shop {self.command} <its name>"
         wait_until(lambda: self.all_say(num_slaves="2"), 30, "the replicas to be known")
         self.primary.kill()
-        heir = wait_until(self.heir, 60, "an heir")
-        other, = (replica for replica in self.replicas if replica is not heir)
-        wait_until(lambda: self.replication(other).get("master_port") == str(heir.port), 60, "the other one to follow")
+        promoted = wait_until(self.heir, 60, "a new primary")
+        other, = (replica for replica in self.replicas if replica is not promoted)
+        wait_until(lambda: self.replication(other).get("master_port") == str(promoted.port), 60, "the other replica to be reconfigured")
         self.assertIn(directive, sentinel.log())
         self.assertIn(directive, sentinel.ask_text("SENTINEL", "DOCTOR").split("decisions")[0])
         sentinel.ask("SENTINEL", "SET", "shop", "rename-command", self.command, "OTHER")
@@ -187,7 +189,7 @@ class ConfigRenamed(Renamed, unittest.TestCase):
     command = "CONFIG"
 
 
-class ClientRenamedAtStockServers(Renamed, unittest.TestCase):
+class ClientRenamedOnRedisServers(Renamed, unittest.TestCase):
     command = "CLIENT"
     servers = STOCK
 

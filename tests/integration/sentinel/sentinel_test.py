@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Three Sentinels, ours, stock ones or both, find each other and the replicas, and replace a dead primary.
+"""Tests that three Sentinels (Skein, Redis or a mix) discover each other and the replicas, and replace a failed primary.
 
-They watch Skein, and ours watch redis as well.
+Both kinds of Sentinel monitor Skein servers. Skein Sentinels also monitor Redis servers.
 """
 
 import concurrent.futures
@@ -33,15 +33,15 @@ sentinel failover-timeout shop 5000
 
 
 class Watched:
-    """A primary with two replicas under three Sentinels."""
+    """Starts a primary, two replicas, and one Sentinel for each binary in `sentinels_of`."""
 
     servers = None
     sentinels_of = ()
-    host = "127.0.0.1"  # as the Sentinels' files have it
+    host = "127.0.0.1"  # The primary's host in sentinel.conf.
     options = {}
-    links = "up"  # of the replicas, to begin with
-    before = after = ""  # lines of those files
-    password = None  # of the Sentinels
+    links = "up"  # The replicas' expected initial master_link_status.
+    before = after = ""  # Extra lines at the start and end of sentinel.conf.
+    password = None  # The Sentinels' password.
 
     def setUp(self):
         self.primary = self.launch(**self.options)
@@ -62,7 +62,7 @@ class Watched:
 
     @staticmethod
     def again(ask):
-        """A Sentinel closes the clients of each server that it turns round: they ask again."""
+        """Calls `ask` and retries on a disconnect, because a Sentinel kills the clients of each server that it reconfigures."""
         for _ in range(3):
             try:
                 return ask()
@@ -71,24 +71,24 @@ class Watched:
         return ask()
 
     def replication(self, server):
-        """INFO's fields of it."""
+        """Returns the fields of the server's INFO replication."""
         return self.again(lambda: server.info("replication"))
 
     def heir(self):
-        """Whoever is a primary now; none while the one has gone and the other has not come."""
+        """Returns the replica that has been promoted, or None if there is none yet."""
         return next((each for each in self.replicas if self.replication(each)["role"] == "master"), None)
 
     def link(self, server):
         return self.replication(server).get("master_link_status", "up")
 
     def count(self):
-        """Counts on the primary for as long as it takes it; what was acknowledged last."""
+        """Sends INCR to the primary until it fails, and returns the last acknowledged value."""
         count = 0
         try:
             with self.primary.connect() as client:
                 while (reply := client.request("INCR", "count")).startswith(b":"):
                     count = int(reply[1:])
-        except (OSError, Closed):  # it closes its clients when it has handed over
+        except (OSError, Closed):  # The primary disconnects its clients after the handover.
             pass
         return count
 
@@ -98,115 +98,116 @@ class Watched:
 
 class DeadPrimary(Watched):
     def test_a_dead_primary_is_replaced(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         self.primary.ask("SET", "key", "kept")
         self.assertEqual(2, self.primary.ask("WAIT", "2", "5000"))
         self.primary.kill()
         roles = ["master", "slave"]
         wait_until(lambda: sorted(self.replication(replica)["role"] for replica in self.replicas) == roles, 40, "a new primary")
-        heir = self.heir()
-        wait_until(lambda: self.all_say(port=str(heir.port)), 20, "the sentinels to name the new primary")
-        self.assertEqual(b"kept", self.again(lambda: heir.ask("GET", "key")))
+        promoted = self.heir()
+        wait_until(lambda: self.all_say(port=str(promoted.port)), 20, "the Sentinels to report the new primary")
+        self.assertEqual(b"kept", self.again(lambda: promoted.ask("GET", "key")))
 
 
-class LivingPrimary(Watched, unittest.TestCase):
+class ManualFailover(Watched, unittest.TestCase):
     sentinels_of = [OURS] * 3
 
-    def test_it_hands_over_with_all_it_has_acknowledged(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_failover_keeps_all_acknowledged_writes(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             counted = pool.submit(self.count)
-            wait_until(lambda: int(self.primary.ask("GET", "count") or 0) > 100, 10, "somebody who counts")
+            wait_until(lambda: int(self.primary.ask("GET", "count") or 0) > 100, 10, "the INCR client to make progress")
             with self.sentinels[0].connect() as client:
                 self.assertEqual(b"+OK\r\n", client.request("SENTINEL", "FAILOVER", "shop"))
             wait_until(lambda: self.replication(self.primary)["role"] == "slave", 20, "the primary to hand over")
-            heir = wait_until(self.heir, 20, "the heir")
-            wait_until(lambda: self.all_say(port=str(heir.port)), 20, "the sentinels to name the new primary")
-            self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: heir.ask("GET", "count")))
+            promoted = wait_until(self.heir, 20, "the new primary")
+            wait_until(lambda: self.all_say(port=str(promoted.port)), 20, "the Sentinels to report the new primary")
+            self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: promoted.ask("GET", "count")))
 
 
 class OldData(Watched, unittest.TestCase):
-    """A primary that is back before anybody has found it down, with what it had saved long ago."""
+    """The primary restarts from a stale RDB file before any Sentinel marks it as down."""
 
     sentinels_of = [OURS] * 3
 
     @staticmethod
     def offsets(sentinel):
-        """How far the replicas are, as it knows."""
+        """Returns the replication offsets that the Sentinel has recorded for the replicas."""
         with sentinel.connect() as client:
             reply = client.request("SENTINEL", "REPLICAS", "shop")
         return [int(offset) for offset in re.findall(rb"slave-repl-offset\r\n\$\d+\r\n(\d+)", reply)]
 
-    def test_it_is_not_copied(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_stale_primary_is_replaced_and_resynced(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         self.primary.ask("SET", "key", "old")
         self.primary.ask("SAVE")
         self.primary.ask("SET", "key", "new")
         self.assertEqual(2, self.primary.ask("WAIT", "2", "5000"))
-        # How far the replicas are is asked for from time to time.
+        # Sentinels poll the replication offsets only periodically.
         written = int(self.replication(self.primary)["master_repl_offset"])
-        wait_until(lambda: all(min(self.offsets(sentinel)) >= written for sentinel in self.sentinels), 30, "their INFO")
+        wait_until(lambda: all(min(self.offsets(sentinel)) >= written for sentinel in self.sentinels), 30,
+                   "the Sentinels to see the latest offsets")
         self.primary.kill()
         self.primary.start()
         self.assertEqual(b"old", self.primary.ask("GET", "key"))
         wait_until(lambda: not self.all_say(port=str(self.primary.port)), 20, "another primary")
-        wait_until(lambda: self.replication(self.primary).get("master_link_status") == "up", 40, "its return")
+        wait_until(lambda: self.replication(self.primary).get("master_link_status") == "up", 40, "the old primary to sync as a replica")
         self.assertEqual(b"new", self.primary.ask("GET", "key"))
 
 
 class AfterAnOutage(Watched, unittest.TestCase):
-    """Nobody can be reached for some seconds, and a failover comes to nothing. Later the primary dies."""
+    """All servers are unreachable for a few seconds, so a failover aborts. Later the primary fails."""
 
     sentinels_of = [OURS, STOCK, OURS]
     after = "sentinel failover-timeout shop 180000\n"
 
-    def test_it_is_replaced_soon(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_aborted_failover_does_not_delay_the_next_one(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         servers = [self.primary, *self.replicas]
         for server in servers:
             server.signal(signal.SIGSTOP)
-        wait_until(lambda: any("-failover-abort" in sentinel.log() for sentinel in self.sentinels), 40, "a vain failover")
+        wait_until(lambda: any("-failover-abort" in sentinel.log() for sentinel in self.sentinels), 40, "the failover to abort")
         for server in servers:
             server.signal(signal.SIGCONT)
-        wait_until(lambda: self.all_say(flags="master"), 60, "everybody to be well")
+        wait_until(lambda: self.all_say(flags="master"), 60, "the Sentinels to see a healthy primary")
         self.primary.kill()
-        wait_until(self.heir, 60, "a new primary, not in 6 minutes")
+        wait_until(self.heir, 60, "a new primary before the 6-minute retry delay")
 
 
 class TwoAddresses(Watched, unittest.TestCase):
-    """Replicas that are known by one address, and announce themselves by another."""
+    """The Sentinels know the replicas by one address, and the replicas then announce another."""
 
     sentinels_of = [OURS] * 3
     options = {"bind": ["127.0.0.1", "127.0.0.5"]}
 
     @staticmethod
-    def places(sentinel):
+    def replica_ips(sentinel):
         with sentinel.connect() as client:
             _, replicas = parse_reply(client.request("SENTINEL", "REPLICAS", "shop"))
         return {dict(zip(facts[::2], facts[1::2]))[("$", b"ip")][1] for _, facts in replicas}
 
-    def test_each_is_one_and_does_not_follow_itself(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_replica_is_listed_once_and_never_replicates_from_itself(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         for replica in self.replicas:
             replica.ask("CONFIG", "SET", "replica-announce-ip", "127.0.0.5")
         self.primary.ask("CLIENT", "KILL", "TYPE", "replica")
-        wait_until(lambda: all(self.places(sentinel) == {b"127.0.0.5"} for sentinel in self.sentinels), 60, "the new addresses")
+        wait_until(lambda: all(self.replica_ips(sentinel) == {b"127.0.0.5"} for sentinel in self.sentinels), 60, "the new addresses")
         self.assertTrue(self.all_say(num_slaves="2"))
         self.primary.kill()
-        heir = wait_until(self.heir, 40, "a new primary")
-        wait_until(lambda: self.all_say(port=str(heir.port), flags="master", num_slaves="2"), 40, "the end of the failover")
-        self.assertEqual(b"OK", self.again(lambda: heir.ask("SET", "key", "taken")))
+        promoted = wait_until(self.heir, 40, "a new primary")
+        wait_until(lambda: self.all_say(port=str(promoted.port), flags="master", num_slaves="2"), 40, "the end of the failover")
+        self.assertEqual(b"OK", self.again(lambda: promoted.ask("SET", "key", "taken")))
 
 
-class OnlyDataSet(Watched, unittest.TestCase):
-    """The primary dies before any replica has copied from it."""
+class NoSyncedReplica(Watched, unittest.TestCase):
+    """The primary fails before any replica has completed a full sync."""
 
     sentinels_of = [OURS] * 3
     options = {"repl-diskless-sync-delay": 3600}
     links = "down"
     after = "sentinel failover-timeout shop 120000\n"
 
-    def await_wait(self):
+    def wait_for_data_awaited_finding(self):
         ours = [sentinel for sentinel in self.sentinels if sentinel.binary == OURS]
         wait_until(lambda: all(b"kDataAwaited" in sentinel.ask("SENTINEL", "DOCTOR") for sentinel in ours), 40,
                    "the sentinels to wait for the data")
@@ -215,48 +216,48 @@ class OnlyDataSet(Watched, unittest.TestCase):
         with self.sentinels[0].connect() as client:
             return client.request("SENTINEL", "FAILOVER", "shop")
 
-    def test_it_is_awaited(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
-        # One of them has keys of its own, which are no better than none.
+    def test_sentinels_wait_for_the_primary_unless_failover_is_forced(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
+        # One replica has unrelated keys, which must not make it eligible for promotion.
         replica = self.replicas[0]
         replica.ask("REPLICAOF", "NO", "ONE")
         replica.ask("SET", "other", "data")
         replica.ask("REPLICAOF", "127.0.0.1", self.primary.port)
         self.primary.ask("SET", "key", "the only one")
         self.primary.ask("SAVE")
-        # It hands over to nobody who has not got its data.
+        # The primary does not hand over to a replica that lacks its data.
         self.assertEqual(b"+OK\r\n", self.fail_over())
-        wait_until(lambda: "the primary did not hand over" in self.sentinels[0].log(), 20, "its refusal")
+        wait_until(lambda: "the primary did not hand over" in self.sentinels[0].log(), 20, "the handover to fail")
         self.primary.kill()
-        self.await_wait()
+        self.wait_for_data_awaited_finding()
         self.primary.start()
-        wait_until(lambda: self.all_say(port=str(self.primary.port), flags="master"), 30, "its return")
+        wait_until(lambda: self.all_say(port=str(self.primary.port), flags="master"), 30, "the primary to be reachable again")
         self.assertEqual(b"the only one", self.primary.ask("GET", "key"))
         self.assertIsNone(self.heir())
-        # Whoever does not want to wait need not.
+        # An operator can end the wait with SENTINEL FAILOVER.
         self.primary.kill()
-        self.await_wait()
+        self.wait_for_data_awaited_finding()
         self.assertEqual(b"+OK\r\n", self.fail_over())
         wait_until(self.heir, 20, "a new primary")
         self.assertIn("without the primary's data. The primary is down", self.sentinels[0].log())
 
 
-class OnlyDataSetOfRedis(OnlyDataSet):
-    """redis-sentinel would promote an empty replica at once: it gets no votes for that."""
+class NoSyncedReplicaWithRedis(NoSyncedReplica):
+    """redis-sentinel would promote an empty replica immediately, so the Skein Sentinels do not vote for it."""
 
     servers = STOCK
     sentinels_of = [OURS, STOCK, OURS]
 
-    def test_a_failover_by_hand_is_not_left_to_it(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_manual_failover_succeeds_while_redis_sentinel_requests_votes(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         self.primary.kill()
         wait_until(lambda: "+try-failover" in self.sentinels[1].log(), 20, "redis-sentinel to ask for votes")
-        self.await_wait()
+        self.wait_for_data_awaited_finding()
         self.assertEqual(b"+OK\r\n", self.fail_over())
         wait_until(self.heir, 20, "a new primary")
 
 
-# What is in $P is the port of the primary; an empty word is "".
+# $P is replaced with the primary's port, and "" with an empty argument.
 SAME = """
 GET x | PING a b | ROLE | CONFIG GET port | SENTINEL | SENTINEL FOO | SENTINEL master | SENTINEL master nobody | SENTINEL slaves nobody
 SENTINEL sentinels nobody | SENTINEL get-master-addr-by-name shop | SENTINEL get-master-addr-by-name nobody | SENTINEL myid x
@@ -280,21 +281,21 @@ INFO keyspace | COMMAND INFO ping role publish | ACL WHOAMI | CLIENT GETNAME | S
 
 class SameReplies(Watched, unittest.TestCase):
     sentinels_of = [STOCK, OURS]
-    # Nobody is to look down, which shows in the replies, however busy the machine is.
+    # Even on a busy machine, no instance may be marked as down, because that would change the replies.
     after = "sentinel down-after-milliseconds shop 60000\n"
 
     @staticmethod
     def names(client, what):
-        """Of the facts that SENTINEL `what` tells, of each instance."""
+        """Returns the field names of each instance in the reply to SENTINEL `what`."""
         _, instances = parse_reply(client.request("SENTINEL", what, "shop"))
         if what == "master":
             instances = [("*", instances)]
         return [[name for _, name in facts[::2]] for _, facts in instances]
 
-    def test_both_kinds_answer_alike(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="1"), 30, "the sentinels to know everybody")
+    def test_skein_and_redis_sentinels_give_the_same_replies(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="1"), 30, "the Sentinels to discover all instances")
         with self.sentinels[0].connect() as stock, self.sentinels[1].connect() as ours:
-            # These tell times as well.
+            # These replies contain timings, so compare only their field names.
             for what in ("master", "replicas", "sentinels"):
                 names = self.names(stock, what)
                 self.assertGreater(len(names[0]), 10)
@@ -303,11 +304,11 @@ class SameReplies(Watched, unittest.TestCase):
                 words = [word.replace('""', "") for word in call.split()]
                 with self.subTest(call=call.strip()):
                     self.assertEqual(stock.request(*words), ours.request(*words))
-            # Who has just stood still says so for half a minute.
+            # A Sentinel that has stalled reports TILT mode for 30 seconds.
             wait_until(lambda: stock.request("INFO", "sentinel") == ours.request("INFO", "sentinel"), 30, "the same INFO")
 
 
-class StockSentinels(DeadPrimary, unittest.TestCase):
+class RedisSentinels(DeadPrimary, unittest.TestCase):
     sentinels_of = [STOCK] * 3
 
 
@@ -315,12 +316,12 @@ class MixedSentinels(DeadPrimary, unittest.TestCase):
     sentinels_of = [OURS, STOCK, OURS]
 
 
-class OurSentinels(DeadPrimary, unittest.TestCase):
+class SkeinSentinels(DeadPrimary, unittest.TestCase):
     sentinels_of = [OURS] * 3
 
 
 class WithPasswords(DeadPrimary, unittest.TestCase):
-    """Servers have one, and Sentinels another."""
+    """The servers and the Sentinels use different passwords."""
 
     sentinels_of = [OURS, STOCK, OURS]
     options = {"password": "of the servers"}
@@ -337,16 +338,16 @@ class ByHostNames(DeadPrimary, unittest.TestCase):
 
     def test_a_dead_primary_is_replaced(self):
         super().test_a_dead_primary_is_replaced()
-        wait_until(lambda: self.all_say(ip="localhost"), 10, "its name")
+        wait_until(lambda: self.all_say(ip="localhost"), 10, "the Sentinels to report the host name")
 
 
 class ClientLibraries(Watched, unittest.TestCase):
-    """They ask the Sentinels where the primary is, and again when it has gone."""
+    """Client libraries get the primary's address from the Sentinels, and ask again after it fails."""
 
     sentinels_of = [OURS] * 3
 
-    def test_they_follow_the_switch(self):
-        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the sentinels to know everybody")
+    def test_clients_reconnect_to_the_new_primary(self):
+        wait_until(lambda: self.all_say(num_slaves="2", num_other_sentinels="2"), 30, "the Sentinels to discover all instances")
         python = redis.sentinel.Sentinel([("127.0.0.1", sentinel.port) for sentinel in self.sentinels], socket_timeout=10)
         self.assertEqual(("127.0.0.1", self.primary.port), python.discover_master("shop"))
         self.assertEqual(sorted(("127.0.0.1", replica.port) for replica in self.replicas), sorted(python.discover_slaves("shop")))
@@ -358,7 +359,7 @@ class ClientLibraries(Watched, unittest.TestCase):
                               env=os.environ | {"NODE_PATH": str(node_packages())}) as node:
             self.addCleanup(node.kill)
             self.assertEqual(f"{self.primary.port}\n", node.stdout.readline())
-            wait_until(lambda: self.primary.ask("GET", "by:node"), 10, "its write")
+            wait_until(lambda: self.primary.ask("GET", "by:node"), 10, "the write from ioredis")
             self.primary.kill()
 
             def writes():
@@ -368,15 +369,15 @@ class ClientLibraries(Watched, unittest.TestCase):
                     return False
 
             wait_until(writes, 30, "a write on the new primary")
-            heir = self.heir()
-            self.assertEqual(f"{heir.port}\n", node.stdout.readline())
+            promoted = self.heir()
+            self.assertEqual(f"{promoted.port}\n", node.stdout.readline())
             node.stdin.close()
             self.assertEqual(0, node.wait(20))
         client.close()
 
 
-class WhereTheFileCannotBeWritten(Watched, unittest.TestCase):
-    """A configuration that is mounted read-only, as containers have it."""
+class ReadOnlyConfigFile(Watched, unittest.TestCase):
+    """sentinel.conf is mounted read-only, as is common in containers."""
 
     sentinels_of = [OURS]
 
@@ -403,10 +404,10 @@ class WhereTheFileCannotBeWritten(Watched, unittest.TestCase):
         self.sentinels[0].terminate()
         self.sentinels[0].start()
 
-    def test_what_it_learns_is_kept_beside_it(self):
+    def test_sentinel_persists_its_state_in_a_separate_file(self):
         sentinel, = self.sentinels
         before = sentinel.file.read_text()
-        wait_until(lambda: self.all_say(num_slaves="2"), 30, "its replicas")
+        wait_until(lambda: self.all_say(num_slaves="2"), 30, "the Sentinel to discover the replicas")
         identity = sentinel.ask("SENTINEL", "MYID")
         sentinel.ask("SENTINEL", "SET", "shop", "quorum", "3")
         self.assertIn(b"kConfigurationNotWritten", sentinel.ask("SENTINEL", "DOCTOR"))
@@ -415,14 +416,14 @@ class WhereTheFileCannotBeWritten(Watched, unittest.TestCase):
         self.assertEqual(identity, sentinel.ask("SENTINEL", "MYID"))
         self.assertEqual("3", sentinel.facts()["quorum"])
         self.assertEqual(before, sentinel.file.read_text())
-        # Who changes the file means it.
+        # An edited line in sentinel.conf overrides the saved state.
         sentinel.file.write_text(before.replace("down-after-milliseconds shop 3000", "down-after-milliseconds shop 1234"))
         self.restart()
         facts = sentinel.facts()
         self.assertEqual(("1234", "3"), (facts["down-after-milliseconds"], facts["quorum"]))
 
 
-class OurSentinelsOverRedis(DeadPrimary, unittest.TestCase):
+class SkeinSentinelsWithRedisServers(DeadPrimary, unittest.TestCase):
     servers = STOCK
     sentinels_of = [OURS] * 3
 

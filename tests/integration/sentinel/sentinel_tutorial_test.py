@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The Sentinel parts of the tutorials that new users follow, with their addresses, ports, files and commands.
+"""Runs the Sentinel parts of the tutorials that new users follow, with the same addresses, ports, files and commands.
 
-Each host is a network namespace, and its folders stand for /usr/local/redis, /var/run and so on. Protected mode is off
-where the first tutorial has it on without a password: since 7.0 that keeps the other hosts out.
+Each host is a network namespace with directories that replace /usr/local/redis, /var/run and so on. The first tutorial leaves protected
+mode on without a password. It is off here, because since Redis 7.0 it would reject the other hosts.
 """
 
 import os
@@ -52,7 +52,7 @@ sentinel failover-timeout mymaster 60000
 
 
 class Host:
-    """One machine of a tutorial. `redis-server` and `redis-sentinel` are there under these names."""
+    """Simulates one machine of a tutorial, with Skein installed as `redis-server` and `redis-sentinel`."""
 
     def __init__(self, namespaces, number, folder):
         self.address = namespaces.address(number)
@@ -70,11 +70,11 @@ class Host:
         return done.stdout + done.stderr
 
     def cli(self, port, *words):
-        """As it stands on a terminal."""
+        """Runs redis-cli and returns its output as formatted for a terminal."""
         return self.run("redis-cli", "--no-raw", "-h", "127.0.0.1" if port != 6379 else self.address, "-p", port, *words)
 
     def launch(self, *words):
-        """In the foreground, as a container runs it."""
+        """Starts a program without daemonizing it, as a container does."""
         return subprocess.Popen([*self._inside, *map(str, words)], cwd=self.folder / "tmp", env=self._environment,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
@@ -85,13 +85,13 @@ class Host:
         return pathlib.Path(f"/proc/{self.pid(name)}/cmdline").read_bytes().rstrip(b"\0 ").decode()
 
     def log(self):
-        """Its Sentinel's lines as (mark, text)."""
+        """Returns the log of this host's Sentinel, with each line reduced to its level marker and message."""
         pattern = r"(?m)^\d+:X \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3} ([*#]) (.*)$"
         return "\n".join(" ".join(line) for line in re.findall(pattern, (self.folder / "log" / "sentinel.log").read_text()))
 
 
 class OnHosts(Story):
-    """Machines of their own, which end with all that runs there."""
+    """Creates the hosts for a test class, and removes them and their processes afterwards."""
 
     count = 1
 
@@ -109,17 +109,17 @@ class OnHosts(Story):
 
     @classmethod
     def tearDownClass(cls):
-        cls.end()
+        cls.stop_processes()
         super().tearDownClass()
 
     @classmethod
-    def end(cls):
+    def stop_processes(cls):
         for process in cls.processes:
             process.terminate()
             process.wait(20)
 
-    def wait_shown(self, host, port, *words, shows, timeout=30):
-        """Until the reply stands on the terminal as `shows` says; it is returned."""
+    def wait_reply(self, host, port, *words, shows, timeout=30):
+        """Waits until the redis-cli output matches the regular expression `shows`, and returns the output."""
         def shown():
             output = host.cli(port, *words)
             return output if re.search(shows, output) else None
@@ -128,7 +128,7 @@ class OnHosts(Story):
 
 
 def fields(first, *values):
-    """The beginning of what describes one process, as redis-cli prints it behind `first`."""
+    """Returns a regular expression for the first fields of an instance as redis-cli prints them, prefixed with `first`."""
     words = [word for pair in zip(("name", "ip", "port", "runid", "flags"), values, strict=True) for word in pair]
     lines = [rf'{number:>2}\) "{word}"' for number, word in enumerate(words, 1)]
     return first + r"\n *".join(line.lstrip() for line in lines)
@@ -149,10 +149,10 @@ class FirstTutorial(OnHosts):
         for host in self.hosts:
             (host.folder / "sentinel.conf").write_text(SENTINEL_FILE.format(folder=host.folder))
             self.assertEqual("", host.run("redis-sentinel", host.folder / "sentinel.conf"))
-            wait_until(lambda host=host: (host.folder / "run" / "redis-sentinel.pid").exists(), 10, "its pid file")
+            wait_until(lambda host=host: (host.folder / "run" / "redis-sentinel.pid").exists(), 10, "the PID file")
 
     @classmethod
-    def end(cls):
+    def stop_processes(cls):
         for host in cls.hosts:
             for name in ("redis-sentinel.pid", "redis_6379.pid"):
                 try:
@@ -161,36 +161,36 @@ class FirstTutorial(OnHosts):
                     pass
 
 
-class InAHurry(FirstTutorial):
+class StoppedBeforeFirstSync(FirstTutorial):
     """The master is stopped while its replicas wait for their first full sync, with a key that has just been written."""
 
     def stop(self, master):
         """`systemctl stop redis` sends SIGTERM, unless the unit's ExecStop does what one of the subclasses does."""
         os.kill(master.pid("redis_6379.pid"), signal.SIGTERM)
 
-    def test_the_key_is_still_there(self):
+    def test_key_survives_the_failover(self):
         self.start_servers()
         self.start_sentinels()
         master = self.hosts[0]
-        self.wait_shown(master, 26379, "sentinel", "master", "mymaster",
+        self.wait_reply(master, 26379, "sentinel", "master", "mymaster",
                         shows='(?s)"num-slaves"\n[^\n]*"2".*"num-other-sentinels"\n[^\n]*"2"')
         self.assertEqual("OK\n", master.cli(6379, "set", "k1", "123"))
         self.stop(master)
-        wait_until(lambda: "+switch-master mymaster 192.168.56.11 6379" in "".join(host.log() for host in self.hosts), 100, "an heir")
+        wait_until(lambda: "+switch-master mymaster 192.168.56.11 6379" in "".join(host.log() for host in self.hosts), 100, "a new primary")
         leader, = (host for host in self.hosts if "+elected-leader" in host.log())
         self.assert_lines(leader.log(), *FAILOVER_BEGINS)
-        wait_until(lambda: not (master.folder / "run" / "redis_6379.pid").exists(), 20, "its end")
+        wait_until(lambda: not (master.folder / "run" / "redis_6379.pid").exists(), 20, "the master to exit")
         self.assertEqual("", master.run("redis-server", master.folder / "redis.conf"))
         for host in self.hosts:
-            self.wait_shown(host, 6379, "get", "k1", shows='^"123"$', timeout=60)
+            self.wait_reply(host, 6379, "get", "k1", shows='^"123"$', timeout=60)
 
 
-class StoppedByShutdown(InAHurry):
+class StoppedByShutdown(StoppedBeforeFirstSync):
     def stop(self, master):
         master.cli(6379, "shutdown")
 
 
-class StoppedBySigquit(InAHurry):
+class StoppedBySigquit(StoppedBeforeFirstSync):
     def stop(self, master):
         os.kill(master.pid("redis_6379.pid"), signal.SIGQUIT)
 
@@ -198,40 +198,40 @@ class StoppedBySigquit(InAHurry):
 class OnThreeHosts(FirstTutorial):
     """The master is stopped, and comes back."""
 
-    def test_01_the_servers(self):
+    def test_01_servers_start_and_replicate(self):
         self.start_servers()
         master, *replicas = self.hosts
         for replica in replicas:
-            self.wait_shown(replica, 6379, "info", "replication", shows="master_link_status:up")
+            self.wait_reply(replica, 6379, "info", "replication", shows="master_link_status:up")
         self.assertEqual("OK\n", master.cli(6379, "set", "k1", "123"))
         for replica in replicas:
-            self.wait_shown(replica, 6379, "get", "k1", shows='^"123"$')
+            self.wait_reply(replica, 6379, "get", "k1", shows='^"123"$')
 
-    def test_02_the_sentinels(self):
+    def test_02_sentinels_start(self):
         self.start_sentinels()
         for host in self.hosts:
             self.assertEqual("redis-sentinel *:26379 [sentinel]", host.title("redis-sentinel.pid"))
             self.assertEqual(f"redis-server {host.address}:6379", host.title("redis_6379.pid"))
-            wait_until(lambda host=host: "\n# +monitor master mymaster 192.168.56.11 6379 quorum 2" in host.log(), 10, "its line")
+            wait_until(lambda host=host: "\n# +monitor master mymaster 192.168.56.11 6379 quorum 2" in host.log(), 10, "the +monitor event")
 
-    def test_03_what_they_see(self):
+    def test_03_sentinel_discovers_all_instances(self):
         host = self.hosts[0]
-        self.wait_shown(host, 26379, "sentinel", "master", "mymaster",
+        self.wait_reply(host, 26379, "sentinel", "master", "mymaster",
                         shows="^" + fields(" ", "mymaster", "192.168.56.11", "6379", ID, "master"))
         for number in (12, 13):
             place = f"192.168.56.{number}"
-            self.wait_shown(host, 26379, "sentinel", "slaves", "mymaster",
+            self.wait_reply(host, 26379, "sentinel", "slaves", "mymaster",
                             shows=fields(r"(?m)^[12]\)  ", rf"{place}:6379", place, "6379", ID, "slave"))
-            self.wait_shown(host, 26379, "sentinel", "sentinels", "mymaster",
+            self.wait_reply(host, 26379, "sentinel", "sentinels", "mymaster",
                             shows=fields(r"(?m)^[12]\)  ", ID, place, "26379", ID, "sentinel"))
 
     def test_04_the_master_is_stopped(self):
         for host in self.hosts:
-            self.wait_shown(host, 26379, "sentinel", "master", "mymaster", shows='"num-other-sentinels"\n.*"2"')
+            self.wait_reply(host, 26379, "sentinel", "master", "mymaster", shows='"num-other-sentinels"\n.*"2"')
         self.assertEqual("OK\n", self.hosts[0].cli(6379, "set", "k2", "the last"))
         os.kill(self.hosts[0].pid("redis_6379.pid"), signal.SIGTERM)
         for host in self.hosts:
-            wait_until(lambda host=host: "+sdown slave 192.168.56.11:6379 " in host.log(), 100, "the switch, and 30 s more")
+            wait_until(lambda host=host: "+sdown slave 192.168.56.11:6379 " in host.log(), 100, "the failover and the +sdown 30 s later")
         new = re.search(r"switch-master mymaster 192.168.56.11 6379 (\S+) 6379", self.hosts[0].log())[1]
         other = ({"192.168.56.12", "192.168.56.13"} - {new}).pop()
         type(self).new_master = next(host for host in self.hosts if host.address == new)
@@ -252,17 +252,17 @@ class OnThreeHosts(FirstTutorial):
             self.assert_lines(host.log(), "# +new-epoch 1", re.compile(f"# \\+vote-for-leader {ID} 1"),
                               re.compile(f"# \\+config-update-from sentinel {ID} {leaders[0].address} 26379 "
                                          "@ mymaster 192.168.56.11 6379"), *tail)
-        heir, follower = f"slave {new}:6379 {new} 6379", f"slave {other}:6379 {other} 6379"
+        promoted, other_replica = f"slave {new}:6379 {new} 6379", f"slave {other}:6379 {other} 6379"
         here = "@ mymaster 192.168.56.11 6379"
         self.assert_lines(
             leaders[0].log(), *FAILOVER_BEGINS, re.compile(f"# \\+vote-for-leader {ID} 1"), f"# +elected-leader {old}",
-            f"# +failover-state-select-slave {old}", f"# +selected-slave {heir} {here}",
-            f"* +failover-state-send-slaveof-noone {heir} {here}", f"* +failover-state-wait-promotion {heir} {here}",
-            f"# +promoted-slave {heir} {here}", f"# +failover-state-reconf-slaves {old}",
-            f"* +slave-reconf-sent {follower} {here}", f"* +slave-reconf-inprog {follower} {here}",
-            f"* +slave-reconf-done {follower} {here}", f"# +failover-end {old}", *tail)
+            f"# +failover-state-select-slave {old}", f"# +selected-slave {promoted} {here}",
+            f"* +failover-state-send-slaveof-noone {promoted} {here}", f"* +failover-state-wait-promotion {promoted} {here}",
+            f"# +promoted-slave {promoted} {here}", f"# +failover-state-reconf-slaves {old}",
+            f"* +slave-reconf-sent {other_replica} {here}", f"* +slave-reconf-inprog {other_replica} {here}",
+            f"* +slave-reconf-done {other_replica} {here}", f"# +failover-end {old}", *tail)
 
-    def test_05_what_their_files_say(self):
+    def test_05_config_files_are_rewritten(self):
         new = self.new_master.address
         lines = (self.other.folder / "redis.conf").read_text().splitlines()
         self.assertEqual([f"replicaof {new} 6379"], [line for line in lines if "replicaof" in line and "#" not in line])
@@ -277,23 +277,23 @@ class OnThreeHosts(FirstTutorial):
                          re.compile(f"sentinel known-sentinel mymaster 192.168.56.1[123] 26379 {ID}")):
                 self.assert_lines(text, line)
 
-    def test_06_what_they_see_now(self):
+    def test_06_sentinel_reports_the_new_topology(self):
         host, new, other = self.hosts[0], self.new_master.address, self.other.address
-        self.wait_shown(host, 26379, "sentinel", "master", "mymaster",
+        self.wait_reply(host, 26379, "sentinel", "master", "mymaster",
                         shows="^" + fields(" ", "mymaster", new, "6379", ID, "master"))
-        self.wait_shown(host, 26379, "sentinel", "slaves", "mymaster",
+        self.wait_reply(host, 26379, "sentinel", "slaves", "mymaster",
                         shows=fields(r"(?m)^[12]\)  ", f"{other}:6379", other, "6379", ID, "slave"))
-        self.wait_shown(host, 26379, "sentinel", "slaves", "mymaster", shows=fields(
+        self.wait_reply(host, 26379, "sentinel", "slaves", "mymaster", shows=fields(
             r"(?m)^[12]\)  ", "192.168.56.11:6379", "192.168.56.11", "6379", "", "s_down,slave,disconnected"))
 
     def test_07_the_old_master_returns(self):
         old = self.hosts[0]
         self.assertEqual("", old.run("redis-server", old.folder / "redis.conf"))
-        self.wait_shown(old, 6379, "info", "replication", shows=f"master_host:{self.new_master.address}", timeout=60)
-        self.wait_shown(old, 6379, "get", "k1", shows='^"123"$')
+        self.wait_reply(old, 6379, "info", "replication", shows=f"master_host:{self.new_master.address}", timeout=60)
+        self.wait_reply(old, 6379, "get", "k1", shows='^"123"$')
         self.assertIn(f"replicaof {self.new_master.address} 6379", (old.folder / "redis.conf").read_text())
         for host in self.hosts:
-            wait_until(lambda host=host: "-sdown slave 192.168.56.11:6379 " in host.log(), 20, "its return")
+            wait_until(lambda host=host: "-sdown slave 192.168.56.11:6379 " in host.log(), 20, "the old master to leave SDOWN")
 
 
 class Composed(OnHosts):
@@ -312,19 +312,19 @@ class Composed(OnHosts):
             file.chmod(0o777)
             self.processes.append(host.launch("redis-server", file, "--sentinel"))
         for port in (5000, 5001, 5002):
-            self.wait_shown(host, port, "sentinel", "master", "mymaster",
+            self.wait_reply(host, port, "sentinel", "master", "mymaster",
                             shows='(?s)"num-slaves"\n[^\n]*"2".*"num-other-sentinels"\n[^\n]*"2"')
 
     def test_02_the_master_is_killed(self):
         host = self.hosts[0]
         self.assertEqual("OK\n", host.cli(6090, "set", "foo", "bar"))
-        self.wait_shown(host, 6090, "wait", "2", "1000", shows="2")
+        self.wait_reply(host, 6090, "wait", "2", "1000", shows="2")
         self.processes[0].kill()
         for port in (5000, 5001, 5002):
-            self.wait_shown(host, port, "sentinel", "get-master-addr-by-name", "mymaster", shows='"609[12]"', timeout=40)
+            self.wait_reply(host, port, "sentinel", "get-master-addr-by-name", "mymaster", shows='"609[12]"', timeout=40)
         new = re.search('"(609.)"', host.cli(5000, "sentinel", "get-master-addr-by-name", "mymaster"))[1]
         self.assertEqual('"bar"\n', host.cli(new, "get", "foo"))
-        self.wait_shown(host, 6091 + 6092 - int(new), "info", "replication", shows=f"master_port:{new}")
+        self.wait_reply(host, 6091 + 6092 - int(new), "info", "replication", shows=f"master_port:{new}")
 
 
 if __name__ == "__main__":

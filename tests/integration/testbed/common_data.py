@@ -1,7 +1,7 @@
-"""Data of all types that two servers of different families both hold, and its comparison by reading every key.
+"""Creates data of every type that Skein, Redis and Valkey share, and compares servers by reading every key.
 
-DEBUG DIGEST is no judge between families: each sums up other things. `ask` is a connection's, or that of a
-client that follows redirections: every command has one key.
+DEBUG DIGEST is not comparable between them, because each hashes different things. `ask` is the method of a connection or of a client
+that follows redirections; every command has a single key.
 """
 
 import random
@@ -9,7 +9,7 @@ import time
 
 from .waiting import wait_until
 
-# Expiries are multiples of this, so that they can be told from a time to live where there is no PEXPIRETIME.
+# Expiry times are multiples of this many milliseconds, so they can be derived from PTTL on servers without PEXPIRETIME.
 GRID = 100_000
 LIBRARY = "#!lua name=common\nredis.register_function('answer', function() return 42 end)"
 
@@ -23,12 +23,12 @@ def holds_functions(release):
 
 
 def moment(steps):
-    """Hours from now, and a different one for each number of steps."""
+    """Returns a Unix time in milliseconds that is a few hours ahead and differs for each value of `steps`."""
     return (int(time.time() * 1000) // GRID + 100 + steps) * GRID
 
 
 def _texts(chance, count):
-    """Different ones: numbers of each width, short texts, bytes."""
+    """Returns `count` distinct values: integers of various widths, short strings and binary strings."""
     kinds = (lambda n: n, lambda n: -(n + 1) * 7**chance.randrange(9, 18) - 1, lambda n: f"text {n}",
              lambda n: chance.randbytes(9) + b"%d" % n)
     return [kinds[number % 4](number) for number in range(count)]
@@ -48,11 +48,11 @@ def _fill_stream(ask, name, count):
         ask("XREADGROUP", "GROUP", "readers", consumer, "COUNT", 3, "STREAMS", name, ">")
     ask("XACK", name, "readers", "2-2")
     ask("XCLAIM", name, "readers", "other", 0, "1-1")
-    ask("XDEL", name, "4-1")  # stays pending
+    ask("XDEL", name, "4-1")  # The deleted entry stays in the pending entries list.
 
 
 def fill_common(ask, prefix="k", field_expiries=False, seed=1):
-    """Each type small and large, so in each encoding, half of the keys with an expiry. Returns their names."""
+    """Creates small and large keys of each type to cover every encoding, sets an expiry on half, and returns the key names."""
     chance = random.Random(seed)
     names = []
 
@@ -87,7 +87,7 @@ def fill_common(ask, prefix="k", field_expiries=False, seed=1):
 
 
 def _plain(reply):
-    """Without the kinds that parse_reply gives each part."""
+    """Strips the RESP type markers that parse_reply adds to each element."""
     return [_plain(part) for _, part in reply] if isinstance(reply, list) else reply
 
 
@@ -111,7 +111,7 @@ def _read_hash(ask, name, field_expiries):
 
 
 def read_key(ask, name, field_expiries=False):
-    """Its type, value and expiry, alike from any server."""
+    """Returns the key's type, value and expiry in a form that is the same for every server."""
     kind = ask("TYPE", name).decode()
     value = {
         "none": lambda: None,
@@ -128,7 +128,7 @@ def read_key(ask, name, field_expiries=False):
 
 
 def read_all(server, field_expiries=False):
-    """Every key of a server outside a cluster, by database and name."""
+    """Returns every key of a standalone server, indexed by (database, name)."""
     found = {}
     with server.connect() as client:
         for database in server.info("keyspace"):
@@ -139,7 +139,7 @@ def read_all(server, field_expiries=False):
 
 
 def fill_server(server, prefix="k", field_expiries=False, functions=False):
-    """Two databases, and a library."""
+    """Fills two databases and optionally loads a function library."""
     with server.connect() as client:
         for database in (0, 9):
             client.ask("SELECT", database)
@@ -149,7 +149,7 @@ def fill_server(server, prefix="k", field_expiries=False, functions=False):
 
 
 def assert_holds(server, wanted, field_expiries=False, timeout=5):
-    """The server has, or soon has, what read_all has found in another."""
+    """Waits until the server's data equals `wanted`, a result of read_all."""
     found = {}
 
     def equal():

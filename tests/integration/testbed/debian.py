@@ -1,4 +1,4 @@
-"""A Debian that has nothing but what is installed into it, in a folder; and a systemd booted there."""
+"""Creates a minimal Debian root file system in a directory, and boots systemd in it."""
 
 import contextlib
 import os
@@ -14,7 +14,7 @@ from .waiting import patience, wait_until
 
 
 def run(*words, timeout=1800, check=True, **options):
-    """What it has printed. Fails when it fails."""
+    """Runs a command and returns its output. With `check`, a nonzero exit status raises AssertionError."""
     done = subprocess.run([str(word) for word in words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, timeout=patience(timeout), check=False, **options)
     if check and done.returncode != 0:
@@ -28,7 +28,7 @@ def make_packages(folder, suffix=""):
 
 
 def _bootstrapped(suite):
-    """Kept under build/, and only copied from. It gets its packages where this machine does."""
+    """Returns a debootstrap tree, cached under build/, that callers must only copy. It uses the host's Debian mirror."""
     kept = REPOSITORY / "build" / "debian" / suite
     if not kept.exists():
         debian_packages("debootstrap")
@@ -55,7 +55,7 @@ class Root:
         run("rm", "-rf", "--one-file-system", self.path)
 
     def entered(self, *words, folder="/"):
-        """The command that runs `words` in there, with processes and mounts that end with it."""
+        """Returns a command line that runs `words` in the chroot, in new PID and mount namespaces."""
         # Debian 13's procps does not notice a chroot that has its own process 1, and would change this machine's kernel settings.
         guard = "mount --bind -o ro $1/proc/sys $1/proc/sys;"
         return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-euc",
@@ -67,18 +67,18 @@ class Root:
         return run(*self.entered("bash", "-ec", script, **options), timeout=3600)
 
     def take_sources(self, folder="/skein"):
-        """What git has or would add."""
+        """Copies the repository's tracked files, and untracked files that are not ignored, into the chroot."""
         (self.path / folder[1:]).mkdir(exist_ok=True)
         run("bash", "-euo", "pipefail", "-c", 'git ls-files -z --cached --others --exclude-standard | tar --null -T - -c | tar -x -C "$1"',
             "-", self.path / folder[1:], cwd=REPOSITORY)
 
 
 class Booted:
-    """That root under its own systemd, by systemd-nspawn, with no network but its own loopback."""
+    """Boots a Root with systemd-nspawn, in a private network that has only loopback."""
 
     def __init__(self, root):
         debian_packages("systemd-container")
-        # nspawn divides the control group that it is started in, so it gets one of its own.
+        # systemd-nspawn subdivides the cgroup that it starts in, so give it a dedicated one.
         self.groups = [pathlib.Path(mount) / f"skein-test-{os.getpid()}" for _, mount, kind, options, *_ in
                        map(str.split, pathlib.Path("/proc/mounts").read_text().splitlines())
                        if kind == "cgroup2" or "name=systemd" in options]

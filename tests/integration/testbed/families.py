@@ -1,7 +1,7 @@
-"""Other versions of Redis and Valkey than the reference, one in each folder below $SKEIN_FAMILIES.
+"""Provides Redis and Valkey versions other than the reference version, each in a directory under $SKEIN_FAMILIES.
 
 `scripts/test-deep.sh families` puts them there, as redis-8.8/bin/redis-server or valkey-9.1/bin/valkey-server.
-A test of a version that is not there is skipped by name:
+A test is skipped if its version is not installed. For example:
 
     @for_each(newer_than_reference())
     class Follows:                       # becomes Follows_redis_7_2, Follows_valkey_9_1, ...
@@ -39,7 +39,7 @@ class Release:
         return self.family == "valkey"
 
     def tool(self, kind):
-        """The path of its "server", "cli", "check-rdb", "check-aof" or "benchmark"."""
+        """Returns the path of this release's "server", "cli", "check-rdb", "check-aof" or "benchmark" program."""
         return str(FOLDER / self.name / "bin" / f"{self.family}-{kind}")
 
     @property
@@ -51,11 +51,11 @@ class Release:
         return os.access(self.binary, os.X_OK)
 
     def server(self, **options):
-        """Not started yet. Takes what Server takes."""
+        """Returns a Server for this release without starting it. `options` are passed to Server."""
         return Server(self.binary, **options)
 
     def run_cli(self, *words, given=None, timeout=90):
-        """Its own redis-cli or valkey-cli: the finished process, whatever its exit code."""
+        """Runs this release's redis-cli or valkey-cli and returns the CompletedProcess without checking its exit status."""
         return subprocess.run([self.tool("cli"), *(str(word) for word in words)], input=given or "", text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=patience(timeout), check=False)
 
@@ -67,7 +67,7 @@ RELEASES = (
 
 
 def release(name):
-    """By its name, "valkey-9.1"; whether it is present or not."""
+    """Returns the release with a name such as "valkey-9.1", even if it is not installed."""
     return {each.name: each for each in RELEASES}[name]
 
 
@@ -76,13 +76,13 @@ def newer_than_reference():
 
 
 def needs(*releases):
-    """Skips a test or a class unless all of these are present; names will do."""
+    """Skips a test or class unless all `releases` (Release objects or names) are installed."""
     missing = [str(each) for each in releases if not release(str(each)).present]
     return unittest.skipIf(missing, f"{', '.join(missing)} is not in {FOLDER}")
 
 
 def for_each(releases=RELEASES):
-    """Makes of a plain class one TestCase for each release (names will do), which finds it in `self.release`."""
+    """Generates one TestCase per release (a Release or a name) from a plain class, and sets `self.release` in each."""
     def multiply(tests):
         for each in (release(str(given)) for given in releases):
             name = f"{tests.__name__}_{each.family}_{each.version[0]}_{each.version[1]}"

@@ -1,6 +1,6 @@
-"""Programs under a filter of system calls, as a service manager or an old kernel has one.
+"""Runs programs under a seccomp filter, to simulate a service manager's restrictions or an old kernel.
 
-Called as a program it sets the filter and becomes the command:  filters.py <rule>... -- <command>
+As a script, this file installs the filter and execs the command:  filters.py <rule>... -- <command>
 """
 
 import ctypes
@@ -9,7 +9,7 @@ import sys
 
 ALLOW, KILL, FAIL = 0x7fff0000, 0x80000000, 0x00050000
 IS_EQUAL, IS_AT_LEAST = 4, 5
-# What `SystemCallFilter=~ @privileged @resources` of Debian's unit takes from `@system-service`.
+# `SystemCallFilter=~ @privileged @resources` in Debian's unit removes these system calls from `@system-service`.
 DEBIANS_UNIT = ("chown chown32 fchown fchown32 fchownat lchown lchown32 capset setfsuid setfsuid32 setgroups setgroups32 "
                 "setresuid setresuid32 setreuid setreuid32 setuid setuid32 ioprio_set mbind migrate_pages move_pages nice "
                 "sched_setaffinity sched_setattr sched_setparam sched_setscheduler set_mempolicy setpriority "
@@ -21,7 +21,11 @@ class Comparison(ctypes.Structure):
 
 
 def under(*rules):
-    """A prefix for a Server. A rule is "call", which kills, or "call:errno", then ":argument=value" or ":argument>value"."""
+    """Returns a Server command prefix that installs the rules.
+
+    The rule "call" kills the process on that system call, and "call:errno" makes the call fail. Conditions of the form ":argument=value"
+    or ":argument>value" may follow the errno.
+    """
     return [sys.executable, os.path.abspath(__file__), *rules, "--"]
 
 

@@ -1,4 +1,4 @@
-"""What CLUSTER DOCTOR finds."""
+"""Reads the findings of CLUSTER DOCTOR."""
 
 import json
 
@@ -6,6 +6,6 @@ from .clusters import told
 
 
 def findings(server):
-    """By name, each with its text and its cure."""
+    """Returns the findings by name. Each has a description ("text") and a suggested fix ("cure")."""
     report = json.loads(told(server, "DOCTOR", "JSON"))
     return {finding["name"]: finding for finding in report["findings"]}

@@ -1,4 +1,4 @@
-"""What the manual prints for its reader to type."""
+"""Extracts shell commands from the user guide."""
 
 import re
 
@@ -8,7 +8,7 @@ DOCS = REPOSITORY / "docs"
 
 
 def script_of(page, section=None):
-    """The `sh` blocks of a page of the guide, or of one of its sections."""
+    """Returns the concatenated `sh` code blocks of a guide page, or of one of its sections."""
     text = (DOCS / "guide" / f"{page}.md").read_text()
     if section:
         text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]

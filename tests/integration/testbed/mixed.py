@@ -1,5 +1,4 @@
-"""Clusters whose nodes are of several kinds: formed shard by shard, read and written through redirections, and
-with one program put in the place of another."""
+"""Helpers for clusters that mix server implementations: they form the cluster, follow redirections and replace a node's binary."""
 
 from .clusters import Cluster, info, nodes, own_id, unless_loading
 from .replication import link_is_up, offset, replica_offset
@@ -8,7 +7,7 @@ from .waiting import wait_until
 
 
 class MixedCluster(Cluster):
-    """Of six binaries the first three are primaries, and the others their replicas in the same order."""
+    """Takes six binaries. The first three run as primaries, and the rest as their replicas in the same order."""
 
     def __init__(self, binaries, **options):
         super().__init__(binaries, repl_diskless_sync_delay=0, **options)
@@ -22,26 +21,26 @@ class MixedCluster(Cluster):
             for other in self.servers[:number]:
                 server.ask("CLUSTER", "MEET", other.host, other.port)
         ids = {own_id(server) for server in self.servers}
-        wait_until(lambda: all(set(nodes(server)) == ids for server in self.servers), 30, "all to know each other")
+        wait_until(lambda: all(set(nodes(server)) == ids for server in self.servers), 30, "all nodes to know each other")
         for primary, replica in zip(primaries, replicas):
             replica.ask("CLUSTER", "REPLICATE", own_id(primary))
         self.settle()
         return self
 
     def settle(self, timeout=40):
-        """Until all that run have one view of roles and slots, and each replica has caught up with its primary."""
+        """Waits until all running nodes agree on roles and slots, and each replica has caught up with its primary."""
         try:
             wait_until(lambda: unless_loading(self._is_settled), timeout, "the cluster to settle")
-        except AssertionError as vain:
-            raise AssertionError(f"{vain}\n{self.story()}") from None
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.story()}") from None
 
     def _is_settled(self):
         def view(server):
-            # Without epochs: the families show different ones for replicas.
+            # Ignore config epochs, because the implementations report different ones for replicas.
             return {node: (row["flags"], row["master"], [slots for slots in row["slots"] if "[" not in slots])
                     for node, row in nodes(server).items()}
 
-        def follows(replica):
+        def is_caught_up(replica):
             primary = self.primary_of(replica)
             wanted = offset(primary)
             return link_is_up(replica) and replica_offset(replica) >= wanted
@@ -49,7 +48,7 @@ class MixedCluster(Cluster):
         views = [view(server) for server in self.alive()]
         return (all(each == views[0] for each in views) and
                 all(info(server)["cluster_state"] == "ok" for server in self.alive()) and
-                all(follows(server) for server in self.alive() if not is_primary(server)))
+                all(is_caught_up(server) for server in self.alive() if not is_primary(server)))
 
     def story(self):
         return "\n".join(f"== {server.binary} {server.address}\n{server.log()[-1800:]}" for server in self.servers)
@@ -68,12 +67,12 @@ class MixedCluster(Cluster):
         replica.ask("CLUSTER", "FAILOVER")
         try:
             wait_until(lambda: is_primary(replica) and not is_primary(old), 20, "CLUSTER FAILOVER to end")
-        except AssertionError as vain:
-            raise AssertionError(f"{vain}\n{self.story()}") from None
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.story()}") from None
         self.settle()
 
     def swap(self, server, binary):
-        """Another program in the same folder, at the same address."""
+        """Restarts the server with another binary, in the same directory and at the same address."""
         server.ask("SAVE")
         server.terminate()
         server.binary = binary
@@ -84,7 +83,7 @@ class MixedCluster(Cluster):
 def is_primary(server):
     try:
         facts = server.info("replication")
-    except Closed:  # a Sentinel cuts all clients of a server whose role it changes
+    except Closed:  # A Sentinel disconnects all clients of a server whose role it changes.
         facts = server.info("replication")
     return facts["role"] == "master"
 

@@ -1,4 +1,4 @@
-"""Servers that see mounts of their own."""
+"""Runs servers in private mount namespaces."""
 
 import os
 import subprocess
@@ -13,7 +13,7 @@ needs_mounts = unittest.skipUnless(is_permitted("--mount"), "mounts are not perm
 
 
 def after(script):
-    """A prefix for a Server: the shell runs `script` first, and what that mounts goes with the server."""
+    """Returns a Server command prefix that first runs `script` in a new mount namespace. The mounts last until the server exits."""
     return ["unshare", "--mount", "sh", "-c", script + ' && cd "$PWD" && exec "$@"', "-"]
 
 

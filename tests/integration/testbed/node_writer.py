@@ -1,4 +1,4 @@
-"""A client library that writes into a cluster and remembers what was acknowledged: clients/ioredis_writer.js."""
+"""Wraps clients/ioredis_writer.js, which writes to a cluster and records which writes were acknowledged."""
 
 import json
 import os
@@ -10,7 +10,7 @@ from .packages import node_packages
 
 
 class NodeWriter:
-    """ioredis in a process of its own."""
+    """Runs the ioredis writer in a separate process."""
 
     name = "ioredis"
 

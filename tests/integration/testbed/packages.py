@@ -1,4 +1,4 @@
-"""Libraries and applications that tests need, from npm, Debian or conda-forge the first time."""
+"""Installs the libraries and applications that tests need from npm, Debian or conda-forge on first use."""
 
 import contextlib
 import fcntl
@@ -18,7 +18,7 @@ APT_HAS_NO_NETWORK = r"Temporary failure resolving|Could not resolve|Could not c
 
 @contextlib.contextmanager
 def _locked(folder):
-    """Tests run beside each other."""
+    """Holds an exclusive lock on the directory, because tests run in parallel."""
     folder.mkdir(parents=True, exist_ok=True)
     with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -36,7 +36,7 @@ def _install(words, no_network, timeout):
 
 
 def node_packages(packages=("ioredis@5", "redis@5"), folder_name="node"):
-    """The folder that has these packages, for NODE_PATH; skips the test where npm finds no network.
+    """Installs the packages and returns the directory for NODE_PATH. Skips the test if npm has no network.
 
     Each list needs a folder of its own under build/, because npm removes what it was not asked for.
     """
@@ -59,7 +59,7 @@ def _is_installed(package):
 
 
 def debian_packages(*packages):
-    """Installs those that are missing and starts no service; skips the test without apt, root or a network."""
+    """Installs the missing packages without starting their services. Skips the test without apt, root or a network."""
     if not shutil.which("apt-get"):
         raise unittest.SkipTest(f"no apt to install {' '.join(packages)}")
     with _locked(BUILD / "apt"), contextlib.ExitStack() as afterwards:
@@ -98,9 +98,9 @@ def debian_source(package, suite):
 
 
 def conda_package(name, version):
-    """The folder of a package that Debian lacks, without its dependencies; skips the test without micromamba or a network.
+    """Installs a conda-forge package without its dependencies and returns its directory.
 
-    Programs are in its `bin`; a Python library is in the folder itself.
+    Programs are in `bin`; a Python library is in the directory itself. Skips the test without micromamba or a network.
     """
     folder = BUILD / "conda" / f"{name}-{version}"
     with _locked(folder.parent):

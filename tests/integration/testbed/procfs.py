@@ -1,11 +1,11 @@
-"""What /proc says of a process, which goes on meanwhile: it may close a file, or end, between two looks."""
+"""Reads process state from /proc. The process keeps running, so it may close a file or exit between two reads."""
 
 import os
 import pathlib
 
 
 def descriptors_of(pid):
-    """What each open descriptor stands for, by its number."""
+    """Returns {descriptor number: link target} for the open file descriptors of the process."""
     found = {}
     for number in os.listdir(f"/proc/{pid}/fd"):
         try:
@@ -16,7 +16,7 @@ def descriptors_of(pid):
 
 
 def has_ended(pid):
-    """Whether a process is no more, or waits for its parent to notice, which the machine's first process may be slow to."""
+    """Returns whether the process has exited. A zombie counts as exited, because PID 1 may be slow to reap it."""
     try:
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
     except (FileNotFoundError, ProcessLookupError):

@@ -1,11 +1,11 @@
-"""Sentinels, ours or redis's, each with a file of its own."""
+"""Runs Skein or Redis Sentinels, each with its own configuration file."""
 
 from .resp import parse_reply
 from .servers import Server
 
 
 class Sentinel(Server):
-    """`text` is what stands in its file besides its place; `name` the primary it watches."""
+    """`text` follows the port, bind and dir lines in sentinel.conf. `name` is the name of the monitored primary."""
 
     def __init__(self, binary=None, text="", name="shop", **options):
         super().__init__(binary, **options)
@@ -16,7 +16,7 @@ class Sentinel(Server):
         self.arguments = [self.file, "--sentinel"]
 
     def facts(self):
-        """What SENTINEL MASTER says; nothing while it cannot be asked."""
+        """Returns the fields of SENTINEL MASTER, or an empty dict if the Sentinel is unreachable."""
         try:
             with self.connect(timeout=2) as client:
                 _, parts = parse_reply(client.request("SENTINEL", "MASTER", self.name))
@@ -26,12 +26,12 @@ class Sentinel(Server):
         return dict(zip(words[::2], words[1::2]))
 
     def primary(self):
-        """(host, port)"""
+        """Returns the primary's (host, port), or None if the Sentinel is unreachable."""
         facts = self.facts()
         return (facts["ip"], int(facts["port"])) if facts else None
 
 
 def all_say(sentinels, **expected):
-    """Whether each has these facts; underscores stand for dashes."""
+    """Returns whether every Sentinel reports these SENTINEL MASTER fields. Underscores in field names become dashes."""
     facts = [sentinel.facts() for sentinel in sentinels]
     return all(fact.get(name.replace("_", "-")) == value for fact in facts for name, value in expected.items())

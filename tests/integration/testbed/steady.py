@@ -1,4 +1,4 @@
-"""A cluster under writers, to which something is done that must not be felt."""
+"""Checks that an operation on a cluster does not disturb the clients that write to it."""
 
 import contextlib
 
@@ -13,18 +13,21 @@ def roles(server):
 
 @contextlib.contextmanager
 def unharmed(case, cluster):
-    """Gives a function that waits for further writes. In the end none was refused or lost, and nobody has failed over."""
+    """Runs writers during the block and yields a function that waits for more writes.
+
+    Afterwards, asserts that no write was refused or lost and that no failover happened.
+    """
     before = roles(cluster.servers[0])
     writers = [ClusterWriter(cluster.servers, f"steady{number}").start() for number in range(2)]
 
-    def write_on():
+    def wait_for_more_writes():
         counts = [len(writer.acknowledged) + 50 for writer in writers]
         wait_until(lambda: all(len(writer.acknowledged) > count for writer, count in zip(writers, counts)), 15, "writes")
 
     try:
-        write_on()
-        yield write_on
-        write_on()
+        wait_for_more_writes()
+        yield wait_for_more_writes
+        wait_for_more_writes()
     finally:
         for writer in writers:
             writer.stop()

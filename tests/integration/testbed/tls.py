@@ -1,4 +1,4 @@
-"""Authorities and their certificates, made by the openssl program, and servers and clusters that use them."""
+"""Creates CAs and certificates with the openssl program, and servers and clusters that use them."""
 
 import atexit
 import functools
@@ -22,7 +22,7 @@ def openssl(*words):
 
 
 class Identity:
-    """A certificate with its key, and the authority that its owner trusts."""
+    """Holds a certificate, its private key, and the CA certificate that its owner trusts."""
 
     def __init__(self, certificate, key, trusted):
         self.certificate, self.key, self.trusted = certificate, key, trusted
@@ -64,7 +64,7 @@ class Authority:
                 "-subj", f"/CN={name}", "-days", 3650, "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def issue(self, name="node", days=365, usage="serverAuth,clientAuth", hosts="IP:127.0.0.1", password=None):
-        """`days` below zero: it has expired."""
+        """Issues a certificate and returns its Identity. A negative `days` produces an expired certificate."""
         self.issued += 1
         certificate, key, request, extensions = (self.folder / f"{self.issued}.{end}" for end in ("crt", "key", "csr", "ext"))
         openssl("req", "-newkey", *KEYS[self.kind], *(["-passout", f"pass:{password}"] if password else ["-nodes"]),
@@ -80,7 +80,7 @@ class Authority:
 
 @functools.cache
 def home():
-    """The authority of all who belong."""
+    """Returns the default CA, which test servers and clients trust."""
     return Authority("home")
 
 
@@ -90,7 +90,7 @@ def usual():
 
 
 def tls_server(binary=None, identity=None, port=None, host="127.0.0.1", **options):
-    """A server with a TLS port alone, which is its `port` here. Not started."""
+    """Returns a TLS-only server without starting it. Its `port` attribute is the TLS port."""
     port = port or free_port((host,))
     given = {name.replace("_", "-"): value for name, value in options.items()}
     server = Server(binary, port=port, host=host, **((identity or usual()).directives | {"tls-port": port} | given))
@@ -100,7 +100,7 @@ def tls_server(binary=None, identity=None, port=None, host="127.0.0.1", **option
 
 
 class TlsCluster(Cluster):
-    """Clients, replicas and the bus all speak TLS, and nothing else."""
+    """This cluster uses only TLS for clients, replication and the cluster bus."""
 
     def launch(self, binary=None, host=None, port=None):
         options = {"tls-cluster": "yes", "tls-replication": "yes"} | self.options

@@ -1,4 +1,7 @@
-"""TLS peers by the thousand, honest and not, in one thread: each works on memory, and its socket is the caller's."""
+"""Simulates thousands of well-behaved or misbehaving TLS clients in one thread.
+
+Raw TLS records are produced in memory buffers, and the caller sends them on the socket.
+"""
 
 import contextlib
 import ctypes
@@ -12,7 +15,7 @@ _SSL = ctypes.CDLL("libssl.so.3")
 for _name in ("TLS_client_method", "SSL_CTX_new", "SSL_new", "BIO_s_mem", "BIO_new"):
     getattr(_SSL, _name).restype = ctypes.c_void_p
 _FILETYPE_PEM = _UPDATE_REQUESTED = 1
-READ, SHAKE, CONNECT = range(3)  # the steps of one of a crowd, the last one first
+READ, SHAKE, CONNECT = range(3)  # The connection states in connect_crowd, in reverse order.
 
 
 def allow_many_descriptors():
@@ -20,7 +23,7 @@ def allow_many_descriptors():
 
 
 def hello_of(context):
-    """The first bytes of a handshake."""
+    """Returns the bytes of a ClientHello."""
     outgoing = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
         context.wrap_bio(ssl.MemoryBIO(), outgoing).do_handshake()
@@ -28,7 +31,7 @@ def hello_of(context):
 
 
 class RawPeer:
-    """A client by OpenSSL itself, as Python's ssl module cannot update keys. What it makes is returned, not sent."""
+    """This client calls OpenSSL directly, because Python's ssl module cannot send KeyUpdate. It returns records without sending them."""
 
     _contexts = {}
 
@@ -46,8 +49,8 @@ class RawPeer:
         _SSL.SSL_set0_wbio(self._ssl, self._made)
 
     def _take(self):
-        room = ctypes.create_string_buffer(1 << 15)
-        return ctypes.string_at(room, max(_SSL.BIO_read(self._made, room, len(room)), 0))
+        buffer = ctypes.create_string_buffer(1 << 15)
+        return ctypes.string_at(buffer, max(_SSL.BIO_read(self._made, buffer, len(buffer)), 0))
 
     def record(self, data):
         _SSL.SSL_write(self._ssl, data, len(data))
@@ -59,9 +62,9 @@ class RawPeer:
         return self._take()
 
     def read(self):
-        """The next record's data; nothing at the end."""
-        room = ctypes.create_string_buffer(1 << 14)
-        return ctypes.string_at(room, max(_SSL.SSL_read(self._ssl, room, len(room)), 0))
+        """Returns the data of the next record, or empty bytes once the connection is closed."""
+        buffer = ctypes.create_string_buffer(1 << 14)
+        return ctypes.string_at(buffer, max(_SSL.SSL_read(self._ssl, buffer, len(buffer)), 0))
 
     def close(self):
         _SSL.SSL_free(self._ssl)
@@ -69,13 +72,14 @@ class RawPeer:
 
 
 def connect_crowd(port, context, count, timeout, give_up):
-    """All call at once, and each again when its PING has no answer within `timeout`. The sockets, and how many tries it took.
+    """Connects `count` clients at once. Each reconnects if its PING gets no reply within `timeout`.
 
-    Real clients have a processor each, so the time that one waits for this thread does not count against its timeout.
+    Returns the sockets and the total number of attempts. Real clients would each have their own CPU, so the time that a client waits for
+    this thread does not count towards its timeout.
     """
     selector, connected, tries = selectors.DefaultSelector(), [], 0
 
-    def call():
+    def connect():
         nonlocal tries
         tries += 1
         plain = socket.socket()
@@ -83,12 +87,12 @@ def connect_crowd(port, context, count, timeout, give_up):
         plain.connect_ex(("127.0.0.1", port))
         selector.register(plain, selectors.EVENT_WRITE, {"until": time.monotonic() + timeout, "step": CONNECT})
 
-    def again(peer):
+    def reconnect(peer):
         selector.unregister(peer)
         peer.close()
-        call()
+        connect()
 
-    def go_on(peer, state):
+    def advance(peer, state):
         if state["step"] == CONNECT:
             selector.unregister(peer)
             peer = context.wrap_socket(peer, do_handshake_on_connect=False)
@@ -100,27 +104,27 @@ def connect_crowd(port, context, count, timeout, give_up):
                 peer.send(b"PING\r\n")
                 state["step"] = READ
             if peer.recv(100) != b"+PONG\r\n":
-                return again(peer)
+                return reconnect(peer)
         except ssl.SSLWantReadError:
             return None
         except OSError:
-            return again(peer)
+            return reconnect(peer)
         selector.unregister(peer)
         return connected.append(peer)
 
     for _ in range(count):
-        call()
+        connect()
     end = time.monotonic() + give_up
     while len(connected) < count and time.monotonic() < end:
         ready, now = [key for key, _ in selector.select(0.05)], time.monotonic()
         for key in ready:
             key.data.setdefault("ready", now)
         for key in [key for key in selector.get_map().values() if key.data["until"] < now and "ready" not in key.data]:
-            again(key.fileobj)
+            reconnect(key.fileobj)
         # Newest first: on a busy machine, the server has already timed out the connections that waited longest for this thread.
         for key in sorted(ready, key=lambda each: (each.data["step"], -each.data["until"]))[:50]:
             key.data["until"] += time.monotonic() - key.data.pop("ready")
-            go_on(key.fileobj, key.data)
+            advance(key.fileobj, key.data)
     for key in list(selector.get_map().values()):
         key.fileobj.close()
     selector.close()

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Random rules and calls, beside redis-server: the same verdicts and texts, and each server loads the other's file.
+"""Compares Skein with redis-server on random ACL rules and commands. Replies must match, and each must load the other's ACL file.
 
-SKEIN_USERS (300) says how many users are made, SKEIN_SEED (1) which.
+SKEIN_USERS sets the number of users (default 300), and SKEIN_SEED sets the random seed (default 1).
 """
 
 import os
@@ -39,15 +39,18 @@ def ask_all(connection, calls):
     return [connection.read_reply() for _ in calls]
 
 
-def judges_other_keys(call):
-    """Redis-server judges the first STORE and the first STOREDIST, and uses the last of them; of a PFMERGE or a
-    ZUNIONSTORE without sources it judges no key."""
+def redis_checks_wrong_keys(call):
+    """Returns whether redis-server checks permissions on different keys than the command uses.
+
+    It checks the first STORE and the first STOREDIST key but writes to the last one. It checks no key for a PFMERGE or ZUNIONSTORE
+    without source keys.
+    """
     if call[0].upper() in (b"ZUNIONSTORE", b"ZINTERSTORE", b"ZDIFFSTORE"):
         return call[2:3] == [b"0"]
     if call[0].upper() == b"PFMERGE":
         return len(call) == 2
     if call[0].upper() == b"SORT":
-        # And it takes the key behind STORE for an option, where there is one of that name.
+        # redis-server also parses the key after STORE as an option if the key has an option's name.
         words = [word.upper() for word in call]
         return any(one == b"STORE" and other in (b"STORE", b"GET", b"BY", b"LIMIT") for one, other in zip(words, words[1:]))
     return call[0].upper().startswith(b"GEORADIUS") and sum(word.upper().startswith(b"STORE") for word in call) > 1
@@ -67,9 +70,9 @@ class Compared(unittest.TestCase):
         rows = plain(parse_reply(self.admins[1].request("COMMAND")))
         rows = sorted(rows + [sub for row in rows for sub in row[9]])
         self.names = [row[0] for row in rows]
-        # Of each command a call that has enough arguments.
+        # Build one call with enough arguments for each command.
         self.samples = [(row[0].split(b"|") + [b"a"] * 9)[:abs(row[1])] for row in rows]
-        self.samples = [call for call in self.samples if not judges_other_keys(call)]
+        self.samples = [call for call in self.samples if not redis_checks_wrong_keys(call)]
         self.categories = plain(parse_reply(self.admins[1].request("ACL", "CAT")))
 
     def selector_rule(self):
@@ -98,14 +101,14 @@ class Compared(unittest.TestCase):
             name = self.random.choice([b"PUBLISH", b"SPUBLISH", b"SUBSCRIBE", b"PSUBSCRIBE", b"SSUBSCRIBE", b"UNSUBSCRIBE"])
             return [name, self.random.choice(CHANNELS), self.random.choice(CHANNELS)]
         call = expand(self.random.choice(ROWS)[1:], self.random)
-        return self.call() if judges_other_keys(call) else call
+        return self.call() if redis_checks_wrong_keys(call) else call
 
-    def expect_the_same(self, connections, calls, user, told=lambda reply: reply):
+    def expect_the_same(self, connections, calls, user, normalize=lambda reply: reply):
         ours, theirs = (ask_all(connection, calls) for connection in connections)
         for call, one, other in zip(calls, ours, theirs):
-            if told(one) != told(other):
+            if normalize(one) != normalize(other):
                 described = [admin.request("ACL", "GETUSER", user) for admin in self.admins]
-                self.fail(f"seed {SEED}: {call}\nskein: {told(one) or one}\nredis: {told(other) or other}\n{described[0]}\n{described[1]}")
+                self.fail(f"seed {SEED}: {call}\nskein: {normalize(one) or one}\nredis: {normalize(other) or other}\n{described[0]}\n{described[1]}")
         return ours
 
     def make_user(self, name):
@@ -117,15 +120,15 @@ class Compared(unittest.TestCase):
         return [[b"ACL", b"DRYRUN", name, *call] for call in self.samples + [self.call() for _ in range(150)]]
 
     def test_rules_mean_the_same(self):
-        def but_for_commands(reply):
-            """Redis-server computes its command rules anew: their meaning is what the dry runs compare."""
+        def without_command_rules(reply):
+            """Drops the command rules, because redis-server regenerates their text. ACL DRYRUN compares their meaning instead."""
             user = plain(parse_reply(reply))
             return user[:4], user[6:10], [selector[2:] for selector in user[11]]
 
         for number in range(USERS):
             name = b"u%d" % number
             self.make_user(name)
-            self.expect_the_same(self.admins, [[b"ACL", b"GETUSER", name]], name, but_for_commands)
+            self.expect_the_same(self.admins, [[b"ACL", b"GETUSER", name]], name, without_command_rules)
             self.expect_the_same(self.admins, self.dry_runs(name), name)
 
     def test_each_server_loads_the_file_of_the_other(self):
@@ -143,11 +146,11 @@ class Compared(unittest.TestCase):
         for name in names:
             self.assertEqual(before[name], self.expect_the_same(self.admins, calls[name], name))
 
-    def test_real_calls_are_refused_alike(self):
+    def test_executed_commands_get_the_same_acl_errors(self):
         def refusal(reply):
             return reply if any(word in reply for word in (b"NOPERM", b"ACL permissions", b"The user executing")) else None
 
-        def may_wait(call):
+        def may_block(call):
             return call[0].upper() in (b"MIGRATE", b"BLPOP", b"BRPOP", b"BRPOPLPUSH", b"BLMOVE", b"BLMPOP", b"BZPOPMIN", b"BZPOPMAX",
                                        b"BZMPOP", b"XREAD", b"XREADGROUP") or call[0].upper().endswith(b"SUBSCRIBE")
 
@@ -160,7 +163,7 @@ class Compared(unittest.TestCase):
             calls = [[b"AUTH", b"u", b"x"]]
             for call in (self.call() for _ in range(100)):
                 ways = [[[b"MULTI"], call, [b"DISCARD"]]]
-                if not may_wait(call):
+                if not may_block(call):
                     ways += [[call], [[b"MULTI"], call, [b"EXEC"]], [[b"EVAL", b"return redis.pcall(unpack(ARGV))", b"0", *call]]]
                 calls += self.random.choice(ways)
             with self.servers[0].connect() as ours, self.servers[1].connect() as theirs:
@@ -168,7 +171,7 @@ class Compared(unittest.TestCase):
             self.expect_the_same(self.admins, [[b"ACL", b"LOG", b"200"]], b"u", lambda reply: [entry[:10] for entry in plain(parse_reply(reply))])
         self.assertGreater(refused, USERS)
 
-    def test_files_with_faults_are_refused_in_the_same_words(self):
+    def test_invalid_acl_files_get_the_same_errors(self):
         for text in ["; comment\n", "user\n", "USER a\n", "user a +x\nuser b ~* ~a\n\nuser c (+get\nuser a\nuser d (+x)\n", "user a\ton\n",
                      " user a  on \r\n", 'user a ">b c"\n', "user a +x +y foo\n", "user a foo bar\nuser a\n", "user a <secret\n",
                      "user a >a #b\n", "user a (+get\nfoo\n", "user a +@x", "user a on\t>b\n"]:
@@ -178,7 +181,7 @@ class Compared(unittest.TestCase):
                 replies.append(admin.request("ACL", "LOAD").replace(bytes(path), b"file"))
             self.assertEqual(replies[1], replies[0], text)
 
-    def test_rules_for_categories_open_no_command_of_skein_that_administers(self):
+    def test_skein_specific_admin_commands_are_in_the_dangerous_category(self):
         ours, theirs = ({name for category in self.categories for name in plain(parse_reply(admin.request("ACL", "CAT", category)))}
                         for admin in self.admins)
         dangerous = set(plain(parse_reply(self.admins[0].request("ACL", "CAT", "dangerous"))))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Users at a start and in files, with the append-only file, replicas, Sentinels and stock clients."""
+"""Tests ACL users at startup, in configuration and ACL files, and with the AOF, replicas, Sentinels and client libraries."""
 
 import hashlib
 import os
@@ -41,32 +41,32 @@ class WithFiles(unittest.TestCase):
 
 
 class AtStart(WithFiles):
-    def test_a_fault_stops_the_start_names_its_line_and_shows_no_password(self):
+    def test_acl_error_prevents_startup_and_is_logged_without_the_password(self):
         self.acl.write_text(ADMIN + "user a on Secret\n")
-        for text, told in [("\nuser a on Secret\n", "skein.conf:2: user: Error in rule 2: Syntax error"),
+        for text, message in [("\nuser a on Secret\n", "skein.conf:2: user: Error in rule 2: Syntax error"),
                            ("user a >Secret +nosuch\n", "'+nosuch'"), ("user a\nuser a\n", "Duplicate user"),
                            ("user >Secret bad\n", "Syntax error"),
                            ("user a (+get\n", "Unmatched parenthesis"), ("aclfile users.acl\n", "users.acl:2: Syntax error"),
                            ("aclfile nosuch.acl\n", "No such file"), ("aclfile users.acl\nuser a on\n", "cannot be combined")]:
             server = self.server(text).launch()
             self.assertEqual(1, server.wait(), text)
-            self.assertIn(told, server.log())
+            self.assertIn(message, server.log())
             self.assertNotIn("Secret", server.log())
 
-    def test_requirepass_holds_beside_a_file_without_the_default_user(self):
+    def test_requirepass_applies_if_the_aclfile_has_no_default_user(self):
         self.acl.write_text(ADMIN)
         server = self.server("aclfile users.acl\nrequirepass secret\n").start()
         self.client(server, "secret").ask("ACL", "LOAD")
         self.assertEqual(NOAUTH, self.client(server).request("PING"))
         self.assertIn("does not define the default user", server.log())
 
-    def test_a_line_that_says_more_than_requirepass_holds_and_is_told_of(self):
+    def test_default_user_line_overrides_requirepass_with_a_warning(self):
         server = self.server(f"requirepass new\nuser default on #{hashlib.sha256(b'old').hexdigest()} ~* &* +@all\n").start()
         self.assertIn(b"WRONGPASS", self.client(server).request("AUTH", "new"))
         self.assertIn(b"requirepass is set but has no effect", self.client(server, "old").request("CLUSTER", "DOCTOR"))
         self.assertIn("requirepass has no effect", server.log())
 
-    def test_a_locked_default_user_loses_nothing_of_the_append_only_file(self):
+    def test_aof_loads_completely_when_the_default_user_is_disabled(self):
         server = self.server(ADMIN + "user default off -@all\nappendonly yes\nappendfsync always\n").start()
         admin = self.client(server, "admin", "root")
         for number in range(100):
@@ -79,8 +79,8 @@ class AtStart(WithFiles):
         self.assertEqual((201, b"200"), (admin.ask("DBSIZE"), admin.ask("GET", "count")))
 
 
-class Written(WithFiles):
-    def test_a_rewritten_configuration_has_the_users_also_for_redis_server(self):
+class SavingUsers(WithFiles):
+    def test_config_rewrite_writes_users_that_skein_and_redis_load(self):
         server = self.server(ADMIN + "user gone on\nrename-command GET FETCH\n").start()
         admin = self.client(server, "admin", "root")
         admin.ask("ACL", "SETUSER", "app", "on", ">pw", "~it's", "+get", "(+set ~a &\\x)")
@@ -107,7 +107,7 @@ class Written(WithFiles):
             server.kill()
             self.assertEqual(users, server.start().ask("ACL", "LIST"))
 
-    def test_the_file_keeps_its_mode_and_a_new_one_is_private(self):
+    def test_acl_save_keeps_the_file_mode_and_creates_new_files_as_0600(self):
         self.acl.write_text(ADMIN)
         self.acl.chmod(0o640)
         server = self.server("aclfile users.acl\n").start()
@@ -117,7 +117,7 @@ class Written(WithFiles):
             self.assertIn("user admin on #", self.acl.read_text())
             self.acl.unlink()
 
-    def test_a_rewrite_warns_of_users_that_the_file_lacks(self):
+    def test_config_rewrite_warns_of_unsaved_acl_changes(self):
         self.acl.write_text("user default on nopass ~* &* +@all\n")
         server = self.server("aclfile users.acl\n").start()
         admin = self.client(server)
@@ -138,7 +138,7 @@ class Written(WithFiles):
         self.assertEqual([text.decode() for _, text in server.ask("ACL", "LIST")], mounted.read_text().splitlines())
         self.assertEqual([], list(self.folder.glob("users.acl.*")))
 
-    def test_a_file_that_was_half_written_in_place_is_read_from_its_copy_or_not_at_all(self):
+    def test_partly_written_aclfile_loads_from_its_backup_or_prevents_startup(self):
         self.acl.write_text("\0ser admin on >root ~* &* +@all\n")
         self.assertEqual(1, self.server("aclfile users.acl\n").launch().wait())
         (self.folder / "users.acl.whole").write_text(ADMIN + "user default off\n")
@@ -149,13 +149,13 @@ class Written(WithFiles):
 
 
 class OtherServers(WithFiles):
-    def test_a_masteruser_needs_three_rights_and_the_log_names_a_missing_one(self):
+    def test_masteruser_needs_three_permissions_and_a_missing_one_is_logged(self):
         for binary in (None, reference_binary()):
             with Server(binary, repl_diskless_sync_delay=0) as primary, Server(masteruser="repl", masterauth="pw") as replica:
                 primary.ask("ACL", "SETUSER", "repl", "on", ">pw", "+replconf", "+ping")
                 admin = self.client(replica)
                 admin.ask("REPLICAOF", primary.host, primary.port)
-                # The stream is judged by no user.
+                # ACLs do not apply to the replication stream.
                 admin.ask("ACL", "SETUSER", "default", "-@write")
                 wait_until(lambda: "masteruser lacks +psync" in replica.log())
                 primary.ask("ACL", "SETUSER", "repl", "+psync")
@@ -166,7 +166,7 @@ class OtherServers(WithFiles):
                 wait_until(lambda: writer.ask("WAIT", 1, 100) == 1)
                 self.assertEqual(2, admin.ask("DBSIZE"))
 
-    def test_a_sentinel_names_the_right_that_it_lacks_and_keeps_its_own_users(self):
+    def test_sentinel_logs_missing_permissions_and_persists_its_own_users(self):
         primary = self.enterContext(Server())
         primary.ask("ACL", "SETUSER", "watch", "on", ">pw", "+client", "+subscribe", "+publish", "+ping", "+multi", "+slaveof", "+config", "+exec")
         port = free_port()
@@ -184,7 +184,7 @@ class OtherServers(WithFiles):
 
 
 class Clients(WithFiles):
-    def test_python3_redis_makes_a_user_and_works_as_it(self):
+    def test_redis_py_creates_a_user_and_authenticates_as_it(self):
         server = self.server("").start()
         admin = self.enterContext(redis.Redis(port=server.port))
         admin.acl_setuser("app", enabled=True, passwords=["+pw"], categories=["+@string"], commands=["-append"], keys=["app:*"])
@@ -194,11 +194,11 @@ class Clients(WithFiles):
         self.assertRaises(redis.exceptions.NoPermissionError, app.get, "other")
         self.assertEqual("other", admin.acl_log()[0]["object"])
 
-    def test_a_flood_of_wrong_logins_writes_few_lines(self):
+    def test_failed_login_logging_is_rate_limited(self):
         server = self.server("requirepass secret\n").start()
-        stranger = self.client(server)
+        unauthenticated = self.client(server)
         for number in range(3000):
-            stranger.request("AUTH", f"Secret{number}", "default")
+            unauthenticated.request("AUTH", f"Secret{number}", "default")
         self.assertTrue(0 < server.log().count("Login from") < 100)
         self.assertNotIn("Secret", server.log())
         self.assertIn(b"acl_access_denied_auth:3000", self.client(server, "secret").ask("INFO", "stats"))
