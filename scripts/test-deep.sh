@@ -225,7 +225,7 @@ deep_scripts() {
 # Redis's own tests over TLS, and as many strangers as is promised.
 deep_encryption() {
   build release skein-server
-  SKEIN_FORGED_PACKETS=20000 /usr/bin/python3 tests/integration/encryption/bus_secret_test.py Strangers
+  SKEIN_FORGED_PACKETS=20000 /usr/bin/python3 tests/integration/encryption/bus_secret_test.py UnauthenticatedPeers
   SKEIN_TLS_PEERS=2000 /usr/bin/python3 tests/integration/encryption/hostile_tls_test.py
   deep_conformance --tls
 }

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
-"""What the append-only file costs, beside redis-server in the same run.
+"""Compares the cost of the AOF in Skein and redis-server in one run.
 
-Requests a second and CPU for each, by policy, connections and pipeline; GETs beside SETs; how long loading and rewriting take.
-What the disk itself can do is printed first: a bare write with a sync, again and again.
+The script measures throughput and CPU per request by fsync policy, connection count and pipeline depth, GETs during concurrent
+SETs, and load and rewrite times. It first prints the disk's raw fsync rate.
 
-  append_only.py                     everything
-  append_only.py always --rounds 5
-  append_only.py files --keys 5000000
-  append_only.py reads --sync-takes 1000   as on a disk whose syncs take so many microseconds more
+    append_only.py                           all parts
+    append_only.py always --rounds 5
+    append_only.py files --keys 5000000
+    append_only.py reads --sync-takes 1000   adds 1000 microseconds to each fsync
 """
 
 import argparse
@@ -26,7 +26,7 @@ CELLS = {
 }
 
 
-SLOW = []  # what goes before a server
+SLOW = []  # This command prefix slows down a server's fsyncs.
 
 
 def start(kind, policy, **options):
@@ -35,7 +35,7 @@ def start(kind, policy, **options):
 
 
 def sync_rate(folder, seconds=1.0):
-    """Bare syncs a second of a file that grows by 100 bytes each time."""
+    """Returns the fsyncs per second of a file that grows by 100 bytes before each fsync."""
     path = os.path.join(folder, "sync")
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT)
     done, begun = 0, time.monotonic()
@@ -66,7 +66,7 @@ def compare(policy, rounds, seconds):
 
 
 def compare_reads(rounds, seconds):
-    """GETs of 25 clients while 25 others SET under always."""
+    """Measures the GETs of 25 clients while 25 others run SET with `appendfsync always`."""
     import threading
     rates = {"skein": [], "redis": []}
     for _ in range(rounds):
@@ -85,7 +85,7 @@ def compare_reads(rounds, seconds):
 
 
 def compare_files(what, write):
-    """Loading and rewriting what `write` has written into the increments."""
+    """Measures the time to load and rewrite the incremental AOF that `write` produces."""
     for kind in ("skein", "redis"):
         server = start(kind, "no")
         try:
@@ -106,7 +106,7 @@ def compare_files(what, write):
 
 
 def write_all_types(server):
-    """The data set of type_loading.py: 3.2 million keys."""
+    """Writes the dataset of type_loading.py, which has 3.2 million keys."""
     for name, shape in SHAPES.items():
         fill(server, shape, 100, name.encode())
 

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
-"""How long a dead primary leaves nobody to write to, with our Sentinels beside redis's in one run.
+"""Compares the write downtime after a primary fails under Skein's Sentinels and under Redis's.
 
-  sentinel_failover.py               ten trials each at down-after-milliseconds 2000
-  sentinel_failover.py --trials 3    a first impression
-  sentinel_failover.py --signal TERM the primary is stopped in order
+    sentinel_failover.py               ten trials each at down-after-milliseconds 2000
+    sentinel_failover.py --trials 3    a quick estimate
+    sentinel_failover.py --signal TERM shuts the primary down gracefully
 
-Three servers of Skein, or of redis, under three Sentinels. Somebody counts on the primary, which is killed; from then on each
-replica is asked to take a write every few milliseconds. What counts is how much longer than down-after it
-took until one did. What the primary had acknowledged and the new one has not got is lost.
+Three Sentinels monitor three Skein or Redis servers. A client increments a counter until the primary is killed. The script then
+tries a write on each replica every few milliseconds. It reports the time beyond down-after-milliseconds until a write succeeds,
+and the number of acknowledged writes that the new primary lacks.
 """
 
 import argparse
@@ -29,7 +29,7 @@ STEP = 0.003
 
 
 class Counter:
-    """A client that counts until the primary is gone."""
+    """A client that increments a counter until the primary fails."""
 
     def __init__(self, server):
         self.count = 0
@@ -51,7 +51,7 @@ class Counter:
 
 
 class Probe:
-    """Writes to one replica. Whoever is promoted closes its clients' connections."""
+    """Tries writes on one replica. It reconnects after an error, because promotion disconnects clients."""
 
     def __init__(self, server):
         self.server = server
@@ -67,19 +67,19 @@ class Probe:
 
 
 def trial(sentinels_of, servers_of, down_after, end):
-    """(seconds from the kill to the first write, acknowledged, lost)"""
+    """Returns (seconds from the kill to the first successful write, acknowledged writes, lost writes)."""
     processes = []
     try:
         primary = Server(servers_of).start()
         processes.append(primary)
         replicas = [Server(servers_of, replicaof=f"127.0.0.1 {primary.port}").start() for _ in range(2)]
         processes += replicas
-        wait_until(lambda: all(link_is_up(replica) for replica in replicas), 40, "the replicas' data")
+        wait_until(lambda: all(link_is_up(replica) for replica in replicas), 40, "the replicas to sync")
         text = (f"sentinel monitor shop 127.0.0.1 {primary.port} 2\nsentinel down-after-milliseconds shop {down_after}\n"
                 "sentinel failover-timeout shop 20000\n")
         sentinels = [Sentinel(sentinels_of, text).start() for _ in range(3)]
         processes += sentinels
-        wait_until(lambda: all_say(sentinels, num_slaves="2", num_other_sentinels="2", flags="master"), 40, "everybody to know all")
+        wait_until(lambda: all_say(sentinels, num_slaves="2", num_other_sentinels="2", flags="master"), 40, "Sentinel discovery")
         counter = Counter(primary)
         moment = random.randint(2000, 10000)
         wait_until(lambda: counter.count >= moment, 30, "writes")
@@ -87,15 +87,15 @@ def trial(sentinels_of, servers_of, down_after, end):
         killed = time.monotonic()
         probes = [Probe(replica) for replica in replicas]
         while True:
-            heir = next((probe.server for probe in probes if probe.succeeds()), None)
-            if heir:
+            new_primary = next((probe.server for probe in probes if probe.succeeds()), None)
+            if new_primary:
                 break
             if time.monotonic() - killed > 60:
-                raise AssertionError("nobody takes a write after a minute")
+                raise AssertionError("no replica accepted a write within a minute")
             time.sleep(STEP)
         took = time.monotonic() - killed
         acknowledged = counter.stop()
-        kept = int(heir.ask("GET", "count") or 0)
+        kept = int(new_primary.ask("GET", "count") or 0)
         return took, acknowledged, max(0, acknowledged - kept)
     finally:
         for process in processes:

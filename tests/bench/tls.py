@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""What TLS costs, beside redis-server over TLS in one run, and what hostile peers and a crowd can do.
+"""Compares the cost of TLS in Skein and redis-server, and measures the effect of malicious peers and connection storms.
 
-  tls.py                      all parts
-  tls.py requests --sizes 16 20000 --pipelines 1 16 100
+    tls.py                      all parts
+    tls.py requests --sizes 16 20000 --pipelines 1 16 100
 
-The load is skein-loadgen's; processor time is that of all the server's threads. The exit code is 1 where a bound is missed.
+skein-loadgen generates the load. CPU time includes all server threads. The exit code is 1 if a result exceeds its limit.
 """
 
 import argparse
@@ -36,7 +36,7 @@ def resident(server):
 
 
 @contextlib.contextmanager
-def both(**options):
+def both_servers(**options):
     with tls_server(skein_binary(), **options) as ours, tls_server(reference_binary(), **options) as theirs:
         for server in (ours, theirs):
             subprocess.run(["taskset", "-apc", SERVER_CORE, str(server.pid)], check=True, capture_output=True)
@@ -44,14 +44,14 @@ def both(**options):
 
 
 def context_of(identity):
-    """With P-256 for the keys of the connection, too, whatever the machine's openssl.cnf prefers."""
+    """Returns a context that uses P-256 for the key exchange, regardless of the machine's openssl.cnf."""
     context = identity.context()
     context.set_ecdh_curve("prime256v1")
     return context
 
 
 def compare(name, works, rounds, bound):
-    """Each of `works` tells its microseconds. They take turns, and so does who begins."""
+    """Compares the microseconds that the functions in `works` return. Their order is reversed in every other round."""
     spent = {who: [] for who in works}
     for turn in range(rounds):
         for who in reversed(works) if turn % 2 else works:
@@ -63,9 +63,9 @@ def compare(name, works, rounds, bound):
 
 
 def requests(options):
-    """Skein without TLS shows what would be left if encryption cost nothing."""
+    """Compares the CPU time per request. Skein without TLS is the baseline."""
     is_met = True
-    with both() as (ours, theirs), contextlib.ExitStack() as stack:
+    with both_servers() as (ours, theirs), contextlib.ExitStack() as stack:
         plain = start("skein")
         stack.callback(plain.stop)
         identity = ours.folder / "identity.pem"
@@ -101,15 +101,15 @@ def connections(options):
                 client.request("PING")
         return (cpu_of(server) - before) / count / 1000
 
-    for proof in ("yes", "no"):
-        with both(tls_auth_clients=proof) as servers:
+    for auth_clients in ("yes", "no"):
+        with both_servers(tls_auth_clients=auth_clients) as servers:
             works = {who: functools.partial(cost, server) for who, server in zip(("skein", "redis"), servers)}
-            is_met &= compare(f"new connection, tls-auth-clients {proof}", works, options.rounds, 0.9)
+            is_met &= compare(f"new connection, tls-auth-clients {auth_clients}", works, options.rounds, 0.9)
     return is_met
 
 
 def memory(_):
-    """What each of the second half of the connections adds: the first one pays for code and caches, too."""
+    """Compares memory per idle connection. Only the second half is counted, because the first also pages in code and fills caches."""
     def add_half(servers, context, stack):
         for server, _ in itertools.product(servers, range(PEERS // 2)):
             stack.enter_context(Connection(server.port, tls=context)).request("PING")
@@ -117,11 +117,11 @@ def memory(_):
         return [resident(server) for server in servers]
 
     is_met = True
-    for proof in ("yes", "no"):
-        with both(tls_auth_clients=proof) as servers, contextlib.ExitStack() as stack:
+    for auth_clients in ("yes", "no"):
+        with both_servers(tls_auth_clients=auth_clients) as servers, contextlib.ExitStack() as stack:
             before, after = (add_half(servers, context_of(usual()), stack) for _ in range(2))
             ours, theirs = ((late - early) / (PEERS // 2) for early, late in zip(before, after))
-        print(f"idle connection, tls-auth-clients {proof:<3} skein {ours:8.0f} B {ours / theirs:.2f}   redis {theirs:8.0f} B   (at most 0.5)", flush=True)
+        print(f"idle connection, tls-auth-clients {auth_clients:<3} skein {ours:8.0f} B {ours / theirs:.2f}   redis {theirs:8.0f} B   (at most 0.5)", flush=True)
         is_met &= ours <= theirs / 2
     return is_met
 
@@ -141,7 +141,7 @@ def hostile(_):
                 hello = hello_of(context_of(usual()))
                 sends = [(stack.enter_context(Connection(server.port)).socket, hello) for _ in range(PEERS)]
             client.ask("LATENCY", "RESET")
-            # All of it is there when the node goes on.
+            # Suspend the server so that it finds all the input at once when it resumes.
             subprocess.run(["kill", "-STOP", str(server.pid)], check=True)
             for peer, data in sends:
                 peer.sendall(data)

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""How long data of each type takes to be saved, sent to a replica and loaded at start, Skein beside redis-server.
+"""Compares the BGSAVE, full sync and startup load times of Skein and redis-server for each data type.
 
-Prints seconds and the ratio; "mixed" is all of them in one data set.
+The script prints seconds and the ratio. "mixed" combines all types in one dataset.
 
-  type_loading.py                     all, with a tenth of the collections, or of the elements of few
-  type_loading.py mixed --scale 1     3.2 million keys
+    type_loading.py                     all types, with a tenth of the keys (or of the elements, if there are few keys)
+    type_loading.py mixed --scale 1     3.2 million keys
 """
 
 import argparse
@@ -12,7 +12,7 @@ import argparse
 from replication import full_sync, launch, load_at_start, save_in_background
 from type_memory import Shape, fill, scaled
 
-# Collections and elements at scale 1, keyed apart by their names.
+# The counts of collections and elements are for scale 1. Each shape's name is its key prefix.
 SHAPES = {
     "strings": Shape("string", 1_000_000, 1, 16),
     "small hashes": Shape("record", 1_000_000, 10, 8),

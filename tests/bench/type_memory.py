@@ -31,7 +31,7 @@ class Shape(NamedTuple):
 
 
 def text(number, size):
-    """Another one for each number, without a pattern."""
+    """Returns `size` pseudo-random hex digits derived from the number."""
     digits = b"%016x" % (number * 0x9E3779B97F4A7C15 % 2**64)
     return (digits * (size // 16 + 1))[:size]
 
@@ -40,7 +40,7 @@ def score():
     return random.getrandbits(24)
 
 
-# The command that adds elements, and the words of the one with this number.
+# Maps each kind to the command that adds elements and a function that returns the arguments for one element.
 ADD = {
     "string": ("SET", lambda number, size: (text(number, size),)),
     "expiring": ("SET", lambda number, size: (text(number, size), "EX", 9000)),

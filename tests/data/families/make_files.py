@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Has the real servers below $SKEIN_FAMILIES write the files beside this script; README.md says what they are."""
+"""Generates the fixtures in this directory with the Redis and Valkey servers in $SKEIN_FAMILIES. README.md describes them."""
 
 import pathlib
 import shutil
@@ -13,7 +13,7 @@ from testbed.families import release  # noqa: E402
 
 NAMES = ("redis-7.2", "redis-7.4", "redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1")
 YEAR_2100 = 4102444800000
-# Beyond these a collection has its large form.
+# Collections above these limits use their large encoding.
 LIMITS = {"hash_max_listpack_entries": 4, "set_max_listpack_entries": 4, "set_max_intset_entries": 4,
           "zset_max_listpack_entries": 4, "list_max_listpack_size": 4, "stream_node_max_entries": 4}
 
@@ -52,8 +52,8 @@ def fill(ask, of):
         ask("XNACK", "stream", "readers", "FAIL", "IDS", 2, "2-1", "3-1")
 
 
-def go_on(ask, of):
-    """What an increment has in newer words than those of 7.0."""
+def write_incremental_aof(ask, of):
+    """Runs writes that put commands and options newer than Redis 7.0 into the incremental AOF."""
     ask("INCR", "number")
     ask("HINCRBYFLOAT", "hash:small", "sum", 1.5)
     if holds_field_expiries(of):
@@ -88,7 +88,7 @@ def make(of):
         (folder / "all.txt").write_text(describe(server, of))
         names = sorted(name for _, name in client.ask("KEYS", "*"))
         (folder / "payloads.txt").write_text("".join(f"{name.decode()} {client.ask('DUMP', name).hex()}\n" for name in names))
-        go_on(client.ask, of)
+        write_incremental_aof(client.ask, of)
         shutil.copytree(server.folder / "appendonlydir", folder / "appendonlydir")
         (folder / "appendonlydir.txt").write_text(describe(server, of))
     if not is_redis_since(of, 8, 8):

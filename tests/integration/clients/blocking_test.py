@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Calls that wait for a key, as real clients make them: many at once, with more behind them, gone, sent elsewhere.
+"""Tests blocking commands with many clients, pipelining, disconnects and redirects.
 
-With SKEIN_SERVER=redis-server the tests prove themselves.
+Run with SKEIN_SERVER=redis-server to validate the tests against Redis.
 """
 
 import os
@@ -31,23 +31,23 @@ class Blocking(unittest.TestCase):
         self.addCleanup(client.close)
         return client
 
-    def waiting(self, server, *words):
-        """A client whose call waits."""
+    def blocked_client(self, server, *words):
+        """Sends the command on a new connection, and returns the connection once it is blocked."""
         before = blocked(server)
         client = self.client(server)
         client.send(request_bytes(*words))
-        wait_until(lambda: blocked(server) == before + 1, 5, f"{words} to wait")
+        wait_until(lambda: blocked(server) == before + 1, 5, f"{words} to block")
         return client
 
-    def test_many_are_served_in_order_by_one_pipeline(self):
+    def test_pipelined_pushes_serve_blocked_clients_in_order(self):
         server = self.server()
-        waiters = [self.waiting(server, "BLPOP", "queue", "0") for _ in range(50)]
+        waiters = [self.blocked_client(server, "BLPOP", "queue", "0") for _ in range(50)]
         self.client(server).send(b"".join(request_bytes("RPUSH", "queue", number) for number in range(50)))
         for number, waiter in enumerate(waiters):
             self.assertEqual(b"*2\r\n$5\r\nqueue\r\n" + request_bytes(number)[4:], waiter.read_reply())
         self.assertEqual(0, blocked(server))
 
-    def test_what_is_behind_a_waiting_call_comes_after_it(self):
+    def test_commands_pipelined_after_a_blocking_command_run_after_it(self):
         server = self.server()
         waiter = self.client(server)
         pusher = self.client(server)
@@ -64,14 +64,14 @@ class Blocking(unittest.TestCase):
         server = self.server()
         for group in ("a", "b"):
             server.ask("XGROUP", "CREATE", "s", group, "0", "MKSTREAM")
-        waiters = {(group, number): self.waiting(server, "XREADGROUP", "GROUP", group, number, "BLOCK", 0, "STREAMS", "s", ">")
+        waiters = {(group, number): self.blocked_client(server, "XREADGROUP", "GROUP", group, number, "BLOCK", 0, "STREAMS", "s", ">")
                    for number in range(5) for group in ("a", "b")}
         for number in range(3):
             server.ask("XADD", "s", f"1-{number + 1}", "f", number)
             for group in ("a", "b"):
                 self.assertIn(b"1-%d" % (number + 1), waiters.pop((group, number)).read_reply())
             self.assertEqual(len(waiters), blocked(server))
-        # Whose group goes is told so, whoever else has something to wait for.
+        # Destroying a group unblocks its consumers with an error. The other group's consumers stay blocked.
         server.ask("XGROUP", "DESTROY", "s", "a")
         for number in (3, 4):
             self.assertTrue(waiters.pop(("a", number)).read_reply().startswith(b"-NOGROUP"))
@@ -80,41 +80,41 @@ class Blocking(unittest.TestCase):
         for waiter in waiters.values():
             self.assertTrue(waiter.read_reply().startswith(b"-UNBLOCKED"))
 
-    def test_time_is_over(self):
+    def test_timeout_returns_a_null_reply(self):
         client = self.client(self.server())
         self.assertEqual(b"*-1\r\n", client.request("BZPOPMIN", "k", "0.05"))
         self.assertEqual(b"+PONG\r\n", client.request("PING"))
 
-    def test_who_has_gone_costs_no_element(self):
+    def test_disconnected_client_does_not_consume_an_element(self):
         server = self.server()
-        self.waiting(server, "BLPOP", "k", "0").close()
-        wait_until(lambda: blocked(server) == 0, 5, "the client to be gone")
+        self.blocked_client(server, "BLPOP", "k", "0").close()
+        wait_until(lambda: blocked(server) == 0, 5, "the disconnect to be detected")
         server.ask("RPUSH", "k", "v")
         self.assertEqual(1, server.ask("LLEN", "k"))
 
-    def test_who_has_gone_behind_much_that_nobody_reads_costs_no_element(self):
+    def test_disconnected_client_with_unread_input_does_not_consume_an_element(self):
         server = self.server()
-        waiter = self.waiting(server, "BLPOP", "k", "0")
+        waiter = self.blocked_client(server, "BLPOP", "k", "0")
         waiter.socket.setblocking(False)
         pings = request_bytes("PING") * 100_000
         sent = 0
-        # Until nothing more is taken; redis-server takes whatever comes.
+        # Send until the server stops reading. The size limit is for redis-server, which never stops.
         while sent < 20_000_000 and select.select([], [waiter.socket], [], patience(0.1))[1]:
             sent += waiter.socket.send(pings)
         waiter.close()
-        wait_until(lambda: blocked(server) == 0, 10, f"the client to be gone, behind {sent} bytes")
+        wait_until(lambda: blocked(server) == 0, 10, f"the disconnect to be detected after {sent} bytes")
         server.ask("RPUSH", "k", "v")
         self.assertEqual(1, server.ask("LLEN", "k"))
 
-    def test_who_becomes_a_replica_lets_nobody_wait(self):
+    def test_replicaof_unblocks_and_disconnects_blocked_clients(self):
         server, other = self.server(), self.server()
-        waiter = self.waiting(server, "BLPOP", "k", "0")
+        waiter = self.blocked_client(server, "BLPOP", "k", "0")
         server.ask("REPLICAOF", other.host, other.port)
         self.assertTrue(waiter.read_reply().startswith(b"-UNBLOCKED "))
         with self.assertRaises(Closed):
             waiter.read_reply()
 
-    def test_a_slot_that_goes_takes_them_along(self):
+    def test_blocked_client_gets_moved_when_its_slot_is_reassigned(self):
         one, two = self.server(cluster_enabled="yes"), self.server(cluster_enabled="yes")
         one.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
         one.ask("CLUSTER", "MEET", two.host, two.port)
@@ -123,26 +123,26 @@ class Blocking(unittest.TestCase):
         other = two.ask_text("CLUSTER", "MYID")
         wait_until(lambda: any(line.split()[0] == other and line.split()[2] == "master"
                                for line in one.ask_text("CLUSTER", "NODES").splitlines()), 20, "the handshake to be over")
-        waiter = self.waiting(one, "BLPOP", "{t}k", "0")
+        waiter = self.blocked_client(one, "BLPOP", "{t}k", "0")
         slot = one.ask("CLUSTER", "KEYSLOT", "{t}k")
         for server in (two, one):
             server.ask("CLUSTER", "SETSLOT", slot, "NODE", other)
         self.assertEqual(b"-MOVED %d %s:%d\r\n" % (slot, two.host.encode(), two.port), waiter.read_reply())
 
-    def test_readers_of_a_stream_get_what_comes_from_now_on(self):
+    def test_xread_with_dollar_returns_only_new_entries(self):
         server = self.server()
         server.ask("XADD", "s", "1-1", "f", "old")
-        readers = [self.waiting(server, "XREAD", "BLOCK", "0", "STREAMS", "other", "s", "$", "$") for _ in range(10)]
+        readers = [self.blocked_client(server, "XREAD", "BLOCK", "0", "STREAMS", "other", "s", "$", "$") for _ in range(10)]
         server.ask("SET", "other", "no stream")
         server.ask("XADD", "s", "2-1", "f", "new")
         for reader in readers:
             self.assertEqual(b"*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n2-1\r\n*2\r\n$1\r\nf\r\n$3\r\nnew\r\n",
                              reader.read_reply())
 
-    def test_consumers_share_what_comes(self):
+    def test_blocked_consumers_each_get_one_new_entry(self):
         server = self.server()
         server.ask("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM")
-        consumers = [self.waiting(server, "XREADGROUP", "GROUP", "g", f"c{number}", "BLOCK", "0", "STREAMS", "s", ">")
+        consumers = [self.blocked_client(server, "XREADGROUP", "GROUP", "g", f"c{number}", "BLOCK", "0", "STREAMS", "s", ">")
                      for number in range(20)]
         for number in range(20):
             server.ask("XADD", "s", f"{number + 1}-0", "f", "v")
@@ -150,7 +150,7 @@ class Blocking(unittest.TestCase):
             self.assertIn(b"\r\n%d-0\r\n" % (number + 1), consumer.read_reply())
         self.assertEqual((":", 20), server.ask("XPENDING", "s", "g")[0])
 
-    def test_a_group_that_has_lost_its_stream_waits_no_longer(self):
+    def test_removing_the_stream_or_group_unblocks_xreadgroup(self):
         server = self.server()
         gone = b"-UNBLOCKED the stream key no longer exists\r\n"
         no_group = b"-NOGROUP the consumer group this client was blocked on no longer exists\r\n"
@@ -159,15 +159,15 @@ class Blocking(unittest.TestCase):
             with self.subTest(words=words):
                 server.ask("DEL", "s")
                 server.ask("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM")
-                consumer = self.waiting(server, "XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">")
+                consumer = self.blocked_client(server, "XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">")
                 server.ask(*words)
                 self.assertEqual(reply, consumer.read_reply())
 
-    def test_readers_wait_on_a_replica(self):
+    def test_replicated_xadd_unblocks_xread_on_a_replica(self):
         primary, replica = self.server(), self.server()
         replica.ask("REPLICAOF", primary.host, primary.port)
         wait_until(lambda: replica.info("replication").get("master_link_status") == "up", 20, "the link")
-        reader = self.waiting(replica, "XREAD", "BLOCK", "0", "STREAMS", "s", "$")
+        reader = self.blocked_client(replica, "XREAD", "BLOCK", "0", "STREAMS", "s", "$")
         primary.ask("XADD", "s", "7-1", "f", "v")
         self.assertIn(b"\r\n7-1\r\n", reader.read_reply())
 

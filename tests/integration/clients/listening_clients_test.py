@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Client libraries that listen, while primaries die and slots move: ioredis, node-redis and python3-redis.
+"""Tests Pub/Sub and client-side caching in ioredis, node-redis and redis-py during failovers and resharding.
 
-None may go deaf without knowing it. Either the library hears again by itself what is published afterwards, or it is
-told: by the end of its connection, by `sunsubscribe` when a shard channel's slot leaves, and a client-side cache by the
-invalidation of what it holds. With SKEIN_SERVER=redis-server the tests prove themselves.
+No client may silently stop receiving messages. Either the library resubscribes by itself, or the server notifies it by closing
+the connection, sending `sunsubscribe` when a shard channel's slot moves, or invalidating its cached keys. Run with
+SKEIN_SERVER=redis-server to validate the tests against Redis.
 """
 
 import json
@@ -29,10 +29,10 @@ from testbed.slots import tag_of_slot  # noqa: E402
 
 
 class NodeScript:
-    """A script beside this file, run by node. `said` holds the lines it has printed, each of them JSON."""
+    """Runs a Node.js script from this directory. `output` holds the lines that it has printed, parsed as JSON."""
 
     def __init__(self, name, *words):
-        self.said = []
+        self.output = []
         script = pathlib.Path(__file__).resolve().parent / name
         self._process = subprocess.Popen(["node", str(script), *words], text=True, stdin=subprocess.PIPE,
                                          stdout=subprocess.PIPE, env=os.environ | {"NODE_PATH": str(node_packages())})
@@ -41,15 +41,15 @@ class NodeScript:
 
     def _read(self):
         for line in self._process.stdout:
-            self.said.append(json.loads(line))
+            self.output.append(json.loads(line))
 
     def ask(self, line):
-        """What a script says that speaks only when asked."""
-        count = len(self.said)
+        """Sends a line to the script and returns its next line of output."""
+        count = len(self.output)
         self._process.stdin.write(line + "\n")
         self._process.stdin.flush()
-        wait_until(lambda: len(self.said) > count, 30, f"an answer to {line}")
-        return self.said[count]
+        wait_until(lambda: len(self.output) > count, 30, f"an answer to {line}")
+        return self.output[count]
 
     def stop(self):
         self._process.stdin.close()
@@ -62,7 +62,7 @@ class NodeScript:
         self._process.stdout.close()
 
 
-class ListeningTest(unittest.TestCase):
+class ClientLibraryTest(unittest.TestCase):
     servers = ()
 
     def script(self, name, *words):
@@ -71,32 +71,32 @@ class ListeningTest(unittest.TestCase):
         return script
 
     def reads(self):
-        """How many GETs the servers have answered."""
+        """Returns the number of GETs that the running servers have executed."""
         rows = [server.info("commandstats").get("cmdstat_get", "calls=0,") for server in self.servers if server.running()]
         return sum(int(re.match(r"calls=(\d+)", row)[1]) for row in rows)
 
     def wait_cached(self, cache, key, value):
-        """Until the cache gives this value and no server is asked for it."""
+        """Waits until the cache returns this value without sending a GET to any server."""
         answers = []
 
-        def from_the_cache():
+        def is_cache_hit():
             before = self.reads()
             answers.append(cache.ask(key))
             return "error" not in answers[-1] and answers[-1]["value"] == value and self.reads() == before
 
         try:
-            wait_until(from_the_cache, 20)
+            wait_until(is_cache_hit, 20)
         except AssertionError:
-            self.fail(f"{key} is {value}, and the cache says {answers[-1]}")
+            self.fail(f"{key} is {value}, but the cache returned {answers[-1]}")
 
 
-class OneServer(ListeningTest):
+class OneServer(ClientLibraryTest):
     def setUp(self):
         self.server = Server().start()
         self.addCleanup(self.server.stop)
         self.servers = [self.server]
 
-    def test_a_cache_is_never_left_with_what_was(self):
+    def test_cache_does_not_keep_stale_values(self):
         self.server.ask("SET", "k", "first")
         cache = self.script("node_redis_cache.js", "server", self.server.address)
         self.wait_cached(cache, "k", "first")
@@ -105,11 +105,11 @@ class OneServer(ListeningTest):
         self.server.ask("FLUSHALL")
         self.wait_cached(cache, "k", None)
         self.server.ask("SET", "k", "third", "PX", 300)
-        cache.ask("k")  # it holds the value now; that it has expired is for the server to say
+        cache.ask("k")  # The value is now cached, so the server must invalidate it when it expires.
         self.wait_cached(cache, "k", None)
 
-    def test_a_cache_forgets_with_its_connection(self):
-        """The value changes when nobody is left to be told of it."""
+    def test_cache_is_cleared_on_reconnect(self):
+        """The value changes while the client is disconnected and cannot receive the invalidation."""
         self.server.ask("SET", "k", "old")
         cache = self.script("node_redis_cache.js", "server", self.server.address)
         self.wait_cached(cache, "k", "old")
@@ -127,8 +127,8 @@ class OneServer(ListeningTest):
         self.wait_cached(cache, "k", "newer")
 
 
-class InACluster(ListeningTest):
-    """Three primaries and their replicas. Each test leaves six nodes that agree, with whatever roles and slots."""
+class InACluster(ClientLibraryTest):
+    """The tests share three primaries and their replicas. A test may change roles and slots, but the nodes must converge."""
 
     @classmethod
     def setUpClass(cls):
@@ -159,148 +159,148 @@ class InACluster(ListeningTest):
         return next(server for server in self.cluster.alive() if self.row(server)["master"] == own_id(primary))
 
     def first_slot(self, primary):
-        """The one that a reshard takes first."""
+        """Returns the primary's lowest slot, which a reshard moves first."""
         return int(self.row(primary)["slots"][0].partition("-")[0])
 
     def owner(self, slot):
-        def has(server):
+        def owns_slot(server):
             ranges = [each.partition("-") for each in self.row(server)["slots"]]
             return any(int(first) <= slot <= int(last or first) for first, _, last in ranges)
 
-        return next(server for server in self.cluster.alive() if has(server))
+        return next(server for server in self.cluster.alive() if owns_slot(server))
 
     def kill(self, victim):
-        """Returns the replica that has taken its place."""
-        heir = self.replica_of(victim)
+        """Kills the primary and returns the replica that is promoted."""
+        replica = self.replica_of(victim)
         victim.kill()
-        wait_until(lambda: self.row(heir)["slots"], 30, "the failover")
+        wait_until(lambda: self.row(replica)["slots"], 30, "the failover")
         self.cluster.wait_agreed()
-        return heir
+        return replica
 
-    def change_places(self, primary):
-        heir = self.replica_of(primary)
-        heir.ask("CLUSTER", "FAILOVER")
-        wait_until(lambda: self.row(heir)["slots"] and not self.row(primary)["slots"], 20, "the change of places")
+    def manual_failover(self, primary):
+        replica = self.replica_of(primary)
+        replica.ask("CLUSTER", "FAILOVER")
+        wait_until(lambda: self.row(replica)["slots"] and not self.row(primary)["slots"], 20, "the manual failover")
         self.wait_settled()
-        return heir
+        return replica
 
     def reshard(self, source):
-        """Takes a hundred slots from it, the first ones."""
+        """Moves the first 100 slots of `source` to another primary."""
         target = next(server for server in self.primaries() if server is not source)
         words = ["reshard", source.address, "--cluster-from", own_id(source), "--cluster-to", own_id(target),
                  "--cluster-slots", 100, "--cluster-yes"]
         self.assertIn("Moving slot ", self.cluster.cli("--cluster", *words))
         self.cluster.wait_agreed()
 
-    def test_ioredis_hears_again(self):
-        """It listens on the node that dies, for channels of all three shards; then the heir loses slots too."""
+    def test_ioredis_resubscribes_after_failover_and_reshard(self):
+        """ioredis subscribes to channels of all three shards. Its node is killed, and then the new primary loses slots."""
         shard_channels = [f"{{{tag_of_slot(self.first_slot(primary))}}}" for primary in self.primaries()]
         session = self.script("ioredis_listener.js", self.servers[0].address, "news", "new*", *shard_channels)
         expected = {("message", "news"), ("pmessage", "news"), *(("smessage", channel) for channel in shard_channels)}
 
-        def wait_heard(after):
-            """Until a message of each channel has come that was sent after this moment, and none of them twice."""
-            def heard():
-                return [(kind, channel, sent) for kind, channel, sent in list(session.said) if sent > after]
+        def wait_received(after):
+            """Waits for a message on each channel that was sent after the given time, and checks that there are no duplicates."""
+            def received():
+                return [(kind, channel, sent) for kind, channel, sent in list(session.output) if sent > after]
 
             try:
-                wait_until(lambda: {(kind, channel) for kind, channel, _ in heard()} == expected, 30)
+                wait_until(lambda: {(kind, channel) for kind, channel, _ in received()} == expected, 30)
             except AssertionError:
-                self.fail(f"deaf for {expected - {(kind, channel) for kind, channel, _ in heard()}}")
-            messages = heard()
+                self.fail(f"no message for {expected - {(kind, channel) for kind, channel, _ in received()}}")
+            messages = received()
             self.assertEqual(len(set(messages)), len(messages))
 
-        def listened_on():
+        def node_with_subscriber():
             return next((server for server in self.servers
                          if "(subscriber)" in server.ask_text("CLIENT", "LIST", "TYPE", "pubsub")), None)
 
-        wait_heard(0)
-        victim = wait_until(listened_on)
+        wait_received(0)
+        victim = wait_until(node_with_subscriber)
         if not self.row(victim)["slots"]:
-            self.change_places(next(each for each in self.primaries() if self.replica_of(each) is victim))
-        self.assertIs(victim, listened_on())
-        heir = self.kill(victim)
-        wait_heard(time.monotonic())
-        self.reshard(heir)
-        wait_heard(time.monotonic())
+            self.manual_failover(next(each for each in self.primaries() if self.replica_of(each) is victim))
+        self.assertIs(victim, node_with_subscriber())
+        replica = self.kill(victim)
+        wait_received(time.monotonic())
+        self.reshard(replica)
+        wait_received(time.monotonic())
 
-    def test_node_redis_is_told_that_a_channel_moves(self):
-        """By the primary and by its replica, in either protocol."""
+    def test_node_redis_is_notified_when_a_shard_channel_moves(self):
+        """Both the primary and its replica notify their subscribers, in RESP2 and RESP3."""
         source = self.primaries()[0]
         channel = f"{{{tag_of_slot(self.first_slot(source))}}}"
-        listeners = [self.script("node_redis_shard_listener.js", server.address, channel)
-                     for server in (source, self.replica_of(source))]
+        subscribers = [self.script("node_redis_shard_listener.js", server.address, channel)
+                       for server in (source, self.replica_of(source))]
 
-        def wait_said(event):
-            for listener in listeners:
-                wait_until(lambda listener=listener: all([protocol, event, channel] in listener.said for protocol in (2, 3)),
-                           20, f"{event} in {listener.said}")
+        def wait_for_event(event):
+            for subscriber in subscribers:
+                wait_until(lambda subscriber=subscriber: all([protocol, event, channel] in subscriber.output for protocol in (2, 3)),
+                           20, f"{event} in {subscriber.output}")
 
-        wait_said("listening")
+        wait_for_event("listening")
         source.ask("SPUBLISH", channel, "m")
-        wait_said("message")
+        wait_for_event("message")
         self.reshard(source)
-        wait_said("moved")
-        for listener in listeners:
-            self.assertEqual(6, len(listener.said), listener.said)
+        wait_for_event("moved")
+        for subscriber in subscribers:
+            self.assertEqual(6, len(subscriber.output), subscriber.output)
 
-    def test_redis_py_hears_of_keys(self):
-        """On a primary that dies and comes back, and on its replica, that takes over and notices nothing."""
+    def test_redis_py_receives_keyspace_events_across_a_failover(self):
+        """The subscriber on the killed primary reconnects after the restart. The one on the promoted replica sees no error."""
         victim = self.primaries()[0]
-        heir = self.replica_of(victim)
+        replica = self.replica_of(victim)
         key = f"{{{tag_of_slot(self.first_slot(victim))}}}"
-        client = RedisCluster(startup_nodes=[ClusterNode(heir.host, heir.port)])
+        client = RedisCluster(startup_nodes=[ClusterNode(replica.host, replica.port)])
         self.addCleanup(client.close)
-        heard = {victim: [], heir: []}
-        errors = {victim: [], heir: []}
+        received = {victim: [], replica: []}
+        errors = {victim: [], replica: []}
         is_back = threading.Event()
 
-        def listen(server):
+        def subscribe(server):
             def on_error(error, *_):
                 errors[server].append(type(error))
                 is_back.wait()
 
-            listener = client.pubsub(host=server.host, port=server.port)
-            listener.psubscribe(**{f"__keyspace@0__:{key}*": lambda message: heard[server].append(message["channel"])})
-            thread = listener.run_in_thread(sleep_time=0.05, daemon=True, exception_handler=on_error)
+            subscriber = client.pubsub(host=server.host, port=server.port)
+            subscriber.psubscribe(**{f"__keyspace@0__:{key}*": lambda message: received[server].append(message["channel"])})
+            thread = subscriber.run_in_thread(sleep_time=0.05, daemon=True, exception_handler=on_error)
             self.addCleanup(thread.join)
             self.addCleanup(thread.stop)
 
-        def wait_heard(name, primary, *servers):
-            def all_heard():
+        def wait_received(name, primary, *servers):
+            def all_received():
                 primary.ask("SET", key + name, "x")
-                return all(f"__keyspace@0__:{key}{name}".encode() in heard[server] for server in servers)
+                return all(f"__keyspace@0__:{key}{name}".encode() in received[server] for server in servers)
 
-            wait_until(all_heard, 20, f"{name} in {heard}")
+            wait_until(all_received, 20, f"{name} in {received}")
 
-        for server in heard:
-            listen(server)
+        for server in received:
+            subscribe(server)
         self.addCleanup(is_back.set)
-        wait_heard("before", victim, victim, heir)
+        wait_received("before", victim, victim, replica)
         self.kill(victim)
-        wait_heard("after", heir, heir)
-        wait_until(lambda: errors[victim], 10, "the library to be told")
+        wait_received("after", replica, replica)
+        wait_until(lambda: errors[victim], 10, "the library to report the disconnect")
         victim.start()
         is_back.set()
-        wait_heard("again", heir, victim, heir)
+        wait_received("again", replica, victim, replica)
         self.assertEqual({redis.exceptions.ConnectionError}, set(errors[victim]))
-        self.assertEqual([], errors[heir])
+        self.assertEqual([], errors[replica])
 
-    def test_a_cache_is_never_left_with_what_was(self):
-        """After a change of places its connection is to a replica, which hears of the write from its primary."""
+    def test_cache_does_not_keep_stale_values(self):
+        """After a manual failover the client is connected to a replica, which must send invalidations for replicated writes."""
         primary = self.primaries()[0]
         slot = self.first_slot(primary)
         key = f"{{{tag_of_slot(slot)}}}"
         self.owner(slot).ask("SET", key, "first")
         cache = self.script("node_redis_cache.js", "cluster", *(server.address for server in self.servers))
         self.wait_cached(cache, key, "first")
-        heir = self.change_places(primary)
-        heir.ask("SET", key, "after the change of places")
+        replica = self.manual_failover(primary)
+        replica.ask("SET", key, "after the change of places")
         self.wait_cached(cache, key, "after the change of places")
-        self.reshard(heir)
+        self.reshard(replica)
         self.owner(slot).ask("SET", key, "after the reshard")
         self.wait_cached(cache, key, "after the reshard")
-        # It asks no other node until the one it knows is back and sends it on.
+        # The client tries no other node until the old primary restarts and redirects it.
         victim = self.owner(slot)
         self.kill(victim).ask("SET", key, "after the death")
         victim.start()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Messages between the nodes of a cluster: what happens to keys is heard everywhere, and a flood is no failover."""
+"""Tests that messages and keyspace events reach all nodes over the cluster bus, and that a PUBLISH flood causes no failover."""
 
 import os
 import signal
@@ -16,8 +16,8 @@ from testbed.resp import parse_reply  # noqa: E402
 MEGABYTE = 1024 * 1024
 
 
-def event(client, but=()):
-    """Channel and message of the next one that is not about these keys."""
+def next_event(client, but=()):
+    """Returns the channel and payload of the next message, skipping events for the keys in `but`."""
     while True:
         _, parts = parse_reply(client.read_reply())
         channel, text = parts[-2][1].decode(), parts[-1][1].decode()
@@ -26,9 +26,9 @@ def event(client, but=()):
 
 
 class NewCluster(unittest.TestCase):
-    """Two of three members know each other only by what the third says."""
+    """Two of the three nodes learn of each other only through gossip from the third."""
 
-    def test_messages_reach_everybody_as_soon_as_all_know_each_other(self):
+    def test_messages_reach_all_nodes_as_soon_as_the_cluster_has_formed(self):
         for _ in range(4):
             with Cluster(count=3) as cluster:
                 first, *others = cluster.servers
@@ -36,8 +36,8 @@ class NewCluster(unittest.TestCase):
                     server.ask("CLUSTER", "ADDSLOTSRANGE", low, high)
                 for server in others:
                     first.ask("CLUSTER", "MEET", server.host, server.port)
-                listeners = [server.connect() for server in cluster.servers]
-                for client in listeners:
+                subscribers = [server.connect() for server in cluster.servers]
+                for client in subscribers:
                     self.addCleanup(client.close)
                     client.request("SUBSCRIBE", "news")
 
@@ -45,12 +45,12 @@ class NewCluster(unittest.TestCase):
                     state = info(server)
                     return (state["cluster_state"], state["cluster_known_nodes"], state["cluster_size"]) == ("ok", "3", "3")
 
-                wait_until(lambda: all(complete(server) for server in cluster.servers), 40, "all to know each other")
+                wait_until(lambda: all(complete(server) for server in cluster.servers), 40, "the cluster to form")
                 for server in cluster.servers:
                     server.ask("PUBLISH", "news", str(server.port))
                 expected = {("news", str(server.port)) for server in cluster.servers}
-                for client in listeners:
-                    self.assertEqual(expected, {event(client) for _ in cluster.servers})
+                for client in subscribers:
+                    self.assertEqual(expected, {next_event(client) for _ in cluster.servers})
 
 
 class Messages(unittest.TestCase):
@@ -72,77 +72,77 @@ class Messages(unittest.TestCase):
         return [server for server in self.cluster.servers if server.info("replication")["role"] == "master"]
 
     def keys_of(self, server, count):
-        """Keys that it holds."""
+        """Returns `count` key names in slots that the server owns."""
         keys = (f"key:{number}" for number in range(1_000_000))
         with server.connect() as client:
             return [key for key, _ in zip((key for key in keys if not client.request("GET", key).startswith(b"-")), range(count))]
 
-    def listener(self, server, pattern):
+    def subscriber(self, server, pattern):
         client = server.connect()
         self.addCleanup(client.close)
         client.request("PSUBSCRIBE", pattern)
         return client
 
-    def wait_heard(self, client, key, server):
-        """Until what happens there is told here."""
+    def wait_for_event(self, client, key, server):
+        """Writes the key on `server` until the client receives its keyspace event."""
         client.socket.settimeout(0.2)
 
-        def heard():
+        def received():
             server.ask("SET", key, "x")
             try:
-                return event(client)[0].partition(":")[2] == key
+                return next_event(client)[0].partition(":")[2] == key
             except TimeoutError:
                 return False
 
-        wait_until(heard, 10, "a key event of another node")
-        self.hear_out(client)
+        wait_until(received, 10, "a key event of another node")
+        self.drain(client)
 
-    def hear_out(self, client):
-        """What else was told on the way."""
+    def drain(self, client):
+        """Discards the client's remaining messages."""
         client.socket.settimeout(0.2)
         try:
             while True:
-                event(client)
+                next_event(client)
         except TimeoutError:
             client.socket.settimeout(10)
 
-    def test_events_of_all_primaries_are_heard_once_on_any_node(self):
+    def test_events_of_all_primaries_are_delivered_once_on_any_node(self):
         primaries = self.primaries()
         keys, probes = {}, {}
         for server in primaries:
             *mine, probes[server] = self.keys_of(server, 21)
             keys |= dict.fromkeys(mine, server)
         on_replica = next(server for server in self.cluster.servers if server not in primaries)
-        listeners = [self.listener(server, "__keyspace@0__:key:*") for server in (*primaries, on_replica)]
-        for client in listeners:
+        subscribers = [self.subscriber(server, "__keyspace@0__:key:*") for server in (*primaries, on_replica)]
+        for client in subscribers:
             for server in primaries:
-                self.wait_heard(client, probes[server], server)
+                self.wait_for_event(client, probes[server], server)
         for key, server in keys.items():
             server.ask("SET", key, "1")
         for key, server in keys.items():
             server.ask("DEL", key)
         expected = sorted((f"__keyspace@0__:{key}", what) for key in keys for what in ("set", "del"))
-        for client in listeners:
-            heard = [event(client, probes.values()) for _ in expected]
-            self.assertEqual(expected, sorted(heard))
-            for key in keys:  # and in order
-                self.assertEqual(["set", "del"], [what for channel, what in heard if channel.endswith(f":{key}")])
-            with self.assertRaises(TimeoutError):  # nothing twice
+        for client in subscribers:
+            received = [next_event(client, probes.values()) for _ in expected]
+            self.assertEqual(expected, sorted(received))
+            for key in keys:  # Each key's events arrive in order.
+                self.assertEqual(["set", "del"], [what for channel, what in received if channel.endswith(f":{key}")])
+            with self.assertRaises(TimeoutError):  # No event arrives twice.
                 client.socket.settimeout(0.3)
-                event(client, probes.values())
+                next_event(client, probes.values())
 
     def test_a_transactions_messages_and_events_keep_their_order(self):
         publisher, other = self.primaries()[:2]
         key, probe = self.keys_of(publisher, 2)
-        client = self.listener(other, "*")
-        self.wait_heard(client, probe, publisher)
+        client = self.subscriber(other, "*")
+        self.wait_for_event(client, probe, publisher)
         with publisher.connect() as caller:
             for words in (["MULTI"], ["SET", key, "1"], ["PUBLISH", "news", "between"], ["DEL", key], ["EXEC"]):
                 caller.request(*words)
         self.assertEqual([(f"__keyspace@0__:{key}", "set"), ("news", "between"), (f"__keyspace@0__:{key}", "del")],
-                         [event(client, [probe]) for _ in range(3)])
+                         [next_event(client, [probe]) for _ in range(3)])
 
-    def test_a_flood_to_who_stands_still_is_no_failover(self):
+    def test_a_publish_flood_to_a_suspended_node_causes_no_failover(self):
         publisher, stopped = self.primaries()[:2]
 
         def flags():
@@ -169,8 +169,8 @@ class Messages(unittest.TestCase):
         self.assertLess(most - memory, 300 * MEGABYTE)
         with stopped.connect() as client:
             self.assertEqual(b"+PONG\r\n", client.request("PING"))
-        wait_until(lambda: int(publisher.info("memory")["used_memory"]) - memory < 10 * MEGABYTE, 10, "the flood to be over")
-        wait_until(lambda: flags() == before, 10, "all to see each other as before")
+        wait_until(lambda: int(publisher.info("memory")["used_memory"]) - memory < 10 * MEGABYTE, 10, "the send buffers to drain")
+        wait_until(lambda: flags() == before, 10, "the node flags to return to their previous values")
         self.assertEqual(epoch, info(publisher)["cluster_current_epoch"])
 
 

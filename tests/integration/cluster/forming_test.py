@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Clusters that form themselves: cluster-seeds, and CLUSTER BOOTSTRAP."""
+"""Tests cluster formation with cluster-seeds and CLUSTER BOOTSTRAP."""
 
 import os
 import sys
@@ -17,33 +17,33 @@ HOSTS = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
 
 
 def shards(server):
-    """By the primary's address, those of its replicas."""
+    """Maps each primary's address to the addresses of its replicas."""
     rows = nodes(server)
     return {row["address"]: sorted(each["address"] for each in rows.values() if each["master"] == node)
             for node, row in rows.items() if row["slots"]}
 
 
-def obstacle(server):
+def not_formed_reason(server):
     return findings(server).get("kNotFormed", {}).get("text", "")
 
 
-def refusal(server, *words):
+def raw_reply(server, *words):
     with server.connect() as client:
         return client.request(*words).decode()
 
 
 class Forming(unittest.TestCase):
     def prepare(self, count=6, hosts=HOSTS[:1], kind=Cluster, is_named=True, **options):
-        """None is started."""
+        """Allocates the node addresses and sets the options, without starting any node."""
         self.cluster = kind(count=count, hosts=hosts, **options)
         self.addCleanup(self.cluster.stop)
-        self.places = [(host, port) for port in self.cluster.ports for host in hosts][:count]
-        self.seeds = [f"{host}:{port}" for host, port in self.places]
+        self.addresses = [(host, port) for port in self.cluster.ports for host in hosts][:count]
+        self.seeds = [f"{host}:{port}" for host, port in self.addresses]
         if is_named:
             self.cluster.options["cluster-seeds"] = self.seeds
 
-    def start(self, places):
-        return [server.wait_ready() for server in [self.cluster.launch(None, *place) for place in places]]
+    def start(self, addresses):
+        return [server.wait_ready() for server in [self.cluster.launch(None, *address) for address in addresses]]
 
     def wait_formed(self, primaries=3, replicas=1):
         def is_formed():
@@ -52,27 +52,27 @@ class Forming(unittest.TestCase):
         wait_until(is_formed, 15, "the cluster to form")
 
 
-class ByItself(Forming):
-    def test_on_three_hosts_no_replica_is_beside_its_primary(self):
+class AutomaticFormation(Forming):
+    def test_replicas_are_not_placed_on_their_primarys_host(self):
         self.prepare(hosts=HOSTS, password="secret")
-        first, *_ = self.start(self.places)
+        first, *_ = self.start(self.addresses)
         self.wait_formed()
         for primary, (replica,) in shards(first).items():
             self.assertNotEqual(primary.split(":")[0], replica.split(":")[0])
         self.cluster.wait_replicated()
         self.assertIn("[OK] All 16384 slots covered.", self.cluster.cli("--cluster", "check", first.address))
         self.assertEqual("OK\n", self.cluster.cli("-c", "-p", first.port, "set", "k", "v"))
-        wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 30, "nodes.conf to be as any other")
+        wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 30, "nodes.conf to drop the formation state")
 
     def test_over_tls_and_with_a_secret(self):
         self.prepare(3, kind=TlsCluster, **{"cluster-secret": "0123456789abcdef0123456789abcdef"})
-        self.start(self.places)
+        self.start(self.addresses)
         self.wait_formed(replicas=0)
 
     def test_repeated_queries_need_no_new_tls_handshakes(self):
         self.prepare(3, kind=TlsCluster, **{"cluster-node-timeout": 600000})
-        first, second = self.start(self.places[:2])
-        wait_until(lambda: all("1 of 3 seeds do not answer" in obstacle(each) for each in (first, second)), 15, "the first replies")
+        first, second = self.start(self.addresses[:2])
+        wait_until(lambda: all("1 of 3 seeds do not answer" in not_formed_reason(each) for each in (first, second)), 15, "the first replies")
         with first.connect() as client:
             def count(field, *command):
                 return int(client.ask_text(*command).partition(field + ":")[2].split()[0])
@@ -81,23 +81,23 @@ class ByItself(Forming):
             wait_until(lambda: count("ping_received", "CLUSTER", "INFO") >= goal, 15, "more queries")
             self.assertEqual(handshakes, count("tls_handshakes_made", "INFO"))
         second.kill()
-        wait_until(lambda: "2 of 3 seeds do not answer" in obstacle(first), 15, "the seed to be missed")
+        wait_until(lambda: "2 of 3 seeds do not answer" in not_formed_reason(first), 15, "the seed to be reported as down")
 
-    def test_it_waits_for_the_last_seed_and_says_so(self):
+    def test_formation_waits_for_the_last_seed_and_reports_it(self):
         self.prepare()
-        first, *_ = self.start(self.places[:5])
+        first, *_ = self.start(self.addresses[:5])
         reason = f"1 of 6 seeds do not answer at their bus port: {self.seeds[5]}"
         wait_until(lambda: reason in first.log(), 15, "the reason in the log")
-        self.assertIn(reason, obstacle(first))
+        self.assertIn(reason, not_formed_reason(first))
         self.assertIn(reason, first.info("cluster")["cluster_forming_wait"])
         self.assertEqual("1", info(first)["cluster_known_nodes"])
-        self.start(self.places[5:])
+        self.start(self.addresses[5:])
         self.wait_formed()
 
     def start_from_dumps(self, *dumps):
         """Starts all nodes. The last ones have a dump each, with the given keys."""
-        servers = self.start(self.places[:-len(dumps)])
-        for (_, port), keys in zip(self.places[-len(dumps):], dumps):
+        servers = self.start(self.addresses[:-len(dumps)])
+        for (_, port), keys in zip(self.addresses[-len(dumps):], dumps):
             used = Server(port=port, **self.cluster.options)
             self.cluster.servers.append(used)
             with Server() as former:
@@ -120,8 +120,8 @@ class ByItself(Forming):
     def test_seeds_with_overlapping_dumps_are_named_and_keep_their_keys(self):
         self.prepare(3)
         first, kept, used = self.start_from_dumps(["a", "b"], ["b"])
-        wait_until(lambda: "overlap" in obstacle(first), 10, "the refusal")
-        self.assertIn(used.address, obstacle(first))
+        wait_until(lambda: "overlap" in not_formed_reason(first), 10, "the refusal")
+        self.assertIn(used.address, not_formed_reason(first))
         self.assertIn("--restore", findings(first)["kNotFormed"]["cure"])
         self.assertNotIn("FLUSHALL", first.ask_text("CLUSTER", "DOCTOR") + used.ask_text("CLUSTER", "DOCTOR"))
         self.assertEqual((2, 1), (kept.ask("DBSIZE"), used.ask("DBSIZE")))
@@ -134,7 +134,7 @@ class ByItself(Forming):
         *others, used = self.start_from_dumps([f"{{{tag_of_slot(slot)}}}" for slot in range(16384)])
 
         def wait_for_reason(server, reason):
-            wait_until(lambda: reason in obstacle(server), 15, f"the finding: {reason}")
+            wait_until(lambda: reason in not_formed_reason(server), 15, f"the finding: {reason}")
             self.assertIn(reason, server.info("cluster")["cluster_forming_wait"])
 
         for server in (used, *others):
@@ -147,14 +147,14 @@ class ByItself(Forming):
         wait_until(lambda: "still owns slots. Fix: CLUSTER RESET" in used.log(), 15, "the reason in the log")
         used.ask("CLUSTER", "RESET")
         self.wait_formed(replicas=0)
-        wait_until(lambda: not any(map(obstacle, self.cluster.servers)), 15, "the findings to end")
+        wait_until(lambda: not any(map(not_formed_reason, self.cluster.servers)), 15, "the findings to clear")
 
     def test_a_seed_that_is_loading_says_so(self):
         self.prepare(3, **{"key-load-delay": 10000, "loading-process-events-interval-bytes": 1024})
         with Server() as former:
             former.ask("MSET", *(word for number in range(3000) for word in (f"{{a}}{number}", os.urandom(2000))))
             former.ask("SAVE")
-            slow = Server(port=self.places[0][1], **self.cluster.options)
+            slow = Server(port=self.addresses[0][1], **self.cluster.options)
             self.cluster.servers.append(slow)
             (slow.folder / "dump.rdb").write_bytes((former.folder / "dump.rdb").read_bytes())
         slow.launch()
@@ -168,17 +168,17 @@ class ByItself(Forming):
             other.create(replicas=0)
             self.prepare(3)
             self.seeds.append(other.servers[0].address)
-            first, *_ = self.start(self.places)
-            wait_until(lambda: f"a cluster with different seeds includes {self.seeds[3]}" in obstacle(first), 10, "the refusal")
+            first, *_ = self.start(self.addresses)
+            wait_until(lambda: f"a cluster with different seeds includes {self.seeds[3]}" in not_formed_reason(first), 10, "the refusal")
             self.assertEqual("3", info(other.servers[0])["cluster_known_nodes"])
 
-    def test_later_nodes_follow_whom_needs_them(self):
+    def test_new_nodes_replicate_primaries_that_lack_a_replica(self):
         self.prepare(3)
-        first, *_ = self.start(self.places)
+        first, *_ = self.start(self.addresses)
         self.wait_formed(replicas=0)
         later = self.start([(HOSTS[0], port) for port in free_ports(3)])
         self.wait_formed()
-        # Nobody needs this one, until a replica is taken out; and that one stays out.
+        # This node stays a spare until a replica is removed. The removed replica does not rejoin after a restart.
         spare, = self.start([(HOSTS[0], *free_ports(1))])
         wait_until(lambda: info(first)["cluster_known_nodes"] == "7", 10, "the spare to join")
         self.wait_formed()
@@ -186,13 +186,13 @@ class ByItself(Forming):
         self.cluster.cli("--cluster", "del-node", first.address, own_id(later[0]))
         later[0].terminate()
         later[0].start()
-        wait_until(lambda: any(spare.address in each for each in shards(first).values()), 15, "the spare to follow")
-        self.assertIn("has left a cluster, so automatic joining is off", obstacle(later[0]))
+        wait_until(lambda: any(spare.address in each for each in shards(first).values()), 15, "the spare to become a replica")
+        self.assertIn("has left a cluster, so automatic joining is off", not_formed_reason(later[0]))
 
     def replace_primaries(self, count):
-        """Each by an empty node at its address, sooner than anybody finds it dead. Gives their replicas."""
+        """Replaces primaries with empty nodes at the same addresses before the node timeout. Returns (new node, replica) pairs."""
         self.prepare(**{"cluster-node-timeout": 4000, "repl-diskless-sync-delay": 0})
-        servers = self.start(self.places)
+        servers = self.start(self.addresses)
         self.wait_formed()
         self.cluster.cli("-c", "-p", servers[0].port, given="".join(f"set k{number} v\n" for number in range(30)))
         self.cluster.wait_replicated()
@@ -209,13 +209,13 @@ class ByItself(Forming):
         wait_until(lambda: self.cluster.cli("-c", "-p", server.port, given="".join(f"get k{number}\n" for number in range(30)))
                    .split("\n").count("v") == 30, 15, "all keys")
 
-    def test_a_new_node_at_a_primarys_address_is_not_copied(self):
+    def test_replica_does_not_sync_from_a_new_node_at_its_primarys_address(self):
         (new, replica), = self.replace_primaries(1)
-        wait_until(lambda: new.info("replication").get("master_link_status") == "up", 30, "the new node to follow")
+        wait_until(lambda: new.info("replication").get("master_link_status") == "up", 30, "the new node to sync as a replica")
         self.assertEqual(str(replica.port), new.info("replication")["master_port"])
         self.assert_all_keys_are_served(replica)
 
-    def test_when_all_primaries_are_new_the_doctor_leads_to_the_keys(self):
+    def test_doctor_reports_where_the_keys_are_when_all_primaries_were_replaced(self):
         pairs = self.replace_primaries(3)
         wait_until(lambda: "their keys may be at" in findings(pairs[0][0]).get("kSlotsWithoutOwner", {}).get("text", ""), 15, "the finding")
         for _, replica in pairs:
@@ -223,25 +223,25 @@ class ByItself(Forming):
             replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")
         self.assert_all_keys_are_served(pairs[0][1])
 
-    def test_seeds_that_have_lost_all_make_no_second_cluster(self):
+    def test_seed_that_lost_nodes_conf_does_not_form_a_second_cluster(self):
         self.prepare(1)
-        seed, = self.start(self.places)
+        seed, = self.start(self.addresses)
         late, = self.start([(HOSTS[0], *free_ports(1))])
         self.wait_formed(primaries=1)
         seed.kill()
         (seed.folder / "nodes.conf").unlink()
-        wait_until(lambda: "disconnected" in late.ask_text("CLUSTER", "NODES"), 10, "the seed to be missed")
+        wait_until(lambda: "disconnected" in late.ask_text("CLUSTER", "NODES"), 10, "the link to the seed to drop")
         seed.start()
         wait_until(lambda: f"{late.address} belongs to an existing cluster with these seeds" in seed.log(), 15, "the refusal")
         self.assertEqual("0", info(seed)["cluster_slots_assigned"])
 
-    def test_a_planned_node_that_is_used_elsewhere_since_is_not_met(self):
+    def test_planned_node_that_joined_another_cluster_gets_no_meet(self):
         with Cluster(count=3) as other:
             other.create(replicas=0)
             used = other.servers[0]
             self.prepare(1)
             self.seeds.append(used.address)
-            node = Server(port=self.places[0][1], **self.cluster.options)
+            node = Server(port=self.addresses[0][1], **self.cluster.options)
             self.cluster.servers.append(node)
             (node.folder / "nodes.conf").write_text(
                 f"{'a' * 40} :0@0 myself,master - 0 0 9 connected 8192-16383\nvars currentEpoch 9 lastVoteEpoch 0 formStage planned "
@@ -250,45 +250,45 @@ class ByItself(Forming):
             wait_until(lambda: "in a cluster without this node" in node.log(), 15, "the reason")
             self.assertEqual("3", info(used)["cluster_known_nodes"])
 
-    def test_it_joins_a_cluster_of_redis_servers(self):
+    def test_node_joins_a_cluster_of_redis_servers(self):
         with Cluster([reference_binary()] * 3) as other:
             other.create(replicas=0)
             self.prepare(1, is_named=False, **{"cluster-seeds": [each.address for each in other.servers]})
-            late, = self.start(self.places)
-            wait_until(lambda: late.info("replication").get("master_link_status") == "up", 30, "it to be a replica")
+            late, = self.start(self.addresses)
+            wait_until(lambda: late.info("replication").get("master_link_status") == "up", 30, "the node to sync as a replica")
 
-    def test_redis_server_opens_the_file_of_a_node_that_stands_by(self):
+    def test_redis_server_loads_the_nodes_conf_of_a_spare(self):
         self.prepare(1, **{"cluster-replicas": 0})
-        self.start(self.places)
+        self.start(self.addresses)
         spare, = self.start([(HOSTS[0], *free_ports(1))])
-        wait_until(lambda: "formStage spare" in (spare.folder / "nodes.conf").read_text(), 15, "it to stand by")
+        wait_until(lambda: "formStage spare" in (spare.folder / "nodes.conf").read_text(), 15, "the node to become a spare")
         spare.terminate()
         with Server(reference_binary(), port=spare.port, folder=spare.folder, cluster_enabled="yes") as redis:
             self.assertEqual("2", info(redis)["cluster_known_nodes"])
 
-    def test_members_find_each_other_when_all_have_moved(self):
+    def test_nodes_reconnect_through_seeds_after_all_ports_change(self):
         self.prepare(3)
-        servers = self.start(self.places)
+        servers = self.start(self.addresses)
         self.wait_formed(replicas=0)
         ids = sorted(nodes(servers[0]))
         for server in servers:
             server.terminate()
-        stranger = Server(cluster_enabled="yes").start()
-        self.addCleanup(stranger.stop)
+        unrelated = Server(cluster_enabled="yes").start()
+        self.addCleanup(unrelated.stop)
         ports = free_ports(3)
         for server, port in zip(servers, ports):
             server.port = server.options["port"] = port
-            server.options["cluster-seeds"] = [stranger.address, f"localhost:{ports[0]}"]
+            server.options["cluster-seeds"] = [unrelated.address, f"localhost:{ports[0]}"]
             server.start()
         self.wait_formed(replicas=0)
         self.assertEqual(ids, sorted(nodes(servers[0])))
-        self.assertEqual("1", info(stranger)["cluster_known_nodes"])
+        self.assertEqual("1", info(unrelated)["cluster_known_nodes"])
 
 
-class ByHand(Forming):
-    def test_the_plan_is_shown_and_then_carried_out(self):
+class BootstrapCommand(Forming):
+    def test_plan_is_shown_and_then_applied_by_commit(self):
         self.prepare(hosts=HOSTS, is_named=False)
-        servers = self.start(self.places)
+        servers = self.start(self.addresses)
         shown = servers[3].ask_text("CLUSTER", "BOOTSTRAP", "SEEDS", *self.seeds)
         self.assertIn(f"{min(self.seeds)} is the primary of slots 0-5460\n", shown)
         self.assertEqual([], [each.address for each in servers if "form" in (each.folder / "nodes.conf").read_text()])
@@ -299,30 +299,30 @@ class ByHand(Forming):
         self.assertEqual({primary: [replica] for primary, replica in zip(lines[::2], lines[1::2])}, shards(servers[0]))
         self.assertIn("already", servers[0].ask_text("CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", *self.seeds))
 
-    def test_more_than_half_are_enough_by_an_operators_word(self):
+    def test_majority_option_needs_more_than_half_of_the_seeds(self):
         self.prepare()
-        first, *_ = self.start(self.places[:3])
-        self.assertIn("3 of 6 seeds do not answer", refusal(first, "CLUSTER", "BOOTSTRAP", "COMMIT", "MAJORITY"))
-        self.start(self.places[3:4])
-        self.assertIn("CLUSTER BOOTSTRAP MAJORITY shows a plan", refusal(first, "CLUSTER", "BOOTSTRAP", "COMMIT"))
+        first, *_ = self.start(self.addresses[:3])
+        self.assertIn("3 of 6 seeds do not answer", raw_reply(first, "CLUSTER", "BOOTSTRAP", "COMMIT", "MAJORITY"))
+        self.start(self.addresses[3:4])
+        self.assertIn("CLUSTER BOOTSTRAP MAJORITY shows a plan", raw_reply(first, "CLUSTER", "BOOTSTRAP", "COMMIT"))
         self.assertIn("have agreed", redis_cli("-p", first.port, "cluster", "bootstrap", "commit", "majority"))
         wait_until(lambda: info(first)["cluster_state"] == "ok", 15, "four nodes to serve")
-        self.start(self.places[4:])
+        self.start(self.addresses[4:])
         self.wait_formed()
 
-    def test_mistakes_are_told(self):
+    def test_invalid_arguments_return_errors(self):
         self.prepare(1, is_named=False)
-        node, = self.start(self.places)
-        for words, told in ((), "No seeds are configured"), (("SEEDS",), "is not host:port"), (("SHARDS", "0"), "from 1 to 256"), \
+        node, = self.start(self.addresses)
+        for words, error in ((), "No seeds are configured"), (("SEEDS",), "is not host:port"), (("SHARDS", "0"), "from 1 to 256"), \
                            (("SEEDS", "h:60000"), "has no bus port"), (("DRYRUN", "COMMIT"), "syntax error"), \
                            (("SEEDS", node.address, f"localhost:{node.port}"), "the same node id answers"), \
                            (("SHARDS", "2", "SEEDS", node.address), "cannot form 2 shards from 1 seeds"):
-            self.assertIn(told, refusal(node, "CLUSTER", "BOOTSTRAP", *words))
-        self.assertIn("is not host:port", refusal(node, "CONFIG", "SET", "cluster-seeds", "a:1 a"))
+            self.assertIn(error, raw_reply(node, "CLUSTER", "BOOTSTRAP", *words))
+        self.assertIn("is not host:port", raw_reply(node, "CONFIG", "SET", "cluster-seeds", "a:1 a"))
 
     def test_a_dry_run_joins_nothing(self):
         self.prepare(3)
-        first, *_ = self.start(self.places)
+        first, *_ = self.start(self.addresses)
         self.wait_formed(replicas=0)
         del self.cluster.options["cluster-seeds"]
         late, = self.start([(HOSTS[0], *free_ports(1))])
@@ -331,7 +331,7 @@ class ByHand(Forming):
         self.assertNotIn("form", (late.folder / "nodes.conf").read_text())
         self.assertEqual(["3", "1"], [info(each)["cluster_known_nodes"] for each in (first, late)])
         late.ask("CLUSTER", "BOOTSTRAP", "COMMIT", "SEEDS", *self.seeds)
-        wait_until(lambda: late.info("replication")["role"] == "slave", 15, "it to follow")
+        wait_until(lambda: late.info("replication")["role"] == "slave", 15, "the node to become a replica")
 
 
 if __name__ == "__main__":

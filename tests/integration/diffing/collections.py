@@ -1,12 +1,12 @@
-"""Commands of hashes, sets, lists and sorted sets.
+"""Generates hash, set, list and sorted set commands.
 
-What chance decides is only asked for where both servers have to come to the same: SPOP takes all there is.
+Writes with random results are generated only in forms that leave both servers with the same data. For example, SPOP pops all members.
 """
 
 from .grammar import (floating, integer, key, lifetime, many, maybe, one, pattern, small, some, value,
                       words)
 
-# Few, so that they meet; numbers and texts, short and beyond what is kept packed.
+# The pool is small so that commands use the same members. It has integers and strings below and above the listpack limit.
 MEMBERS = [b"a", b"b", b"c", b"d", b"1", b"2", b"3", b"-7", b"300", b"70000", b"5000000000", b"01", b"", b"x" * 30,
            b"y" * 70, b"\x00\xff", b"3.5", b"zz", b"aa", b"ab"]
 
@@ -30,13 +30,13 @@ def key_count(random):
     return [random.choice([b"1", b"1", b"2", b"2", b"3", b"0", b"-1", b"abc"])]
 
 
-# Never one that waits: nobody would serve it.
+# These timeouts are short or invalid, because no other client would unblock the command.
 NO_WAIT = one(b"0.001", b"0.01", b"-1", b"abc", b"1e400", b"nan")
 END = one("LEFT", "RIGHT", "LEFT", "RIGHT", b"up")
 SCAN_REST = some(words("MATCH", pattern), words("COUNT", one(b"0", b"-1", b"abc", b"100000")), "NOSUCH")
 SCAN_ALL = words(one(b"0", b"0", b"abc"), "COUNT", b"100000", SCAN_REST)
 
-# Never far below zero: both would tell for minutes.
+# There is no large valid negative count, because both servers would take minutes to send the reply.
 RANDOM_COUNT = one(b"0", b"100", b"-5", b"-1", b"abc", b"9223372036854775807", b"-9223372036854775808")
 
 HASHES = [
@@ -101,8 +101,8 @@ SCORE_END = one(score, score, b"(1", b"(5", b"-inf", b"+inf", b"", b"(")
 NAME_END = one(b"-", b"+", b"[a", b"(b", b"[c", b"[", b"(", b"a", b"[zz")
 LIMIT = maybe(0.4, "LIMIT", one(b"0", b"1", b"-1", integer), one(b"-1", b"2", b"0", integer))
 WITH_SCORES = maybe(0.4, "WITHSCORES")
-PUT_TOGETHER = some(words("WEIGHTS", many(1, 3, one(score, b"2", b"0.5"))),
-                    words("AGGREGATE", one("SUM", "MIN", "MAX", b"avg")), "NOSUCH")
+COMBINE_OPTIONS = some(words("WEIGHTS", many(1, 3, one(score, b"2", b"0.5"))),
+                       words("AGGREGATE", one("SUM", "MIN", "MAX", b"avg")), "NOSUCH")
 
 ZSETS = [
     (6, "ZADD", key, many(1, 4, score, member)),
@@ -127,15 +127,15 @@ ZSETS = [
     (1, one("BZPOPMIN", "BZPOPMAX"), many(1, 3, key), NO_WAIT),
     (1, "BZMPOP", NO_WAIT, key_count, many(1, 3, key), one("MIN", "MAX"), maybe(0.4, "COUNT", count)),
     (2, "ZRANDMEMBER", key, maybe(0.7, RANDOM_COUNT, maybe(0.5, "WITHSCORES"))),
-    (3, one("ZUNION", "ZINTER"), key_count, many(1, 3, key), PUT_TOGETHER, WITH_SCORES),
-    (3, one("ZUNIONSTORE", "ZINTERSTORE"), key, key_count, many(1, 3, key), PUT_TOGETHER),
+    (3, one("ZUNION", "ZINTER"), key_count, many(1, 3, key), COMBINE_OPTIONS, WITH_SCORES),
+    (3, one("ZUNIONSTORE", "ZINTERSTORE"), key, key_count, many(1, 3, key), COMBINE_OPTIONS),
     (1, "ZDIFF", key_count, many(1, 3, key), WITH_SCORES),
     (1, "ZDIFFSTORE", key, key_count, many(1, 3, key)),
     (1, "ZINTERCARD", key_count, many(1, 3, key), maybe(0.4, "LIMIT", one(b"0", b"1", b"-1", b"abc"))),
     (1, "ZSCAN", key, SCAN_ALL),
 ]
 
-# Names have an order only where all scores are equal, so these keep to a key of their own.
+# Lexicographic ranges are defined only if all scores are equal, so these commands use a separate key.
 NAMES = [
     (2, "ZADD", b"names", many(1, 8, b"0", member)),
     (1, "ZREM", b"names", many(1, 3, member)),
@@ -145,6 +145,6 @@ NAMES = [
     (1, "ZREMRANGEBYLEX", b"names", NAME_END, NAME_END),
 ]
 
-# Where all types meet: what a key holds changes now and then.
+# These commands apply to all types, and let a key change its type from time to time.
 MEETINGS = [(2, "DEL", many(1, 3, key)), (1, "TYPE", key), (2, "OBJECT", "ENCODING", key), (1, "EXPIRE", key, lifetime),
             (1, "COPY", key, key, maybe(0.5, "REPLACE")), (1, "RENAME", key, key)]

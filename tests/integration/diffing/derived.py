@@ -1,5 +1,4 @@
-"""Commands that see more in a value than its type says: bits of strings, HyperLogLogs, places in sorted sets, and
-SORT."""
+"""Generates commands that build on the basic types: bitmaps, HyperLogLogs, geospatial indexes and SORT."""
 
 from .grammar import integer, key, many, maybe, one, pattern, small, some, value, words
 
@@ -8,11 +7,11 @@ HLL_KEYS = [b"{h}1", b"{h}1", b"{h}2", b"{h}3"]
 GEO_KEYS = [b"{g}1", b"{g}1", b"{g}2"]
 
 
-def own(keys):
+def mostly_from(keys):
     return lambda random: [random.choice(keys)] if random.random() < 0.93 else key(random)
 
 
-BITS_KEY = own(BIT_KEYS)
+BITS_KEY = mostly_from(BIT_KEYS)
 OFFSET = one(small, b"0", b"7", b"8", b"63", b"64", b"500", b"1000", b"-1", b"abc", b"4294967296", b"")
 BIT = one(b"0", b"1", b"0", b"1", b"2", b"abc")
 UNIT = maybe(0.5, one("BYTE", "BIT", "BIT", b"word"))
@@ -23,7 +22,7 @@ NUMBER = one(small, small, b"100", b"-100", b"255", b"-129", integer)
 
 
 def number_to_set(random):
-    """Not the least of all, which redis saturates to a narrow field's greatest (docs/reference/differences.md)."""
+    """Avoids INT64_MIN, which Redis saturates to the maximum of a narrow field (docs/reference/differences.md)."""
     return [b"%d" % -2**62 if word == b"%d" % -2**63 else word for word in NUMBER(random)]
 
 
@@ -54,7 +53,7 @@ BITMAPS = [
     (1, "DEL", BITS_KEY),
 ]
 
-HLL_KEY = own(HLL_KEYS)
+HLL_KEY = mostly_from(HLL_KEYS)
 
 
 def element(random):
@@ -72,10 +71,10 @@ HYPERLOGLOGS = [
     (1, "DEL", HLL_KEY),
 ]
 
-GEO_KEY = own(GEO_KEYS)
+GEO_KEY = mostly_from(GEO_KEYS)
 
 
-def place(random):
+def coordinates(random):
     form = random.random()
     if form < 0.5:
         return [b"%.6f" % random.uniform(13, 16), b"%.6f" % random.uniform(37, 39)]
@@ -88,34 +87,34 @@ def place(random):
 TOWN = one(*(b"p%d" % number for number in range(30)))
 LENGTH = one(b"100", b"500", b"0", b"1", b"50000", b"20000", b"7", b"-1", b"abc", b"1e2")
 MEASURE = one("km", "km", "km", "m", "mi", "ft", b"ly")
-CENTRE = one(words("FROMMEMBER", TOWN), words("FROMLONLAT", place))
+CENTRE = one(words("FROMMEMBER", TOWN), words("FROMLONLAT", coordinates))
 SHAPE = one(words("BYRADIUS", LENGTH, MEASURE), words("BYBOX", LENGTH, LENGTH, MEASURE))
 ORDER = one("ASC", "DESC")
 GEO_COUNT = words("COUNT", one(b"1", b"3", b"100", b"0", b"abc"), maybe(0.3, "ANY"))
 WITH = some("WITHDIST", "WITHCOORD", "WITHHASH")
 
 PLACES = [
-    (8, "GEOADD", GEO_KEY, maybe(0.3, one("NX", "XX", "CH")), many(1, 3, place, TOWN)),
-    (1, "GEOADD", GEO_KEY, maybe(0.5, one("NX", "XX", "CH")), many(4, 20, place, TOWN)),
+    (8, "GEOADD", GEO_KEY, maybe(0.3, one("NX", "XX", "CH")), many(1, 3, coordinates, TOWN)),
+    (1, "GEOADD", GEO_KEY, maybe(0.5, one("NX", "XX", "CH")), many(4, 20, coordinates, TOWN)),
     (2, one("GEOPOS", "GEOHASH"), GEO_KEY, many(1, 3, TOWN)),
     (2, "GEODIST", GEO_KEY, TOWN, TOWN, maybe(0.6, MEASURE)),
     (8, "GEOSEARCH", GEO_KEY, CENTRE, SHAPE, WITH, maybe(0.4, ORDER), maybe(0.3, GEO_COUNT)),
     (1, "GEOSEARCH", GEO_KEY, some(CENTRE, CENTRE, SHAPE, SHAPE, GEO_COUNT, "ANY", "STOREDIST", "NOSUCH")),
     (2, "GEOSEARCHSTORE", GEO_KEY, GEO_KEY, CENTRE, SHAPE, maybe(0.4, GEO_COUNT), maybe(0.3, "STOREDIST")),
-    (3, one("GEORADIUS", "GEORADIUS_RO"), GEO_KEY, place, LENGTH, MEASURE, WITH, maybe(0.4, ORDER), maybe(0.3, GEO_COUNT)),
+    (3, one("GEORADIUS", "GEORADIUS_RO"), GEO_KEY, coordinates, LENGTH, MEASURE, WITH, maybe(0.4, ORDER), maybe(0.3, GEO_COUNT)),
     (3, one("GEORADIUSBYMEMBER", "GEORADIUSBYMEMBER_RO"), GEO_KEY, TOWN, LENGTH, MEASURE, WITH, maybe(0.4, ORDER)),
-    (2, "GEORADIUS", GEO_KEY, place, LENGTH, MEASURE, one("STORE", "STOREDIST"), GEO_KEY),
+    (2, "GEORADIUS", GEO_KEY, coordinates, LENGTH, MEASURE, one("STORE", "STOREDIST"), GEO_KEY),
     (1, "ZRANGE", GEO_KEY, b"0", b"-1", "WITHSCORES"),
     (1, "DEL", GEO_KEY),
 ]
 
-# Redis takes an old ERANGE for an error of its own where it reads an element as a number (may_differ.py), so only
-# lists of whole numbers are sorted as such, and nothing of it is stored. And where several elements are equal chance decides: no words lie behind BY.
+# Redis mistakes a stale ERANGE for a parse error when it converts an element to a number (may_differ.py), so numeric sorts use
+# lists of integers and never STORE. The order of equal elements is unspecified, so BY patterns refer only to numbers.
 SORT_PATTERN = one(b"w*", b"w*", b"h*->f", b"plain")
 SORT_LIMIT = maybe(0.4, "LIMIT", small, small)
 SORT_GETS = many(0, 2, "GET", one(SORT_PATTERN, b"#", b"nosuch*", pattern))
 SORT_ORDER = maybe(0.5, one("ASC", "DESC"))
-# The locale compares up to a zero byte.
+# There is no NUL byte here, because locale comparison stops at the first one.
 TEXT = one(small, b"", b"a", b"b", b"B", b"ab", b"a b", b"\xff", b"\xc3\xa9", b"x" * 70, b"1.5", b"zz")
 BY_NUMBER = words(b"{o}list", SORT_ORDER, maybe(0.5, "BY", SORT_PATTERN), SORT_LIMIT, SORT_GETS)
 BY_TEXT = words(one(b"{o}list", b"{o}mixed", b"{o}set", b"{o}zset"), "ALPHA", SORT_ORDER, SORT_LIMIT, SORT_GETS)

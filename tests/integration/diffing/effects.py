@@ -1,28 +1,27 @@
-"""The replication streams of Skein and redis-server in a form in which they can be compared."""
+"""Normalizes the replication streams of Skein and redis-server so that they can be compared."""
 
 import re
 
-# What may differ in the two streams, all of it:
-#  1. moments of expiry that were told as a span, by the time between the two servers' clocks;
-#  2. the case of names and words, and the words that chose whether to write at all (NX, XX, GT, LT): redis-server
-#     hands them on in some forms and not in others;
-#  3. where SELECT stands, inside a group or before it: what counts is the database each command meets;
-#  4. the DEL of a key whose time was over, found by a write: redis-server groups it with the write and sends it
-#     even when the write replaces the key anyhow;
-#  5. keys that expire on their own go in any order (where a test says so);
-#  6. PING, which comes by the clock;
-#  7. scores, weights and coordinates that later servers refuse (`0x10`, a blank in front): Skein sends them in decimal.
-# `canonical` brings both to one form; 1 and 7 are left to `same_command`.
+# The two streams may differ only in these ways:
+#  1. Expiry times computed from a relative TTL differ, because the servers run the command at different times.
+#  2. Command names and options may differ in case. redis-server propagates NX, XX, GT and LT only in some forms.
+#  3. SELECT may be inside or before a transaction. Only the database that each command runs in is compared.
+#  4. When a write finds an expired key, redis-server wraps the DEL and the write in a transaction, and sends the DEL
+#     even if the write overwrites the key.
+#  5. Actively expired keys may be deleted in any order, if the test allows it.
+#  6. PING is sent on a timer.
+#  7. Skein rewrites scores, weights and coordinates that newer servers reject (`0x10`, a leading space) in decimal.
+# `canonical` normalizes a stream, and `same_command` handles 1 and 7.
 MOMENT_TOLERANCE_MS = 5000
 CONDITIONS = {b"NX", b"XX", b"GT", b"LT"}
 WITHOUT_DATABASE = {b"REPLCONF", b"FLUSHALL", b"SWAPDB"}
-# Where the keys stand that a command replaces whatever they held.
+# These are the argument positions of the keys that each command overwrites.
 REPLACED = {b"SET": slice(1, 2), b"SETEX": slice(1, 2), b"PSETEX": slice(1, 2), b"MSET": slice(1, None, 2),
             b"RENAME": slice(2, 3)}
 
 
 def canonical(stream):
-    """The stream as pairs (database, words), with pairs (None, [b"MULTI"]) and (None, [b"EXEC"]) around groups."""
+    """Returns (database, arguments) pairs, with (None, [b"MULTI"]) and (None, [b"EXEC"]) around transactions."""
     database, group, flat = None, None, []
     for words in stream:
         name = words[0].upper()
@@ -31,20 +30,20 @@ def canonical(stream):
         elif name == b"MULTI":
             group = []
         elif name == b"EXEC":
-            flat += regrouped(group)
+            flat += normalize_transaction(group)
             group = None
         elif name != b"PING":
             words = [name, *words[1:]]
             if name in (b"SET", b"PEXPIREAT"):
-                # As a dict's keys: of KEEPTTL KEEPTTL one counts.
+                # dict.fromkeys removes repeated options, such as KEEPTTL KEEPTTL.
                 words = words[:3] + list(dict.fromkeys(each.upper() for each in words[3:] if each.upper() not in CONDITIONS))
             entry = (None if name in WITHOUT_DATABASE else database, words)
             (flat if group is None else group).append(entry)
     return without_needless_deletes(flat)
 
 
-def regrouped(group):
-    """A write behind the DELs of what it found expired is no group."""
+def normalize_transaction(group):
+    """Omits MULTI and EXEC if the transaction is a single write preceded by the DELs of expired keys."""
     deletes = next((number for number, (_, words) in enumerate(group) if words[0] != b"DEL"), len(group))
     if len(group) - deletes <= 1:
         return group
@@ -55,15 +54,15 @@ def without_needless_deletes(entries):
     kept = []
     for number, (database, words) in enumerate(entries):
         if words[0] == b"DEL" and len(words) == 2:
-            behind, write = next(((other, later) for other, later in entries[number + 1:] if later[0] != b"DEL"), (None, [b""]))
-            if behind == database and write[0] in REPLACED and words[1] in write[REPLACED[write[0]]]:
+            write_database, write = next(((other, later) for other, later in entries[number + 1:] if later[0] != b"DEL"), (None, [b""]))
+            if write_database == database and write[0] in REPLACED and words[1] in write[REPLACED[write[0]]]:
                 continue
         kept.append((database, words))
     return kept
 
 
 def is_decimal_for(word, odd):
-    """Whether `odd` is a number that is not to be handed on as it is, and `word` has its value."""
+    """Returns whether `odd` is a number that must be rewritten for propagation, and `word` has the same value."""
     if word.startswith(b"(") and odd.startswith(b"("):
         word, odd = word[1:], odd[1:]
     if re.fullmatch(rb"[^\0- xX]+", odd):

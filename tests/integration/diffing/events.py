@@ -1,27 +1,27 @@
-"""What keyspace notifications tell of a step, on both servers."""
+"""Collects the keyspace notifications that a test step causes on both servers."""
 
 from testbed.resp import Closed, Connection, parse_reply, request_bytes
 
-# Every letter.
+# These flags enable every event class.
 ALL = "AKEnm"
 
 
 class Ears:
-    """A client of each server that hears of everything that happens to keys, in order."""
+    """Holds one client per server that subscribes to all keyspace notifications."""
 
     def __init__(self, servers):
         self.servers = servers
-        self.ears = []
+        self.subscribers = []
         self.open()
 
     def open(self):
         self.close()
-        self.ears = [Connection(server.port, server.host) for server in self.servers]
-        for ear in self.ears:
-            ear.request("AUTH", "sesame")
-        self.have_all_told(self.ears)
-        for ear in self.ears:
-            ear.request("PSUBSCRIBE", "__key*")
+        self.subscribers = [Connection(server.port, server.host) for server in self.servers]
+        for subscriber in self.subscribers:
+            subscriber.request("AUTH", "sesame")
+        self.have_all_told(self.subscribers)
+        for subscriber in self.subscribers:
+            subscriber.request("PSUBSCRIBE", "__key*")
 
     @staticmethod
     def have_all_told(sides):
@@ -29,30 +29,30 @@ class Ears:
             side.request("CONFIG", "SET", "notify-keyspace-events", ALL)
 
     def close(self):
-        for ear in self.ears:
-            ear.close()
+        for subscriber in self.subscribers:
+            subscriber.close()
 
     def hear(self, sides):
-        """What has been told since the last time: a list for each server. `sides` publish where it ends."""
+        """Returns a list of events per server since the last call. The connections in `sides` publish the end marker."""
         for side in sides:
             side.send(request_bytes("PUBLISH", "__key-end", "x"))
         for side in sides:
             side.read_reply()
         try:
-            return [self._until_end(ear) for ear in self.ears]
-        except Closed:  # CLIENT KILL means it as well
+            return [self._until_end(subscriber) for subscriber in self.subscribers]
+        except Closed:  # CLIENT KILL also disconnects the subscribers.
             self.open()
             return [[], []]
 
     @staticmethod
-    def _until_end(ear):
-        heard = []
+    def _until_end(subscriber):
+        received = []
         while True:
-            _, parts = parse_reply(ear.read_reply())
+            _, parts = parse_reply(subscriber.read_reply())
             channel, message = parts[2][1], parts[3][1]
             if channel == b"__key-end":
-                return heard
-            heard.append((channel, message))
+                return received
+            received.append((channel, message))
 
 
 def without(name, events):
@@ -64,10 +64,10 @@ def has_expired(events):
 
 
 def all_expired(events):
-    """Whether all of it is about keys found expired: that they were, and that who looked for them missed them."""
-    told = [_key_and_event(*event) for event in events]
-    expired = {key for key, event in told if event == b"expired"}
-    return all(key in expired and event in (b"expired", b"keymiss") for key, event in told)
+    """Returns whether all events are `expired` events, or `keymiss` events for the same keys."""
+    parsed = [_key_and_event(*event) for event in events]
+    expired = {key for key, event in parsed if event == b"expired"}
+    return all(key in expired and event in (b"expired", b"keymiss") for key, event in parsed)
 
 
 def _key_and_event(channel, message):

@@ -1,7 +1,7 @@
-"""What clients that cache are told of keys (CLIENT TRACKING), on both servers.
+"""Compares the CLIENT TRACKING invalidation messages of both servers.
 
-A server tells them unasked, before or behind a reply, so it is compared by client and by step,
-not by its place among the replies.
+A server may push an invalidation before or after a reply, so messages are compared per client and step, not by their position
+among the replies.
 """
 
 import select
@@ -10,15 +10,15 @@ import time
 from testbed.resp import Closed, Connection, parse_reply, reply_end
 
 BROKEN = b">2\r\n$21\r\ntracking-redir-broken\r\n"
-NEWS = (b">2\r\n$10\r\ninvalidate\r\n", BROKEN, b"*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n")
-# How long one server may tell later than the other.
-PATIENCE = 3.0
+PUSH_PREFIXES = (b">2\r\n$10\r\ninvalidate\r\n", BROKEN, b"*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n")
+# One server may send a message this many seconds later than the other.
+MAX_DELAY = 3.0
 
 
 class CachingConnection(Connection):
-    """Keeps what it is told of keys apart from the replies.
+    """Separates invalidation messages from replies.
 
-    It may stand inside one: redis does not put off what a client is told instead of another.
+    A message may appear in the middle of a reply, because Redis does not defer messages to a REDIRECT target.
     """
 
     def __init__(self, server, timeout=20.0):
@@ -29,21 +29,21 @@ class CachingConnection(Connection):
         reply = b""
         while not reply:
             reply = super().read_reply()
-            for news in NEWS:
-                while (start := reply.find(news)) >= 0:
+            for prefix in PUSH_PREFIXES:
+                while (start := reply.find(prefix)) >= 0:
                     end = reply_end(reply, start)
                     self.told.append(reply[start:end])
                     reply = reply[:start] + reply[end:]
         return reply
 
-    def sort_out(self):
-        """Moves what came behind the last reply to what was told."""
-        while self.data.startswith(NEWS) and (end := reply_end(self.data)) is not None:
+    def extract_invalidations(self):
+        """Moves the invalidations that arrived after the last reply to `told`."""
+        while self.data.startswith(PUSH_PREFIXES) and (end := reply_end(self.data)) is not None:
             self.told.append(bytes(self.data[:end]))
             del self.data[:end]
 
-    def hear(self):
-        """Takes what has come, of which there has to be some; false where the server has closed."""
+    def receive_available(self):
+        """Reads from the socket, which must be readable. Returns False if the server has closed the connection."""
         try:
             self._receive()
         except Closed:
@@ -66,7 +66,7 @@ def inbox(connection):
 
 
 class Caches:
-    """Clients of each server that are told of all keys, of some, and what others have sent on to them."""
+    """Holds three clients per server: one tracks all keys, one tracks some prefixes, and one is a REDIRECT target."""
 
     LISTENERS = (listener_to_all, listener_to_some, inbox)
 
@@ -94,44 +94,44 @@ class Caches:
                 connection.close()
 
     def difference(self, clients, in_one_turn):
-        """Who of them and of `clients`, pairs of connections by name, was not told the same since the last time.
+        """Returns the first client that got different invalidations from the two servers since the last call, with its messages.
 
-        Both servers have to be done with what they were asked.
+        `clients` maps names to additional pairs of connections. Both servers must have finished their commands.
         """
         pairs = {begin.__name__: pair for begin, pair in self.listeners.items()} | clients
         connections = [connection for pair in pairs.values() for connection in pair]
         if not in_one_turn:
             self._catch_up()
-        closed = self._hear(connections, 0)
+        closed = self._poll(connections, 0)
         found = self._first_difference(pairs, closed, in_one_turn)
-        give_up_at = time.monotonic() + PATIENCE
+        give_up_at = time.monotonic() + MAX_DELAY
         while found and time.monotonic() < give_up_at:
-            closed |= self._hear([each for each in connections if each not in closed], 0.05)
+            closed |= self._poll([each for each in connections if each not in closed], 0.05)
             found = self._first_difference(pairs, closed, in_one_turn)
         for connection in connections:
             connection.told.clear()
-        if closed:  # CLIENT KILL means them as well
+        if closed:  # CLIENT KILL also disconnects the tracking clients.
             self.open([begin for begin, pair in self.listeners.items() if not closed.isdisjoint(pair)])
         return found
 
     def _catch_up(self):
-        """Many messages are on their way for a while, and half of them may look like the other server's half."""
+        """Drains pending messages with a PING, because two incomplete sets of messages could look equal."""
         for pair in self.listeners.values():
             for connection in pair:
                 try:
                     connection.request("PING")
                 except (Closed, OSError):
-                    pass  # as will be seen
+                    pass  # `_poll` detects the closed connection.
 
     @staticmethod
-    def _hear(connections, patience):
-        """Those that the server has closed."""
+    def _poll(connections, max_wait):
+        """Reads pending messages, and returns the connections that the server has closed."""
         by_socket = {connection.socket: connection for connection in connections}
-        ready, _, _ = select.select(by_socket, [], [], patience)
-        closed = {by_socket[socket] for socket in ready if not by_socket[socket].hear()}
+        ready, _, _ = select.select(by_socket, [], [], max_wait)
+        closed = {by_socket[socket] for socket in ready if not by_socket[socket].receive_available()}
         for connection in connections:
             if connection.data:
-                connection.sort_out()
+                connection.extract_invalidations()
         return closed
 
     @staticmethod
@@ -140,27 +140,29 @@ class Caches:
             ours, theirs = (list(connection.told) for connection in pair)
             if ours == theirs or not closed.isdisjoint(pair):
                 continue
-            if meaning(ours, in_one_turn) != meaning(theirs, in_one_turn):
+            if normalize_messages(ours, in_one_turn) != normalize_messages(theirs, in_one_turn):
                 return name, ours, theirs
         return None
 
 
-def meaning(told, in_one_turn):
-    """Messages without their order.
+def normalize_messages(told, in_one_turn):
+    """Returns the messages in a form that ignores their order.
 
-    Of prefixes a client is told once a turn, and how many turns a pipeline takes is chance: then it is only
-    what was told, not how often.
+    BCAST invalidations are sent once per event loop iteration, and a pipeline takes an unpredictable number of iterations.
+    Unless `in_one_turn` is set, the result therefore also ignores how often a key was invalidated.
     """
     if in_one_turn:
-        return sorted(map(without_chance, told))
+        return sorted(map(normalize_message, told))
     subjects = set()
-    for message in map(without_chance, told):
-        subjects.update([message] if message in NEWS else [key for _, key in parse_reply(message)[1][-1][1]])
+    for message in map(normalize_message, told):
+        subjects.update([message] if message in PUSH_PREFIXES else [key for _, key in parse_reply(message)[1][-1][1]])
     return subjects
 
 
-def without_chance(message):
-    """Who the broken link led to is an id. That all keys are gone redis says in the protocol of who tracks them,
-    whatever the one speaks who is told instead."""
-    head = next(each for each in NEWS if message.startswith(each))
+def normalize_message(message):
+    """Strips the client ID from tracking-redir-broken, and the null from a flush invalidation.
+
+    Redis encodes that null in the tracking client's protocol, even if the REDIRECT target uses another one.
+    """
+    head = next(each for each in PUSH_PREFIXES if message.startswith(each))
     return head if head == BROKEN or message[len(head):] in (b"_\r\n", b"$-1\r\n") else message

@@ -1,7 +1,7 @@
-"""Commands that came after 7.0, for a comparison with the servers that have them (families/new_commands_test.py).
+"""Generates commands added after Redis 7.0, for comparison with servers that have them (families/new_commands_test.py).
 
-Rows are those of commands.py. `ROWS` has them by family; `is_comparable` leaves out calls at which a real server is
-at fault or the families disagree, and `may_differ_from` says which different replies mean the same.
+Rows have the format of commands.py, and `ROWS` has one list for Redis and one for Valkey. `is_comparable` excludes commands
+that hit a bug in those servers or on which they disagree. `may_differ_from` accepts replies that differ but are equivalent.
 """
 
 import hashlib
@@ -10,7 +10,7 @@ from .expiring_fields import FIELD_COMMANDS, FIELD_ROWS, are_near_times, is_fiel
 from .grammar import key, lifetime, many, maybe, moment, one, pattern, some, value, words
 from .may_differ import may_differ
 
-# Few values, so that conditions are met; with their digests.
+# Maps values to their digests. There are few values so that conditions often match.
 DIGESTS = {b"": b"2d06800538d394c2", b"3": b"7324dc1e7e9474f0", b"abc": b"78af5f94892f3950"}
 TEXT = one(*DIGESTS, *DIGESTS, b"03", value)
 DIGEST = one(*DIGESTS.values(), *DIGESTS.values(), DIGESTS[b"abc"].upper(), b"z" * 16, b"0" * 15, b"0" * 17, b"")
@@ -23,12 +23,12 @@ SCRIPTS = {hashlib.sha1(text).hexdigest().encode(): text
 
 def counted_pairs(random):
     count = random.randint(1, 4)
-    told = b"%d" % count if random.random() < 0.9 else random.choice([b"0", b"-1", b"5", b"abc", b"2147483648"])
-    return [told, *many(count, count, key, TEXT)(random)]
+    numkeys = b"%d" % count if random.random() < 0.9 else random.choice([b"0", b"-1", b"5", b"abc", b"2147483648"])
+    return [numkeys, *many(count, count, key, TEXT)(random)]
 
 
-# What makes keys for the new commands to meet, and shows what they have done.
-COMPANY = [
+# These commands create keys for the new commands, and read back the results.
+SUPPORTING_ROWS = [
     (6, "SET", key, TEXT),
     (1, "RPUSH", key, b"x"),
     (1, "APPEND", key, b""),
@@ -37,7 +37,7 @@ COMPANY = [
     (2, "DEL", key),
 ]
 BOTH = [
-    *COMPANY,
+    *SUPPORTING_ROWS,
     *FIELD_ROWS,
     (6, "MSETEX", counted_pairs, some("NX", "XX", EXPIRY, EXPIRY, "GET")),
     (1, "CLIENT", "SETINFO", one("LIB-NAME", "LIB-VER", b"nosuch"), one(b"lib(x_v1.2)", b"", b"a b", b"\n", b"\xff")),
@@ -67,7 +67,7 @@ VALKEY_READS = [
     (0.5, "SCRIPT", one(words("LOAD", one(*SCRIPTS.values())), "FLUSH")),
     (1, "SCRIPT", "SHOW", one(*SCRIPTS, *(name.upper() for name in SCRIPTS), b"0" * 40, b"abc", b"")),
 ]
-# Of these Valkey's errors have texts of their own, and ours are Redis's.
+# Valkey has its own error messages for these commands. Skein uses those of Redis.
 WORDED_BY_REDIS = {b"MSETEX"} | FIELD_COMMANDS
 
 
@@ -79,9 +79,9 @@ def is_comparable(family, command):
         # It only creates data for ZSCAN. Valkey refuses some forms of numbers that Redis accepts.
         return all(score in SCORES for score in command[2::2])
     if upper[0] == b"COMMAND":
-        return len(command) > 3  # 7.0 wants an argument behind the name
+        return len(command) > 3  # Redis 7.0 requires an argument after the command name.
     if family == "redis" and upper[0] == b"SET" and b"GET" in upper[3:]:
-        # With GET it answers a digest of another length twice: with the value, and with the error.
+        # With GET and a digest of the wrong length, Redis sends two replies: the value and an error.
         return all(len(digest) == 16 for word, digest in zip(upper[3:], upper[4:]) if word in (b"IFDEQ", b"IFDNE"))
     return True
 

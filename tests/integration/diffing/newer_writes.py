@@ -14,11 +14,11 @@ from .streams import CONSUMER, COUNT, FIELDS, GROUP, any_id, new_id, stream
 REFERENCES = one("KEEPREF", "DELREF", "ACKED", "ACKED")
 PRODUCER = one(words("IDMPAUTO", one(b"p", b"q")), words("IDMP", one(b"p", b"q"), one(b"1", b"2", b"3")))
 TRIM = one(words("MAXLEN", maybe(0.3, b"~"), one(b"0", b"3", b"8", b"20")), words("MINID", maybe(0.3, b"~"), any_id))
-CLOCKED_STREAM = b"{s}clocked"  # its ids are the time, which the few that others are given would never pass
+CLOCKED_STREAM = b"{s}clocked"  # This stream has time-based IDs, which the small explicit IDs of the others would never exceed.
 
 
 def counted(word, *parts):
-    """The word, a count, and so many times the parts."""
+    """Generates the keyword, a count, and that many repetitions of the parts."""
     def make(random):
         count = random.randint(1, 4)
         return [word, b"%d" % count, *many(count, count, *parts)(random)]
@@ -47,7 +47,7 @@ def polygon(random):
     return [b"%d" % count, *many(count, count, near_place)(random)]
 
 
-PLACE_WRITES = [
+GEO_WRITES = [
     (8, "GEOADD", GEO_KEY, many(3, 6, near_place, TOWN)),
     (8, "GEOSEARCHSTORE", b"{g}found", GEO_KEY, "BYPOLYGON", polygon, maybe(0.4, ORDER), maybe(0.4, GEO_COUNT),
      maybe(0.3, "STOREDIST")),
@@ -55,7 +55,7 @@ PLACE_WRITES = [
 
 HASH = one(b"{h}a", b"{h}b")
 FIELD = one(b"f", b"g", b"h", b"1")
-# Some of them end while the test runs.
+# Some of these TTLs expire while the test runs.
 SOON = one(b"0", b"1", b"5", b"100000000")
 FIELD_EXPIRY = one(EXPIRY, words("PX", SOON), words("PX", b"100000000"))
 HASH_WRITES = [
@@ -74,7 +74,7 @@ HASH_WRITES = [
 SOURCE = one(b"{z}a", b"{z}b", b"{z}set")
 LIBRARY = b"#!lua name=%s\nredis.register_function('%s', function(keys) return redis.call('incr', keys[1]) end)"
 LIBRARIES = [LIBRARY % (b"one", b"f"), LIBRARY % (b"two", b"g"), (LIBRARY % (b"two", b"g")).replace(b"redis.", b"server.")]
-# By the group of commands.py that they join.
+# Each key names the group in commands.py that the rows extend.
 NEWER_WRITES = {
     "strings": [
         *(row for rows in ROWS.values() for row in rows if row[1] not in ("CLIENT", "COMMAND")),
@@ -94,7 +94,7 @@ NEWER_WRITES = {
     ],
     "streams": STREAM_WRITES,
     "bitmaps": [(10, "BITOP", one("DIFF", "DIFF1", "ANDOR", "ONE"), BITS_KEY, many(1, 4, BITS_KEY))],
-    "geo": PLACE_WRITES,
+    "geo": GEO_WRITES,
 }
 
 # There is no subnormal number here, because after parsing one, Redis 7.0 fails every numeric SORT.

@@ -1,4 +1,4 @@
-"""Lua scripts from a grammar: ones whose replies two servers have to agree on, and ones that mean harm."""
+"""Generates Lua scripts from a grammar: scripts whose replies are compared between servers, and malicious scripts."""
 
 from .collections import HASHES, LISTS, SETS, ZSETS
 from .commands import STRINGS, random_command
@@ -18,12 +18,12 @@ JSON_PIECES = ['{', '}', '[', ']', ':', ',', '"a"', '"b"', '1', '-2.5', '1e3', '
                'null', 'nul', ' ', '"\\u00e9"', '"\\ud83d\\ude00"', '"\\ud83d"', '"\\u12"', '"\\x"', '"a\\n\\/"', '"', '\0', '.5',
                '{"a":[1,2,{"b":null}]}', '[[],{}]', '123456789012345678']
 FORMAT_PIECES = [*"bBhHlLTiIfdxsc<> !", "i1", "i3", "I2", "i8", "I16", "i33", "c0", "c2", "!4", "!3", "q"]
-# Their replies depend on chance, on time or on the order of a table; or redis fails an assertion when a script calls them.
+# These commands' replies depend on randomness, time or hash table order, or they fail an assertion in Redis when a script calls them.
 UNCOMPARED = {name.encode() for name in MAY_DIFFER} | {b"XINFO", b"XCLAIM", b"XAUTOCLAIM", b"OBJECT"}
 # Scripts may use these commands and this option since Redis 7.2 and 7.4. Redis 7.0 refuses them.
 BLOCKING = {b"BLPOP", b"BRPOP", b"BRPOPLPUSH", b"BLMOVE", b"BZPOPMIN", b"BZPOPMAX", b"BLOCK"}
 
-# Any value as text, with the keys of tables in order.
+# This Lua code formats any value as text, with table keys sorted.
 SHOW = """local function show(v, depth)
   if type(v) == 'function' or type(v) == 'userdata' then return type(v) end
   if type(v) ~= 'table' then return type(v) .. ':' .. tostring(v) end
@@ -54,7 +54,7 @@ class Grammar:
         return quoted(self.pick(TEXTS))
 
     def name(self):
-        """A key of a table. Longer ones are hashed otherwise by redis's Lua, and so are walked in another order."""
+        """Returns a table key of at most 31 bytes. Redis's Lua hashes longer keys differently, which changes the iteration order."""
         return quoted(self.pick(TEXTS)[:31])
 
     def number(self):
@@ -72,7 +72,7 @@ class Grammar:
         return self.pick(plain + tables * 2 if depth > 0 else plain)()
 
     def typed(self, depth=2):
-        """What the conversion to a reply gives a meaning."""
+        """Returns an expression that the Lua-to-RESP conversion treats specially."""
         def inner():
             return self.typed(depth - 1) if depth > 0 else self.value(1)
         return self.pick([
@@ -93,7 +93,7 @@ class Grammar:
         return quoted(self.several(item, 0, 4, ""))
 
     def arguments(self, *makers):
-        """Now and then too few, or of another type."""
+        """Returns an argument list that sometimes is too short or has a wrong type."""
         words = [make() if self.random.random() < 0.95 else self.value(0) for make in makers]
         return ", ".join(words[:self.random.randint(0, len(words))] if self.random.random() < 0.25 else words)
 
@@ -119,7 +119,7 @@ class Grammar:
         def elements():
             return "{" + self.several(self.pick([self.text, self.number, lambda: self.value(0)]), 0, self.pick([5, 40])) + "}"
         call = self.pick([
-            # No large number as the place: both servers would move two billion elements.
+            # The position is never large, because both servers would shift two billion elements.
             lambda: f"table.insert(t, {self.pick([self.small] * 9 + [self.text])()}{self.pick([', ' + self.value()] * 4 + [''])})",
             lambda: f"table.remove(t, {self.small()})",
             lambda: "table.remove(t)",
@@ -185,7 +185,7 @@ class Grammar:
                 return f"redis.{self.pick(['call', 'pcall', 'pcall'])}({', '.join(map(quoted, words))})"
 
     def compared(self):
-        """The body of a script or function."""
+        """Returns the body of a script or function whose reply must be the same on both servers."""
         protocol = self.pick(["", "", "redis.setresp(3) "])
         kind = self.random.random()
         if kind < 0.15:
@@ -198,9 +198,9 @@ class Grammar:
         return f"{SHOW}return all({call()})"
 
     def hostile(self):
-        """Any library function with anything, in any wrapping. It may run for ever, and ask for any amount of memory."""
-        def thing():
-            return self.pick([self.value, self.value, self.pattern, function, lambda: self.pick(HOSTILE_THINGS)])()
+        """Returns a script that calls library functions with arbitrary arguments. It may run forever or allocate without limit."""
+        def argument():
+            return self.pick([self.value, self.value, self.pattern, function, lambda: self.pick(HOSTILE_VALUES)])()
 
         def function():
             return self.pick(FUNCTIONS)
@@ -208,7 +208,7 @@ class Grammar:
         def call():
             return self.pick(["{0}({1})", "pcall({0}, {1})", "xpcall(function() return {0}({1}) end, {2})",
                               "coroutine.resume(coroutine.create(function() return {0}({1}) end))",
-                              "('ab'):gsub('.', function() return {0}({1}) end)"]).format(function(), self.several(thing, 1, 4), thing())
+                              "('ab'):gsub('.', function() return {0}({1}) end)"]).format(function(), self.several(argument, 1, 4), argument())
         script = HOSTILE_LOCALS + f"return {self.several(call, 1, 3)}"
         if self.random.random() < 0.05:
             at = self.random.randrange(len(script))
@@ -234,7 +234,7 @@ local function deep(n) local t = {} for i = 1, n do t = {t} end return t end
 local function again() return 1 + again() end
 local sly = setmetatable({}, {__index = error, __newindex = error, __call = error, __tostring = error, __lt = error, __mode = 'kv'})
 """
-HOSTILE_THINGS = ["ring", "sly", "_G", "redis", "getmetatable('')", "again", "deep(300)", "deep(9000)", "0/0", "1/0", "-2^63", "2^31 - 1",
+HOSTILE_VALUES = ["ring", "sly", "_G", "redis", "getmetatable('')", "again", "deep(300)", "deep(9000)", "0/0", "1/0", "-2^63", "2^31 - 1",
                   "-2^31", "cjson.null", "('['):rep(9000)", "('\\145'):rep(9000)", "('a?'):rep(5000)", "('('):rep(40)", "('x'):rep(70000)",
                   "'\\221\\255\\255\\255\\255'", "'c2147483647'", "'i0'", "'%99999d'", "string.dump(deep)", "{[2^31] = 1}",
                   "{err = ring}", "{map = ring}", "'get'", "'eval'", "'stop'", "'setpause'", "coroutine.create(again)"]

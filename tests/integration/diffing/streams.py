@@ -1,12 +1,12 @@
-"""Commands of streams and their groups.
+"""Generates stream and consumer group commands.
 
-Ids are given, as those that a server makes are the time. The same few ids, groups and consumers come again, so that
-entries are read, claimed and acknowledged.
+IDs are explicit, because auto-generated IDs depend on the clock. A few IDs, groups and consumers are reused, so that entries
+are read, claimed and acknowledged.
 """
 
 from .grammar import key, lifetime, many, maybe, one, small, some, value, words
 
-# Mostly keys of their own: where all types meet nothing would live long enough to be read.
+# Streams mostly use separate keys, because commands of other types would overwrite them before they are read.
 STREAM_KEYS = [b"{s}1", b"{s}1", b"{s}1", b"{s}2"]
 IDS = [b"0", b"0-0", b"0-1", b"1", b"1-1", b"2-5", b"3", b"5-5", b"7-0", b"12-3", b"20-1",
        b"18446744073709551615", b"18446744073709551615-18446744073709551615"]
@@ -25,12 +25,12 @@ def entry_id(random):
 
 
 def given_id(random):
-    """For XADD, which would make one of the time where others refuse."""
+    """Returns an ID for XADD. It avoids `*`, for which XADD would generate a time-based ID."""
     return [b"1-*" if name == b"*" else name for name in entry_id(random)]
 
 
 def new_id(random):
-    """Grows over a run, so that it is greater than the last one more often than not."""
+    """Returns an ID that increases during a run, so that it is usually greater than the stream's last ID."""
     new_id.last += random.choice([0, 0, 1, 1, 1, 2])
     return [b"%d-%s" % (new_id.last, random.choice([b"*", b"*", b"0", b"1", b"5"]))]
 
@@ -39,7 +39,7 @@ new_id.last = 1
 
 
 def any_id(random):
-    """One that may be there."""
+    """Returns an ID that may exist in the stream."""
     if random.random() < 0.3:
         return entry_id(random)
     return [b"%d-%d" % (max(0, new_id.last - random.randrange(12)), random.choice([0, 0, 1, 5]))]

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""TLS between servers, beside redis-server: replicas, Sentinels, clusters, and a cluster that is moved to it and back."""
+"""Tests TLS between Skein and Redis replicas, Sentinels and cluster nodes, and switching a live cluster to TLS and back."""
 
 import contextlib
 import logging
@@ -32,9 +32,9 @@ def is_linked(replica):
 
 
 def plain_bus_answers(server):
-    with bus.BusSocket(server) as stranger, contextlib.suppress(ConnectionResetError):
-        stranger.send(bus.packet(bus.PING, "a" * 40))
-        return stranger.receive() is not None
+    with bus.BusSocket(server) as untrusted, contextlib.suppress(ConnectionResetError):
+        untrusted.send(bus.packet(bus.PING, "a" * 40))
+        return untrusted.receive() is not None
     return False
 
 
@@ -59,25 +59,25 @@ class Replicas(unittest.TestCase):
                 self.assertEqual(primary.ask("DEBUG", "DIGEST"), replica.ask("DEBUG", "DIGEST"))
                 self.assertIn(f"port={replica.port},", primary.info("replication")["slave0"])
 
-    def test_a_replica_says_why_it_has_no_link(self):
-        for of_primary, of_replica, told in (
+    def test_replica_logs_why_its_tls_handshake_failed(self):
+        for of_primary, of_replica, reason in (
                 ({}, {"identity": home().issue().trusting(Authority("elsewhere")), "tls_auth_clients": "no"}, "issued by 'CN=home'"),
                 ({}, dict(zip(("tls_client_cert_file", "tls_client_key_file"), Authority("elsewhere").issue().directives.values())),
                  "alert unknown ca"),
                 ({"identity": home().issue(hosts="IP:192.0.2.1")}, {"tls_verify_host": "yes"}, "IP address mismatch")):
-            with self.subTest(told):
+            with self.subTest(reason):
                 primary = self.start(**of_primary)
                 replica = self.start(replicaof=[primary.host, primary.port], **of_replica)
-                wait_until(lambda each=replica, text=told: text in each.log(), 15, told)
+                wait_until(lambda each=replica, text=reason: text in each.log(), 15, reason)
                 self.assertFalse(is_linked(replica))
 
-    def test_names_are_judged_on_request_only(self):
+    def test_host_is_verified_only_with_tls_verify_host(self):
         for hosts, verifies in (("IP:192.0.2.1", "no"), ("IP:127.0.0.1", "yes")):
             primary = self.start(identity=home().issue(hosts=hosts))
             replica = self.start(replicaof=[primary.host, primary.port], tls_verify_host=verifies)
             wait_until(lambda each=replica: is_linked(each), 20, "the link")
 
-    def test_sentinels_of_both_kinds_fail_over(self):
+    def test_mixed_skein_and_redis_sentinels_fail_over(self):
         primary = self.start()
         replica = self.start(replicaof=[primary.host, primary.port])
         wait_until(lambda: is_linked(replica), 20, "the link")
@@ -91,14 +91,14 @@ class Replicas(unittest.TestCase):
             sentinels[-1].tls = usual().context()
             self.addCleanup(sentinels[-1].stop)
             sentinels[-1].start()
-        wait_until(lambda: all_say(sentinels, num_other_sentinels="2", num_slaves="1"), 30, "all to know each other")
+        wait_until(lambda: all_say(sentinels, num_other_sentinels="2", num_slaves="1"), 30, "Sentinel discovery")
         primary.kill()
         wait_until(lambda: all_say(sentinels, port=str(replica.port)), 60, "the failover")
         self.assertEqual("master", replica.info("replication")["role"])
 
 
-class BesideRedis(unittest.TestCase):
-    def test_a_cluster_of_both(self):
+class MixedWithRedis(unittest.TestCase):
+    def test_mixed_cluster_serves_clients_reshards_and_fails_over(self):
         with TlsCluster([SKEIN, REDIS, SKEIN, REDIS, SKEIN, REDIS]) as cluster:
             cluster.create()
             cluster.wait_replicated()
@@ -120,7 +120,7 @@ class BesideRedis(unittest.TestCase):
             self.assertFalse(plain_bus_answers(first))
             gone, written = own_id(first), int(first.info("replication")["master_repl_offset"])
             replica = next(server for server in cluster.servers if nodes(first)[own_id(server)]["master"] == gone)
-            wait_until(lambda: int(replica.info("replication")["master_repl_offset"]) >= written, 15, "the replica to have all")
+            wait_until(lambda: int(replica.info("replication")["master_repl_offset"]) >= written, 15, "the replica to catch up")
             first.kill()
             wait_until(lambda: not nodes(second)[gone]["slots"], 60, "the failover")
             first.start()
@@ -129,28 +129,28 @@ class BesideRedis(unittest.TestCase):
             self.assertEqual([b"%d" % number for number in range(2000)], [client.get(f"k{number}") for number in range(2000)])
 
 
-class Mistakes(unittest.TestCase):
+class Misconfiguration(unittest.TestCase):
     @staticmethod
     def node(options):
         port = free_port()
         shared = {"tls_port": port, "tls_share_port": "yes"} if "tls_cluster" in options else {}
         return Server(port=port, cluster_enabled="yes", **options, **shared)
 
-    def test_the_doctor_of_a_newcomer_says_why_it_is_refused(self):
+    def test_doctor_on_a_joining_node_reports_why_it_is_rejected(self):
         secret = {"cluster_secret": "the-secret-of-the-bus"}
         tls = usual().directives | {"tls_cluster": "yes"}
-        stranger = Authority("elsewhere").issue().trusting(home()).directives | {"tls_cluster": "yes"}
-        for ours, theirs, told in (({}, tls, "accepts only TLS"), (tls, {}, "check that its port uses TLS"), (stranger, tls, "unknown ca"),
-                                   ({}, secret, "this node has none"), (secret, {}, "so it probably has none"),
-                                   ({"cluster_secret": "a-mistyped-secret"}, secret, "rejects this node's cluster-secret")):
-            with self.subTest(told), self.node(ours) as newcomer, self.node(theirs) as member:
+        untrusted = Authority("elsewhere").issue().trusting(home()).directives | {"tls_cluster": "yes"}
+        for ours, theirs, reason in (({}, tls, "accepts only TLS"), (tls, {}, "check that its port uses TLS"), (untrusted, tls, "unknown ca"),
+                                     ({}, secret, "this node has none"), (secret, {}, "so it probably has none"),
+                                     ({"cluster_secret": "a-mistyped-secret"}, secret, "rejects this node's cluster-secret")):
+            with self.subTest(reason), self.node(ours) as newcomer, self.node(theirs) as member:
                 newcomer.ask("CLUSTER", "MEET", member.host, member.port)
-                wait_until(lambda text=told: text in findings(newcomer).get("kShutOut", {}).get("text", ""), 20, told)
+                wait_until(lambda text=reason: text in findings(newcomer).get("kShutOut", {}).get("text", ""), 20, reason)
                 self.assertEqual("kShutOut", next(iter(findings(newcomer))))
                 self.assertFalse({"kShutOut", "kCallRefused"} & set(findings(member)))
 
 
-class Moving(unittest.TestCase):
+class SwitchingToTls(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(**usual().directives)
         self.addCleanup(self.cluster.stop)
@@ -158,7 +158,7 @@ class Moving(unittest.TestCase):
         self.cluster.wait_replicated()
         self.servers = self.cluster.servers
 
-    def test_each_client_is_told_the_ports_of_its_kind(self):
+    def test_tls_clients_get_tls_ports_and_plaintext_clients_get_plaintext_ports(self):
         tls_ports = [free_port() for _ in self.servers]
         for server, port in zip(self.servers, tls_ports):
             server.ask("CONFIG", "SET", "tls-port", port)
@@ -170,7 +170,7 @@ class Moving(unittest.TestCase):
                 self.assertEqual(b"-MOVED 12182 127.0.0.1:%d\r\n" % ports[2], client.request("GET", "foo"))
             self.assertIn(b"$4\r\nport\r\n:%d\r\n$8\r\ntls-port\r\n:%d\r\n" % (self.servers[1].port, tls_ports[1]),
                           plain.request("CLUSTER", "SHARDS"))
-        # The bus is plain, and MIGRATE is named a TLS port, in a transaction too.
+        # MIGRATE to a TLS port works while the bus is plaintext, including inside a transaction.
         first.ask("MSET", "{b}1", "x", "{b}2", "y")
         self.servers[1].ask("CLUSTER", "SETSLOT", 3300, "IMPORTING", own_id(first))
         with first.connect() as client:
@@ -183,19 +183,19 @@ class Moving(unittest.TestCase):
         with Connection(tls_ports[0], tls=usual().context()) as encrypted:
             wait_until(lambda: encrypted.request("GET", "foo") == b"-MOVED 12182 127.0.0.1:443\r\n", 20, "the announced port")
 
-    def move(self, write_on, *words):
+    def config_set_all(self, write_on, *words):
         for server in self.servers:
             server.ask("CONFIG", "SET", *(server.port if word == "own" else word for word in words))
             write_on()
         self.cluster.wait_replicated()
 
-    def test_a_node_that_has_missed_a_step_calls_with_tls_when_it_is_asked(self):
-        self.move(lambda: None, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
+    def test_node_with_tls_cluster_off_connects_with_tls_when_peers_require_it(self):
+        self.config_set_all(lambda: None, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
         late, away = self.servers[2], self.servers[5]
         away.kill()
         for server in self.servers[:5]:
             server.ask("CONFIG", "SET", "tls-cluster", "yes")
-        wait_until(lambda: away.address in findings(late)["kPlainBusAccepted"]["cure"], 30, "the member that is away to be named")
+        wait_until(lambda: away.address in findings(late)["kPlainBusAccepted"]["cure"], 30, "DOCTOR to name the killed node")
         for server in self.servers[:5]:
             server.ask("CONFIG", "SET", "tls-cluster-accept-plain", "no")
         late.ask("CONFIG", "SET", "tls-cluster", "no")
@@ -206,21 +206,21 @@ class Moving(unittest.TestCase):
         self.assertEqual(b"OK", late.ask("SET", "foo", "v"))
         self.assertNotIn("kShutOut", findings(late))
 
-    def test_to_tls_and_back_under_writers(self):
+    def test_switch_to_tls_and_back_under_write_load(self):
         syncs = [server.info("stats")["sync_full"] for server in self.servers]
         with unharmed(self, self.cluster) as write_on:
-            self.move(write_on, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
-            self.move(write_on, "tls-cluster", "yes", "tls-replication", "yes")
+            self.config_set_all(write_on, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
+            self.config_set_all(write_on, "tls-cluster", "yes", "tls-replication", "yes")
             wait_until(lambda: all("safe now" in findings(server)["kPlainBusAccepted"]["cure"] for server in self.servers),
-                       20, "the last plain link to go")
-            self.move(write_on, "tls-cluster-accept-plain", "no")
+                       20, "the last plaintext link to close")
+            self.config_set_all(write_on, "tls-cluster-accept-plain", "no")
             self.assertFalse(plain_bus_answers(self.servers[0]))
             wait_until(lambda: all(row["link"] == "connected" for server in self.servers for row in nodes(server).values()),
-                       20, "all links")
+                       20, "all bus links to connect")
             self.assertEqual("OK\n", redis_cli(*usual().cli_words, "-c", "-p", self.servers[0].port, "set", "foo", "v"))
-            self.move(write_on, "tls-cluster-accept-plain", "yes")
-            self.move(write_on, "tls-cluster", "no", "tls-replication", "no")
-            self.move(write_on, "tls-port", "0")
+            self.config_set_all(write_on, "tls-cluster-accept-plain", "yes")
+            self.config_set_all(write_on, "tls-cluster", "no", "tls-replication", "no")
+            self.config_set_all(write_on, "tls-port", "0")
             self.assertTrue(plain_bus_answers(self.servers[0]))
         self.assertEqual(syncs, [server.info("stats")["sync_full"] for server in self.servers])
         self.assertEqual(6, sum(int(server.info("stats")["sync_partial_ok"]) for server in self.servers))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Clients over TLS: who is let in, what is refused and how it is told, and certificates that are replaced."""
+"""Tests TLS clients: authentication, error reporting and certificate reloading."""
 
 import os
 import random
@@ -47,35 +47,35 @@ class Clients(TlsCase):
                              ssl_ca_certs=usual().trusted)
         self.addCleanup(client.close)
         self.assertEqual(b"v", client.get("k"))
-        facts = server.info()
-        self.assertEqual(str(server.port), facts["tcp_port"])
-        self.assertEqual(usual().serial, facts["tls_server_cert_serial"])
-        self.assertAlmostEqual(365 * 86400, int(facts["tls_server_cert_expires_in_seconds"]), delta=3600)
+        fields = server.info()
+        self.assertEqual(str(server.port), fields["tcp_port"])
+        self.assertEqual(usual().serial, fields["tls_server_cert_serial"])
+        self.assertAlmostEqual(365 * 86400, int(fields["tls_server_cert_expires_in_seconds"]), delta=3600)
 
-    def test_values_of_every_size_around_a_record(self):
+    def test_value_sizes_around_tls_record_boundaries(self):
         server = self.start()
-        chance = random.Random(1)
+        rng = random.Random(1)
         sizes = [0, 1, *(edge + step for edge in (1 << 14, 1 << 15, 1 << 16) for step in range(-40, 8, 3)), 1 << 20, 9_000_001]
         for version in VERSIONS:
             with Connection(server.port, tls=usual().context(version=version)) as client:
                 for size in sizes:
-                    value = chance.randbytes(size)
+                    value = rng.randbytes(size)
                     client.ask("SET", "k", value)
                     self.assertTrue(value == client.ask("GET", "k"), size)
 
-    def test_a_client_that_reads_late_gets_everything_and_then_the_end(self):
+    def test_slow_reader_gets_all_replies_and_a_clean_tls_shutdown(self):
         server = self.start()
         values = [random.Random(size).randbytes(size) for size in (10, 5000, 20_000, 300_000)]
         with server.connect() as client:
             for number, value in enumerate(values):
                 client.ask("SET", number, value)
             client.send(b"".join(request_bytes("GET", number % 4) for number in range(200)) + request_bytes("QUIT"))
-            wait_until(lambda: b" omem=0 " not in server.ask("CLIENT", "LIST").splitlines()[0], 10, "replies to wait")
+            wait_until(lambda: b" omem=0 " not in server.ask("CLIENT", "LIST").splitlines()[0], 10, "replies to be buffered")
             client.socket.suppress_ragged_eofs = False
             wanted = b"".join(b"$%d\r\n%s\r\n" % (len(value), value) for value in values) * 50 + b"+OK\r\n"
             self.assertTrue(wanted == client.read_until_closed())
 
-    def test_requests_in_more_records_than_one_read_opens(self):
+    def test_pipeline_with_more_records_than_one_read_decrypts(self):
         server = self.start()
         with server.connect() as client:
             client.send(request_bytes("BLPOP", "list", 0))
@@ -85,7 +85,7 @@ class Clients(TlsCase):
             client.read_reply()
             self.assertEqual([b":%d\r\n" % n for n in range(1, 3001)], [client.read_reply() for _ in range(3000)])
 
-    def test_many_that_are_ready_together_also_with_full_sockets(self):
+    def test_many_clients_ready_at_once_and_subscribers_with_full_sockets(self):
         server = self.start()
         clients = [server.connect() for _ in range(40)]
         values = [random.Random(number).randbytes(number * 110) for number in range(len(clients))]
@@ -108,21 +108,21 @@ class Clients(TlsCase):
         for client in clients[:4]:
             self.assertTrue(all(client.read_reply().endswith(message + b"\r\n") for message in messages))
 
-    def test_who_has_to_show_a_certificate(self):
+    def test_tls_auth_clients_decides_whether_a_certificate_is_required(self):
         server = self.start()
-        stranger = Authority("elsewhere").issue("stranger").trusting(home())
+        untrusted = Authority("elsewhere").issue("stranger").trusting(home())
         for setting, wanted in (("yes", [True, False, False]), ("optional", [True, True, False]), ("no", [True, True, True])):
             server.ask("CONFIG", "SET", "tls-auth-clients", setting)
             for version in VERSIONS:
-                contexts = (usual().context(True, version), usual().context(False, version), stranger.context(True, version))
+                contexts = (usual().context(True, version), usual().context(False, version), untrusted.context(True, version))
                 self.assertEqual(wanted, [self.is_served(server, each) for each in contexts], (setting, version))
 
-    def test_refused_certificates_are_named(self):
-        for identity, told in ((home().issue("late", days=-1), "certificate has expired (certificate of 'CN=late'"),
-                               (Authority("elsewhere").issue("stranger").trusting(home()), "issued by 'CN=elsewhere'")):
+    def test_rejected_certificates_are_logged(self):
+        for identity, logged in ((home().issue("late", days=-1), "certificate has expired (certificate of 'CN=late'"),
+                                 (Authority("elsewhere").issue("stranger").trusting(home()), "issued by 'CN=elsewhere'")):
             server = self.start()
             self.assertFalse(self.is_served(server, identity.context()))
-            self.wait_logged(server, told)
+            self.wait_logged(server, logged)
             self.assertEqual("1", server.info("stats")["tls_handshakes_failed"])
 
     def test_a_plain_client_is_closed_and_the_log_says_why(self):
@@ -130,7 +130,7 @@ class Clients(TlsCase):
         self.assertFalse(self.is_served(server, None))
         self.wait_logged(server, "a port that accepts only TLS")
 
-    def test_one_port_for_both(self):
+    def test_tls_share_port_serves_tls_and_plaintext(self):
         server = Server(**usual().directives).start()
         self.addCleanup(server.stop)
         self.assertFalse(self.is_served(server, usual().context()))
@@ -142,7 +142,7 @@ class Clients(TlsCase):
         server.ask("CONFIG", "SET", "port", 0)
         self.assertEqual([False, True], [self.is_served(server, each) for each in (None, usual().context())])
 
-    def test_one_client_too_many_is_told_why(self):
+    def test_client_over_maxclients_gets_the_error_reply(self):
         server = self.start()
         with server.connect() as only:
             only.ask("CONFIG", "SET", "maxclients", 1)
@@ -173,7 +173,7 @@ class Clients(TlsCase):
         with server.connect() as client:
             self.assertEqual("ECDHE-ECDSA-AES128-GCM-SHA256", client.socket.cipher()[0])
 
-    def test_whose_order_of_ciphers_counts(self):
+    def test_tls_prefer_server_ciphers_selects_the_cipher_order(self):
         ciphers = ["ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-AES256-GCM-SHA384"]
         server = self.start(tls_ciphers=":".join(ciphers))
         context = usual().context(version=ssl.TLSVersion.TLSv1_2)
@@ -196,7 +196,7 @@ class Clients(TlsCase):
             for version in VERSIONS:
                 self.assertEqual(setting == "yes", self.resumes(usual().context(version=version), server.port, server.port))
 
-    def test_a_session_without_a_certificate_does_not_open_the_bus(self):
+    def test_session_without_a_certificate_cannot_be_resumed_on_the_bus(self):
         server = self.start(tls_auth_clients="no", tls_cluster="yes", cluster_enabled="yes")
         context = usual().context(shows_certificate=False, version=ssl.TLSVersion.TLSv1_2)
         self.assertTrue(self.resumes(context, server.port, server.port))
@@ -205,15 +205,15 @@ class Clients(TlsCase):
 
 
 class Files(TlsCase):
-    def test_bad_files_are_named_with_the_reason(self):
+    def test_invalid_files_and_settings_are_rejected_with_a_reason(self):
         running = self.start()
         other, locked = home().issue(), home().issue(password="open sesame")
-        cut = running.folder / "cut.crt"
-        cut.write_text(usual().certificate.read_text()[:300])
+        truncated = running.folder / "cut.crt"
+        truncated.write_text(usual().certificate.read_text()[:300])
         for given, reason in (
                 ({"tls-cert-file": "/nosuch.crt"}, "tls-cert-file /nosuch.crt: No such file or directory"),
                 ({"tls-cert-file": usual().key}, f"tls-cert-file {usual().key}: the file contains no PEM certificate"),
-                ({"tls-cert-file": cut}, f"tls-cert-file {cut}: a certificate is corrupt or truncated"),
+                ({"tls-cert-file": truncated}, f"tls-cert-file {truncated}: a certificate is corrupt or truncated"),
                 ({"tls-cert-file": "/dev/zero"}, "larger than 16 MiB"),
                 ({"tls-cert-file": ""}, "No tls-cert-file configured"),
                 ({"tls-key-file": other.key}, f"tls-key-file {other.key}: the key does not match tls-cert-file"),
@@ -237,7 +237,7 @@ class Files(TlsCase):
                 self.assertIn(reason, str(refusal.exception))
                 self.assertEqual(before, running.ask("CONFIG", "GET", "tls-*"))
 
-    def test_a_key_with_a_password_and_a_folder_of_authorities(self):
+    def test_encrypted_key_and_ca_directory(self):
         folder = home().folder / "trusted"
         folder.mkdir()
         shutil.copy(home().certificate, folder)
@@ -259,7 +259,7 @@ class Files(TlsCase):
             self.assertTrue(self.is_served(server, authority.issue().trusting(home()).context()))
         self.assertFalse(self.is_served(server, Authority("third").issue().trusting(home()).context()))
 
-    def test_a_port_that_is_taken_leaves_the_old_one(self):
+    def test_old_tls_port_stays_open_if_the_new_one_is_in_use(self):
         server = self.start()
         with Server() as other, self.assertRaisesRegex(AssertionError, "Unable to listen on this port"):
             server.ask("CONFIG", "SET", "tls-port", other.port)
@@ -267,7 +267,7 @@ class Files(TlsCase):
         server.ask("CONFIG", "SET", "tls-port", port)
         self.assertEqual([False, True], [self.is_served(server, server.tls, each) for each in (server.port, port)])
 
-    def test_the_doctor_names_what_peers_will_refuse(self):
+    def test_doctor_reports_certificates_that_peers_will_reject(self):
         server = self.start(identity=home().issue(usage="serverAuth"), tls_replication="yes")
         self.assertIn("does not allow client authentication", server.log())
         self.assertEqual(["kCertificateCannotCall"], list(findings(server)))
@@ -281,17 +281,17 @@ class Renewal(TlsCase):
     def setUp(self):
         self.own = home().issue()
 
-    def put(self, identity, parts=("certificate", "key")):
+    def install(self, identity, parts=("certificate", "key")):
         for part in parts:
             shutil.copy(getattr(identity, part), self.own.key.with_suffix(".new"))
             os.replace(self.own.key.with_suffix(".new"), getattr(self.own, part))
 
     @staticmethod
-    def shown(server):
+    def served_serial(server):
         with server.connect() as client:
             return client.socket.getpeercert()["serialNumber"]
 
-    def test_under_load_no_connection_is_dropped(self):
+    def test_reload_under_load_drops_no_connection(self):
         server = self.start(identity=self.own, tls_auto_reload_interval=0)
         stop, counts = threading.Event(), []
 
@@ -309,43 +309,43 @@ class Renewal(TlsCase):
         self.addCleanup(stop.set)
         for number in range(6):
             renewed = home().issue()
-            self.put(renewed)
+            self.install(renewed)
             if number % 2:
                 server.signal(signal.SIGHUP)
             else:
                 server.ask("CONFIG", "SET", "tls-cert-file", self.own.certificate)
-            wait_until(lambda serial=renewed.serial: self.shown(server) == serial, 10, "the new certificate")
+            wait_until(lambda serial=renewed.serial: self.served_serial(server) == serial, 10, "the new certificate")
         stop.set()
         for thread in threads:
             thread.join()
         self.assertEqual((4, sum(counts)), (len(counts), int(server.ask("GET", "n"))))
 
-    def test_a_pair_is_taken_by_itself_once_it_fits(self):
+    def test_auto_reload_waits_until_certificate_and_key_match(self):
         server = self.start(identity=self.own, tls_auto_reload_interval=1)
         first, renewed = self.own.serial, home().issue()
-        self.put(renewed, ["certificate"])
+        self.install(renewed, ["certificate"])
         wait_until(lambda: "kCertificatesNotTaken" in findings(server), 10, "the finding")
-        self.assertEqual(first, self.shown(server))
-        self.put(renewed, ["key"])
-        wait_until(lambda: self.shown(server) == renewed.serial, 10, "the new certificate")
+        self.assertEqual(first, self.served_serial(server))
+        self.install(renewed, ["key"])
+        wait_until(lambda: self.served_serial(server) == renewed.serial, 10, "the new certificate")
         self.assertEqual({}, findings(server))
         self.assertEqual(1, server.log().count("the previous certificates stay in use"))
 
-    def test_a_change_that_fails_leaves_the_old_one_though_its_files_are_gone(self):
+    def test_failed_config_set_keeps_the_old_certificate_after_its_file_is_deleted(self):
         server = self.start(identity=self.own)
         first, renewed = self.own.serial, home().issue()
         self.own.certificate.unlink()
         with Server() as other, self.assertRaisesRegex(AssertionError, "Unable to listen"):
             server.ask("CONFIG", "SET", "tls-cert-file", renewed.certificate, "tls-key-file", renewed.key, "tls-port", other.port)
-        self.assertEqual(first, self.shown(server))
+        self.assertEqual(first, self.served_serial(server))
 
-    def test_one_that_has_expired_replaces_none(self):
+    def test_reload_rejects_an_expired_certificate(self):
         server = self.start(identity=self.own)
         first = self.own.serial
-        self.put(home().issue(days=-1))
+        self.install(home().issue(days=-1))
         server.signal(signal.SIGHUP)
         self.wait_logged(server, "the certificate has expired")
-        self.assertEqual(first, self.shown(server))
+        self.assertEqual(first, self.served_serial(server))
 
 
 if __name__ == "__main__":

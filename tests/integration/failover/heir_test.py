@@ -1,10 +1,9 @@
 #!/usr/bin/python3
-"""Whom a replica follows changes: what it may still do, and what becomes of calls that wait.
+"""Tests replicas and blocked clients when a shard's primary changes.
 
-A primary dies, and its heir before the other replica has reached it: that one has all keys and takes
-over. Most primaries come back without their data, which their replicas have. A primary becomes a replica:
-calls that wait for something only a primary can give end with an error, those that were not executed yet
-are judged anew.
+If a new primary fails before the other replica has synced with it, that replica still has all keys and is promoted. If
+primaries restart empty, the data on their replicas survives. When a primary is demoted, clients blocked in WAIT get an error,
+and paused commands are checked again and redirected.
 """
 
 import os
@@ -30,7 +29,7 @@ def read(server, key):
 
 
 def healths(server):
-    """The word for each node that CLUSTER SHARDS shows."""
+    """Returns the `health` field of each node in CLUSTER SHARDS."""
     found = []
     for _, shard in server.ask("CLUSTER", "SHARDS"):
         for _, node in shard[3][1]:
@@ -40,7 +39,7 @@ def healths(server):
 
 
 def key_of(server):
-    """One in the server's first slots."""
+    """Returns a key in the server's first slot range."""
     words = nodes(server)[own_id(server)]["slots"][0].split("-")
     for number in range(10000):
         if int(words[0]) <= server.ask("CLUSTER", "KEYSLOT", f"k{number}") <= int(words[-1]):
@@ -49,7 +48,7 @@ def key_of(server):
 
 
 class LostData(unittest.TestCase):
-    """Three primaries that save nothing, with a replica each."""
+    """Each test has three primaries without persistence, each with one replica."""
 
     def make(self, replica_binary=None, **options):
         binaries = [server_binary()] * 3 + [replica_binary or server_binary()] * 3
@@ -78,29 +77,29 @@ class LostData(unittest.TestCase):
             self.assertIn(b"$4\r\nkept\r\n", [read(server, key) for server in owners], key)
         return owners
 
-    def test_most_primaries_come_back_without_data(self):
+    def test_data_survives_when_most_primaries_restart_empty(self):
         cluster = self.make()
         self.restart_empty(cluster, 2)
         self.assertNotIn(cluster.servers[0], self.check_kept(cluster))
 
-    def test_all_primaries_come_back_without_data(self):
+    def test_data_survives_when_all_primaries_restart_empty(self):
         cluster = self.make()
         self.restart_empty(cluster, 3)
         self.assertEqual(cluster.servers[3:], self.check_kept(cluster))
 
     @unittest.skipUnless(reference_binary(), "no redis-server here")
-    def test_replicas_that_are_redis_servers(self):
+    def test_data_survives_with_redis_replicas(self):
         cluster = self.make(reference_binary())
         self.restart_empty(cluster, 2)
         self.check_kept(cluster)
 
-    def test_replicas_that_may_not_take_over(self):
+    def test_data_survives_with_cluster_replica_no_failover(self):
         cluster = self.make(**{"cluster-replica-no-failover": "yes"})
         self.restart_empty(cluster, 3)
         self.assertEqual(cluster.servers[:3], self.check_kept(cluster))
 
 
-class Heirs(unittest.TestCase):
+class PrimaryChanges(unittest.TestCase):
     def make(self, shards, replicas, timeout=3000):
         cluster = Cluster([server_binary()] * (shards * (1 + replicas)), **{"cluster-node-timeout": timeout,
                                                                           "repl-diskless-sync-delay": 0}).start()
@@ -113,49 +112,49 @@ class Heirs(unittest.TestCase):
             wait_link_up(server)
         return cluster, first, mine
 
-    def test_an_heir_dies_before_it_was_reached(self):
-        cluster, first, (heir, other) = self.make(3, 2)
+    def test_replica_is_promoted_if_the_new_primary_fails_before_they_sync(self):
+        cluster, first, (candidate, other) = self.make(3, 2)
         key = key_of(first)
         first.ask("SET", key, "kept")
-        for replica in (heir, other):
+        for replica in (candidate, other):
             wait_caught_up(first, replica)
         other.ask("CONFIG", "SET", "cluster-replica-no-failover", "yes")
-        # What `other` has no password for.
-        heir.ask("CONFIG", "SET", "requirepass", "secret")
+        # `other` lacks this password, so it cannot sync with the new primary.
+        candidate.ask("CONFIG", "SET", "requirepass", "secret")
         first.kill()
-        wait_until(lambda: any(row["slots"] and heir.address == row["address"] for row in nodes(other).values()), 20,
-                   "the heir to take over")
+        wait_until(lambda: any(row["slots"] and candidate.address == row["address"] for row in nodes(other).values()), 20,
+                   "the candidate to be promoted")
         other.ask("CONFIG", "SET", "cluster-replica-no-failover", "no")
-        wait_until(lambda: "NOAUTH" in other.log() or "Unable to AUTH" in other.log(), 20, "the heir to refuse it")
-        # The word that client libraries look for.
+        wait_until(lambda: "NOAUTH" in other.log() or "Unable to AUTH" in other.log(), 20, "authentication to fail")
+        # Client libraries expect the health value "fail", not "failed".
         wait_until(lambda: "fail" in healths(other) and "failed" not in healths(other))
-        heir.kill()
-        wait_until(lambda: has_slots(other), 20, "the other to take over")
-        wait_until(lambda: read(other, key) == b"$4\r\nkept\r\n", 10, "it to serve what it has")
+        candidate.kill()
+        wait_until(lambda: has_slots(other), 20, "the other replica to be promoted")
+        wait_until(lambda: read(other, key) == b"$4\r\nkept\r\n", 10, "the promoted replica to serve the key")
 
-    def test_a_primary_is_replaced_while_its_data_are_being_loaded(self):
-        cluster, first, (heir, late) = self.make(3, 2)
+    def test_replica_switches_primary_while_loading_a_full_sync(self):
+        cluster, first, (candidate, late) = self.make(3, 2)
         key = key_of(first)
         with first.connect() as client:
             client.request("MULTI")
             for number in range(2000):
                 client.request("SET", key + f"{{{key}}}{number}", "x" * 100)
             client.request("EXEC")
-        wait_caught_up(first, heir)
+        wait_caught_up(first, candidate)
         late.ask("CLUSTER", "RESET", "HARD")
         late.ask("CONFIG", "SET", "key-load-delay", "2000")
         late.ask("CLUSTER", "MEET", first.host, first.port)
-        # It may hear of its own former id, too.
-        wait_until(lambda: set(map(own_id, cluster.servers)) <= set(nodes(late)), 20, "it to know all")
-        wait_until(lambda: late.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "it to follow")
-        wait_until(lambda: late.info("persistence")["loading"] == "1", 20, "the data to be loaded")
-        heir.ask("CLUSTER", "FAILOVER", "TAKEOVER")
-        wait_until(lambda: nodes(late)[own_id(late)]["master"] == own_id(heir), 20, "it to hear of that")
+        # The node may also learn its own former ID from gossip.
+        wait_until(lambda: set(map(own_id, cluster.servers)) <= set(nodes(late)), 20, "the reset node to discover all nodes")
+        wait_until(lambda: late.ask("CLUSTER", "REPLICATE", own_id(first)) == b"OK", 20, "CLUSTER REPLICATE to succeed")
+        wait_until(lambda: late.info("persistence")["loading"] == "1", 20, "loading to start")
+        candidate.ask("CLUSTER", "FAILOVER", "TAKEOVER")
+        wait_until(lambda: nodes(late)[own_id(late)]["master"] == own_id(candidate), 20, "the replica to learn of the failover")
         first.kill()
-        wait_until(lambda: late.info("replication")["master_port"] == str(heir.port), 30, "it to follow the heir")
+        wait_until(lambda: late.info("replication")["master_port"] == str(candidate.port), 30, "the replica to switch primary")
         wait_link_up(late)
 
-    def test_calls_that_wait_when_their_primary_is_demoted(self):
+    def test_demotion_unblocks_wait_and_redirects_paused_writes(self):
         cluster, first, (replica,) = self.make(3, 1)
         key = key_of(first)
         with first.connect() as writer, first.connect() as waiter, first.connect() as paused:

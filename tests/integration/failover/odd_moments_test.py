@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A cluster in odd moments: on its way back to redis-server, at new addresses, new, holding back, with a full disk."""
+"""Tests cluster edge cases: rollback to Redis, address changes, DOCTOR findings, failed saves, SORT and slot state after a crash."""
 
 import concurrent.futures
 import os
@@ -24,7 +24,7 @@ OURS, STOCK = server_binary(), reference_binary()
 
 class ClusterTest(unittest.TestCase):
     def make(self, primaries, replicas=(), **options):
-        """The replicas are the first primary's."""
+        """Creates a cluster in which all replicas belong to the first primary."""
         cluster = Cluster(primaries, **({"repl-diskless-sync-delay": 0} | options)).start()
         self.addCleanup(cluster.stop)
         cluster.create(0)
@@ -41,8 +41,8 @@ class ClusterTest(unittest.TestCase):
         return cluster
 
 
-class GoingBack(ClusterTest):
-    def test_other_shards_serve_while_a_stock_replica_takes_over(self):
+class RollbackToRedis(ClusterTest):
+    def test_other_shards_serve_during_failover_to_a_redis_replica(self):
         cluster = self.make([OURS, STOCK, OURS], [STOCK])
         primary, *others, replica = cluster.servers
         over = threading.Event()
@@ -66,13 +66,13 @@ class GoingBack(ClusterTest):
         self.assertNotIn("Cluster state changed: fail", others[0].log() + others[1].log())
         self.assertEqual(["slave"], nodes(others[0])[own_id(primary)]["flags"])
 
-    def test_the_log_says_to_whom_it_hands_over(self):
+    def test_shutdown_hands_over_to_a_redis_replica(self):
         primary, *_, replica = self.make([OURS] * 3, [STOCK]).servers
         primary.terminate()
         self.assertTrue(has_slots(replica))
         self.assertNotIn("hands over to nobody", primary.log())
 
-    def test_a_member_that_returns_as_redis_server_is_believed_at_once(self):
+    def test_packets_of_a_node_restarted_as_redis_server_are_accepted_at_once(self):
         cluster = self.make([OURS] * 3, [OURS])
         member = cluster.servers[3]
         member.terminate()
@@ -83,7 +83,7 @@ class GoingBack(ClusterTest):
             line = next(line for line in told(server, "NODES").splitlines() if line.startswith(own_id(member)))
             return line.split()[4] == "0" and line.split()[7] == "connected"
 
-        wait_until(lambda: all(map(has_answered, cluster.servers[:3])), 20, "its answers to count")
+        wait_until(lambda: all(map(has_answered, cluster.servers[:3])), 20, "the node's PONGs to be accepted")
         for server in cluster.servers[:3]:
             self.assertNotIn("kPacketDropped", server.log())
 
@@ -101,7 +101,7 @@ class NewAddresses(unittest.TestCase):
                    cluster_node_timeout=3000, cluster_announce_hostname=f"pod-{number}.test") for number in range(3)]
         self.start_at("127.0.2.1", "127.0.2.2", "127.0.2.3")
         self.cluster.create(0)
-        wait_until(lambda: all((each.folder / "nodes.conf").read_text().count(".test") == 3 for each in self.servers), 30, "the names")
+        wait_until(lambda: all((each.folder / "nodes.conf").read_text().count(".test") == 3 for each in self.servers), 30, "the hostnames to be saved")
         for server in self.servers:
             server.terminate()
 
@@ -115,28 +115,28 @@ class NewAddresses(unittest.TestCase):
         def found(server):
             return {row["address"] for row in nodes(server).values() if row["link"] == "connected" and row["flags"] == ["master"]}
 
-        wait_until(lambda: all(found(server) == {each.address for each in servers} for server in servers), 40, "all to be found")
+        wait_until(lambda: all(found(server) == {each.address for each in servers} for server in servers), 40, "all nodes to reconnect")
 
-    def test_all_have_moved(self):
+    def test_nodes_reconnect_by_hostname_after_all_addresses_change(self):
         self.start_at("127.0.3.1", "127.0.3.2", "127.0.3.3")
         self.wait_found(self.servers)
         self.cluster.wait_agreed()
 
-    def test_each_has_the_address_of_another(self):
+    def test_nodes_reconnect_after_swapping_addresses(self):
         self.start_at("127.0.2.2", "127.0.2.3", "127.0.2.1")
         self.wait_found(self.servers)
 
-    def test_a_stranger_behind_a_name_is_not_believed(self):
+    def test_unknown_node_at_a_known_hostname_is_not_accepted(self):
         (self.servers[2].folder / "nodes.conf").unlink()
         self.start_at("127.0.3.1", "127.0.3.2", "127.0.3.3")
         self.wait_found(self.servers[:2])
-        wait_until(lambda: "cluster_stats_messages_ping_received" in told(self.servers[2], "INFO"), 20, "the stranger to be asked")
+        wait_until(lambda: "cluster_stats_messages_ping_received" in told(self.servers[2], "INFO"), 20, "a PING to the unknown node")
         self.assertEqual((3, 1), (len(nodes(self.servers[0])), len(nodes(self.servers[2]))))
         self.assertIn("127.0.2.3", told(self.servers[0], "NODES"))
 
 
 class Doctor(ClusterTest):
-    def test_a_first_copy_under_way_is_no_finding(self):
+    def test_initial_full_sync_causes_no_finding(self):
         cluster = Cluster(**{"repl-diskless-sync-delay": 5}).start()
         self.addCleanup(cluster.stop)
         cluster.create()
@@ -146,64 +146,64 @@ class Doctor(ClusterTest):
             seen.update(name for server in cluster.servers for name in findings(server))
             return all(server.info("replication").get("master_link_status", "up") == "up" for server in cluster.servers)
 
-        wait_until(is_replicated, 30, "the first copies")
+        wait_until(is_replicated, 30, "the initial full syncs")
         is_replicated()
         self.assertEqual(set(), seen)
 
-    def test_a_primary_that_holds_back_tells_one_story(self):
+    def test_restart_guard_is_reported_without_redundant_findings(self):
         cluster = self.make([OURS] * 3, [OURS])
         primary = cluster.servers[0]
         for server in cluster.servers[:3]:
             server.kill()
         primary.start()
-        found = wait_until(lambda: (found := findings(primary)) and "kHoldingBack" in found and found, 20, "it to hold back")
+        found = wait_until(lambda: (found := findings(primary)) and "kHoldingBack" in found and found, 20, "the restart guard")
         self.assertIn("restarted with missing data", found["kStateFail"]["text"])
         self.assertFalse({"kReplicasNotInSync", "kNoWriteLease"} & set(found))
 
 
 class FullDisk(ClusterTest):
     def shard(self):
-        """The primary, the replica that would win by its id and cannot save, the other one."""
+        """Returns the primary, a replica that cannot save but would win the election by node ID, and a healthy replica."""
         cluster = self.make([OURS] * 3, [OURS] * 2, **{"cluster-node-timeout": 2000, "repl-ping-replica-period": 3600})
-        primary, (sick, well) = cluster.servers[0], sorted(cluster.servers[3:], key=own_id)
-        wait_caught_up(primary, sick, well)
-        (sick.folder / "dump.rdb").unlink()
-        (sick.folder / "dump.rdb").mkdir()
-        sick.ask("CONFIG", "SET", "save", "3600 1", "replica-ignore-disk-write-errors", "yes")
-        self.addCleanup(sick.kill)
-        sick.ask("BGSAVE")
-        wait_until(lambda: "kSnapshotsFail" in findings(sick), 20, "the save to fail")
-        return primary, sick, well
+        primary, (failing, healthy) = cluster.servers[0], sorted(cluster.servers[3:], key=own_id)
+        wait_caught_up(primary, failing, healthy)
+        (failing.folder / "dump.rdb").unlink()
+        (failing.folder / "dump.rdb").mkdir()
+        failing.ask("CONFIG", "SET", "save", "3600 1", "replica-ignore-disk-write-errors", "yes")
+        self.addCleanup(failing.kill)
+        failing.ask("BGSAVE")
+        wait_until(lambda: "kSnapshotsFail" in findings(failing), 20, "the save to fail")
+        return primary, failing, healthy
 
     def test_a_healthy_replica_is_elected_first(self):
-        primary, sick, well = self.shard()
+        primary, failing, healthy = self.shard()
         primary.kill()
-        wait_until(lambda: has_slots(sick) or has_slots(well), 30, "an heir")
-        self.assertTrue(has_slots(well))
+        wait_until(lambda: has_slots(failing) or has_slots(healthy), 30, "a replica to be promoted")
+        self.assertTrue(has_slots(healthy))
 
-    def test_and_is_handed_over_to(self):
-        primary, sick, well = self.shard()
+    def test_shutdown_hands_over_to_the_healthy_replica(self):
+        primary, failing, healthy = self.shard()
 
-        def heard():
-            return next(line for line in told(primary, "NODES").splitlines() if line.startswith(own_id(sick))).split()[5]
+        def last_pong_time():
+            return next(line for line in told(primary, "NODES").splitlines() if line.startswith(own_id(failing))).split()[5]
 
         for _ in range(2):
-            before = int(heard())
-            wait_until(lambda before=before: int(heard()) > before + 500, 20, "the primary to hear of it")
+            before = int(last_pong_time())
+            wait_until(lambda before=before: int(last_pong_time()) > before + 500, 20, "another PONG from the failing replica")
         primary.terminate()
-        self.assertTrue(has_slots(well))
+        self.assertTrue(has_slots(healthy))
 
 
 class Sorting(ClusterTest):
-    def test_patterns_that_stay_in_the_slot(self):
+    def test_sort_accepts_only_patterns_in_the_keys_slot(self):
         cluster = self.make([OURS] * 3, [STOCK], **{"enable-debug-command": "yes"})
         primary, other, _, replica = cluster.servers
         tag = "{" + key_of(primary) + "}"
         primary.ask("RPUSH", tag, *range(3000))
         primary.ask("MSET", *(word for number in range(3000) for word in (f"{tag}w{number}", -number)))
-        wish = ("SORT", tag, "BY", f"{tag}w*", "GET", f"{tag}w*", "GET", "#")
-        self.assertEqual([b"-2999", b"2999"], [word for _, word in primary.ask(*wish, "LIMIT", 0, 1)])
-        self.assertEqual(6000, primary.ask(*wish, "STORE", f"{tag}sorted"))
+        command = ("SORT", tag, "BY", f"{tag}w*", "GET", f"{tag}w*", "GET", "#")
+        self.assertEqual([b"-2999", b"2999"], [word for _, word in primary.ask(*command, "LIMIT", 0, 1)])
+        self.assertEqual(6000, primary.ask(*command, "STORE", f"{tag}sorted"))
         wait_caught_up(primary, replica)
         self.assertEqual(primary.ask("DEBUG", "DIGEST"), replica.ask("DEBUG", "DIGEST"))
         with primary.connect() as client:
@@ -212,12 +212,12 @@ class Sorting(ClusterTest):
                     self.assertIn(b"denied in Cluster mode", client.request("SORT", tag, option, pattern), pattern)
             slot = client.ask("CLUSTER", "KEYSLOT", tag)
             client.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", own_id(other))
-            self.assertTrue(client.request(*wish).startswith(b"-TRYAGAIN"))
+            self.assertTrue(client.request(*command).startswith(b"-TRYAGAIN"))
             self.assertEqual(1, len(client.ask("SORT", tag, "GET", "#", "LIMIT", 0, 1)))
 
 
-class Notes(ClusterTest):
-    def test_each_step_of_a_move_survives_a_kill(self):
+class SlotStatePersistence(ClusterTest):
+    def test_each_setslot_step_survives_a_kill(self):
         source, target, _ = self.make([OURS] * 3).servers
         first = int(nodes(source)[own_id(source)]["slots"][0].split("-")[1]) - 200
         for slot in range(first, first + 200, 40):

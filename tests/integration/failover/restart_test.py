@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""A primary that is killed and comes back with the data of its last snapshot, and a cluster of which all members restart.
+"""Tests a killed primary that restarts from its last RDB file, and restarts of a whole cluster.
 
-The primary's replica has seen more than was saved. Should the primary then write as many bytes as were
-lost, offsets are equal and data are not: only a full sync is right.
+The replica has writes that the primary did not save. If the restarted primary then writes as many bytes as it lost, the offsets
+match but the data differs, so a full sync is required.
 """
 
 import os
@@ -26,7 +26,7 @@ def write(server, name, value, count=50):
             client.ask("SET", f"{name}:{number:03}", value)
 
 
-def takes_writes(server):
+def accepts_writes(server):
     with server.connect() as client:
         return client.request("SET", "after:000", "new") == b"+OK\r\n"
 
@@ -36,10 +36,10 @@ def has_slot_of(server, key):
         return client.request("GET", key)[:1] == b"$"
 
 
-def info_of_primary(server):
-    """Its port; "down" where the link to it is."""
-    facts = server.info("replication")
-    return facts.get("master_port") if facts.get("master_link_status", "up") == "up" else "down"
+def primary_port(server):
+    """Returns the port of the server's primary, or "down" if the replication link is down."""
+    fields = server.info("replication")
+    return fields.get("master_port") if fields.get("master_link_status", "up") == "up" else "down"
 
 
 class KilledPrimary(unittest.TestCase):
@@ -49,14 +49,14 @@ class KilledPrimary(unittest.TestCase):
         primary.ask("SAVE")
         write(primary, "after", "old")
         wait_caught_up(primary, replica)
-        # It must not ask before the primary has written as much again.
+        # The replica must not send PSYNC before the restarted primary has reached the same offset again.
         replica.signal(signal.SIGSTOP)
         primary.signal(signal.SIGKILL)
         primary.process.wait(10)
         primary.start()
 
     def check_equal(self, primary, replica):
-        wait_until(lambda: takes_writes(primary), 20, "the primary to take writes")
+        wait_until(lambda: accepts_writes(primary), 20, "the primary to accept writes")
         write(primary, "after", "new")
         replica.signal(signal.SIGCONT)
         wait_link_up(replica)
@@ -65,44 +65,44 @@ class KilledPrimary(unittest.TestCase):
         self.assertEqual(b"new", replica_value(replica))
         self.assertEqual(("1", "0"), (primary.info("stats")["sync_full"], primary.info("stats")["sync_partial_ok"]))
 
-    def test_outside_the_cluster(self):
+    def test_lost_writes_force_a_full_sync_in_standalone_mode(self):
         with Server(server_binary(), **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:
             follow(replica, primary)
             self.kill_and_restart(primary, replica)
             self.check_equal(primary, replica)
 
-    def test_in_the_cluster(self):
+    def test_lost_writes_force_a_full_sync_in_cluster_mode(self):
         options = OPTIONS | {"cluster-enabled": "yes", "cluster-node-timeout": 60000}
         with Server(server_binary(), **options) as primary, Server(server_binary(), **options) as replica:
             primary.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
             replica.ask("CLUSTER", "MEET", primary.host, primary.port)
             wait_until(lambda: info(replica)["cluster_known_nodes"] == "2" and info(replica)["cluster_state"] == "ok",
                        20, "the nodes to know each other")
-            wait_until(lambda: own_id(primary) in replica.ask_text("CLUSTER", "NODES"), 10, "the primary's name")
+            wait_until(lambda: own_id(primary) in replica.ask_text("CLUSTER", "NODES"), 10, "the primary's node ID")
             replica.ask("CLUSTER", "REPLICATE", own_id(primary))
             wait_link_up(replica)
             self.kill_and_restart(primary, replica)
             self.check_equal(primary, replica)
 
-    def test_its_replica_takes_over_with_what_was_not_saved(self):
-        """Restarted at once, as by systemd, before anybody has called it failed."""
+    def test_replica_with_unsaved_writes_is_promoted(self):
+        """The primary restarts immediately, as under systemd, before any node has marked it as failed."""
         options = OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}
         with Cluster(**options) as cluster:
             cluster.create(replicas=1)
             cluster.wait_replicated()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
-            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             primary.ask("SET", "a", "saved")
             wait_caught_up(primary, replica)
             primary.ask("SAVE")
-            # Handed over and back: the histories of both have other names than in that save.
+            # Fail over and back, so that the replication IDs of both nodes differ from the one in the RDB file.
             for server, other in ((replica, primary), (primary, replica)):
                 server.ask("CLUSTER", "FAILOVER")
-                wait_until(lambda: has_slot_of(server, "a"), 20, "the takeover")
-                wait_until(lambda: info_of_primary(other) == str(server.port), 20, "the other one to follow")
-            # A primary that is killed before it knows who follows it is the subject of caution_test.cc.
+                wait_until(lambda: has_slot_of(server, "a"), 20, "the manual failover")
+                wait_until(lambda: primary_port(other) == str(server.port), 20, "the old primary to become a replica")
+            # caution_test.cc covers a primary that is killed before it knows its replicas.
             wait_until(lambda: f"slave {own_id(primary)}" in (primary.folder / "nodes.conf").read_text(), 10,
-                       "the primary to have saved who follows it")
+                       "the primary to save its replica in nodes.conf")
             primary.ask("SET", "a", "kept")
             wait_caught_up(primary, replica)
             primary.signal(signal.SIGKILL)
@@ -118,7 +118,7 @@ class KilledPrimary(unittest.TestCase):
             cluster.create(replicas=1)
             cluster.wait_replicated()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
-            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             nodes_conf = primary.folder / "nodes.conf"
             wait_until(lambda: f"slave {own_id(primary)}" in nodes_conf.read_text(), 10, "the replica to be saved")
             primary.ask("SET", "a", "saved")
@@ -147,7 +147,7 @@ class KilledPrimary(unittest.TestCase):
             wait_until(lambda: has_slot_of(replica, "a"), 20, "the replica to take over")
             self.assertEqual(b"unsaved", replica.ask("GET", "a"))
 
-    def test_one_that_has_saved_all_goes_on(self):
+    def test_primary_that_saved_all_writes_allows_a_partial_resync(self):
         with Server(server_binary(), **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:
             follow(replica, primary)
             write(primary, "saved", "1")
@@ -162,7 +162,7 @@ class KilledPrimary(unittest.TestCase):
             self.assertEqual(digest(primary), digest(replica))
             self.assertEqual(("0", "1"), (primary.info("stats")["sync_full"], primary.info("stats")["sync_partial_ok"]))
 
-    def test_what_expired_meanwhile_goes_on_its_replicas(self):
+    def test_keys_that_expire_across_a_restart_are_deleted_on_the_replica(self):
         with Server(server_binary(), save="900 1", **OPTIONS) as primary, Server(server_binary(), **OPTIONS) as replica:
             follow(replica, primary)
             primary.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0")
@@ -172,7 +172,7 @@ class KilledPrimary(unittest.TestCase):
                     client.request("SET", number, "v", "PX", "50")
                 client.request("SET", "stays", "1")
             wait_caught_up(primary, replica)
-            wait_until(lambda: primary.ask("EXISTS", "0") == 0, 5, "the last to expire")
+            wait_until(lambda: primary.ask("EXISTS", "0") == 0, 5, "the key to expire")
             primary.signal(signal.SIGTERM)
             primary.process.wait(10)
             primary.start()
@@ -183,7 +183,7 @@ class KilledPrimary(unittest.TestCase):
 
 
 class WholeCluster(unittest.TestCase):
-    """Stopped all at once, each primary hands over to a replica that ends, too: nobody knows any more who was elected."""
+    """When all nodes stop at once, each primary hands over to a replica that also exits, so no node knows the election result."""
 
     def restart_all(self, cluster, by):
         for server in cluster.servers:
@@ -195,40 +195,40 @@ class WholeCluster(unittest.TestCase):
         for server in cluster.servers:
             server.wait_ready()
 
-    def test_takes_writes_long_before_the_node_timeout(self):
+    def test_cluster_accepts_writes_long_before_the_node_timeout(self):
         with Cluster(**{"cluster-node-timeout": 600_000, "repl-diskless-sync-delay": 0, "save": ""}) as cluster:
             cluster.create(replicas=1)
             cluster.wait_replicated()
             for by in (signal.SIGTERM, signal.SIGTERM, signal.SIGKILL):
                 self.restart_all(cluster, by)
-                for key in "abc":  # of three shards
+                for key in "abc":  # These keys belong to three different shards.
                     wait_until(lambda: self.was_written(cluster, key), 40, f"{key} to be written after {by.name}")
 
-    def test_replicas_that_have_the_file_of_their_last_full_sync_keep_nobody_waiting(self):
-        """Also where nothing is saved a full sync leaves a dump, and the replica then starts with more than its primary."""
+    def test_leftover_rdb_file_on_a_replica_does_not_block_writes(self):
+        """A full sync leaves an RDB file even if saving is disabled, so the replica restarts with more data than its primary."""
         with Cluster(**{"cluster-node-timeout": 600_000, "repl-diskless-sync-delay": 0, "save": ""}) as cluster:
             cluster.create(replicas=1)
             cluster.wait_replicated()
             wait_until(lambda: self.was_written(cluster, "a"), 40, "a to be written")
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
-            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             wait_caught_up(primary, replica)
             replica.ask("SAVE")
             self.restart_all(cluster, signal.SIGKILL)
-            wait_until(lambda: self.was_written(cluster, "{a}2"), 40, "the shard to take writes")
+            wait_until(lambda: self.was_written(cluster, "{a}2"), 40, "the shard to accept writes")
             self.assertEqual(b"1", replica.ask("GET", "a"))
 
-    def test_nothing_is_acknowledged_behind_the_last_save(self):
-        """The replica does not take over: whoever has waited for that must not be told OK between the save and the exit."""
+    def test_no_write_is_acknowledged_after_the_final_save(self):
+        """The handover fails. A client that was paused for it must not get OK between the final save and the exit."""
         with Cluster(**OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}) as cluster:
             cluster.create(replicas=1)
             cluster.wait_replicated()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
-            replica = next(server for server in cluster.servers if info_of_primary(server) == str(primary.port))
+            replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             replica.signal(signal.SIGSTOP)
             with primary.connect() as client:
                 primary.signal(signal.SIGTERM)
-                wait_until(lambda: "Handing over to replica" in primary.log(), 10, "the offer")
+                wait_until(lambda: "Handing over to replica" in primary.log(), 10, "the handover to start")
                 client.socket.settimeout(60)
                 try:
                     answer = client.request("SET", "a", "late")
@@ -241,7 +241,7 @@ class WholeCluster(unittest.TestCase):
                 self.assertEqual(b"late", primary.ask("GET", "a"))
 
     def was_written(self, cluster, key):
-        """At whichever node has its slot; one that lets writers wait does not answer."""
+        """Tries SET on each node and returns whether one accepted it. A node that pauses writes does not reply."""
         for server in cluster.servers:
             with server.connect() as client:
                 client.socket.settimeout(0.5)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A cluster whose nodes are restarted one after the other under writing clients, with the append-only file on.
+"""Tests a rolling restart of a cluster with the AOF enabled, under write load.
 
-Each goes on from its own file: nobody takes a full copy, and nothing that was acknowledged is lost.
+Each node resumes from its own AOF. No node needs a full sync, and no acknowledged write is lost.
 """
 
 import os
@@ -16,7 +16,7 @@ from testbed.writers import ClusterWriter  # noqa: E402
 
 
 class RollingRestartTest(unittest.TestCase):
-    def test_no_full_copy_and_nothing_lost(self):
+    def test_no_full_sync_and_no_lost_write(self):
         with Cluster(appendonly="yes") as cluster:
             cluster.create()
             cluster.wait_replicated()
@@ -29,9 +29,9 @@ class RollingRestartTest(unittest.TestCase):
                 server.start()
                 cluster.wait_agreed()
                 cluster.wait_replicated()
-                self.assertEqual(syncs(server)[0], 0, f"a full copy after {server.address} had come back")
+                self.assertEqual(syncs(server)[0], 0, f"{server.address} served a full sync after its restart")
                 after = {each: syncs(each)[0] for each in before}
-                self.assertEqual(before, after, f"a full copy after {server.address} had gone\n{server.log()[-3000:]}")
+                self.assertEqual(before, after, f"restarting {server.address} caused a full sync\n{server.log()[-3000:]}")
                 wait_until(lambda: all(len(writer.acknowledged) > count + 50 for writer, count in zip(writers, written)), 30)
             for writer in writers:
                 writer.stop()

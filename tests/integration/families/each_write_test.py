@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Random commands of each value type on Skein, with each version as its replica: no error there, and equal keys.
+"""Runs random commands on Skein with each Redis and Valkey version as its replica, which must get the same data without errors.
 
-SKEIN_WRITES says how many commands a type gets (1500), SKEIN_SEED which.
+SKEIN_WRITES sets the number of commands per data type (default 1500), and SKEIN_SEED sets the random seed.
 """
 
 import os
@@ -21,7 +21,7 @@ from testbed.replication import follow, makes_minus_zero, server_of, syncs  # no
 COUNT = int(os.environ.get("SKEIN_WRITES", 1500))
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "geo", "sort")
-# Later writes would cover a difference up.
+# The data is compared often, because later writes could hide a difference.
 COMPARED_EVERY = 25
 
 
@@ -37,7 +37,7 @@ def values(server):
 @for_each()
 class EachWrite:
     def assert_same_data(self, primary, replica, after):
-        """A key may expire between two questions, so they are asked until the answers agree."""
+        """Retries the comparison, because a key may expire between the reads of the two servers."""
         seen = []
 
         def agree():
@@ -49,7 +49,7 @@ class EachWrite:
         except AssertionError:
             self.fail(f"seed {SEED}: {seen[:1]!r:.2000}\nafter {after!r:.4000}")
 
-    def test_numbers_that_later_servers_refuse(self):
+    def test_number_formats_that_newer_servers_reject_are_replicated(self):
         with server_of("skein") as primary, self.release.server() as replica, primary.connect() as client:
             follow(replica, primary)
             for number in ("0x10", "0X1p-2", " 1", "\t1", "", "1\0x", "\0", "+.5", "1e-310", "Infinity"):
@@ -68,11 +68,11 @@ class EachWrite:
             follow(replica, primary)
             for name in TYPES:
                 with self.subTest(name):
-                    chance = random.Random(f"{name} {SEED}")
+                    rng = random.Random(f"{name} {SEED}")
                     for number in range(0, COUNT, COMPARED_EVERY):
                         if number % 300 == 0:
                             client.ask("FLUSHALL")
-                        commands = [random_command(GROUPS[name] + DATA_ROWS.get(name, []), chance) for _ in range(COMPARED_EVERY)]
+                        commands = [random_command(GROUPS[name] + DATA_ROWS.get(name, []), rng) for _ in range(COMPARED_EVERY)]
                         done = [words for words in commands if not makes_minus_zero(words) and client.request(*words)[:1] != b"-"]
                         client.ask("WAIT", 1, 0)
                         self.assert_same_data(primary, replica, done)

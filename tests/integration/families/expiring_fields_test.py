@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Hash fields expire while they are written to, with Skein at either end of a link to each server that has them."""
+"""Tests replication of expiring hash fields in both directions between Skein and each server that supports them."""
 
 import os
 import sys
@@ -14,14 +14,14 @@ from testbed.replication import OPTIONS, server_of  # noqa: E402
 
 @for_each(["redis-7.4", "redis-8.0", "redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
 class ExpiringFields:
-    def agree(self, primary, replica):
+    def assert_replicates(self, primary, replica):
         assert_replica_keeps_up(self, primary, replica, rounds=10, calls=2000)
 
     def test_as_primary(self):
-        self.agree(self.enterContext(server_of("skein")), self.enterContext(self.release.server(**OPTIONS)))
+        self.assert_replicates(self.enterContext(server_of("skein")), self.enterContext(self.release.server(**OPTIONS)))
 
     def test_as_replica(self):
-        self.agree(self.enterContext(self.release.server(**OPTIONS)), self.enterContext(server_of("skein")))
+        self.assert_replicates(self.enterContext(self.release.server(**OPTIONS)), self.enterContext(server_of("skein")))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Skein follows a primary of each version through random writes of all kinds, without a second full sync.
+"""Tests that Skein replicates random writes from each Redis and Valkey version without a second full sync.
 
-It is compared after every few writes, as later ones cover up what went wrong. Some writes reach the primary's own
-kind of replica otherwise than they were carried out (DELREF of an entry that is gone is not sent at all), so one of
-those follows, too: each key has to be as on the primary, or as there.
-SKEIN_WRITES says how many commands a type gets (3000), SKEIN_SEED which.
+The data is compared every few writes, because later writes could hide a difference. The primary does not propagate every write
+exactly as it ran (DELREF of a deleted entry is not sent at all), so a replica of the primary's own version is attached too.
+Each key on Skein must match either the primary or that replica.
+SKEIN_WRITES sets the number of commands per data type (default 3000), and SKEIN_SEED sets the random seed.
 """
 
 import os
@@ -29,7 +29,7 @@ SEED = int(os.environ.get("SKEIN_SEED", 1))
 TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort", "keys")
 BATCH = 10
 FLUSH_EVERY = 300
-# Valkey takes expiries of fields beyond the latest that Redis and Skein can hold, which is behind this one.
+# Valkey accepts later field expiry times than Redis and Skein can store. This cap is below their limit.
 FAR_FUTURE = 2**45
 
 
@@ -38,14 +38,15 @@ def stream_of(reply, release):
     there = {entry[0] for entry in stream[b"entries"]}
     groups = []
     for group in map(pairs, stream[b"groups"]):
-        # Id, consumer and deliveries. 6.2 claims an entry that is gone with the words by which later ones drop it.
+        # Keep the ID, consumer and delivery count. Redis 6.2 claims a deleted entry with the same command that drops it in newer
+        # versions.
         pending = [(entry[0], entry[1], entry[3]) for entry in group[b"pending"] if entry[0] in there or release.version > (7,)]
         groups.append((group[b"name"], group[b"last-delivered-id"], pending))
     return stream[b"entries"], stream[b"last-generated-id"], groups
 
 
 def value_of(client, name, kind, release):
-    """In a form that does not depend on how a server keeps it, or prints numbers."""
+    """Returns the value in a form that is independent of the server's encoding and number formatting."""
     if kind == b"hash":
         fields = pairs(ask_all(client, [["HGETALL", name]])[0])
         if release.version < ((9, 0) if release.is_valkey else (7, 4)) or not fields:
@@ -53,7 +54,7 @@ def value_of(client, name, kind, release):
         expiries = ask_all(client, [["HPEXPIRETIME", name, "FIELDS", len(fields), *fields]])[0]
         return dict(zip(fields, zip(fields.values(), (min(each, FAR_FUTURE) for each in expiries))))
     if kind == b"zset":
-        # The last digits of a distance depend on the library that knows the sine.
+        # The last digits of a geo distance depend on the math library.
         scores = pairs(ask_all(client, [["ZRANGE", name, 0, -1, "WITHSCORES"]])[0])
         return {member: score if score.is_integer() else float(f"{score:.11g}")
                 for member, score in ((member, float(text)) for member, text in scores.items())}
@@ -65,7 +66,7 @@ def value_of(client, name, kind, release):
 
 
 def data_of(client, release):
-    """By database and key: the type, the value and the expiry. 6.2 tells replicas spans, so only whether there is one."""
+    """Maps (database, key) to (type, value, expiry). Redis 6.2 propagates relative TTLs, so only their presence is recorded for it."""
     found = {}
     for line in client.ask("INFO", "keyspace").splitlines()[1:]:
         number = int(line[2:line.index(b":")])
@@ -80,16 +81,16 @@ def data_of(client, release):
 
 
 class Writes:
-    def is_fit(self, command):
-        # Sums that overflow: 6.2 ends at such an offset, and such a lifetime is handed on as one that every replica refuses.
+    def is_usable(self, command):
+        # Avoid overflows: such an offset crashes Redis 6.2, and such a TTL is propagated as a value that every replica rejects.
         if command[0].upper() in (b"SETRANGE", b"RESTORE") and any(len(word) > 18 for word in command[2:3]):
             return False
-        # Redis 8.6 ends by an assertion where HSETEX names a field twice.
+        # Redis 8.6 fails an assertion if HSETEX names a field twice.
         if self.release.name == "redis-8.6" and command[0].upper() == b"HSETEX" and b"FIELDS" in command:
             fields = command[command.index(b"FIELDS") + 2::2]
             if len(set(fields)) < len(fields):
                 return False
-        # Valkey 9.0 gives half a reply for a key of another type, which only these keys cannot be.
+        # Valkey 9.0 sends an incomplete reply for a key of the wrong type. Only these keys are always hashes.
         if self.release.name == "valkey-9.0" and command[0].upper() == b"HPERSIST":
             return command[1:2] in ([b"{h}a"], [b"{h}b"])
         return not makes_minus_zero(command) and is_comparable(self.release.family, command)
@@ -97,16 +98,16 @@ class Writes:
     def batches(self, server, name, count):
         reads = {row[0] for row in bare(("*", server.ask("COMMAND"))) if b"readonly" in row[2]}
         rows = GROUPS[name] + NEWER_WRITES.get(name, [])
-        chance = random.Random(f"{name} {SEED}")
+        rng = random.Random(f"{name} {SEED}")
         for _ in range(0, count, BATCH):
-            commands = (random_command(rows, chance) for _ in range(BATCH))
-            commands = [each for each in commands if each[0].lower() not in reads and self.is_fit(each)]
-            # In a transaction nothing waits.
+            commands = (random_command(rows, rng) for _ in range(BATCH))
+            commands = [each for each in commands if each[0].lower() not in reads and self.is_usable(each)]
+            # Blocking commands do not block inside a transaction.
             may_wait = any(each[0].upper().startswith((b"BL", b"BR", b"BZ")) for each in commands)
-            yield [[b"MULTI"], *commands, [b"EXEC"]] if may_wait or chance.random() < 0.1 else commands
+            yield [[b"MULTI"], *commands, [b"EXEC"]] if may_wait or rng.random() < 0.1 else commands
 
     def assert_same(self, skein, originals, after):
-        """Keys and fields may expire between two questions, so they are asked until the answers agree."""
+        """Retries the comparison, because keys and fields may expire between the reads of the servers."""
         seen = []
 
         def agree():
@@ -128,7 +129,7 @@ class Writes:
 
 
 @for_each()
-class Following(Writes):
+class SkeinAsReplica(Writes):
     def setUp(self):
         self.primary, self.twin = (self.enterContext(self.release.server(repl_diskless_sync_delay=0)) for _ in range(2))
         self.skein = self.enterContext(server_of("skein", appendonly="yes", auto_aof_rewrite_percentage=0))
@@ -155,7 +156,7 @@ class Following(Writes):
                     self.write_and_compare([[b"FLUSHALL"], *commands] if number * BATCH % FLUSH_EVERY == 0 else commands)
         self.assertEqual(syncs(self.primary), (2, 0))
 
-    def test_its_own_replica_and_its_file_have_the_same(self):
+    def test_chained_replica_and_aof_have_the_same_data(self):
         for name in TYPES:
             for commands in self.batches(self.primary, name, COUNT // 5):
                 ask_all(self.writer, commands)
@@ -173,8 +174,8 @@ class Following(Writes):
 
 
 @for_each(newer_than_reference())
-class LoadingItsCommands(Writes):
-    def test_a_base_of_commands_and_an_increment(self):
+class AofLoading(Writes):
+    def test_loads_a_base_without_rdb_preamble_and_an_incremental_aof(self):
         real = self.enterContext(self.release.server(appendonly="yes", aof_use_rdb_preamble="no", auto_aof_rewrite_percentage=0))
         writer = self.enterContext(real.connect())
         for is_base in (True, False):
@@ -189,7 +190,7 @@ class LoadingItsCommands(Writes):
             shutil.copytree(real.folder / "appendonlydir", f"{folder}/appendonlydir")
         skein = self.enterContext(server_of("skein", appendonly="yes", folder=folders[0]))
         twin = self.enterContext(self.release.server(appendonly="yes", folder=folders[1]))
-        # The twin alone will not do: Redis 8.8 adds a producer's duplicates when it loads them.
+        # Also compare with the original server, because Redis 8.8 adds an idempotent producer's duplicates when it loads the AOF.
         with skein.connect() as ours, twin.connect() as loaded:
             self.assert_same(ours, [writer, loaded], [])
 

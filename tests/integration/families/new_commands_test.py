@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Random calls of the commands that came after 7.0 are answered as the newest server of each family answers them.
+"""Compares Skein's replies to random commands added after Redis 7.0 with those of the newest Redis and Valkey.
 
-A redis-server 7.0 follows Skein meanwhile: it has to understand all that it is sent. SKEIN_STEPS says how many calls a
-family gets (200,000), SKEIN_SEED which. The data commands of Redis 8 get a tenth of that number for each type, because
-the data and the keyspace events are also compared after each call.
+A Redis 7.0 replica must also accept everything that Skein propagates. SKEIN_STEPS sets the number of commands per server
+(default 200,000), and SKEIN_SEED sets the random seed. The data commands of Redis 8 get a tenth of that number for each type,
+because the data and the keyspace events are also compared after each command.
 """
 
 import os
@@ -26,16 +26,16 @@ from testbed.replication import OPTIONS, follow, server_of, syncs, wait_same_dat
 STEPS = int(os.environ.get("SKEIN_STEPS", 200_000))
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 BATCH = 50
-# Small data is emptied by a command more often.
+# Flushing keeps collections small, so that commands empty them more often.
 FLUSH_EVERY = 2000
 
 
 @for_each(["redis-8.8", "valkey-9.1"])
 class NewCommands:
-    def random_batch(self, rows, chance):
+    def random_batch(self, rows, rng):
         commands = []
         while len(commands) < BATCH:
-            command = random_command(rows, chance)
+            command = random_command(rows, rng)
             if is_comparable(self.release.family, command):
                 commands.append(command)
         return commands
@@ -43,9 +43,9 @@ class NewCommands:
     def compare(self, skein, rows, steps):
         real = self.enterContext(self.release.server(**OPTIONS))
         clients = [self.enterContext(server.connect()) for server in (skein, real)]
-        chance = random.Random(f"{self.release} {SEED}")
+        rng = random.Random(f"{self.release} {SEED}")
         for step in range(0, steps, BATCH):
-            commands = self.random_batch(rows, chance)
+            commands = self.random_batch(rows, rng)
             if step % FLUSH_EVERY == 0:
                 commands.insert(0, [b"FLUSHALL"])
                 for client in clients:
@@ -61,14 +61,14 @@ class NewCommands:
         rows = ROWS[self.release.family] + (VALKEY_READS if self.release.is_valkey else [])
         self.compare(self.enterContext(server_of("skein")), rows, STEPS)
 
-    def test_a_replica_of_7_0_follows(self):
+    def test_redis_7_0_replica_stays_in_sync(self):
         skein = self.enterContext(server_of("skein"))
         replica = self.enterContext(server_of("redis", propagation_error_behavior="panic"))
         follow(replica, skein)
         client = self.enterContext(skein.connect())
-        chance = random.Random(f"{self.release} {SEED}")
+        rng = random.Random(f"{self.release} {SEED}")
         for _ in range(0, STEPS // 100, BATCH):
-            replies_to(client, self.random_batch(ROWS[self.release.family], chance))
+            replies_to(client, self.random_batch(ROWS[self.release.family], rng))
             wait_same_data(skein, replica)
         self.assertEqual(syncs(skein), (1, 0))
 
@@ -80,8 +80,8 @@ class DataCommands:
         servers = [self.enterContext(server_of("skein", redis_compat_version="7.4", stream_node_max_entries=4)),
                    self.enterContext(self.release.server(stream_node_max_entries=4))]
         self.clients, self.readers = ([self.enterContext(server.connect()) for server in servers] for _ in range(2))
-        self.ears = Ears(servers)
-        self.addCleanup(self.ears.close)
+        self.subscribers = Ears(servers)
+        self.addCleanup(self.subscribers.close)
 
     def run_and_compare(self, command, before, where):
         """Returns the data of Redis after the command."""
@@ -89,7 +89,7 @@ class DataCommands:
         ours, theirs = (client.request(*command) for client in self.clients)
         self.assertTrue(ours == theirs or same_reply(command, parse_reply(ours), parse_reply(theirs)),
                         f"{where}\n  Skein: {ours!r:.1000}\n  Redis: {theirs!r:.1000}")
-        events = self.ears.hear(self.readers)
+        events = self.subscribers.hear(self.readers)
         # As in the differential test, a command may be refused before or after the lookup of its key.
         self.assertEqual(*(without(b"keymiss", each) if theirs.startswith(b"-") else each for each in events), where)
         contents = [read_contents(reader) for reader in self.readers]
@@ -98,14 +98,14 @@ class DataCommands:
         return contents[1]
 
     def compare(self, name):
-        chance = random.Random(f"{name} {SEED}")
+        rng = random.Random(f"{name} {SEED}")
         contents = {}
         for step in range(STEPS // 10):
             if step % 300 == 0:
                 for client in self.clients:
                     client.ask("HELLO", 2 + step // 300 % 2)
                 contents = self.run_and_compare([b"FLUSHALL"], contents, "")
-            command = random_command(DATA_ROWS[name], chance)
+            command = random_command(DATA_ROWS[name], rng)
             if is_comparable_in(contents, command):
                 contents = self.run_and_compare(command, contents, f"seed {SEED}, step {step}")
 

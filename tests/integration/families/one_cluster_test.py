@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Skein in one cluster with each version of Redis and Valkey, and under their command-line tools."""
+"""Tests Skein in a mixed cluster with each version of Redis and Valkey, and with their command-line tools."""
 
 import contextlib
 import os
@@ -25,7 +25,7 @@ VALKEYS = [each for each in RELEASES if each.is_valkey]
 
 
 class InOneCluster:
-    """Primaries: theirs, Skein, theirs. Each has a replica of the other kind."""
+    """The second primary is Skein with a Redis or Valkey replica. The other two are Redis or Valkey with Skein replicas."""
 
     def form(self, binaries=None, **options):
         theirs = self.release.binary
@@ -51,7 +51,7 @@ class InOneCluster:
                 self.wanted[name] = read_key(client.ask, name, self.expiries)
         self.cluster.settle()
 
-    def assert_whole(self):
+    def assert_data_intact(self):
         with Redirected(self.cluster) as client:
             differing = [name for name, value in self.wanted.items() if read_key(client.ask, name, self.expiries) != value]
         self.assertEqual([], differing)
@@ -74,13 +74,13 @@ class InOneCluster:
 
 @for_each()
 class Members(InOneCluster):
-    def test_failovers_on_request_in_both_directions(self):
+    def test_manual_failovers_in_both_directions(self):
         servers = self.form()
-        for turn, heirs in enumerate((servers[3:], servers[:3])):
+        for turn, candidates in enumerate((servers[3:], servers[:3])):
             self.fill(f"turn{turn}")
-            for heir in heirs:
-                self.cluster.fail_over_to(heir)
-            self.assert_whole()
+            for candidate in candidates:
+                self.cluster.fail_over_to(candidate)
+            self.assert_data_intact()
         self.assert_same_shards()
 
     def assert_same_shards(self):
@@ -97,18 +97,18 @@ class Members(InOneCluster):
                 wait_until(lambda server=server: shards(server) == [[0, 3], [1, 4], [2, 5]], 15)
             self.assertEqual([[0, 3], [1, 4], [2, 5]], shards(server), server.binary)
 
-    def test_failovers_by_vote_in_both_directions(self):
+    def test_automatic_failovers_in_both_directions(self):
         servers = self.form(**{"cluster-node-timeout": 2000})
         self.fill("data")
-        for primary, heir in ((servers[0], servers[3]), (servers[1], servers[4])):
+        for primary, candidate in ((servers[0], servers[3]), (servers[1], servers[4])):
             primary.kill()
-            wait_until(lambda heir=heir: is_primary(heir), 40, "the election")
+            wait_until(lambda candidate=candidate: is_primary(candidate), 40, "the election")
             primary.start()
             if primary.binary == SKEIN:
                 self.prepare(primary)
             self.cluster.settle()
-            self.assertIs(heir, self.cluster.primary_of(primary))
-            self.assert_whole()
+            self.assertIs(candidate, self.cluster.primary_of(primary))
+            self.assert_data_intact()
 
     def test_slots_move_in_both_directions(self):
         theirs, skein, *_ = self.form()
@@ -116,35 +116,35 @@ class Members(InOneCluster):
         self.fill(f"{{{tag_of_slot(5462)}}}")
         self.reshard(theirs, skein, 3)
         self.assertEqual(0, int(theirs.ask("DBSIZE")))
-        self.assert_whole()
+        self.assert_data_intact()
         self.reshard(skein, theirs, 5)
         self.assertEqual(0, int(skein.ask("DBSIZE")))
-        self.assert_whole()
+        self.assert_data_intact()
         self.assertEqual([1, 1], [syncs(server)[0] for server in (theirs, skein)])
         self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", skein.address))
 
-    def test_messages_reach_everybody(self):
+    def test_pubsub_messages_reach_all_nodes(self):
         servers = self.form()
         if self.release.is_valkey:
-            # Valkey drops a link, and the message with it, when that comes from another Valkey before the link's first ping.
+            # Valkey drops the link and the message if a message from another Valkey arrives before the link's first PING.
             wait_until(lambda: all(str(server.ask("CLUSTER", "LINKS")).count("from") == len(servers) - 1 for server in servers),
                        30, "each member to have been pinged by all others")
         kinds = [("SUBSCRIBE", "PUBLISH", servers)]
         if self.release.version >= (7, 0):
             kinds += [("SSUBSCRIBE", "SPUBLISH", servers[::3])]
         channel = tag_of_slot(1)
-        for listen, publish, members in kinds:
-            for speaker in members:
-                listeners = [self.enterContext(server.connect()) for server in members]
-                for listener in listeners:
-                    listener.ask(listen, channel)
-                speaker.ask(publish, channel, speaker.address)
-                for listener in listeners:
-                    # A replica may hear a message by the bus and by the stream.
-                    while parse_reply(listener.read_reply())[1][2][1] != speaker.address.encode():
+        for subscribe, publish, members in kinds:
+            for publisher in members:
+                subscribers = [self.enterContext(server.connect()) for server in members]
+                for subscriber in subscribers:
+                    subscriber.ask(subscribe, channel)
+                publisher.ask(publish, channel, publisher.address)
+                for subscriber in subscribers:
+                    # A replica may receive a message twice, over the cluster bus and through replication.
+                    while parse_reply(subscriber.read_reply())[1][2][1] != publisher.address.encode():
                         pass
 
-    def test_each_program_starts_in_the_folder_of_the_other(self):
+    def test_each_server_starts_from_the_data_directory_of_the_other(self):
         servers = self.form()
         self.fill("data")
         ids = [own_id(server) for server in servers]
@@ -156,38 +156,38 @@ class Members(InOneCluster):
         self.assert_same_shards()
         for replica in servers[3:5]:
             self.cluster.fail_over_to(replica)
-        self.assert_whole()
-        # With what they have saved of a cluster with Skeins.
+        self.assert_data_intact()
+        # Redis or Valkey must also restart from the files that it saved in a mixed cluster.
         self.cluster.swap(servers[4], self.release.binary)
 
 
 @for_each(newer_than_reference())
 class Forgetting(InOneCluster):
-    def test_one_forget_is_enough(self):
+    def test_cluster_forget_propagates_to_all_nodes(self):
         theirs, skein, _, *replicas = self.form()
-        for told, gone in ((theirs, replicas[2]), (skein, replicas[0])):
+        for receiver, gone in ((theirs, replicas[2]), (skein, replicas[0])):
             node = own_id(gone)
             gone.kill()
-            told.ask("CLUSTER", "FORGET", node)
+            receiver.ask("CLUSTER", "FORGET", node)
             wait_until(lambda node=node: all(node not in nodes(server) for server in self.cluster.alive()), 20,
-                       f"all to forget what {told.binary} has")
+                       f"CLUSTER FORGET to propagate from {receiver.binary}")
 
 
 @for_each(VALKEYS)
 class OpenSlots(InOneCluster):
-    def test_heirs_of_either_kind_go_on_with_a_move(self):
-        source, target, _, *heirs = self.form(**{"cluster-node-timeout": 3000})
+    def test_promoted_replicas_keep_the_migrating_and_importing_states(self):
+        source, target, _, *candidates = self.form(**{"cluster-node-timeout": 3000})
         self.fill("data")
-        # Valkey answers when its replica has acknowledged, and with an error when the time is over.
+        # Valkey replies once its replica has acknowledged the command, or with an error after the timeout.
         target.ask("CLUSTER", "SETSLOT", 1, "IMPORTING", own_id(source), "TIMEOUT", 5000)
         source.ask("CLUSTER", "SETSLOT", 1, "MIGRATING", own_id(target), "TIMEOUT", 5000)
         self.cluster.settle()
-        for heir, mark in zip(heirs, ("[1->-", "[1-<-")):
-            self.cluster.fail_over_to(heir)
-            self.assertIn(mark, "".join(nodes(heir)[own_id(heir)]["slots"]), heir.binary)
-        self.assert_whole()
+        for candidate, mark in zip(candidates, ("[1->-", "[1-<-")):
+            self.cluster.fail_over_to(candidate)
+            self.assertIn(mark, "".join(nodes(candidate)[own_id(candidate)]["slots"]), candidate.binary)
+        self.assert_data_intact()
 
-    def test_setslot_is_answered_when_the_valkey_replica_has_it(self):
+    def test_setslot_waits_for_the_valkey_replica(self):
         source, target, _, _, replica, _ = self.form()
         replica.signal(signal.SIGSTOP)
         began = time.monotonic()
@@ -198,18 +198,21 @@ class OpenSlots(InOneCluster):
         target.ask("CLUSTER", "SETSLOT", 2, "IMPORTING", own_id(source))
         wait_until(lambda: "[2-<-" in replica.ask_text("CLUSTER", "NODES"))
 
-    def move_the_rest(self, source, target):
-        """`--cluster fix` gives an open slot to the node with more of its keys before it moves the others. A Skein keeps
-        them until it does; a Valkey drops them as soon as it hears of the new owner."""
+    def migrate_remaining_keys(self, source, target):
+        """Migrates the keys of open slots, which `--cluster fix` could lose on a Valkey source.
+
+        The tool assigns an open slot to the node with more of its keys before it moves the rest. Skein keeps those keys until
+        they are moved, but Valkey deletes them as soon as it learns of the new owner.
+        """
         for slot in re.findall(r"\[(\d+)->-", source.ask_text("CLUSTER", "NODES")):
             names = [name for _, name in source.ask("CLUSTER", "GETKEYSINSLOT", slot, 100)]
             if names and f"[{slot}-<-" in target.ask_text("CLUSTER", "NODES"):
                 source.ask("MIGRATE", target.host, target.port, "", 0, 20000, "REPLACE", "KEYS", *names)
 
     def kill_in_a_reshard(self, source, target, victim):
-        """The victim's heir is of the other kind."""
+        """Kills a primary during a reshard. A Valkey replica replaces a Skein primary, and vice versa."""
         servers = self.form(**{"cluster-node-timeout": 2000})
-        source, target, heir, victim = (servers[number] for number in (source, target, victim + 3, victim))
+        source, target, candidate, victim = (servers[number] for number in (source, target, victim + 3, victim))
         first = 5462 * servers.index(source)
         for slot in range(first, first + 300):
             source.ask("MSET", *(word for number in range(30) for word in (f"{{{tag_of_slot(slot)}}}{number}", slot)))
@@ -221,14 +224,14 @@ class OpenSlots(InOneCluster):
         wait_until(lambda: int(target.ask("DBSIZE")) > 300, 30, "the first slots to have moved")
         victim.kill()
         tool.join()
-        wait_until(lambda: is_primary(heir), 40, "the election")
+        wait_until(lambda: is_primary(candidate), 40, "the election")
         victim.start()
         self.cluster.settle()
-        source, target = (heir if end is victim else end for end in (source, target))
+        source, target = (candidate if end is victim else end for end in (source, target))
         if source.binary != SKEIN:
-            self.move_the_rest(source, target)
-        # A key that was copied and not yet removed is at both ends.
-        self.cli("--cluster", "fix", heir.address, "--cluster-yes", "--cluster-replace")
+            self.migrate_remaining_keys(source, target)
+        # A key that was copied but not yet deleted exists on both nodes.
+        self.cli("--cluster", "fix", candidate.address, "--cluster-yes", "--cluster-replace")
         self.cluster.settle()
         with Redirected(self.cluster) as client:
             for slot in range(first, first + 300):
@@ -251,8 +254,8 @@ class OpenSlots(InOneCluster):
 
 
 @for_each(["redis-8.6", "redis-8.8", "valkey-9.0", "valkey-9.1"])
-class SlotWords(InOneCluster):
-    """Their primaries, each with a Skein as replica."""
+class AtomicSlotMigration(InOneCluster):
+    """The primaries are Redis or Valkey, and each has a Skein replica."""
 
     def setUp(self):
         self.servers = self.form([self.release.binary] * 3 + [SKEIN] * 3, enable_debug_command="yes", appendonly="yes",
@@ -260,7 +263,7 @@ class SlotWords(InOneCluster):
         self.fill(f"{{{tag_of_slot(450)}}}")
         self.fill("others")
 
-    def begin_move(self, source, target):
+    def start_migration(self, source, target):
         if self.release.is_valkey:
             source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 400, 500, 600, 601, "NODE", own_id(target))
         else:
@@ -269,8 +272,8 @@ class SlotWords(InOneCluster):
     def keys_of_slot(self):
         return [int(server.ask("CLUSTER", "COUNTKEYSINSLOT", 450)) for server in self.servers]
 
-    def assert_followed(self):
-        # As their primaries have it now: Valkey moves a stream by commands, which do not say all of it.
+    def assert_replicas_match(self):
+        # Read the expected values again, because Valkey migrates a stream as commands, which lose some of its state.
         with Redirected(self.cluster) as client:
             self.wanted = {name: read_key(client.ask, name, self.expiries) for name in self.wanted}
         self.assertEqual([1, 1, 1], [syncs(server)[0] for server in self.servers[:3]])
@@ -282,28 +285,28 @@ class SlotWords(InOneCluster):
         self.cluster.settle()
         for replica in self.servers[3:]:
             self.cluster.fail_over_to(replica)
-        self.assert_whole()
+        self.assert_data_intact()
 
-    def test_slots_move_in_one_piece(self):
+    def test_replicas_apply_a_completed_migration(self):
         count = self.keys_of_slot()[0]
-        self.begin_move(*self.servers[:2])
-        wait_until(lambda: self.keys_of_slot() == [0, count, 0] * 2, 30, "the keys to be with the target's shard alone")
+        self.start_migration(*self.servers[:2])
+        wait_until(lambda: self.keys_of_slot() == [0, count, 0] * 2, 30, "the keys to exist only in the target shard")
         self.cluster.settle()
-        self.assert_followed()
+        self.assert_replicas_match()
 
-    def begin_slow_move(self):
+    def start_slow_migration(self):
         source, target = self.servers[:2]
         if self.release.is_valkey:
             source.ask("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 1)
         else:
             source.ask("CONFIG", "SET", "rdb-key-save-delay", 300_000)
-        self.begin_move(source, target)
+        self.start_migration(source, target)
         wait_until(lambda: self.keys_of_slot()[4] > 0, 30, "the first keys to arrive")
 
-    def replace_in_a_move(self, shard, is_killed):
-        """The move comes to nothing: the source's shard has the slots, with what was written meanwhile, and nobody a copy."""
-        primary, heir = self.servers[shard::3]
-        self.begin_slow_move()
+    def fail_over_during_migration(self, shard, is_killed):
+        """Checks that the migration aborts: the source shard keeps the slots and the concurrent writes, and no other shard has the keys."""
+        primary, candidate = self.servers[shard::3]
+        self.start_slow_migration()
         with Redirected(self.cluster) as client:
             for name in list(self.wanted)[:10]:
                 client.ask("DEL", name)
@@ -315,58 +318,58 @@ class SlotWords(InOneCluster):
         count = self.keys_of_slot()[0]
         if is_killed:
             primary.kill()
-            wait_until(lambda: is_primary(heir), 40, "the election")
+            wait_until(lambda: is_primary(candidate), 40, "the election")
             primary.start()
         else:
-            self.cluster.fail_over_to(heir)
+            self.cluster.fail_over_to(candidate)
         self.servers[0].ask("CONFIG", "SET", "rdb-key-save-delay", 0)
         self.cluster.settle()
         with contextlib.suppress(AssertionError):
             wait_until(lambda: self.keys_of_slot() == [count, 0, 0] * 2, 15)
         self.assertEqual([count, 0, 0] * 2, self.keys_of_slot())
-        self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", heir.address))
-        heir.wait_rewritten()
-        held = heir.ask("DBSIZE")
-        heir.ask("DEBUG", "LOADAOF")
-        self.assertEqual(held, heir.ask("DBSIZE"))
-        self.assert_whole()
+        self.assertIn("All 16384 slots covered", self.cli("--cluster", "check", candidate.address))
+        candidate.wait_rewritten()
+        held = candidate.ask("DBSIZE")
+        candidate.ask("DEBUG", "LOADAOF")
+        self.assertEqual(held, candidate.ask("DBSIZE"))
+        self.assert_data_intact()
 
-    def test_the_source_hands_over_in_a_move(self):
-        self.replace_in_a_move(0, is_killed=False)
+    def test_manual_failover_of_the_source_aborts_the_migration(self):
+        self.fail_over_during_migration(0, is_killed=False)
 
-    def test_the_source_is_killed_in_a_move(self):
-        self.replace_in_a_move(0, is_killed=True)
+    def test_killing_the_source_aborts_the_migration(self):
+        self.fail_over_during_migration(0, is_killed=True)
 
-    def test_the_target_hands_over_in_a_move(self):
-        self.replace_in_a_move(1, is_killed=False)
+    def test_manual_failover_of_the_target_aborts_the_migration(self):
+        self.fail_over_during_migration(1, is_killed=False)
 
-    def test_the_target_is_killed_in_a_move(self):
-        self.replace_in_a_move(1, is_killed=True)
+    def test_killing_the_target_aborts_the_migration(self):
+        self.fail_over_during_migration(1, is_killed=True)
 
-    def test_a_move_that_is_given_up_leaves_nothing(self):
+    def test_cancelled_migration_leaves_no_keys_on_the_target(self):
         source, target = self.servers[:2]
         before = self.keys_of_slot()
-        self.begin_slow_move()
+        self.start_slow_migration()
         if self.release.is_valkey:
             source.ask("CLUSTER", "CANCELSLOTMIGRATIONS")
         else:
             target.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")
-        wait_until(lambda: self.keys_of_slot() == before, 30, "the copies to go")
+        wait_until(lambda: self.keys_of_slot() == before, 30, "the imported keys to be deleted")
         source.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
-        self.assert_followed()
+        self.assert_replicas_match()
 
 
 @for_each(["valkey-9.0", "valkey-9.1"])
-class ValkeysWords(InOneCluster):
+class ValkeyCommands(InOneCluster):
     def test_flushslot(self):
         primary, *_ = self.form()
         self.fill("others")
         primary.ask("SET", tag_of_slot(7), "v")
         primary.ask("CLUSTER", "FLUSHSLOT", 7, "ASYNC")
-        self.assert_whole()
+        self.assert_data_intact()
         self.assertEqual(1, syncs(primary)[0])
 
-    def test_another_database_breaks_the_link_with_a_reason(self):
+    def test_write_to_a_nonzero_database_breaks_replication_and_is_logged(self):
         primary, *_, replica, _, _ = self.form()
         primary.options["cluster-databases"] = 4
         self.cluster.swap(primary, primary.binary)
@@ -382,12 +385,12 @@ class ValkeysWords(InOneCluster):
 
 @for_each()
 class Tools(InOneCluster):
-    def test_all_of_cluster_on_skein(self):
+    def test_cli_cluster_subcommands_work_on_skein(self):
         self.cluster = self.enterContext(Cluster(count=6, repl_diskless_sync_delay=0))
         first, second, *_ = self.cluster.servers
         self.cli("--cluster", "create", *(server.address for server in self.cluster.servers), "--cluster-replicas", 1,
                  "--cluster-yes")
-        self.agree()
+        self.wait_converged()
         with self.release.server() as outside:
             outside.ask("MSET", *(word for number in range(300) for word in (f"key:{number}", number)))
             self.cli("--cluster", "import", first.address, "--cluster-from", outside.address, "--cluster-copy")
@@ -395,26 +398,26 @@ class Tools(InOneCluster):
 
         added, its_replica = (self.cluster.launch().wait_ready() for _ in range(2))
         self.cli("--cluster", "add-node", added.address, first.address)
-        self.agree(self.cluster.servers[:-1])
+        self.wait_converged(self.cluster.servers[:-1])
         self.cli("--cluster", "add-node", its_replica.address, first.address, "--cluster-slave", "--cluster-master-id",
                  own_id(added))
-        self.agree()
+        self.wait_converged()
         self.cli("--cluster", "reshard", first.address, "--cluster-from", "all", "--cluster-to", own_id(added),
                  "--cluster-slots", 200, "--cluster-yes")
-        self.agree()
+        self.wait_converged()
         self.assertGreater(int(added.ask("DBSIZE")), 0)
 
         second.ask("CLUSTER", "SETSLOT", 3000, "IMPORTING", own_id(first))
         first.ask("CLUSTER", "SETSLOT", 3000, "MIGRATING", own_id(second))
         self.assertNotEqual(0, self.release.run_cli("--cluster", "check", first.address).returncode)
         self.cli("--cluster", "fix", first.address, "--cluster-yes")
-        self.agree()
+        self.wait_converged()
         self.cli("--cluster", "rebalance", first.address, "--cluster-weight", f"{own_id(added)}=0")
-        self.agree()
+        self.wait_converged()
         for gone in (its_replica, added):
             self.cli("--cluster", "del-node", first.address, own_id(gone))
             gone.kill()
-        self.agree()
+        self.wait_converged()
 
         self.cli("--cluster", "set-timeout", first.address, 7000)
         self.assertEqual(6, self.cli("--cluster", "call", first.address, "CONFIG", "GET", "cluster-node-timeout").count("7000"))
@@ -425,7 +428,7 @@ class Tools(InOneCluster):
         for mode in ("--bigkeys", "--memkeys", "--scan"):
             self.assertIn("key:", self.cli("-p", first.port, mode))
 
-    def agree(self, servers=None):
+    def wait_converged(self, servers=None):
         self.cluster.wait_replicated()
         self.cluster.wait_agreed(servers)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Skein as Sentinel over each version of Redis and Valkey, watched by their Sentinels, and among them."""
+"""Tests Skein Sentinels with each version of Redis and Valkey, their Sentinels with Skein, and mixed deployments."""
 
 import contextlib
 import os
@@ -22,7 +22,7 @@ SKEIN = server_binary()
 
 
 @for_each()
-class Watched:
+class SentinelCompatibility:
     def start(self, servers, sentinels):
         self.expiries = holds_field_expiries(self.release)
         ours = {"rdb_format": self.release.family} | ({"oldest_peer": "6.2"} if self.release.version < (7, 0) else {})
@@ -35,9 +35,9 @@ class Watched:
         text = (f"sentinel monitor shop {primary.host} {primary.port} 2\nsentinel down-after-milliseconds shop 2000\n"
                 "sentinel failover-timeout shop 6000\n")
         self.sentinels = [self.enterContext(Sentinel(binary, text)) for binary in sentinels]
-        self.wait_acquainted()
+        self.wait_for_discovery()
 
-    def wait_acquainted(self):
+    def wait_for_discovery(self):
         wait_until(lambda: all_say(self.sentinels, num_slaves="1", num_other_sentinels="2", flags="master"), 40,
                    "the Sentinels to know each other and the replica")
 
@@ -46,47 +46,47 @@ class Watched:
             return client.request("SENTINEL", "FAILOVER", "shop") == b"+OK\r\n"
 
     def crash_primary(self):
-        """The replica is promoted with all data, and the primary that comes back follows it."""
-        primary, heir = sorted(self.servers, key=is_primary, reverse=True)
+        """Kills the primary, and checks that the replica is promoted with all data and that the old primary rejoins as its replica."""
+        primary, candidate = sorted(self.servers, key=is_primary, reverse=True)
         fill_server(primary, f"at{primary.port}", self.expiries)
         wanted = read_all(primary, self.expiries)
-        wait_caught_up(primary, heir)
+        wait_caught_up(primary, candidate)
         wait_until(lambda: all(b"ok" in [word for _, word in sentinel.ask("SENTINEL", "REPLICAS", "shop")[0][1]]
                                for sentinel in self.sentinels), 30, "the Sentinels to see the replica's link up")
         primary.kill()
-        wait_until(lambda: all_say(self.sentinels, port=str(heir.port)), 60, "the failover")
-        assert_holds(heir, wanted, self.expiries)
+        wait_until(lambda: all_say(self.sentinels, port=str(candidate.port)), 60, "the failover")
+        assert_holds(candidate, wanted, self.expiries)
         primary.start()
-        wait_until(lambda: not is_primary(primary), 60, "the old primary to be told")
-        wait_caught_up(heir, primary)
+        wait_until(lambda: not is_primary(primary), 60, "the old primary to become a replica")
+        wait_caught_up(candidate, primary)
         assert_holds(primary, wanted, self.expiries)
-        self.wait_acquainted()
+        self.wait_for_discovery()
 
-    def test_skein_watches_theirs(self):
+    def test_skein_sentinels_fail_over_redis_or_valkey(self):
         self.start([self.release.binary] * 2, [SKEIN] * 3)
         self.crash_primary()
 
-    def test_skein_has_either_kind_hand_over_without_a_lost_write(self):
+    def test_manual_failover_by_skein_sentinels_loses_no_write_in_either_direction(self):
         self.start([self.release.binary, SKEIN], [SKEIN] * 3)
-        for primary, heir in (self.servers, reversed(self.servers)):
+        for primary, candidate in (self.servers, reversed(self.servers)):
             with primary.connect() as writer:
                 acknowledged = writer.request("INCR", "writes")
-                wait_until(self.begins_failover, 40, "a Sentinel to begin")
+                wait_until(self.begins_failover, 40, "a Sentinel to start the failover")
                 deadline = time.monotonic() + patience(30)
                 with contextlib.suppress(Closed, ConnectionError):
                     while (reply := writer.request("INCR", "writes")).startswith(b":"):
                         acknowledged = reply
-                        self.assertLess(time.monotonic(), deadline, "the primary goes on taking writes")
-            wait_until(lambda heir=heir: all_say(self.sentinels, port=str(heir.port)), 60, "the failover")
-            self.assertEqual(int(acknowledged[1:]), int(heir.ask("GET", "writes")))
-            wait_caught_up(heir, primary)
-            self.wait_acquainted()
+                        self.assertLess(time.monotonic(), deadline, "the old primary still accepts writes")
+            wait_until(lambda candidate=candidate: all_say(self.sentinels, port=str(candidate.port)), 60, "the failover")
+            self.assertEqual(int(acknowledged[1:]), int(candidate.ask("GET", "writes")))
+            wait_caught_up(candidate, primary)
+            self.wait_for_discovery()
 
-    def test_theirs_watch_skein(self):
+    def test_redis_or_valkey_sentinels_fail_over_skein(self):
         self.start([SKEIN] * 2, [self.release.binary] * 3)
         self.crash_primary()
 
-    def test_both_kinds_watch_both_kinds_and_take_each_others_files(self):
+    def test_mixed_sentinels_fail_over_and_load_each_others_config_files(self):
         theirs = self.release.binary
         self.start([theirs, SKEIN], [theirs, theirs, SKEIN])
         self.crash_primary()
@@ -96,7 +96,7 @@ class Watched:
             sentinel.binary = binary
             sentinel.start()
             self.assertEqual(before, (sentinel.ask("SENTINEL", "MYID"), sentinel.primary(), sentinel.facts()["config-epoch"]))
-            self.wait_acquainted()
+            self.wait_for_discovery()
         self.crash_primary()
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""A running cluster of three and three is taken over by Skein node by node, and handed back, as docs/guide/migrating-from-redis.md says.
+"""Migrates a live six-node cluster to Skein node by node and back, following docs/guide/migrating-from-redis.md.
 
-ioredis writes all the time. No write that was acknowledged may be lost. The errors that it hands to its caller are
-counted, and printed beside those of the same steps with the cluster's own program in Skein's place.
+ioredis writes throughout, and no acknowledged write may be lost. The test prints the number of errors that ioredis returns to
+its caller. As a baseline, it repeats the steps with the cluster's original server instead of Skein.
 """
 
 import os
@@ -24,7 +24,7 @@ from testbed.slots import slot_of  # noqa: E402
 SKEIN = server_binary()
 
 
-class TakeoverSteps:
+class MigrationSteps:
     def wait_for_writes(self):
         goals = [writer.acknowledged() + 200 for writer in self.writers]
         wait_until(lambda: all(writer.acknowledged() >= goal for writer, goal in zip(self.writers, goals)), 60, "more writes")
@@ -43,8 +43,8 @@ class TakeoverSteps:
         self.replace_replicas(cluster, binary)
         self.assertEqual({binary}, {server.binary for server in cluster.servers})
 
-    def lost(self, cluster):
-        """Of the acknowledged writes; each shard has kept the slots that it was formed with."""
+    def lost_writes(self, cluster):
+        """Returns the keys of acknowledged writes that are missing. It assumes that each shard still has its initial slots."""
         written = [(writer.key(number), number) for writer in self.writers for number in writer.numbers]
         lost = []
         for shard in range(3):
@@ -55,7 +55,7 @@ class TakeoverSteps:
                     lost += [key for key, number in own[at:at + 1000] if parse_reply(client.read_reply())[1] != b"%d" % number]
         return lost
 
-    def there_and_back(self, binary):
+    def migrate_and_roll_back(self, binary):
         expiries = holds_field_expiries(self.release)
         with MixedCluster([self.release.binary] * 6) as cluster:
             cluster.form()
@@ -71,7 +71,7 @@ class TakeoverSteps:
             finally:
                 for writer in self.writers:
                     writer.stop()
-            lost = self.lost(cluster)
+            lost = self.lost_writes(cluster)
         errors = [writer.errors for writer in self.writers]
         print(f"\n{self.release} to {'Skein' if binary == SKEIN else 'itself'} and back: "
               f"{sum(len(writer.numbers) for writer in self.writers)} writes acknowledged, {len(lost)} lost, "
@@ -79,21 +79,21 @@ class TakeoverSteps:
         return lost
 
 
-class DebianValkey(TakeoverSteps, unittest.TestCase):
+class DebianValkey(MigrationSteps, unittest.TestCase):
     """CI runs this test. It downloads Valkey if necessary, so it is never skipped."""
 
     release = release("valkey-8.1")
 
     def test_to_skein_and_back(self):
         subprocess.run([REPOSITORY / "scripts/get-families.sh", self.release.name], check=True)
-        self.assertEqual([], self.there_and_back(SKEIN)[:20])
+        self.assertEqual([], self.migrate_and_roll_back(SKEIN)[:20])
 
 
 @for_each(["redis-8.8", "valkey-9.1"])
-class Takeover(TakeoverSteps):
+class Migration(MigrationSteps):
     def test_to_skein_and_back(self):
-        lost = self.there_and_back(SKEIN)
-        self.there_and_back(self.release.binary)
+        lost = self.migrate_and_roll_back(SKEIN)
+        self.migrate_and_roll_back(self.release.binary)
         self.assertEqual([], lost[:20])
 
 

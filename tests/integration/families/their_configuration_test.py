@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Skein starts with the configuration of each version of Redis and Valkey, and they with what Skein has made of it."""
+"""Tests that Skein loads the config file of each Redis and Valkey version, and that they load it after Skein's CONFIG REWRITE."""
 
 import os
 import pathlib
@@ -14,8 +14,8 @@ from testbed import Server  # noqa: E402
 from testbed.families import FOLDER, for_each, newer_than_reference  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
-# Of a shipped file, the lines about the machine that it is meant for.
-PLACES = ("daemonize", "pidfile", "logfile", "dir", "bind", "port", "supervised")
+# These directives of a packaged config file are specific to the host.
+HOST_DIRECTIVES = ("daemonize", "pidfile", "logfile", "dir", "bind", "port", "supervised")
 # The tests have no server of these versions.
 ONLY_DOCUMENTED = {"redis-8.10", "redis-8.12", "valkey-9.2"}
 
@@ -42,7 +42,7 @@ class Configuration:
             warned = [line for line in skein.log().splitlines() if "has no effect here" in line]
         self.assertEqual([], warned)
 
-    def test_it_has_the_directives_that_are_said_to_be_its(self):
+    def test_release_has_the_directives_that_skein_attributes_to_it(self):
         rows = re.findall(r'\("([a-z0-9-]+)", "([^"]+)"', (REPOSITORY / "src/config/later_directives.cc").read_text())
         releases = {name: seen_in.lower().replace(" and ", ",").replace(" ", "-").split(",") for name, seen_in in rows}
         self.assertLessEqual(set(sum(releases.values(), [])), {each.name for each in newer_than_reference()} | ONLY_DOCUMENTED)
@@ -53,10 +53,10 @@ class Configuration:
             self.assertEqual([], [name for name, seen_in in releases.items()
                                   if self.release.name in seen_in and not theirs.ask("CONFIG", "GET", name)])
 
-    def test_a_rewritten_file_goes_here_and_back(self):
+    def test_rewritten_config_file_round_trip(self):
         shipped = next((FOLDER / self.release.name).rglob(f"{self.release.family}.conf"), None)
         lines = shipped.read_text().splitlines() if shipped else []
-        self.file.write_text("".join(f"{line}\n" for line in lines if line.partition(" ")[0] not in PLACES))
+        self.file.write_text("".join(f"{line}\n" for line in lines if line.partition(" ")[0] not in HOST_DIRECTIVES))
         changes = {"masterauth": "secret", "slowlog-max-len": "77", "set-max-listpack-entries": "9"}
         with self.server(self.release.binary) as theirs:
             for name, value in changes.items():

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each version of Redis and Valkey by each way that data takes between it and Skein, with all types that both hold."""
+"""Transfers all common data types between Skein and each Redis and Valkey version by RDB, AOF, MIGRATE and replication."""
 
 import os
 import pathlib
@@ -17,18 +17,18 @@ from testbed.replication import follow, server_of, syncs, wait_caught_up  # noqa
 
 
 class Pair:
-    """Servers of Skein and of `release`, and the data that both hold."""
+    """Provides helpers to fill and compare Skein and `release` with the data types that both support."""
 
     def setUp(self):
         self.expiries = holds_field_expiries(self.release)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-test-"))
         self.addCleanup(shutil.rmtree, self.folder)
 
-    def theirs(self, **options):
+    def peer_server(self, **options):
         return self.release.server(repl_diskless_sync_delay=0, **options)
 
-    def for_them(self):
-        """What an operator sets before going back by files."""
+    def rollback_options(self):
+        """Returns the settings that make Skein write files that `release` can load."""
         return {"rdb_format": self.release.family} | ({} if holds_functions(self.release) else {"oldest_peer": "6.2"})
 
     def fill(self, server, prefix):
@@ -40,8 +40,8 @@ class Pair:
         if holds_functions(self.release):
             self.assertIn("answer", str(server.ask("FUNCTION", "LIST")))
 
-    def assert_follows(self, primary, replica):
-        """By a full sync, by the stream, and by the backlog."""
+    def assert_replicates(self, primary, replica):
+        """Checks a full sync, the replication stream and a partial resync."""
         wanted = self.fill(primary, "snapshot")
         follow(replica, primary)
         self.assert_holds(replica, wanted)
@@ -58,50 +58,50 @@ class Pair:
 
 @for_each()
 class Files(Pair):
-    def test_dump_here_and_back(self):
-        with self.theirs(folder=self.folder) as theirs:
+    def test_rdb_round_trip(self):
+        with self.peer_server(folder=self.folder) as theirs:
             wanted = self.fill(theirs, "theirs")
             theirs.ask("SAVE")
-        with server_of("skein", folder=self.folder, **self.for_them()) as skein:
+        with server_of("skein", folder=self.folder, **self.rollback_options()) as skein:
             self.assert_holds(skein, wanted)
             wanted = self.fill(skein, "ours")
             skein.ask("DEBUG", "RELOAD")
             self.assert_holds(skein, wanted)
-        with self.theirs(folder=self.folder) as theirs:
+        with self.peer_server(folder=self.folder) as theirs:
             self.assert_holds(theirs, wanted)
 
-    def folder_here_and_back(self, preamble):
+    def aof_round_trip(self, preamble):
         options = {"folder": self.folder, "appendonly": "yes", "aof_use_rdb_preamble": preamble}
 
         def write(server, who):
-            """A base, and commands behind it. With a library Skein's base would be a snapshot."""
+            """Writes a base and an incremental AOF. The base has no function library, which would make Skein use RDB format."""
             fill_server(server, f"{who}:base", self.expiries)
             server.ask("BGREWRITEAOF")
             server.wait_rewritten()
             return self.fill(server, f"{who}:increment")
 
-        with self.theirs(**options) as theirs:
+        with self.peer_server(**options) as theirs:
             write(theirs, "theirs")
-            # Their base of commands lacks pending entries that were deleted: it counts what they read from it.
+            # Without an RDB preamble, the peer's base omits deleted pending entries, so expect the data that the peer reloads.
             theirs.terminate()
             wanted = read_all(theirs.start(), self.expiries)
-        with server_of("skein", **options, **self.for_them()) as skein:
+        with server_of("skein", **options, **self.rollback_options()) as skein:
             self.assert_holds(skein, wanted)
             if self.release.version < (7, 0):
-                return  # it has no folders: the way back is a dump
+                return  # Redis 6.2 has no multi-part AOF, so a rollback needs an RDB file.
             skein.ask("FUNCTION", "FLUSH")
             wanted = write(skein, "ours")
-        with self.theirs(**options) as theirs:
+        with self.peer_server(**options) as theirs:
             self.assert_holds(theirs, wanted)
 
-    def test_append_only_folder_here_and_back(self):
-        self.folder_here_and_back("yes")
+    def test_aof_round_trip(self):
+        self.aof_round_trip("yes")
 
-    def test_append_only_folder_of_commands_here_and_back(self):
-        self.folder_here_and_back("no")
+    def test_aof_round_trip_without_rdb_preamble(self):
+        self.aof_round_trip("no")
 
-    def test_migrate_here_and_back(self):
-        with self.theirs() as theirs, server_of("skein", **self.for_them()) as skein:
+    def test_migrate_round_trip(self):
+        with self.peer_server() as theirs, server_of("skein", **self.rollback_options()) as skein:
             wanted = self.fill(theirs, "k")
             for source, target in ((theirs, skein), (skein, theirs)):
                 with source.connect() as client:
@@ -114,31 +114,31 @@ class Files(Pair):
 
 @for_each()
 class Replication(Pair):
-    """No setting of Skein's is needed for any of it."""
+    """Replication needs no compatibility settings on Skein."""
 
-    def test_replica_of(self):
-        with self.theirs(repl_backlog_size="20mb") as theirs, server_of("skein") as skein:
-            self.assert_follows(theirs, skein)
+    def test_skein_as_replica(self):
+        with self.peer_server(repl_backlog_size="20mb") as theirs, server_of("skein") as skein:
+            self.assert_replicates(theirs, skein)
 
-    def test_primary_of(self):
-        with server_of("skein", repl_backlog_size="20mb") as skein, self.theirs(repl_diskless_load="swapdb") as theirs:
-            self.assert_follows(skein, theirs)
+    def test_skein_as_primary(self):
+        with server_of("skein", repl_backlog_size="20mb") as skein, self.peer_server(repl_diskless_load="swapdb") as theirs:
+            self.assert_replicates(skein, theirs)
             self.assertNotIn("does not understand", theirs.log())
             lowered = None if self.expiries else "7.0" if holds_functions(self.release) else "6.2"
             self.assertEqual(skein.info("replication").get("oldest_peer"), lowered)
 
-    def test_primary_of_by_a_file_with_passwords_and_the_other_format(self):
+    def test_disk_based_sync_with_passwords_and_a_different_rdb_format(self):
         other, magic = ("redis", b"REDIS0012") if self.release.is_valkey else ("valkey", b"VALKEY080")
         with server_of("skein", rdb_format=other, repl_diskless_sync="no", password="secret") as skein, \
-                self.theirs(password="secret") as theirs:
+                self.peer_server(password="secret") as theirs:
             wanted = self.fill(skein, "k")
             skein.ask("SAVE")
             follow(theirs, skein)
             self.assert_holds(theirs, wanted)
             self.assertEqual((skein.folder / "dump.rdb").read_bytes()[:9], magic if self.expiries else b"REDIS0010")
 
-    def test_payloads_of_the_other_family_reach_it(self):
-        with server_of("skein") as skein, self.theirs() as theirs, \
+    def test_restore_payloads_in_a_different_rdb_format_are_replicated(self):
+        with server_of("skein") as skein, self.peer_server() as theirs, \
                 server_of("skein", rdb_format="redis" if self.release.is_valkey else "valkey") as source:
             follow(theirs, skein)
             fill_server(source, "k", self.expiries)
@@ -147,8 +147,8 @@ class Replication(Pair):
             assert_holds(theirs, read_all(skein, self.expiries), self.expiries)
             self.assertEqual(syncs(skein), (1, 0))
 
-    def test_taken_over_and_handed_back_by_failover(self):
-        with self.theirs() as theirs, server_of("skein") as skein:
+    def test_failover_to_skein_and_back(self):
+        with self.peer_server() as theirs, server_of("skein") as skein:
             self.fill(theirs, "first")
             follow(skein, theirs)
             for number, (old, new) in enumerate(((theirs, skein), (skein, theirs))):
@@ -160,8 +160,8 @@ class Replication(Pair):
                 self.assert_holds(old, wanted)
             self.assertEqual(syncs(skein)[0], 0)
 
-    def test_refused_exactly_if_it_cannot_hold_the_data(self):
-        with server_of("skein") as skein, self.theirs() as theirs:
+    def test_replica_is_refused_only_if_it_lacks_field_expiration(self):
+        with server_of("skein") as skein, self.peer_server() as theirs:
             fill_server(skein, field_expiries=True)
             theirs.ask("SET", "own", "data")
             theirs.ask("REPLICAOF", skein.host, skein.port)

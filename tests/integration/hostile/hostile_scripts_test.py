@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Scripts from a grammar that means harm: each is answered, or can be killed, and the next finds everything as it was.
+"""Runs generated malicious scripts. Each must return or be killable, and must leave the Lua globals unchanged.
 
-SKEIN_HOSTILE_SCRIPTS says how many (3000), SKEIN_SEED which.
+SKEIN_HOSTILE_SCRIPTS sets the number of scripts (default 3000), and SKEIN_SEED sets the random seed.
 """
 
 import os
@@ -17,7 +17,7 @@ from testbed import Server, request_bytes  # noqa: E402
 
 COUNT = int(os.environ.get("SKEIN_HOSTILE_SCRIPTS", 3000))
 SEED = int(os.environ.get("SKEIN_SEED", 1))
-CENSUS = """local names = {}
+LIST_GLOBALS = """local names = {}
 for name, value in pairs(_G) do
   names[#names + 1] = name .. ':' .. type(value)
   if type(value) == 'table' and value ~= _G then for field in pairs(value) do names[#names + 1] = name .. '.' .. field end end
@@ -27,15 +27,15 @@ return table.concat(names, ' ') .. ('x'):upper()"""
 
 
 class HostileScripts(unittest.TestCase):
-    def test_the_node_goes_on_serving(self):
+    def test_server_keeps_serving_and_globals_are_unchanged(self):
         server = self.enterContext(Server(lua_memory_limit="32mb", lua_enable_deprecated_api="yes", loglevel="warning"))
         client, killer = (self.enterContext(server.connect(timeout=60)) for _ in range(2))
-        census = client.ask("EVAL", CENSUS, 0)
+        initial_globals = client.ask("EVAL", LIST_GLOBALS, 0)
         grammar = Grammar(random.Random(SEED))
         for number in range(COUNT):
             script = grammar.hostile()
             try:
-                # The mark behind it spares reading a reply that is nested thousands of times.
+                # The ECHO marks the end of the reply, which avoids parsing thousands of nesting levels.
                 client.send(request_bytes("EVAL_RO", script, 0) + request_bytes("ECHO", f"mark {number}"))
                 tail = b""
                 while not tail.endswith(b"mark %d\r\n" % number):
@@ -47,7 +47,7 @@ class HostileScripts(unittest.TestCase):
                     tail = tail[-32:] + more
             except Exception as error:
                 raise AssertionError(f"seed {SEED}, script {number}: {script}\n{server.log()[-3000:]}") from error
-        self.assertEqual(census, client.ask("EVAL", CENSUS + " ", 0))
+        self.assertEqual(initial_globals, client.ask("EVAL", LIST_GLOBALS + " ", 0))
 
 
 if __name__ == "__main__":

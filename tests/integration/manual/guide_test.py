@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The guide's commands as printed: the `sh` blocks of a page are one script, run in a network of its own.
+"""Runs the `sh` blocks of each guide page as one script in a separate network namespace.
 
-install.md is packaging/system_test.py's, and start.md runs here without its build step, which scripts/test-deep.sh covers in a fresh Debian.
-This file also checks the reference's lists of commands and INFO fields against the server.
+packaging/system_test.py covers install.md. start.md runs here without its build step, which scripts/test-deep.sh covers in a
+fresh Debian. This file also checks the reference's lists of commands and INFO fields against the server.
 """
 
 import os
@@ -22,8 +22,8 @@ from testbed.mounts import is_permitted  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
-APART = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
-ELSEWHERE = {"start", "install"}
+UNSHARE_FLAGS = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
+TESTED_SEPARATELY = {"start", "install"}
 
 
 def prepare_quickstart(folder):
@@ -35,9 +35,9 @@ def prepare_quickstart(folder):
     shutil.copy(DOCS.parent / "scripts/quickstart.sh", folder / "work/scripts")
 
 
-@unittest.skipUnless(is_permitted(*APART), "namespaces are not permitted here")
+@unittest.skipUnless(is_permitted(*UNSHARE_FLAGS), "namespaces are not permitted here")
 class Guide(unittest.TestCase):
-    def walk(self, script):
+    def run_script(self, script):
         """Runs the script, requires it to succeed, and returns its output."""
         with tempfile.TemporaryDirectory(prefix="skein-guide-") as name:
             folder = pathlib.Path(name)
@@ -47,23 +47,23 @@ class Guide(unittest.TestCase):
                 (folder / f"bin/skein-{program}").symlink_to(server_binary())
             prepare_quickstart(folder)
             (folder / "page.sh").write_text("ip link set lo up\n" + script)
-            # Into a file: a daemon that is left running would keep a pipe open.
+            # The output goes to a file, because a daemon that is left running would keep a pipe open.
             with open(folder / "output", "w+") as output:
-                done = subprocess.run(["unshare", *APART, "bash", "-ex", folder / "page.sh"], cwd=folder / "work", check=False,
+                done = subprocess.run(["unshare", *UNSHARE_FLAGS, "bash", "-ex", folder / "page.sh"], cwd=folder / "work", check=False,
                                       stdin=subprocess.DEVNULL, stdout=output, stderr=output, timeout=patience(120),
                                       env=os.environ | {"PATH": f"{folder}/bin:{os.environ['PATH']}"})
                 output.seek(0)
-                told = output.read()
-        self.assertEqual(0, done.returncode, told[-4000:])
-        # redis-cli ends with 0 whatever the server answers.
-        self.assertEqual([], re.findall(r"^ERR (?:unknown|syntax|wrong number).*", told, flags=re.MULTILINE))
-        return told
+                printed = output.read()
+        self.assertEqual(0, done.returncode, printed[-4000:])
+        # redis-cli exits with 0 even if the server replies with an error.
+        self.assertEqual([], re.findall(r"^ERR (?:unknown|syntax|wrong number).*", printed, flags=re.MULTILINE))
+        return printed
 
     def check_page(self, page):
-        self.walk(script_of(page))
+        self.run_script(script_of(page))
 
     def test_start_loses_no_increment(self):
-        output = self.walk(script_of("start"))
+        output = self.run_script(script_of("start"))
         counts = re.search(r"^acknowledged: (\d+), stored: (\d+)$", output, flags=re.MULTILINE)
         self.assertTrue(counts, output[-4000:])
         self.assertIn(int(counts[2]) - int(counts[1]), (0, 1))
@@ -71,7 +71,7 @@ class Guide(unittest.TestCase):
         self.assertRegex(output, r"redis-cli -p 7002 role\nslave\n")
 
     def test_quickstart_keeps_a_group_and_does_not_replace_a_cluster(self):
-        self.walk("""
+        self.run_script("""
             mkdir -p quickstart/7000
             scripts/quickstart.sh group 2>&1 | grep 'has a cluster'
             scripts/quickstart.sh stop
@@ -84,7 +84,7 @@ class Guide(unittest.TestCase):
         """)
 
     def test_quickstart_waits_for_synchronous_replicas_and_keeps_its_settings(self):
-        self.walk("""
+        self.run_script("""
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
             pid=$(cat quickstart/7003/server.pid)
@@ -99,7 +99,7 @@ class Guide(unittest.TestCase):
         """)
 
     def test_quickstart_in_the_tarball_needs_no_build_and_no_redis_cli(self):
-        self.walk("""
+        self.run_script("""
             mv build/release/bin bin
             rm scripts/install-deps.sh
             ln -s /bin/false bin/redis-cli
@@ -114,7 +114,7 @@ class Guide(unittest.TestCase):
         """)
 
     def test_quickstart_with_cluster_settings(self):
-        self.walk("""
+        self.run_script("""
             scripts/quickstart.sh --cluster-settings
             stat -c %a:%s quickstart/cluster-secret | grep -x 600:64
             redis-cli -p 7000 cluster apply acl setuser app | grep version
@@ -122,7 +122,7 @@ class Guide(unittest.TestCase):
         """)
 
     def test_quickstart_does_not_change_the_settings_of_an_existing_cluster(self):
-        self.walk("""
+        self.run_script("""
             mkdir -p quickstart/{7000..7005}
             scripts/quickstart.sh --cluster-settings 2>&1 | grep 'created without'
             scripts/quickstart.sh
@@ -133,23 +133,23 @@ class Guide(unittest.TestCase):
 
 
 for each in sorted((DOCS / "guide").glob("*.md")):
-    if each.stem not in ELSEWHERE and script_of(each.stem):
+    if each.stem not in TESTED_SEPARATELY and script_of(each.stem):
         setattr(Guide, "test_" + each.stem.replace("-", "_"), lambda self, page=each.stem: self.check_page(page))
 
 
 class Reference(unittest.TestCase):
-    def beyond_redis(self, ask, **options):
+    def only_in_skein(self, ask, **options):
         with Server(**options) as skein, Server(reference_binary(), **options) as redis:
             return ask(skein) - ask(redis)
 
-    def test_each_command_that_redis_lacks_is_named(self):
-        added = self.beyond_redis(lambda server: {name.upper().replace("|", " ") for name in texts(server.ask("COMMAND", "LIST"))})
+    def test_each_command_that_redis_lacks_is_documented(self):
+        added = self.only_in_skein(lambda server: {name.upper().replace("|", " ") for name in texts(server.ask("COMMAND", "LIST"))})
         pages = "".join((DOCS / "reference" / name).read_text() for name in ("commands.md", "expiring-fields.md"))
         self.assertTrue(added)
         self.assertEqual([], [name for name in sorted(added) if not re.search(rf"\b{name}\b", pages)])
 
-    def test_each_field_of_info_that_redis_lacks_is_named(self):
-        added = self.beyond_redis(lambda server: set(server.info()), cluster_enabled="yes", appendonly="yes")
+    def test_each_info_field_that_redis_lacks_is_documented(self):
+        added = self.only_in_skein(lambda server: set(server.info()), cluster_enabled="yes", appendonly="yes")
         added = {re.sub(r"^io_thread_\d+$", "io_thread_1", name) for name in added}
         # `a_b_c`, `_d` stands for a_b_c and a_b_d.
         named = set()

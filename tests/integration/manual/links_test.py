@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Whatever points to a page of the manual, or from one, leads somewhere."""
+"""Checks that links in the documentation, and references to its pages, have valid targets."""
 
 import collections
 import pathlib
@@ -12,12 +12,12 @@ PAGES = [*MANUAL, *sorted(ROOT.glob("*.md")), *sorted((ROOT / "tests").rglob("*.
 
 
 def prose(page):
-    """The text without its blocks of code, where # begins a comment and ]( may be C++."""
+    """Returns the text without code blocks, in which # starts a comment and ]( may be C++."""
     return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
 
 
 def links(page):
-    """Pairs of file and anchor."""
+    """Yields (file, anchor) for each local link."""
     for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(page))):
         if "://" not in target:
             name, _, anchor = target.partition("#")
@@ -25,7 +25,7 @@ def links(page):
 
 
 def anchors(page):
-    """As GitHub makes them of headings: the second of a name gets -1."""
+    """Yields the heading anchors as GitHub generates them. The second heading with the same text gets the suffix -1."""
     seen = collections.Counter()
     for heading in re.findall(r"^#+ (.*)$", prose(page), flags=re.MULTILINE):
         name = re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
@@ -34,16 +34,16 @@ def anchors(page):
 
 
 class Links(unittest.TestCase):
-    def test_each_leads_to_a_file_and_a_heading(self):
+    def test_linked_files_and_headings_exist(self):
         found = [(page, file, anchor) for page in PAGES for file, anchor in links(page)]
         self.assertGreater(len(found), len(MANUAL))
         self.assertEqual([], [f"{page.relative_to(ROOT)}: {file.name}#{anchor}" for page, file, anchor in found
                               if not file.exists() or anchor and anchor not in anchors(file)])
 
-    def test_the_readme_leads_to_every_page(self):
+    def test_readme_links_to_every_page(self):
         self.assertEqual(set(), set(MANUAL) - {file for file, _ in links(ROOT / "README.md")})
 
-    def test_pages_that_sources_name_are_there(self):
+    def test_pages_referenced_in_source_files_exist(self):
         sources = [path for folder in ("cmake", "conf", "include", "scripts", "src", "tests") for path in (ROOT / folder).rglob("*")
                    if path.is_file() and "corpus" not in path.parts and path.suffix != ".pyc"]
         named = {(path, name.decode()) for path in sources + PAGES for name in re.findall(rb"\bdocs/[\w/-]+\.md", path.read_bytes())}

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""The image and its compose files without a container engine: a container is namespaces around a root.
+"""Tests the image and its Compose files without a container engine, using namespaces and chroot.
 
-With SKEIN_IMAGE=build that root is made by the Dockerfile's steps, in a fresh Debian; with SKEIN_IMAGE=last by those
-of its last stage, around the server under test. Else it has this machine's /usr, that server and the entry point.
+With SKEIN_IMAGE=build, the Dockerfile's steps build the root file system in a fresh Debian. With SKEIN_IMAGE=last, only the
+last stage runs, with the server under test. Otherwise the root has this machine's /usr, the server under test and the entry
+point.
 """
 
 import contextlib
@@ -33,7 +34,7 @@ FILES = REPOSITORY / "packaging" / "container"
 
 
 def stages():
-    """Of each stage of the Dockerfile its instructions, as pairs of name and text."""
+    """Returns the instructions of each Dockerfile stage as (name, arguments) pairs."""
     found = []
     for line in (FILES / "Dockerfile").read_text().replace("\\\n", " ").splitlines():
         name, _, text = line.partition(" ")
@@ -45,7 +46,7 @@ def stages():
 
 
 def build(stage, afterwards, built=None):
-    """The root that the stage's steps leave. `built`: the folder that --from names."""
+    """Runs the stage and returns its root directory. `built` is the source directory for COPY --from."""
     root, folder = Root(), "/"
     afterwards.callback(root.remove)
     for name, text in stage:
@@ -73,7 +74,7 @@ def check_contents(image, kind):
 
 
 def make_image(kind, afterwards):
-    """A root, or the folder that is to be /usr/local/bin in one."""
+    """Returns the image's root directory or, if `kind` is unset, a directory to use as /usr/local/bin."""
     first, last = stages()
     folder = pathlib.Path(afterwards.enter_context(tempfile.TemporaryDirectory(prefix="skein-image-")))
     programs = folder / "image/usr/local/bin"
@@ -95,7 +96,7 @@ SETTINGS = dict(stages()[-1])
 
 class Container:
     def __init__(self, number, name, command, folder, mounts=(), variables=()):
-        """On host `number`. `folder` has its volume and its /etc/hosts."""
+        """The container runs on simulated host `number`. `folder` holds its volume and its /etc/hosts."""
         self.number, self.name, self.command, self.folder = number, name, command, folder
         self.variables = variables
         self.address = HOSTS.address(number)
@@ -125,7 +126,7 @@ class Container:
 
     @property
     def pid(self):
-        """Of its first process."""
+        """Returns the host PID of the container's first process."""
         def first_process():
             if self.process.poll() is not None:
                 raise AssertionError((self.folder / f"{self.name}.log").read_text())
@@ -137,21 +138,21 @@ class Container:
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def is_healthy(self):
-        """As root without CAP_SYS_PTRACE, which is how Docker runs the check."""
+        """Runs the health check as Docker does: as root without CAP_SYS_PTRACE."""
         return self.exec("setpriv", "--bounding-set=-sys_ptrace", *json.loads(SETTINGS["HEALTHCHECK"].partition(" CMD ")[2])).returncode == 0
 
     def ask(self, *words, port=6379):
-        """From outside."""
+        """Sends a command from outside the container."""
         with Connection(port, self.address) as client:
             return client.ask(*words)
 
     def stop(self):
-        """As `docker stop`; its exit code."""
+        """Sends SIGTERM, like `docker stop`, and returns the exit code."""
         os.kill(self.pid, signal.SIGTERM)
         return self.process.wait(patience(10))
 
     def kill(self):
-        """unshare cannot end a child that has changed its user."""
+        """Kills the children directly, because unshare cannot kill a child that has changed its user."""
         if self.process.poll() is None:
             for child in run("pgrep", "--parent", self.process.pid, check=False).split():
                 os.kill(int(child), signal.SIGKILL)
@@ -164,7 +165,7 @@ class Containers(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder)
 
     def start(self, commands, first=1, hosts=None, **options):
-        """By name, when all are healthy."""
+        """Starts the containers, waits until all are healthy, and returns them by name."""
         made = {name: Container(hosts or (first + index - 1) % HOSTS.count + 1, name, command, self.folder, **options)
                 for index, (name, command) in enumerate(commands.items())}
         (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each.address} {name}\n" for name, each in made.items()))
@@ -184,7 +185,7 @@ class Containers(unittest.TestCase):
         """Without BuildKit, Docker reads only this file. CMake refuses a build directory that was copied from another path."""
         self.assertIn("build", (REPOSITORY / ".dockerignore").read_text().splitlines())
 
-    def test_one_server_runs_as_skein_is_open_and_keeps_its_data(self):
+    def test_single_server_runs_as_user_skein_accepts_remote_clients_and_persists_data(self):
         server, = self.compose("one.yaml").values()
         self.assertEqual(999, os.stat(f"/proc/{server.pid}").st_uid)
         server.ask("SET", "k", "v")
@@ -192,7 +193,7 @@ class Containers(unittest.TestCase):
         wait_until(server.start().is_healthy)
         self.assertEqual(b"v", server.ask("GET", "k"))
 
-    def test_health_needs_no_password_and_sees_a_server_that_stands_still(self):
+    def test_health_check_needs_no_password_and_detects_a_suspended_server(self):
         server, _ = self.start({"locked": ["--port", "6400", "--requirepass", "secret"], "plain": None}).values()
         os.kill(server.pid, signal.SIGSTOP)
         self.assertFalse(server.is_healthy())
@@ -214,11 +215,11 @@ class Containers(unittest.TestCase):
         self.assertRegex((self.folder / "open.log").read_text(), "WARNING: REDIS_PASSWORD .* Set SKEIN_PASSWORD")
         self.assertNotIn("REDIS_PASSWORD", (self.folder / "locked.log").read_text())
 
-    def test_health_needs_no_writable_directory_no_title_and_no_root(self):
+    def test_health_check_needs_no_writable_directory_process_title_or_root(self):
         server, = self.start({"bare": ["--dir", "/usr", "--save", "", "--set-proc-title", "no"]}).values()
         self.assertEqual("ready\n", server.exec("setpriv", "--reuid=999", "--regid=999", "--clear-groups", "skein-healthcheck").stdout)
 
-    def test_the_cluster_forms_and_finds_itself_again_at_other_addresses(self):
+    def test_cluster_forms_and_recovers_after_all_addresses_change(self):
         nodes = self.compose("cluster.yaml")
         self.assertEqual(3, sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()))
         wait_until(lambda: all(b"cluster_state:ok" in each.ask("CLUSTER", "INFO") for each in nodes.values()), 15, "the cluster to serve")
@@ -231,16 +232,16 @@ class Containers(unittest.TestCase):
     def test_sentinels_replace_the_primary_which_comes_back_as_a_replica(self):
         nodes = self.compose("sentinel.yaml")
         sentinels = [nodes[f"sentinel{number}"] for number in (1, 2, 3)]
-        wait_until(lambda: all(b"slaves=2,sentinels=3" in each.ask("INFO", "sentinel", port=26379) for each in sentinels), 30, "all to know all")
+        wait_until(lambda: all(b"slaves=2,sentinels=3" in each.ask("INFO", "sentinel", port=26379) for each in sentinels), 30, "Sentinel discovery")
         self.assertIn("2", nodes["server1"].exec("sh", "-c", "printf 'set k v\\nwait 2 0\\n' | redis-cli").stdout)
         nodes["server1"].kill()
 
-        def successor():
+        def new_primary():
             name = texts(sentinels[0].ask("SENTINEL", "get-master-addr-by-name", "mymaster", port=26379))[0]
             return name != "server1" and nodes[name]
-        self.assertEqual(b"v", wait_until(successor, 30).ask("GET", "k"))
+        self.assertEqual(b"v", wait_until(new_primary, 30).ask("GET", "k"))
         nodes["server1"].start()
-        wait_until(lambda: nodes["server1"].is_healthy() and b"role:slave" in nodes["server1"].ask("INFO"), 30, "it to follow")
+        wait_until(lambda: nodes["server1"].is_healthy() and b"role:slave" in nodes["server1"].ask("INFO"), 30, "the old primary to become a replica")
 
     def test_the_command_lines_of_the_tutorials(self):
         ports = range(6381, 6387)
@@ -268,7 +269,7 @@ def main(namespaces):
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as cleaning:
-        # Before the namespaces are entered, from which no package can be fetched.
+        # Build the image before entering the namespaces, where packages cannot be downloaded.
         if "SKEIN_MADE_IMAGE" not in os.environ:
             os.environ["SKEIN_MADE_IMAGE"] = str(make_image(os.environ.get("SKEIN_IMAGE"), cleaning))
         sys.exit(run_on_hosts(12, main))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The Debian packages as files. system_test.py installs them."""
+"""Checks the contents of the Debian packages. system_test.py installs them."""
 
 import os
 import pathlib
@@ -58,13 +58,13 @@ class Packages(unittest.TestCase):
             run(REPOSITORY / "scripts/release.sh", build, self.folder / "dist")
         self.assertFalse((self.folder / "dist").exists())
 
-    def test_only_one_has_files_of_redis(self):
+    def test_only_skein_as_redis_has_redis_file_names_and_conflicts_with_redis(self):
         for package in self.packages:
             has_some = bool(re.search(r"/redis-(server|sentinel)", run("dpkg-deb", "--contents", package)))
             self.assertEqual(package.stem == "skein-as-redis", has_some)
             self.assertEqual(has_some, "redis-server" in run("dpkg-deb", "--field", package, "Conflicts"))
 
-    def test_the_configurations_start(self):
+    def test_the_config_files_start_a_server(self):
         for name, words in (("skein", ()), ("instances", ()), ("sentinel", ("--sentinel",))):
             file = self.folder / f"{name}.conf"
             file.write_text(re.sub(r"/var/(lib|log)/skein", str(self.folder), (self.root / "etc/skein" / file.name).read_text()))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The packages in a fresh Debian 12 under a real systemd, and the build on Debian 13. Needs root."""
+"""Tests the packages in a fresh Debian 12 under a real systemd, and the build on Debian 13. The tests need root."""
 
 import os
 import sys
@@ -14,7 +14,7 @@ from testbed.debian import Booted, Root, make_packages  # noqa: E402
 from testbed.manual import script_of  # noqa: E402
 
 PORTS = range(7000, 7006)
-# As a tutorial prints it.
+# This unit file is taken from a Redis tutorial.
 FORKING_UNIT = """[Unit]
 Description=redis
 After=network.target
@@ -39,7 +39,7 @@ class UnderSystemd(unittest.TestCase):
         cls.addClassCleanup(cls.prepared.remove)
         make_packages(cls.prepared.path / "skein/build/packages")
         make_packages(cls.prepared.path / "skein/build/later", "+1")
-        # There is no network once it has booted.
+        # Download the packages now, because the booted system has no network.
         cls.prepared.run("""apt-get -qq update; apt-get -qq -y --no-install-recommends install systemd-sysv
                             apt-get -qq -y --download-only install /skein/build/packages/skein-{server,tools}.deb redis-server""")
 
@@ -52,22 +52,22 @@ class UnderSystemd(unittest.TestCase):
     def sh(self, script, **options):
         return self.machine.run("cd /skein\n" + script, **options).strip()
 
-    def follow(self, section):
+    def run_guide_section(self, section):
         return self.sh(script_of("install", section))
 
     def state_of(self, unit, name="StatusText"):
         return self.sh(f"systemctl show --value --property {name} {unit}")
 
     def test_one_server_from_its_installation_to_its_purge(self):
-        self.follow("Install the packages")
+        self.run_guide_section("Install the packages")
         self.assertEqual("inactive", self.state_of("skein-server", "ActiveState"))
-        self.assertEqual("2770", self.sh("stat -c %a /etc/skein"))  # whatever this kernel makes of a sticky bit
-        self.assertIn("PONG", self.follow("Run one server"))
+        self.assertEqual("2770", self.sh("stat -c %a /etc/skein"))  # Check the mode itself, because kernels treat a sticky bit differently.
+        self.assertIn("PONG", self.run_guide_section("Run one server"))
         self.assertEqual("Ready: a primary", self.state_of("skein-server"))
         self.assertIn("ready:1", self.sh("redis-cli info server").split())
         self.assertLess(float(self.sh("systemd-analyze security skein-server | tail -n 1 | grep -o '[0-9][.][0-9]'")), 2.0)
 
-        # All that forks or writes, under the unit's filter.
+        # Run the operations that fork or write files under the unit's system call filter.
         self.sh("redis-cli set k v; redis-cli config set appendonly yes timeout 200; redis-cli config rewrite; redis-cli config set timeout 300")
         wait_until(lambda: self.sh("redis-cli bgsave") == "Background saving started")
         wait_until(lambda: self.sh("skein-check-rdb /var/lib/skein/dump.rdb && echo sound", check=False).endswith("sound"))
@@ -87,35 +87,35 @@ class UnderSystemd(unittest.TestCase):
         self.assertFalse({"0", *before} & {self.state_of(unit, "MainPID") for unit in ("skein-server", "skein-sentinel")})
         self.assertEqual("v", self.sh("redis-cli get k"))
 
-        # A server that cannot save keeps nobody waiting, and the cure that is named loses nothing.
+        # If the server cannot save, skein-restart fails instead of hanging, and the fix that it suggests loses no data.
         before = self.state_of("skein-server", "MainPID")
         self.sh("redis-cli config set appendonly no; redis-cli config rewrite; chmod 500 /var/lib/skein; redis-cli set k later")
-        told = self.sh("if skein-restart; then exit 1; fi 2>&1")
-        self.assertIn("Fix the error in its log, then run: systemctl kill skein-server.service", told)
-        self.assertIn("Permission denied", told)
+        printed = self.sh("if skein-restart; then exit 1; fi 2>&1")
+        self.assertIn("Fix the error in its log, then run: systemctl kill skein-server.service", printed)
+        self.assertIn("Permission denied", printed)
         self.sh("chmod 750 /var/lib/skein; systemctl kill skein-server.service")
         wait_until(lambda: self.state_of("skein-server", "MainPID") != before and self.state_of("skein-server") == "Ready: a primary")
         self.assertEqual("later", self.sh("redis-cli get k"))
 
         self.sh("apt-get -y remove skein-server; if pgrep skein; then exit 1; fi; test -s /var/lib/skein/dump.rdb")
-        self.follow("Remove")
+        self.run_guide_section("Remove")
         self.assert_nothing_is_left()
 
     def assert_nothing_is_left(self):
         self.assertEqual("", self.sh("set +e; pgrep -a skein; getent passwd skein; getent group skein; find /etc /run /usr /var -name '*skein*' -not -path '/run/systemd/*'"))
 
     def test_six_nodes_form_a_cluster_and_are_upgraded_under_a_writer(self):
-        self.follow("Install the packages")
+        self.run_guide_section("Install the packages")
         begun = time.monotonic()
-        self.assertIn("[OK] All 16384 slots covered.", self.follow("Run several servers on one host"))
+        self.assertIn("[OK] All 16384 slots covered.", self.run_guide_section("Run several servers on one host"))
         print(f"The cluster was healthy after {time.monotonic() - begun:.1f} s", file=sys.stderr)
         wait_until(lambda: sorted(self.state_of(f"skein-server@{port}") for port in PORTS) == ["Ready: a primary"] * 3 + ["Ready: a replica, in sync"] * 3)
         before = {self.state_of(f"skein-server@{port}", "MainPID") for port in PORTS}
-        told = self.sh("""(i=0; until [ -e /tmp/done ]; do
+        printed = self.sh("""(i=0; until [ -e /tmp/done ]; do
                              i=$((i + 1)); [ "$(redis-cli -c -p $((7000 + i % 6)) set k$i $i 2>&1)" != OK ] || echo $i; sleep 0.02
                            done >/tmp/written) &
                           apt-get -y install ./build/later/skein-{server,tools}.deb; touch /tmp/done; wait""")
-        self.assertEqual(6, told.count("Restarting skein-server@"), told)
+        self.assertEqual(6, printed.count("Restarting skein-server@"), printed)
         self.assertFalse({"0", *before} & {self.state_of(f"skein-server@{port}", "MainPID") for port in PORTS})
         written = self.sh("cat /tmp/written").split()
         self.assertGreater(len(written), 20)
@@ -127,20 +127,20 @@ class UnderSystemd(unittest.TestCase):
                    redis-cli -p 7000 config set masterauth wrong masteruser nobody; redis-cli -p "$port" client kill type replica""")
         self.assertIn("skein-server@7000.service is not ready: Waiting: a replica, not in sync\nNot restarted: skein-server@",
                       self.sh("skein-restart", check=False))
-        self.follow("Remove")
+        self.run_guide_section("Remove")
         self.assert_nothing_is_left()
 
-    def test_beside_redis_server_and_in_its_place(self):
+    def test_install_alongside_redis_server_and_then_replace_it(self):
         self.sh("apt-get -y install redis-server; redis-cli set whose redis")
-        self.follow("Install the packages")
+        self.run_guide_section("Install the packages")
         self.assertIn("Nothing was found", self.sh("skein-server --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf"))
         self.assertEqual("redis", self.sh("redis-cli get whose"))
         self.assertIn("Failed listening on port", self.sh("""systemctl start skein-server || true
             until systemctl is-failed --quiet skein-server; do sleep 0.2; done; systemctl status --lines 0 skein-server""", check=False))
 
-        self.follow("Use the existing Redis systemd unit")
+        self.run_guide_section("Use the existing Redis systemd unit")
         self.assertIn("skein_version", self.sh("redis-cli info server; redis-cli append whose ,skein; redis-cli save"))
-        self.follow("Roll back to Redis")
+        self.run_guide_section("Roll back to Redis")
         self.assertNotIn("skein_version", self.sh("redis-cli info server"))
         self.assertEqual("redis,skein", self.sh("redis-cli get whose"))
 

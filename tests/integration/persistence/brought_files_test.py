@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Files as people bring them: with bytes behind their end, of other servers, linked, mounted, locked, in folders that are not ours."""
+"""Tests data files that have trailing bytes, come from other servers, or are symlinked, mounted, locked or in read-only directories."""
 
 import fcntl
 import os
@@ -34,7 +34,7 @@ class FilesTest(unittest.TestCase):
         return server
 
     def saved(self, *keys, **options):
-        """A server that has saved these keys and ended."""
+        """Returns a server that has saved these keys and shut down."""
         server = self.server(**options).start()
         for key in keys:
             server.ask("SET", key, "1")
@@ -47,7 +47,7 @@ class FilesTest(unittest.TestCase):
         shutil.copy(path, server.folder / "dump.rdb")
         return sorted(key.decode() for _, key in server.start().ask("KEYS", "*"))
 
-    def refusal(self, server):
+    def startup_error(self, server):
         self.assertNotEqual(0, server.launch().wait())
         return server.log().splitlines()[-1]
 
@@ -57,8 +57,8 @@ class FilesTest(unittest.TestCase):
         return done.returncode, done.stdout.decode()
 
 
-class BehindTheEnd(FilesTest):
-    def test_what_scripts_leave_there_is_passed_over(self):
+class TrailingBytes(FilesTest):
+    def test_trailing_newline_or_eof_marker_is_ignored(self):
         for checksum in ("yes", "no"):
             for scraps in (b"\n", b"\r\n", MARK, MARK + b"\r\n"):
                 with self.subTest(checksum=checksum, scraps=scraps):
@@ -70,7 +70,7 @@ class BehindTheEnd(FilesTest):
                     server.ask("DEBUG", "RELOAD", "NOSAVE")
 
     @beyond_redis
-    def test_much_of_it_stays_in_a_copy_and_needs_a_checksum(self):
+    def test_rdb_with_long_trailing_data_needs_a_checksum_and_is_backed_up(self):
         server, unchecked = self.saved("a"), self.saved("a", rdbchecksum="no")
         for dump in (server.folder / "dump.rdb", unchecked.folder / "dump.rdb"):
             dump.write_bytes(dump.read_bytes() + request_bytes("SET", "b", "x" * 100))
@@ -78,10 +78,10 @@ class BehindTheEnd(FilesTest):
         server.start().ask("SAVE")
         self.assertIn("bytes after the end of the RDB data", server.log())
         self.assertEqual([before], [copy.read_bytes() for copy in server.folder.glob("dump.rdb.kept-*")])
-        self.assertIn("no checksum to confirm that the data is complete", self.refusal(unchecked))
+        self.assertIn("no checksum to confirm that the data is complete", self.startup_error(unchecked))
 
     @beyond_redis
-    def test_such_a_dump_begins_an_append_only_file(self):
+    def test_rdb_with_trailing_bytes_can_become_the_aof_base(self):
         server = self.saved("a")
         with open(server.folder / "dump.rdb", "ab") as file:
             file.write(MARK)
@@ -89,7 +89,7 @@ class BehindTheEnd(FilesTest):
         server.start().terminate()
         self.assertEqual(1, server.start().ask("DBSIZE"))
 
-    def test_a_dump_is_checked_as_it_comes_by_a_pipe(self):
+    def test_check_rdb_reads_from_a_pipe_but_check_aof_does_not(self):
         dump = (self.saved(*range(3000)).folder / "dump.rdb").read_bytes()
         self.assertEqual(0, self.check("rdb", "/dev/stdin", given=dump)[0])
         self.assertEqual(1, self.check("rdb", "/dev/stdin", given=dump[:-20])[0])
@@ -97,7 +97,7 @@ class BehindTheEnd(FilesTest):
 
 
 @beyond_redis
-class OfOtherServers(FilesTest):
+class DataFromOtherServers(FilesTest):
     WITHOUT_DATA = [("SCRIPT", "LOAD", "return 1"), ("script", "flush"), ("CLUSTER", "SETSLOT", "5", "STABLE")]
 
     def stream(self):
@@ -105,15 +105,15 @@ class OfOtherServers(FilesTest):
                  ("EXEC",), self.WITHOUT_DATA[1]]
         return b"".join(request_bytes(*each) for each in words)
 
-    def test_commands_that_change_no_data_are_taken_in_a_file(self):
+    def test_commands_that_change_no_data_are_accepted_in_an_aof(self):
         server = self.server(appendonly="yes")
         (server.folder / "appendonly.aof").write_bytes(self.stream())
         self.assertEqual(b"3", server.start().ask("GET", "n"))
         other = self.server(appendonly="yes")
         (other.folder / "appendonly.aof").write_bytes(self.stream() + request_bytes("ARSET", "a", 1, "v"))
-        self.assertIn("Unknown command 'ARSET'", self.refusal(other))
+        self.assertIn("Unknown command 'ARSET'", self.startup_error(other))
 
-    def test_and_in_a_primarys_stream(self):
+    def test_commands_that_change_no_data_are_accepted_from_a_primary(self):
         empty = (self.saved().folder / "dump.rdb").read_bytes()
         with socket.create_server(("127.0.0.1", 0)) as listener:
             listener.settimeout(60)
@@ -125,25 +125,25 @@ class OfOtherServers(FilesTest):
                         break
                     link.sendall(b"+PONG\r\n" if words[0] == b"PING\r\n" else b"+OK\r\n")
                 link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (MARK, len(empty), empty))
-                wait_until(lambda: "AOF rewrite finished successfully" in replica.log(), 30, "the replica's base")
+                wait_until(lambda: "AOF rewrite finished successfully" in replica.log(), 30, "the replica's AOF rewrite")
                 link.sendall(self.stream() * 50)
-                wait_until(lambda: replica.info("replication")["slave_repl_offset"] == str(50 * len(self.stream())), 20, "all of it")
+                wait_until(lambda: replica.info("replication")["slave_repl_offset"] == str(50 * len(self.stream())), 20, "the replica to catch up")
                 self.assertEqual(("up", b"150"), (replica.info("replication")["master_link_status"], replica.ask("GET", "n")))
                 replica.terminate()
         written = b"".join(path.read_bytes() for path in replica.folder.glob("appendonlydir/*.incr.aof"))
         self.assertEqual((150, 0), (written.count(b"INCR"), written.count(b"SETSLOT")))
 
-    def test_a_folder_of_a_later_valkey_is_named_and_not_cut(self):
+    def test_aof_of_a_newer_valkey_is_reported_and_not_truncated(self):
         server = self.saved("a", appendonly="yes")
         base, = server.folder.glob("appendonlydir/*.base.rdb")
         base.write_bytes(b"VALKEY099" + base.read_bytes()[9:])
         before = base.read_bytes()
-        self.assertRegex(self.refusal(server), "version of Valkey 99 is not supported(?!.*--fix)")
-        code, said = self.check("aof", "--fix", base.parent / "appendonly.aof.manifest", given=b"y\n")
+        self.assertRegex(self.startup_error(server), "version of Valkey 99 is not supported(?!.*--fix)")
+        code, output = self.check("aof", "--fix", base.parent / "appendonly.aof.manifest", given=b"y\n")
         self.assertEqual((1, before), (code, base.read_bytes()))
-        self.assertIn("The file may be intact", said)
+        self.assertIn("The file may be intact", output)
 
-    def test_the_locks_of_a_dead_machine(self):
+    def test_recovery_from_stale_locks_of_a_failed_host(self):
         server = self.saved("a", appendonly="yes")
         folder = server.folder / "appendonlydir"
         for path in folder.iterdir():
@@ -151,10 +151,10 @@ class OfOtherServers(FilesTest):
             self.addCleanup(file.close)
             fcntl.flock(file, fcntl.LOCK_EX)
         holder = f"process {server.pid} on host {socket.gethostname()}"
-        cure = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock')", self.refusal(server))
-        subprocess.run(cure[1], shell=True, check=True)
-        self.assertIn("another server is writing to the file", self.refusal(server), "what holds a lock on this machine is alive")
-        # The manifest names the machine.
+        fix = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock')", self.startup_error(server))
+        subprocess.run(fix[1], shell=True, check=True)
+        self.assertIn("another server is writing to the file", self.startup_error(server), "a lock held on this host is never stale")
+        # Remove the manifest's comment lines, which identify the host.
         manifest = folder / "appendonly.aof.manifest"
         manifest.write_text("".join(line for line in manifest.read_text().splitlines(True) if not line.startswith("#")))
         server.start().ask("SET", "b", "1")
@@ -164,7 +164,7 @@ class OfOtherServers(FilesTest):
 
 
 @beyond_redis
-class Linked(FilesTest):
+class SymlinkedRdb(FilesTest):
     def link(self, server):
         target = self.elsewhere / "real.rdb"
         (server.folder / "dump.rdb").unlink(missing_ok=True)
@@ -178,8 +178,8 @@ class Linked(FilesTest):
         server.ask("BGSAVE")
         wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
 
-    def test_dumps_go_where_a_new_link_leads_also_after_a_restart(self):
-        # The second has a file system without attributes.
+    def test_saves_follow_an_initially_dangling_symlink_even_after_a_restart(self):
+        # The second case simulates a file system without extended attributes.
         for prefix in ([], under("setxattr:95", "getxattr:95")):
             with self.subTest(prefix=bool(prefix)):
                 server = self.server(prefix=prefix)
@@ -193,7 +193,7 @@ class Linked(FilesTest):
                 self.assertEqual((True, ["a", "b"]), (self.is_link(server), self.keys_in(target)))
                 self.assertEqual([target], list(self.elsewhere.glob("[!.]*")))
 
-    def test_a_dump_that_was_moved_is_still_its_own(self):
+    def test_saves_follow_a_symlink_to_the_servers_own_moved_rdb(self):
         server = self.saved("a")
         try:
             os.setxattr(server.folder, "user.test", b"")
@@ -205,7 +205,7 @@ class Linked(FilesTest):
         server.ask("SAVE")
         self.assertEqual((True, ["a", "b"]), (self.is_link(server), self.keys_in(target)))
 
-    def test_a_linked_backup_stays(self):
+    def test_symlinked_backup_is_not_overwritten(self):
         server = self.saved("a")
         shutil.copy2(server.folder / "dump.rdb", self.elsewhere / "real.rdb")
         target = self.link(server)
@@ -215,7 +215,7 @@ class Linked(FilesTest):
         self.assertEqual(["a", "b"], self.keys_in(server.folder / "dump.rdb"))
         self.assertIn("the target is left unchanged", server.log())
 
-    def test_a_full_sync_goes_there_too_and_keeps_what_was_fuller(self):
+    def test_full_sync_follows_the_symlink_and_backs_up_the_larger_dataset(self):
         primary, replica = self.server().start(), self.server()
         target = self.link(replica)
         primary.ask("SET", "theirs", "1")
@@ -225,7 +225,7 @@ class Linked(FilesTest):
         self.assertEqual((True, ["theirs"]), (self.is_link(replica), self.keys_in(target)))
         self.assertEqual([["a", "b"]], [self.keys_in(copy) for copy in self.elsewhere.glob("real.rdb.kept-*")])
 
-    def test_an_append_only_file_that_begins_with_it_is_not_changed_by_saves(self):
+    def test_saves_do_not_modify_an_aof_base_created_from_a_symlinked_rdb(self):
         server = self.server()
         self.link(server)
         server.start().ask("INCR", "n")
@@ -240,7 +240,7 @@ class Linked(FilesTest):
 
 @beyond_redis
 @needs_mounts
-class Mounted(FilesTest):
+class BindMountedRdb(FilesTest):
     def mounted(self, *keys, more="true", prefix=(), **options):
         server = self.server(**options)
         self.real = self.elsewhere / "real.rdb"
@@ -261,7 +261,7 @@ class Mounted(FilesTest):
         self.assertLess(self.real.stat().st_size, 1000)
         self.assertEqual({"dump.rdb", "server.log"}, set(os.listdir(server.folder)))
 
-    def test_a_kill_in_the_middle_loses_nothing(self):
+    def test_kill_while_overwriting_the_file_loses_no_data(self):
         server = self.mounted("a", prefix=under("ftruncate"), crash_log_enabled="no").start()
         server.ask("SET", "b", "1")
         with server.connect() as client:
@@ -272,7 +272,7 @@ class Mounted(FilesTest):
         self.assertEqual(2, server.start().ask("DBSIZE"))
         self.assertEqual(["a", "b"], self.keys_in(self.real))
 
-    def test_the_copy_is_loaded_where_the_file_is_cut_and_goes_where_it_is_whole(self):
+    def test_recovery_copy_is_loaded_if_the_rdb_is_truncated_and_deleted_otherwise(self):
         for is_cut in (True, False):
             with self.subTest(is_cut=is_cut):
                 server = self.mounted("a")
@@ -281,7 +281,7 @@ class Mounted(FilesTest):
                 self.assertEqual(1 + is_cut, server.start().ask("DBSIZE"))
                 self.assertEqual(is_cut, (server.folder / "dump.rdb.whole").exists())
 
-    def test_without_room_for_a_copy_it_stays_as_it_is(self):
+    def test_rdb_is_unchanged_if_there_is_no_space_for_the_recovery_copy(self):
         server = self.mounted("a", more="mount -t tmpfs -o size=64k none {0} && touch {0}/dump.rdb").start()
         server.ask("SET", "b", os.urandom(200_000))
         with server.connect() as client:
@@ -289,7 +289,7 @@ class Mounted(FilesTest):
         self.assertIn("mounted as a single file", server.log())
         self.assertEqual(["a"], self.keys_in(self.real))
 
-    def test_either_end_of_a_full_sync_may_have_one(self):
+    def test_full_sync_works_with_a_mounted_rdb_on_primary_or_replica(self):
         for diskless in ("yes", "no"):
             with self.subTest(diskless=diskless):
                 primary, plain = self.mounted("a", repl_diskless_sync=diskless).start(), self.server().start()
@@ -304,14 +304,14 @@ class Mounted(FilesTest):
 
 
 @beyond_redis
-class Folders(FilesTest):
+class DataDirectories(FilesTest):
     def unwritable(self, **options):
         server = self.server(**options)
         server.prefix = after(read_only(server.folder))
         return server.start()
 
     @needs_mounts
-    def test_servers_that_cannot_write_copy_from_each_other(self):
+    def test_read_only_directories_fall_back_to_diskless_sync(self):
         primary, replica = self.unwritable(repl_diskless_sync="no"), self.unwritable()
         primary.ask("SET", "a", "1")
         follow(replica, primary)
@@ -324,7 +324,7 @@ class Folders(FilesTest):
         self.assertEqual([("$", b"b")], replica.ask("KEYS", "*"))
 
     @needs_mounts
-    def test_save_points_that_cannot_be_met_are_told_of(self):
+    def test_save_points_with_a_read_only_directory_log_a_warning(self):
         warning = "is not writable, but save points are configured"
         self.assertIn(warning, self.unwritable(save="3600 1").log())
         cache = self.unwritable()
@@ -333,7 +333,7 @@ class Folders(FilesTest):
         self.assertIn(warning, cache.log())
         cache.ask("CONFIG", "SET", "save", "")
 
-    def test_another_server_with_the_same_dump_is_told_of(self):
+    def test_sharing_an_rdb_file_with_another_server_logs_a_warning(self):
         def is_warned(**options):
             server = self.server(folder=self.elsewhere, **options)
             server.log_path = self.elsewhere / f"{server.port}.log"

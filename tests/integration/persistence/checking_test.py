@@ -1,4 +1,4 @@
-"""The checks of data files by the names redis-check-aof and redis-check-rdb: on files of both servers, beside stock ones."""
+"""Compares Skein's redis-check-aof and redis-check-rdb with the Redis tools, on files written by both servers."""
 
 import os
 import pathlib
@@ -35,8 +35,8 @@ class CheckingTest(unittest.TestCase):
             self.ours[kind] = self.folder / f"redis-check-{kind}"
             self.ours[kind].symlink_to(pathlib.Path(server_binary()).resolve())
 
-    def both(self, kind, *words, answer=""):
-        """Both programs' exit codes are the same, as are the lines that scripts look for; ours come back."""
+    def run_both(self, kind, *words, answer=""):
+        """Checks that both tools give the same exit code and the same lines that scripts parse. Returns Skein's code and output."""
         shown = []
         for program in (STOCK[kind], self.ours[kind]):
             code, text = run(program, *words, answer=answer)
@@ -64,17 +64,17 @@ class CheckingTest(unittest.TestCase):
         server.terminate()
         return pathlib.Path(server.folder)
 
-    def test_what_either_server_writes_is_sound_to_both(self):
+    def test_both_tools_accept_the_files_of_both_servers(self):
         for binary in (server_binary(), reference_binary()):
             for preamble in ("yes", "no"):
                 with self.subTest(binary=binary, preamble=preamble):
                     folder = self.written_by(binary, aof_use_rdb_preamble=preamble)
-                    self.assertEqual(self.both("rdb", folder / "dump.rdb")[0], 0)
-                    code, text = self.both("aof", folder / "appendonlydir/appendonly.aof.manifest")
+                    self.assertEqual(self.run_both("rdb", folder / "dump.rdb")[0], 0)
+                    code, text = self.run_both("aof", folder / "appendonlydir/appendonly.aof.manifest")
                     self.assertEqual(code, 0)
                     self.assertIn(f"BASE AOF ({'RDB' if preamble == 'yes' else 'RESP'} format)", text)
 
-    def test_a_cut_increment_is_mended(self):
+    def test_fix_removes_an_incomplete_transaction(self):
         for binary in (server_binary(), reference_binary()):
             with self.subTest(binary):
                 folder = self.written_by(binary)
@@ -83,18 +83,18 @@ class CheckingTest(unittest.TestCase):
                 whole = increment.read_bytes()
                 half = whole + commands(["MULTI"], ["SET", "half", "1"])
                 increment.write_bytes(half)
-                self.assertEqual(self.both("aof", manifest)[0], 1)
-                self.assertEqual(self.both("aof", "--fix", manifest, answer="n\n")[0], 1)
+                self.assertEqual(self.run_both("aof", manifest)[0], 1)
+                self.assertEqual(self.run_both("aof", "--fix", manifest, answer="n\n")[0], 1)
                 self.assertEqual(increment.read_bytes(), half)
                 code, text = run(self.ours["aof"], "--fix", manifest, answer="y\n")
                 self.assertEqual((code, increment.read_bytes()), (0, whole), text)
 
-    def test_damage_costs_no_command_that_can_be_read(self):
+    def test_fix_keeps_all_readable_commands_of_a_corrupt_aof(self):
         folder = self.written_by(server_binary())
         increment = max((folder / "appendonlydir").glob("*.incr.aof"))
         whole = increment.read_bytes()
         at = whole.index(b"$4\r\nlast")
-        for changed, left in ((at + 1, 0), (at + 5, 1)):  # a length, and a letter that only the seal knows
+        for changed, left in ((at + 1, 0), (at + 5, 1)):  # Corrupt a length, then a letter that only the checksum detects.
             damaged = whole[:changed] + bytes([whole[changed] ^ 1]) + whole[changed + 1:]
             increment.write_bytes(damaged)
             code, text = run(self.ours["aof"], increment)
@@ -111,32 +111,32 @@ class CheckingTest(unittest.TestCase):
             self.assertEqual((server.ask("LLEN", "list"), server.ask("EXISTS", "l`st")), (200, left), text)
             server.terminate()
 
-    def test_back_to_a_point_in_time(self):
+    def test_truncate_to_timestamp(self):
         first = b"#TS:1000\r\n" + commands(["SET", "a", "1"])
         text = first + b"#TS:2000\r\n" + commands(["SET", "b", "1"])
         file = self.folder / "some.aof"
         for until, left in ((500, text), (1500, first), (2500, text)):
             for program in (STOCK["aof"], self.ours["aof"]):
                 file.write_bytes(text)
-                code, said = run(program, "--truncate-to-timestamp", until, file)
-                self.assertEqual((code, file.read_bytes()), (int(until == 500), left), f"{program} {until}\n{said}")
+                code, output = run(program, "--truncate-to-timestamp", until, file)
+                self.assertEqual((code, file.read_bytes()), (int(until == 500), left), f"{program} {until}\n{output}")
         manifest = self.folder / "a.manifest"
         manifest.write_text("file some.aof seq 1 type i\nfile other.aof seq 2 type i\n")
         (self.folder / "other.aof").write_bytes(text)
-        self.assertEqual(self.both("aof", "--truncate-to-timestamp", 1500, manifest)[0], 1)
+        self.assertEqual(self.run_both("aof", "--truncate-to-timestamp", 1500, manifest)[0], 1)
         file.write_bytes(text + b"garbage")
-        self.assertEqual(self.both("aof", "--fix", manifest, answer="y\n")[0], 1)
+        self.assertEqual(self.run_both("aof", "--fix", manifest, answer="y\n")[0], 1)
         self.assertEqual(file.read_bytes(), text + b"garbage")
 
-    def test_what_is_no_such_file(self):
+    def test_bad_arguments_and_missing_empty_or_corrupt_files(self):
         (self.folder / "text").write_text("hello\n")
         (self.folder / "empty").write_text("")
         for kind in STOCK:
             for words in ([], ["no such file"], ["a", "b", "c", "d"]):
-                self.assertEqual(self.both(kind, *words)[0], 1)
+                self.assertEqual(self.run_both(kind, *words)[0], 1)
             for program in (STOCK[kind], self.ours[kind]):
                 self.assertEqual(run(program, self.folder / "text")[0], 1)
-        self.assertEqual(self.both("aof", self.folder / "empty")[0], 0)
+        self.assertEqual(self.run_both("aof", self.folder / "empty")[0], 0)
         folder = self.written_by(server_binary())
         dump = folder / "dump.rdb"
         whole = dump.read_bytes()

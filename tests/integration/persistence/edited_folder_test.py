@@ -1,4 +1,4 @@
-"""Append-only folders that a person has edited, as after an accidental FLUSHALL: what is loaded, what is refused, what --fix keeps."""
+"""Tests which manual AOF edits, such as removing a FLUSHALL, are loaded or rejected, and what --fix keeps."""
 
 import os
 import pathlib
@@ -25,13 +25,13 @@ def without(text, piece):
 
 
 def without_checksum(text, piece):
-    """The editor took the next line that begins with # as well."""
+    """Removes the last occurrence of `piece` and the next checksum record."""
     at = text.upper().rindex(piece.upper())
     line = text.index(b"#SKEIN", at)
     return text[:at] + text[at + len(piece):line] + text[text.index(b"\n", line) + 1:]
 
 
-class EditedFolderTest(unittest.TestCase):
+class EditedAofTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.mkdtemp(prefix="skein-edited-")
         self.addCleanup(shutil.rmtree, folder)
@@ -43,13 +43,13 @@ class EditedFolderTest(unittest.TestCase):
         self.addCleanup(server.stop)
         return server
 
-    def started(self, server):
+    def start_and_load(self, server):
         server.log_path.unlink(missing_ok=True)
         server.start()
         wait_until(lambda: server.info("persistence")["loading"] == "0", 20)
         return server
 
-    def refused(self, server):
+    def failed_startup_log(self, server):
         server.log_path.unlink(missing_ok=True)
         server.launch()
         self.assertEqual(server.wait(), 1)
@@ -63,40 +63,40 @@ class EditedFolderTest(unittest.TestCase):
                 client.ask(*words)
 
     @staticmethod
-    def folder_of(server):
+    def aof_directory(server):
         return pathlib.Path(server.folder) / "appendonlydir"
 
-    def increment(self, server):
-        return max(self.folder_of(server).glob("*.incr.aof"))
+    def incremental_aof(self, server):
+        return max(self.aof_directory(server).glob("*.incr.aof"))
 
     def fix(self, server):
-        manifest = self.folder_of(server) / "appendonly.aof.manifest"
+        manifest = self.aof_directory(server) / "appendonly.aof.manifest"
         done = subprocess.run([str(self.checker), "--fix", str(manifest)], input="y\ny\n", capture_output=True, text=True, timeout=60)
         return done.returncode, done.stdout + done.stderr
 
-    def test_a_flush_that_is_taken_out_brings_the_keys_back(self):
+    def test_removing_flushall_restores_the_keys(self):
         server = self.server()
-        self.started(server)
+        self.start_and_load(server)
         self.fill(server, ["FLUSHALL"], ["SET", "after", "1"])
         server.terminate()
-        path = self.increment(server)
+        path = self.incremental_aof(server)
         whole = path.read_bytes()
         for edit in (without, without_checksum):
             with self.subTest(edit.__name__):
                 path.write_bytes(edit(whole, FLUSH))
-                self.started(server)
+                self.start_and_load(server)
                 self.assertEqual(server.ask("DBSIZE"), KEYS + 1)
                 self.assertIn("was edited", server.log())
                 server.ask("SET", "more", "1")
                 server.terminate()
-                self.started(server)
+                self.start_and_load(server)
                 self.assertEqual(server.ask("DBSIZE"), KEYS + 2)
-                self.assertNotIn("was edited", server.log(), "it has been told")
+                self.assertNotIn("was edited", server.log(), "the edit must be logged only once")
                 server.terminate()
 
-    def test_other_edits(self):
+    def test_valid_edits_are_loaded_and_invalid_edits_prevent_startup(self):
         server = self.server(aof_use_rdb_preamble="no")
-        self.started(server)
+        self.start_and_load(server)
         self.fill(server)
         server.ask("BGREWRITEAOF")
         server.wait_rewritten()
@@ -104,10 +104,10 @@ class EditedFolderTest(unittest.TestCase):
             for words in (["SET", "one", "1"], ["MULTI"], ["SET", "two", "2"], ["SET", "three", "3"], ["EXEC"], ["SET", "four", "4"]):
                 client.ask(*words)
         server.terminate()
-        folder = self.folder_of(server)
+        folder = self.aof_directory(server)
         # The lock file names the last process that has started.
         whole = {path.name: path.read_bytes() for path in folder.iterdir() if path.suffix != ".lock"}
-        increment, base = self.increment(server).name, max(folder.glob("*.base.aof")).name
+        increment, base = self.incremental_aof(server).name, max(folder.glob("*.base.aof")).name
         manifest = "appendonly.aof.manifest"
         lines = whole[manifest].splitlines(True)
         three = request_bytes("SET", "three", "3")
@@ -121,7 +121,7 @@ class EditedFolderTest(unittest.TestCase):
             "put together": ({base: whole[base] + whole[increment], increment: b""}, KEYS + 4),
             "a file less": ({increment: None, manifest: b"".join(
                 line for line in lines if not line.startswith(b"#") and b"incr" not in line)}, KEYS),
-            # What cannot be read, or may be damage, ends the start, and all files stay as they are.
+            # Edits that cannot be parsed or look like corruption prevent startup, and no file is modified.
             "no EXEC": ({increment: without(whole[increment], request_bytes("EXEC"))}, "has no EXEC"),
             "a value without its length": ({increment: whole[increment].replace(b"three", b"thirteen")}, "skein-check-aof --fix"),
             "another value": ({increment: whole[increment].replace(b"three", b"eight")}, "skein-check-aof --fix"),
@@ -137,20 +137,20 @@ class EditedFolderTest(unittest.TestCase):
                     if text is not None:
                         (folder / file).write_bytes(text)
                 if isinstance(expected, int):
-                    self.started(server)
+                    self.start_and_load(server)
                     self.assertEqual(server.ask("DBSIZE"), expected, server.log()[-2000:])
                     server.terminate()
                 else:
-                    self.assertIn(expected, self.refused(server))
+                    self.assertIn(expected, self.failed_startup_log(server))
                     left = {path.name: path.read_bytes() for path in folder.iterdir()}
                     self.assertEqual({file: left[file] for file in whole}, whole | changes)
 
-    def test_fix_keeps_all_that_can_be_read(self):
+    def test_fix_keeps_all_readable_commands(self):
         server = self.server()
-        self.started(server)
+        self.start_and_load(server)
         self.fill(server)
         server.terminate()
-        path = self.increment(server)
+        path = self.incremental_aof(server)
         whole = path.read_bytes()
         middle = whole.index(b"value:0050")
         fifty = request_bytes("SET", "key:50", "value:0050")
@@ -165,41 +165,41 @@ class EditedFolderTest(unittest.TestCase):
                 for copy in path.parent.glob("*.before-fix*"):
                     copy.unlink()
                 path.write_bytes(damaged)
-                self.assertIn("skein-check-aof --fix", self.refused(server))
+                self.assertIn("skein-check-aof --fix", self.failed_startup_log(server))
                 code, text = self.fix(server)
                 self.assertEqual(code, 0, text)
                 copy = pathlib.Path(re.search(r"\S+\.before-fix\S*", text)[0])
                 self.assertEqual(copy.read_bytes(), damaged)
-                self.started(server)
+                self.start_and_load(server)
                 self.assertEqual(server.ask("DBSIZE"), keys, text + server.log()[-2000:])
                 server.terminate()
 
-    def test_replicas_of_an_edited_file_copy_all(self):
+    def test_editing_the_primarys_aof_forces_a_full_sync(self):
         primary = self.server(repl_diskless_sync_delay=0)
-        self.started(primary)
+        self.start_and_load(primary)
         self.fill(primary, ["SET", "gone", "1"])
         replica = self.server(replicaof=f"{primary.host} {primary.port}")
-        self.started(replica)
+        self.start_and_load(replica)
         wait_until(lambda: link_is_up(replica), 20)
         wait_same_data(primary, replica)
 
-        def again(full, partial):
-            self.started(primary)
+        def restart_and_expect_syncs(full, partial):
+            self.start_and_load(primary)
             wait_until(lambda: link_is_up(replica), 20)
             wait_same_data(primary, replica)
             self.assertEqual(syncs(primary), (full, partial), primary.log()[-2000:])
 
         primary.terminate()
-        again(0, 1)
+        restart_and_expect_syncs(0, 1)
         for _ in range(2):
             primary.ask("SET", "gone", "1")
             primary.terminate()
-            path = self.increment(primary)
+            path = self.incremental_aof(primary)
             path.write_bytes(without(path.read_bytes(), request_bytes("SET", "gone", "1")))
-            again(1, 0)
-            # Also when nothing was written since.
+            restart_and_expect_syncs(1, 0)
+            # The next restart allows a partial resync, even without a write since the full sync.
             primary.terminate()
-            again(0, 1)
+            restart_and_expect_syncs(0, 1)
 
 
 if __name__ == "__main__":
