@@ -480,6 +480,12 @@ plant(cluster/node/rules/recovery_points.cc
   [[idle ? std::optional]]
   [[idle && !sim::planted.rank_idle_generations ? std::optional]])
 plant(cluster/node/state/recovery_log.cc
+  [[source_->has_lost_data = true;]]
+  [[source_->has_lost_data = !sim::planted.trust_restarted_source;]])
+plant(cluster/node/state/guard_state.cc
+  [[return data_.awaits_full_sync &&]]
+  [[return !sim::planted.hide_pending_sync && data_.awaits_full_sync &&]])
+plant(cluster/node/state/recovery_log.cc
   [[if (self().is_voter() &&]]
   [[if (self().is_voter() && !sim::planted.ignore_finished_recovery &&]])
 plant(cluster/node/restart_guard/replica_reports.cc

@@ -67,6 +67,8 @@ struct PlantedBugs {
   bool elect_recovering_primary = false;
   bool elect_provisional_replica = false;
   bool serve_syncs_while_demoted = false;
+  bool trust_restarted_source = false;
+  bool hide_pending_sync = false;
   bool accept_higher_offset = false;
   bool elect_comparing_primary = false;
   bool elect_replaced_primary = false;

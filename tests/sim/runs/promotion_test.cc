@@ -18,11 +18,9 @@ TEST(PromotionSeeds, TheBestCandidateWins) {
 // Each of these situations occurs in fewer than 1 of 1,000 seeds.
 TEST(RarePromotions, LoseNoData) {
   const std::pair<std::uint64_t, const char*> runs[] = {
-      {1132, "a moved replica completes its first sync after its primary has restarted"},
       {7200175, "a confirmation overrides the promotion of the replica with the newest data"},
       {7201800, "a replica that missed a promotion is elected while the new primary is paused"},
-      {7300271, "the newest copy is unreachable and is not listed under the shard's record"},
-      {7301742, "an empty replica completes a full sync after its primary has restarted"}};
+      {7300271, "the newest copy is unreachable and is not listed under the shard's record"}};
   for (const auto& [seed, situation] : runs)
     EXPECT_EQ(run_promotion_seed(Seed{seed}).broken, std::nullopt) << situation;
 }

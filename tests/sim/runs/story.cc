@@ -219,6 +219,11 @@ const std::vector<Story::Step>& Story::steps() {
          story.named(words[1]).set_load_time(parse_span(words[2]));
          return std::nullopt;
        }},
+      {R"(after its next start, ([A-Z]) needs (\w+) to fsync a full sync)",
+       [](Story& story, Words words) -> Outcome {
+         story.named(words[1]).set_replication({.fsync_time = parse_span(words[2])});
+         return std::nullopt;
+       }},
       {R"(([A-Z]) saves a snapshot)",
        [](Story& story, Words words) -> Outcome {
          story.named(words[1]).save_snapshot();

@@ -65,20 +65,29 @@ void RecoveryLog::track_source(bool has_synced) {
   // Just after a change of primary, the link's status is still that of the previous link.
   const bool has_new_link = has_synced && !was_synced_;
   was_synced_ = has_synced;
-  if (self().primary.is_none()) {
-    source_ = {};
-  } else if (has_new_link) {
-    source_ = topology_.node(self().primary).id;
-    source_offset_ = {};
+  const NodeIndex primary = self().primary;
+  if (primary.is_none()) return source_.reset();
+  const NodeId& id = topology_.node(primary).id;
+  const bool has_advanced = source_ && source_->received.offset < data_.stamp.offset;
+  if (has_new_link || (has_advanced && has_synced && source_->id == id)) {
+    source_ = Source{id, data_.stamp, links(primary).in, links(primary).out};
+  } else if (has_advanced && source_->received.id == data_.stamp.id) {
+    source_->received = data_.stamp;  // The last writes are reported after the link has ended.
   }
-  const NodeIndex source = source_.is_none() ? kNoNode : topology_.find(source_);
+
+  const NodeIndex source = source_ ? topology_.find(source_->id) : kNoNode;
   if (source.is_none() || !topology_.node(source).is_primary()) return;
-  const ReplOffset offset = health(source).offset;
-  if (std::exchange(source_offset_, offset) > offset && !has_synced) source_ = {};
+  // A heartbeat can be older than this replica's data, unless it came on a connection that is newer. Every
+  // restart of the source makes such a connection.
+  const NodeLinks& link = links(source);
+  const bool has_reconnected =
+      (!link.in.is_none() && link.in != source_->in) || (link.out_has_answered && link.out != source_->out);
+  if (has_reconnected && health(source).offset < source_->received.last_write) source_->has_lost_data = true;
 }
 
 bool RecoveryLog::is_data_held_elsewhere() const {
-  const NodeIndex source = topology_.find(source_);
+  if (!source_ || source_->has_lost_data) return false;
+  const NodeIndex source = topology_.find(source_->id);
   if (source.is_none() || source == self().primary) return false;
   const Node& node = topology_.node(source);
   return !node.has_failed() && !node.is_suspected() && links(source).can_send();

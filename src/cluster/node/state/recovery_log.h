@@ -45,8 +45,15 @@ class RecoveryLog final : public Part {
   // synced as a replica.
   bool is_recovering_ = false;
   bool was_synced_ = false;
-  NodeId source_;  // The primary that this replica has last synced from, unless that has lost data since.
-  ReplOffset source_offset_;  // The offset in its latest heartbeat.
+  // The primary that this replica has last synced from, as of the last data that arrived from it.
+  struct Source {
+    NodeId id;
+    DataStamp received;
+    LinkId in;
+    LinkId out;
+    bool has_lost_data = false;
+  };
+  std::optional<Source> source_;
 };
 
 }  // namespace skein::member
