@@ -16,6 +16,9 @@ void History::branch(Random& random, ReplOffset at) {
 
 void History::rename(const ReplicationId& new_name, ReplOffset at) {
   if (new_name == id) return;
+  if (former && !ancestry.empty() && ancestry.back().id == former->id)
+    ancestry.back().until = std::max(ancestry.back().until, std::min(at, former_end));
+  former_end = {};
   if (former && VersionedId::decode(new_name)) {
     if (earlier.size() == kMaxEarlier) earlier.erase(earlier.begin());
     earlier.push_back(*former);

@@ -62,12 +62,14 @@ void IdKeeper::on_standalone(ReplOffset end) {
   was_deferred_ = false;
 }
 
-void IdKeeper::on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end) {
+void IdKeeper::on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end,
+                            ReplOffset former_end) {
   loaded_.reset();
   if (id == history_.id) return;
   // The stream up to `begins_at` can span several generations, so the old ID itself could be wrong for it.
   catching_up_ = History::Former{same_generation(file_id(end)), begins_at};
   history_.rename(id, end);
+  history_.former_end = former_end;
 }
 
 void IdKeeper::on_replaced(const ReplicationId& id) {

@@ -247,7 +247,8 @@ void PrimaryLinkMachine::on_full_resync(std::string_view rest, MonoTime now, Eff
   fail("Master replied with wrong +FULLRESYNC syntax.", now, effects);
 }
 
-// "", " <id>", " <id> <offset>" or " <id> <offset> <recovery points>"
+// "", " <id>", " <id> <offset>" or " <id> <offset> <recovery points><previous ID>". Each point ends with a
+// comma.
 void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<Place>& place, MonoTime now,
                                      Effects& effects) {
   if (!std::get<Introducing>(phase_).asked_for_more) {
@@ -275,7 +276,11 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
   if (id) say(effects, Say::Level::kNotice, fmt::format("Master replication ID changed to {}", id->view()));
   say(effects, Say::Level::kNotice, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.");
   phase_ = Streaming{now};
-  effects.emplace_back(Continue{id, ReplOffset{begins_at.value_or(0)}, std::move(points)});
+  const std::size_t points_end = points.rfind(',') + 1;
+  const bool follows_requested_id = id && place && points.substr(points_end) == place->id.view();
+  points.resize(points_end);
+  const ReplOffset begin{begins_at.value_or(0)};
+  effects.emplace_back(Continue{id, begin, std::move(points), follows_requested_id ? begin : ReplOffset{}});
   effects.emplace_back(Acknowledge{});
 }
 

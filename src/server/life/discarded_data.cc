@@ -73,6 +73,8 @@ bool DiscardedData::is_all_in_rdb() const {
   return file && file == parts_.snapshots.dumps().last();
 }
 
+bool DiscardedData::is_outdated_cache() const { return parts_.sync_file.yields_to_empty_primary(); }
+
 OutgoingData DiscardedData::describe_own_data() const {
   OutgoingData own{.position = parts_.replication.outgoing_position(),
                    .keys = parts_.keyspace.total_keys(),
@@ -86,7 +88,7 @@ OutgoingData DiscardedData::describe_own_data() const {
   if (!own.is_placed_file)
     migrated.for_each([&](Slot slot) { own.keys -= parts_.keyspace.db(0).count_in_slot(slot); });
   own.recoveries = node.recovery_points();
-  own.is_outdated_cache = parts_.sync_file.yields_to_empty_primary();
+  own.is_outdated_cache = is_outdated_cache();
   own.is_held_elsewhere = node.is_data_held_elsewhere();
   return own;
 }

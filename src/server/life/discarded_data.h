@@ -49,6 +49,7 @@ class DiscardedData {
   void before_new_data(DataReplacement by);
   void before_partial_resync();
 
+  [[nodiscard]] bool is_outdated_cache() const;  // See OutgoingData.
   // Returns false if this node is configured to leave no data on its disk, even after a full sync.
   [[nodiscard]] bool may_use_disk() const;
   // Returns whether a Sentinel can demote this restarted primary without destroying its writes.

@@ -59,7 +59,10 @@ bool LoadedFiles::is_rdb_in_place() const {
 void LoadedFiles::before_rdb_loads() {
   const std::string path = parts_.snapshots.path();
   rdb_ = FileStamp::of(path);
-  is_placed_ = find_dump_origin(path) == DumpOrigin::kPlaced || FilesState::read(state_path()).is_placed;
+  const FilesState state = FilesState::read(state_path());
+  // An operator who removes the AOF wants to return to the RDB file, even if this server has written it.
+  const bool replaces_aof = parts_.settings.appendonly && parts_.append_only.extent() < state.aof;
+  is_placed_ = find_dump_origin(path) == DumpOrigin::kPlaced || state.is_placed || replaces_aof;
   // A cluster primary whose directory has no trace of this file may have been restored onto a new volume.
   is_in_new_directory_ = !is_placed_ && parts_.role.is_in_cluster() && !parts_.role.is_replica() &&
                          read_save_record(path).empty() && !DumpTarget(path).is_marked(path);

@@ -59,11 +59,12 @@ void Replication::on_replicas_changed() {
   owner_.on_replication_changed();
 }
 
-void Replication::on_continued(const ReplicationId& id, ReplOffset begins_at) {
+void Replication::on_continued(const link_effect::Continue& resync) {
   owner_.before_partial_resync();
-  remembered_.reset();
+  remembered_ = RememberedPosition{outgoing_position(), parts_.keyspace.context().unsaved.total(), true};
+  const ReplicationId id = resync.id.value_or(history_.id);
   const bool is_renamed = id != history_.id;
-  ids_.on_continued(id, begins_at, log_.end());
+  ids_.on_continued(id, resync.begins_at, log_.end(), resync.former_end);
   if (!is_renamed) return;
   // Only replicas that ask again learn the new name.
   replicas_.disconnect_all("the replication ID changed");
@@ -121,17 +122,20 @@ void Replication::remember_position(DatasetPosition position) {
 }
 
 DatasetPosition Replication::outgoing_position() {
-  if (remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total())
-    return remembered_->position;
+  const bool is_unchanged = remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total();
+  if (is_unchanged && !remembered_->has_synced) return remembered_->position;
   ids_.update(log_.end());
-  const DataStamp position = without_loaded_pings(ids_.stamp(log_.end(), log_.last_write()));
+  DataStamp position = without_loaded_pings(ids_.stamp(log_.end(), log_.last_write()));
+  // Published messages, such as a Sentinel's, advance the stream but change no data.
+  if (is_unchanged && !remembered_->position.id.is_none())
+    position.last_write = std::min(position.last_write, remembered_->position.last_write);
   return has_history_ || VersionedId::decode(position.id) ? history_.position_at(position)
                                                           : DatasetPosition{};
 }
 
 void Replication::on_sync_accepted() {
   has_history_ = true;
-  remembered_.reset();
+  if (remembered_) remembered_->has_synced = true;
   ids_.release();
 }
 

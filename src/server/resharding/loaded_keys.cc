@@ -44,8 +44,10 @@ LoadedKeys::Copy LoadedKeys::plan_copy(const SlotBitmap& slots) const {
     copy.slots.push_back(slot);
     copy.keys += parts_.keyspace.db(0).count_in_slot(slot);
   });
-  copy.kind =
-      copy_kind_for(decide_replacement({.keys = copy.keys, .is_placed_file = parts_.files.is_placed()}, {}));
+  copy.kind = copy_kind_for(decide_replacement({.keys = copy.keys,
+                                                .is_placed_file = parts_.files.is_placed(),
+                                                .is_outdated_cache = parts_.discarded.is_outdated_cache()},
+                                               {}));
   if (!copy.kind) return copy;
   copy.description =
       fmt::format("{} keys in slots that this shard does not own ({})", copy.keys, describe_slots(wanted));

@@ -485,6 +485,19 @@ class ReplacedPrimary(Kept):
         self.assertEqual({"kNewerDataDiscarded"}, losses(old))
         self.assertTrue(is_kept(old, b"unreplicated"))
 
+    def test_messages_after_a_restart_are_not_lost_writes(self):
+        old, new, replica = self.start(1, save="3600 1"), self.start(), self.start()
+        follow(new, old)
+        follow(replica, old)
+        new.ask("REPLICAOF", "NO", "ONE")
+        self.again(old)
+        wait_until(lambda: old.info()["sync_partial_ok"] == "1", 20, "the replica to reconnect")
+        old.ask("PUBLISH", "__sentinel__:hello", "message")
+        wait_until(lambda: "cmdstat_publish" in replica.info("commandstats"), 20, "the message")
+        for server in replica, old:
+            follow(server, new)
+            self.assertEqual(([], set()), (copies(server), losses(server)))
+
     def test_a_later_failover_keeps_no_copy(self):
         old, new = self.restart_replaced()
         follow(new, old)
@@ -586,6 +599,18 @@ class PlacedFiles(Kept):
                     self.assertIn("To finish the restore", old.log())
                     self.assertEqual({"kRestoreOverridden"}, losses(self.again(old)))
                     self.assertTrue(is_kept(old, b"precious", "-placed"))
+
+    def test_removing_the_aof_places_the_servers_own_dump(self):
+        old, new = self.start(3, "precious", save="", appendonly="yes"), self.start()
+        follow(new, old)
+        old.ask("SAVE")
+        old.ask("FLUSHALL")
+        wait_until(lambda: new.ask("DBSIZE") == 0, 20, "the flush")
+        new.ask("REPLICAOF", "NO", "ONE")
+        old.terminate()
+        shutil.rmtree(old.folder / "appendonlydir")
+        follow(old.start(), new)
+        self.assertTrue(is_kept(old, b"precious", "-placed"))
 
     def test_a_restore_that_has_reached_a_replica_is_finished(self):
         old, new = self.restore_after_flush("dump.rdb")

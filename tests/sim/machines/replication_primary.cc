@@ -152,6 +152,7 @@ void ReplicationNode::on_psync(ConnectionNumber connection, std::string_view id,
   if (!replica.wanted.is_none()) {
     reply += fmt::format(" {} {}", history.former ? history.former->until.value : 0,
                          owner_.sync_metadata().recovery_points);
+    if (history.former) reply += history.former->id.view();
   }
   owner_.send(connection, reply + "\r\n");
   feed_replicas();

@@ -76,6 +76,16 @@ TEST_F(KeptId, ALaggingReplicaEntersTheGenerationWhereItsPrimaryDid) {
   EXPECT_EQ(ids_.stamp({200}, {200}).id, granted_);
 }
 
+TEST_F(KeptId, ALaggingReplicaInheritsAsMuchOfTheOldStreamAsItHasReceived) {
+  for (const auto& [promoted_at, inherited] : {std::pair{150, 150}, std::pair{300, 200}}) {
+    ids_.on_loaded(loaded_, {100}, true);
+    ids_.on_following({100});
+    ids_.on_continued(granted_, {200}, {100}, {200});
+    ids_.randomize({promoted_at});
+    EXPECT_EQ(history_.ancestry.front(), (DatasetPosition::Ancestor{loaded_, {inherited}}));
+  }
+}
+
 TEST_F(KeptId, TheNumberOfEarlierIdsIsLimited) {
   ids_.on_loaded(loaded_, {100}, true);
   for (std::uint32_t i = 0; i < History::kMaxEarlier + 2; ++i) {

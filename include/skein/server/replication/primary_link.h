@@ -63,7 +63,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
     // must ask again, the log is restarted there.
     virtual void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) = 0;
     // The primary has accepted a partial resync. If `id` is new, the primary took it at offset `begins_at`.
-    virtual void on_continued(const ReplicationId& id, ReplOffset begins_at) = 0;
+    virtual void on_continued(const link_effect::Continue& resync) = 0;
     // The stream was damaged: our data can no longer be continued.
     virtual void on_history_lost() = 0;
     // The link is up or down, syncing began or ended.

@@ -194,7 +194,7 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool stream_is_held() const override;
 
   void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
-  void on_continued(const ReplicationId& id, ReplOffset begins_at) override;
+  void on_continued(const link_effect::Continue& resync) override;
   void on_history_lost() override;
   void on_link_changed() override;
   void on_may_leave() override { stop_following(); }
@@ -220,11 +220,12 @@ class Replication final : public ReplicationActions,
   // Outside a cluster: where the loaded files ended, if that allows no partial resync. A full sync clears it.
   std::optional<History::Former> unsealed_origin_;
   DataStamp loaded_stamp_;
-  // The position of the data when it was loaded or its stream broke. It holds until a client writes or a sync
-  // begins, even if keys expire or the ID changes.
+  // The position of the data when it was loaded or its stream broke. It holds until a client writes, even if
+  // keys expire or the ID changes. Once a sync has begun, only its last write holds.
   struct RememberedPosition {
     DatasetPosition position;
     std::uint64_t changes = 0;
+    bool has_synced = false;
   };
   std::optional<RememberedPosition> remembered_;
   bool has_history_ =

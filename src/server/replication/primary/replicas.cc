@@ -192,6 +192,7 @@ void Replicas::go_on(Follower& follower, ReplOffset at) {
     if (session.replica->wants_id_offset) {
       const auto& former = parts_.history.former;
       follower.head += fmt::format(" {} {}", former ? former->until.value : 0, parts_.node.recovery_points());
+      if (former) follower.head += former->id.view();
     }
   }
   follower.head += "\r\n";

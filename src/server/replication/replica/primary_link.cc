@@ -369,7 +369,7 @@ void PrimaryLink::forget_history() {
 }
 
 void PrimaryLink::carry_out(const link_effect::Continue& effect) {
-  owner_.on_continued(effect.id.value_or(parts_.history.id), effect.begins_at);
+  owner_.on_continued(effect);
   if (!effect.recovery_points.empty()) parts_.node.follow_recovery_points(effect.recovery_points);
 }
 
