@@ -196,6 +196,9 @@ bool has_lost_writes(const Instance& replica, bool has_just_started) {
   const bool was_cut_off = replica.was_linked && !replica.link_is_up &&
                            replica.info_at <= primary.started + replica.link_down + kRoundingErrors;
   if (!on_replica && !was_cut_off) return false;
+  // The AOF can be from a history that had ended before this Sentinel started.
+  const bool has_loaded_offset = restarted.previous_end > 0 || restarted.origin_end > 0;
+  if (!on_primary && primary.aof_enabled && has_loaded_offset) return *own.last_write > *primary.end_of_data;
   // An AOF that Redis has loaded, or that was edited, restores the data without its offset.
   if (!on_primary) return has_higher_offset && (!primary.aof_enabled || restarted.started_empty());
   if (on_replica <= on_primary) return false;

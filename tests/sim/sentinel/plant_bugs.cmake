@@ -92,6 +92,9 @@ plant(sentinel/datasets.cc
   [[(!own.last_write || !own.has_keys)]]
   [[(sim::sentinel_bugs.ignore_aof_offset || !own.last_write || !own.has_keys)]])
 plant(sentinel/datasets.cc
+  [[restarted.previous_end > 0 || restarted.origin_end > 0]]
+  [[!sim::sentinel_bugs.ignore_aof_origin && (restarted.previous_end > 0 || restarted.origin_end > 0)]])
+plant(sentinel/datasets.cc
   [[add(stream_until(history.origin_id,]]
   [[if (!sim::sentinel_bugs.ignore_aof_origin) add(stream_until(history.origin_id,]])
 plant(sentinel/datasets.cc

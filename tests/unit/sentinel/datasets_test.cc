@@ -103,6 +103,8 @@ TEST_F(SentinelDatasets, AnAofIsComparedWithTheReplicasLastWrite) {
   EXPECT_TRUE(has_lost_writes(first_, true));
   report(primary_, 'c', 650, 'b', 600);
   EXPECT_FALSE(has_lost_writes(first_, true)) << "a failover would lose more than it saves";
+  report(primary_, 'c', 100, 'd', 100);
+  EXPECT_TRUE(has_lost_writes(first_, true)) << "the AOF is older than any history that the Sentinel knows";
   report(primary_, 'c', 0);
   EXPECT_FALSE(has_lost_writes(first_, true)) << "Redis restores no offset from an AOF";
 }
