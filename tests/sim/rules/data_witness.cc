@@ -61,6 +61,7 @@ void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
   promotions_->on_started(host);
+  std::erase_if(offers_, [&](const auto& offer) { return offer.first.second == host.machine(); });
   // An operator's order ends with the process, but the validity factor still applies after a restart.
   if (host.settings().replica_validity_factor != 0) overruled_.erase(&host);
 }
