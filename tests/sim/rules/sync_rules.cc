@@ -188,12 +188,17 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
 }
 
 void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
+  // Continuing with an intact member's data equals a failover to it, in which non-members are not compared.
+  const bool has_members_data = std::ranges::any_of(before.members, [&](const insync::Member& member) {
+    const Host* intact = find_running(member);
+    return intact != nullptr && version_of(intact->data().data()) == versions_[&winner];
+  });
   for (const auto& [id, host] : cluster_.hosts()) {
     if (seen_[host].shard != before.id.shard) continue;
     // A restarted primary copies from an intact member without comparing versions. That member can still
     // receive uncommitted writes of the earlier process. on_new_record() checks the committed ones.
     const bool is_intact = host->is_up() && before.has(host->node().sync_identity());
-    const bool is_source = is_intact && winner.node_id() == before.primary().node;
+    const bool is_source = (is_intact || has_members_data) && winner.node_id() == before.primary().node;
     const Exemption excuse = is_source ? exemption::kOnlyUncommitted : Exemption{};
     if (host != &winner) cluster_.recoveries().check_choice(winner, versions_[&winner], *host, excuse);
   }
