@@ -38,6 +38,7 @@ class RestorePlanner {
         if (i < j && !are_in_one_backup(i, j)) check_merge(i, j);
       }
     }
+    warn_of_unknown_slots();
     const bool is_covered = check_coverage();
     for (Index i = 0; i < files_.size(); ++i) check_file(i, is_covered);
     return std::move(plan_);
@@ -190,6 +191,20 @@ class RestorePlanner {
           "{} has keys in the same slots as {}, and replaces any keys that both have. They are merged, because they show no common history",
           path(second), path(first)));
     }
+  }
+
+  // Without a record of its slots, a file does not show whether a key was deleted or has moved.
+  void warn_of_unknown_slots() {
+    const auto unknown = find_among(used_, [&](Index i) {
+      return !data(i).owned && std::ranges::any_of(used_, [&](Index j) {
+        return i != j && !are_in_one_backup(i, j) && are_different_shards(data(i), data(j));
+      });
+    });
+    if (!unknown) return;
+    plan_.warnings.push_back(fmt::format(
+        "{} does not record its shard's slots. The result is complete only if every shard has a file, and no slots "
+        "moved between the saves of the used files",
+        path(*unknown)));
   }
 
   // Looks for missing shards. Returns true if the used files are known to cover all slots.

@@ -180,7 +180,15 @@ class Directories(MigrationTest):
             if found.get(key) != (newest and newest.data.get(key)):
                 self.assertTrue(self.is_undecidable(slot, newest, given, output), f"{key} in slot {slot} is {found.get(key)}: {context}")
                 outcome = "not comparable"
+        if is_complete and len(given) == len(files) and len({(file.shard, file.history) for file in files}) == 3:
+            self.check_exemptions(given, output)
         return outcome
+
+    def check_exemptions(self, given, output):
+        """With complete and comparable files, a wrong value must be caught in any slot, even in one that has moved."""
+        for slot in SLOTS.values():
+            newest = max((file for file in given.values() if slot in file.slots), key=lambda file: file.step)
+            self.assertFalse(self.is_undecidable(slot, newest, given, output), f"a wrong value in slot {slot} would be exempt")
 
     def is_undecidable(self, slot, newest, given, output):
         """Returns whether one of the two limits in docs/guide/backup.md applies. Neither does to Skein's dumps."""
@@ -193,7 +201,8 @@ class Directories(MigrationTest):
                 return True
         # The slot has moved, and the newest files of its shards are from different sides of that migration.
         latest = [file for file in given.values() if not any(other.shard == file.shard and other.step > file.step for other in given.values())]
-        return {file.shard for file in latest if slot in file.slots} != {newest.shard} and any(map(lacks_slots, latest))
+        has_moved = {file.shard for file in latest if slot in file.slots} != {newest.shard}
+        return has_moved and any(map(lacks_slots, latest)) and "does not record its shard's slots" in output
 
     def test_skein_with_replicas(self):
         self.run_history(1)
