@@ -161,19 +161,20 @@ deep_trials() {
         exit $status'
 }
 
-# 300 kills, pauses, partitions and full disks for each synchronous layout, which must lose no acknowledged write.
+# 300 kills, pauses, partitions and full disks for each synchronous layout, which must lose no acknowledged write,
+# and random faults and operator actions on all deployments.
 deep_faults() {
   build release skein-server
   SKEIN_ALL_CRASHES=1 /usr/bin/python3 tests/integration/sync/quorum_failures_test.py -k two_crashes
-  /usr/bin/python3 tests/integration/sync_faults/run.py
-  /usr/bin/python3 tests/integration/sync_faults/run.py --layout cluster-nodes
-  /usr/bin/python3 tests/integration/sync_faults/run.py --layout group group-witness
+  run_unskipped fault_runner/run.py guarantee
+  build_release 55edf33c
+  SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py random
 }
 
 # 40 schedules of ordinary failures, in which Skein must serve wherever Redis does unless the guide gives a reason.
 deep_availability() {
   build release skein-server
-  /usr/bin/python3 tests/integration/sync_faults/availability.py --modes skein-off skein-on skein-nodes skein-group
+  run_unskipped fault_runner/run.py availability
 }
 
 # Job queues through kills and partitions, on a replica group and on Redis with Sentinel, and clients on a frozen primary.
@@ -183,14 +184,13 @@ deep_queues() {
   run_unskipped groups/operations_test.py LoneNode
   run_unskipped groups/discovery_clients_test.py
   SKEIN_CURRENT_CLIENTS=1 run_unskipped groups/discovery_clients_test.py
-  run_unskipped groups/job_queues.py group
-  run_unskipped groups/job_queues.py sentinel
+  run_unskipped fault_runner/run.py queues
 }
 
 # Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.
 deep_migration() {
   build release skein-server
-  SKEIN_FAULTS=100 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/slots/migration_faults_test.py
+  run_unskipped fault_runner/run.py migration --steps 100
   SKEIN_LARGE_VALUE_MB=500 /usr/bin/python3 tests/integration/slots/atomic_migration_test.py -k large_value
   SKEIN_BACKUP_KEYS_PER_SLOT=306 /usr/bin/python3 tests/integration/persistence/backup_test.py -k into_five
   SKEIN_DIRECTORIES=1000 SKEIN_SEED=$RANDOM /usr/bin/python3 tests/integration/persistence/restore_directories_test.py

@@ -1,19 +1,17 @@
 #!/usr/bin/python3
-"""The rules of the availability run in tests/integration/sync_faults, on observations whose verdict is known."""
+"""The fault runner's rules for outages and losses, on observations whose verdict is known."""
 
 import dataclasses
-import itertools
 import pathlib
 import sys
 import unittest
 from math import inf
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests" / "integration" / "sync_faults")]
+sys.path.insert(0, str(ROOT / "tests" / "integration"))
 
-import verdicts  # noqa: E402
-from events import EVENTS, schedules  # noqa: E402
-from verdicts import Cause, Downtime, Observation, Persistence, Stage, Write  # noqa: E402
+from fault_runner import verdicts  # noqa: E402
+from fault_runner.verdicts import Cause, Downtime, Observation, Persistence, Stage, Write  # noqa: E402
 
 PRIMARY, REPLICA = 0, 3
 HEALTHY = Observation(True, Persistence.EVERYSEC, PRIMARY, REPLICA, [], [], owner=PRIMARY)
@@ -150,19 +148,35 @@ class Losses(unittest.TestCase):
         self.expect(FAILS, verdicts.COPY_ABSENT, 90, *faults, writes=[write(120)])
         self.expect(verdicts.COPY_ABSENT, verdicts.COPY_ABSENT, 90, *faults, writes=[write(105)])
 
+    def test_a_third_copy_must_win(self):
+        faults = restarted(PRIMARY, -inf), restarted(REPLICA, -inf)
+        self.expect(FAILS, FAILS, 90, *faults, more_replicas=[6])
+        self.expect(verdicts.NO_COPY, verdicts.NO_COPY, 90, *faults, restarted(6, 80), more_replicas=[6])
+
+    def test_a_write_that_was_seen_on_the_replica_is_not_a_tail(self):
+        self.expect(FAILS, FAILS, 99.5, absent(PRIMARY), replicated_until=99.6)
+
+    def test_a_late_node_is_given_up_only_after_a_write_without_it(self):
+        faults = restarted(PRIMARY, 80), Downtime(REPLICA, Cause.CRASH, 100, 120, 95)
+        self.expect(FAILS, verdicts.COPY_ABSENT, 90, *faults, writes=[write(110)])
+        self.expect(FAILS, FAILS, 90, *faults, writes=[write(125)])
+
+    def test_only_sentinel_lets_a_replaced_primary_accept_writes(self):
+        fields = {"lost": [write(110)], "writes": [write(120, REPLICA)], "synchronous": False}
+        self.assertEqual(judge([restarted(PRIMARY)], uses_sentinel=True, **fields), verdicts.REPLACED)
+        self.assertEqual(judge([restarted(PRIMARY)], **fields), FAILS)
+
+    def test_a_deleted_key_returns_to_a_cache_only_from_the_file_of_its_primary(self):
+        for holder, expected in (PRIMARY, verdicts.NO_COPY), (REPLICA, FAILS):
+            faults = [dataclasses.replace(restarted(node, -inf), has_dump=node == holder) for node in (PRIMARY, REPLICA)]
+            self.assertEqual(judge(faults, lost=[write(90)._replace(is_deletion=True)], synchronous=False, persistence=Persistence.CACHE), expected)
+
     def test_what_one_server_keeps(self):
-        for cause, expected in (Cause.POWER_CUT, [inf, 98, 50, -inf]), (Cause.SHUTDOWN, [inf, inf, inf, -inf]):
+        for cause, expected in (Cause.POWER_CUT, [inf, 98, 50, -inf, -inf]), (Cause.SHUTDOWN, [inf, inf, inf, -inf, -inf]):
             self.assertEqual([verdicts.durable_until(each, cause, 100, 50) for each in Persistence], expected)
 
 
-class Schedules(unittest.TestCase):
-    def test_a_round_is_repeatable_and_has_every_event_with_every_persistence(self):
-        first, again, other = (list(itertools.islice(schedules(seed), 20)) for seed in (1, 1, 2))
-        self.assertEqual(first, again)
-        self.assertNotEqual(first, other)
-        self.assertCountEqual([(name, each.persistence) for each in first for name in each.events],
-                              itertools.product(EVENTS, Persistence))
-
+class Limits(unittest.TestCase):
     def test_a_limit_grows_with_the_run(self):
         self.assertEqual([verdicts.allowed_uses(verdicts.Reason("", 5), events) for events in (6, 120)], [3, 6])
 

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
-"""The history checker of tests/integration/sync_faults, on histories whose verdict is known."""
+"""The history checker of the fault runner, on histories whose verdict is known."""
 
 import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration" / "sync_faults"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
-from history import History, Violations  # noqa: E402
+from fault_runner.history import History, Violations  # noqa: E402
 
 
 class Checker(unittest.TestCase):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The strict serializability checker of tests/integration/sync_faults, on histories whose verdict is known."""
+"""The strict serializability checker of the fault runner, on histories whose verdict is known."""
 
 import collections
 import itertools
@@ -8,9 +8,9 @@ import random
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration" / "sync_faults"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
-from order import Append, KeyCount, Length, Status, Tail, Transaction, find_anomalies  # noqa: E402
+from fault_runner.order import Append, KeyCount, Length, Status, Tail, Transaction, find_anomalies  # noqa: E402
 
 X1, X2, X3, Y1 = Append("x", b"1"), Append("x", b"2"), Append("x", b"3"), Append("y", b"1")
 NO_X, HAS_X, NO_Y, HAS_Y = Length("x", 0, 0), Length("x", 1, None), Length("y", 0, 0), Length("y", 1, None)

@@ -1,7 +1,8 @@
-"""Decides whether the guide allows an outage or a lost write of the availability run. Does no I/O.
+"""Decides whether the guide allows an outage or a lost write. Does no I/O.
 
 A reason must follow from the faults that the run injected and from what its clients saw. The server is asked only for
-roles and whether it is loading, never for its own explanation. Every shard has two nodes. Times are in seconds.
+roles and whether it is loading, never for its own explanation. Times are in seconds.
+Outages are compared with Redis only for shards of two nodes that use NODE_TIMEOUT.
 """
 
 import collections
@@ -23,10 +24,11 @@ EVERYSEC_LAG = 2.0
 
 
 class Persistence(enum.StrEnum):
-    ALWAYS = "appendfsync always"
-    EVERYSEC = "appendfsync everysec"
+    ALWAYS = "always"
+    EVERYSEC = "everysec"
     SNAPSHOTS = "snapshots"
-    NONE = "no files"
+    NONE = "no-files"
+    CACHE = "cache"  # As NONE, but the file that a full sync leaves survives a restart.
 
 
 class Cause(enum.Enum):
@@ -55,12 +57,16 @@ OUTAGE_REASONS = (NO_QUORUM, CUT_OFF, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING,
 NO_COPY = Reason("No node kept the write", 30)
 COPY_ABSENT = Reason("Only an absent node kept the write", 8)
 NOT_REPLICATED = Reason("The replica had not received the write", 8)
+REPLACED = Reason("The Sentinels had replaced the primary", 8)
+# With these reasons, docs/reference/kept-copies.md promises a copy.
+NEEDS_KEPT_COPY = (COPY_ABSENT,)
 
 
 class Write(NamedTuple):
     node: int
     sent: float
     acknowledged: float
+    is_deletion: bool = False
 
 
 @dataclasses.dataclass
@@ -72,6 +78,7 @@ class Downtime:
     start: float
     end: float = math.inf
     keeps_until: float = math.inf  # The node must keep the writes that it had and that were acknowledged until then.
+    has_dump: bool = False
 
 
 @dataclasses.dataclass
@@ -87,6 +94,9 @@ class Observation:
     writes: list[Write]
     seconds_down: float = 0
     lost: list[Write] = dataclasses.field(default_factory=list)
+    more_replicas: Sequence[int] = ()
+    replicated_until: float = -math.inf  # All nodes were seen to have the writes up to this time.
+    uses_sentinel: bool = False
     # The state at the end of the stage.
     serves: bool = True
     owner: int | None = None
@@ -94,6 +104,10 @@ class Observation:
     loading: Sequence[int] = ()  # The nodes whose load the run has slowed down, and that are still loading.
     absent_primaries: int = 0  # Of the cluster's three.
     failback_was_due: bool = False
+
+    @property
+    def nodes(self) -> list[int]:
+        return [self.primary, self.replica, *self.more_replicas]
 
     def partner(self, node: int) -> int:
         return self.replica if node == self.primary else self.primary
@@ -123,9 +137,12 @@ class Observation:
 
     def wrote_alone(self, node: int, before: float = math.inf) -> bool:
         """Returns whether the node acknowledged a write while its partner was absent."""
+        return self.wrote_without(node, self.partner(node), before)
+
+    def wrote_without(self, node: int, other: int, before: float = math.inf) -> bool:
         return any(write.node == node and away.start < write.acknowledged < min(away.end, before)
                    and (away.cause == Cause.SHUTDOWN or away.start < write.sent)
-                   for away in self.downtimes_of(self.partner(node)) for write in self.writes)
+                   for away in self.downtimes_of(other) for write in self.writes)
 
 
 def seconds_down(acknowledgements: Sequence[float], start: float, end: float, ignored: Sequence[tuple[float, float]] = ()) -> float:
@@ -137,7 +154,7 @@ def seconds_down(acknowledgements: Sequence[float], start: float, end: float, ig
 
 def durable_until(persistence: Persistence, cause: Cause, stopped: float, last_snapshot: float) -> float:
     """Implements the table "What one server keeps" of data-safety.md."""
-    if persistence == Persistence.NONE:
+    if persistence in (Persistence.NONE, Persistence.CACHE):
         return -math.inf
     if persistence == Persistence.ALWAYS or cause == Cause.SHUTDOWN:
         return math.inf
@@ -178,31 +195,57 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
     return None
 
 
+def is_guaranteed(seen: Observation) -> bool:
+    """Returns whether the shard is synchronous, and a member of its in-sync set has kept its data."""
+    erasures = [each for each in seen.downtimes if each.keeps_until < math.inf]
+    return seen.synchronous and any(
+        seen.keeps_until(node) == math.inf and not any(seen.wrote_without(each.node, node, before=each.end) for each in erasures)
+        for node in seen.nodes)
+
+
+def may_discard_data(seen: Observation) -> bool:
+    """Returns whether a node can have had writes, acknowledged or not, that are more than a tail and that the shard gave up."""
+    # A synchronous shard can restart without its primary, whose files may have writes that it could not commit.
+    has_recovered = seen.synchronous and all(map(seen.has_restarted, seen.nodes))
+    return bool(seen.lost) or has_recovered or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
+
+
 def explain_loss(seen: Observation, write: Write) -> Reason | None:
-    if not seen.downtimes:
+    if not seen.downtimes or is_guaranteed(seen):
         return None
+    if write.is_deletion and seen.persistence == Persistence.CACHE and not seen.synchronous and not seen.uses_sentinel:
+        # As in Redis, only a primary serves the outdated file of a full sync.
+        primaries = {seen.primary, *(each.node for each in seen.downtimes if seen.wrote_alone(each.node, before=each.start))}
+        if not seen.could_hand_over(seen.primary) and not any(each.has_dump and each.node in primaries for each in seen.downtimes):
+            return None
     first = min(seen.downtimes, key=lambda each: each.start)
-    lag = 0 if seen.synchronous or first.cause == Cause.SHUTDOWN else REPLICATION_LAG
-    # The partner must have the write, unless a fault had begun that can keep it from the partner.
-    is_replicated = write.acknowledged < first.start - lag or (
-        not seen.downtimes_of(seen.partner(write.node)) and (seen.synchronous or first.cause == Cause.SHUTDOWN))
-    holders = (seen.primary, seen.replica) if is_replicated else (write.node,)
+    is_lossless = seen.synchronous or first.cause == Cause.SHUTDOWN
+    # Another node must have the write, unless a fault had begun that can keep it from that node.
+    is_old = write.acknowledged < max(seen.replicated_until, first.start - (0 if is_lossless else REPLICATION_LAG))
+    holders = [node for node in seen.nodes if is_old or node == write.node or is_lossless and not seen.downtimes_of(node)]
 
     def erasures(node: int) -> list[Downtime]:
-        return [each for each in seen.downtimes_of(node) if each.keeps_until < write.acknowledged < each.end]
+        return [each for each in seen.downtimes_of(node) if each.keeps_until < write.acknowledged and write.sent < each.end]
 
     keepers = [node for node in holders if not erasures(node)]
     if not keepers:
         return NO_COPY
-    if not seen.synchronous and not is_replicated:
-        if any(each.cause != Cause.SHUTDOWN and write.sent < each.end + REPLICATION_LAG for each in seen.downtimes_of(write.node)):
+    if not seen.synchronous and holders == [write.node]:
+        failures = [each for each in seen.downtimes_of(write.node) if each.cause != Cause.SHUTDOWN]
+        if any(write.sent < each.end + REPLICATION_LAG for each in failures):
             return NOT_REPLICATED
-    if len(keepers) == 1:
-        other = seen.partner(keepers[0])
-        for erasure in erasures(other):
+        if seen.uses_sentinel and failures and write.node == seen.primary != seen.writes[-1].node:
+            return REPLACED
+    for erasure in (each for node in seen.nodes for each in erasures(node)):
+        def was_given_up(keeper: int) -> bool:
             # A synchronous shard must wait for the absent node, unless that node had left the in-sync set.
-            if seen.is_absent(keepers[0]) and (not seen.synchronous or seen.wrote_alone(other, before=erasure.start)):
-                return COPY_ABSENT
+            if seen.synchronous and not seen.wrote_without(erasure.node, keeper, before=erasure.start):
+                return False
+            return seen.is_absent(keeper) or any(each.node == erasure.node and erasure.end < each.sent < away.end + REPLICATION_LAG
+                                                 for away in seen.downtimes_of(keeper) for each in seen.writes)
+
+        if all(map(was_given_up, keepers)):
+            return COPY_ABSENT
     return None
 
 

@@ -6,8 +6,14 @@ write cannot hide the loss of an earlier one. A write that was not acknowledged 
 
 import collections
 import dataclasses
+import itertools
+import re
 import threading
 from collections.abc import Iterable, Sequence
+
+from .verdicts import Write
+
+TOKEN = re.compile(rb"w\d+\n")
 
 
 @dataclasses.dataclass
@@ -26,9 +32,11 @@ class Violations:
 class History:
     """The operations on one key. Any thread may record them, but `check` requires that recording has ended."""
 
+    _numbers = itertools.count()  # Tokens are unique across keys, so that they can be found in files.
+
     def __init__(self, key: str) -> None:
         self.key = key
-        self.acknowledged: dict[bytes, str] = {}  # For each token, a description of the acknowledgement.
+        self.acknowledged: dict[bytes, Write] = {}
         self.reads: collections.Counter[bytes] = collections.Counter()
         self._sent: set[bytes] = set()
         self._transactions: list[Sequence[bytes]] = []
@@ -38,19 +46,27 @@ class History:
 
     def new_tokens(self, count: int, atomic: bool = False) -> list[bytes]:
         with self._lock:
-            tokens = [b"w%d\n" % (len(self._sent) + index) for index in range(count)]
+            tokens = [b"w%d\n" % next(self._numbers) for _ in range(count)]
             self._sent.update(tokens)
             if atomic:
                 self._transactions.append(tokens)
             return tokens
 
-    def record_acknowledged(self, tokens: Iterable[bytes], description: str) -> None:
+    def record_acknowledged(self, tokens: Iterable[bytes], write: Write) -> None:
         with self._lock:
-            self.acknowledged.update(dict.fromkeys(tokens, description))
+            self.acknowledged.update(dict.fromkeys(tokens, write))
 
     def record_read(self, value: bytes) -> None:
         with self._lock:
             self.reads[value] += 1
+
+    def find_lost(self, value: bytes, count: int) -> list[bytes]:
+        """Returns the new losses among the first `count` acknowledged writes, which must precede the read of `value`."""
+        if value == self._checked:
+            return []
+        present = set(value.splitlines(keepends=True))
+        with self._lock:
+            return self._unreported([token for token in itertools.islice(self.acknowledged, count) if token not in present])
 
     def check(self, value: bytes) -> Violations:
         """Returns the violations that no earlier call returned, so that a key can be checked again after later faults."""

@@ -5,17 +5,18 @@ replies that it can still send, some clients never change data, and each node ha
 create. Requests for the new primary's cold keys then find nothing uncommitted at the old one.
 """
 
-import functools
 import itertools
 import random
 import time
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from order import Anomaly, Append, KeyCount, Length, Status, Step, Tail, Transaction, find_anomalies
 from testbed import Connection, Server, parse_reply, request_bytes
-from testbed.shards import Shard
-from workload import Workload, receive, timestamp
+
+from .nodes import Node
+from .order import Anomaly, Append, KeyCount, Length, Status, Step, Tail, Transaction, find_anomalies
+from .topology import timestamp
+from .workload import Client, receive
 
 HOT_KEYS = 2
 COLD_KEYS_PER_NODE = 12
@@ -56,28 +57,29 @@ def exchange(connection: Connection, requests: Sequence[Words]) -> list[bytes]:
 class ShardHistory:
     """The transactions on one set of keys. Any thread may record them, but `check` requires that recording has ended."""
 
-    def __init__(self, shard: Shard, name: str) -> None:
+    def __init__(self, prefix: str, counts_keys: bool) -> None:
+        """`counts_keys` requires that the keys stay in their shard, and that its number of other keys is constant."""
         self.transactions: list[Transaction] = []
-        self._shard = shard
-        self._prefix = f"{shard.tag}{name}:"
-        self._hot = [f"{self._prefix}hot{number}" for number in range(HOT_KEYS)]
-        self._cold = {server: [f"{self._prefix}cold{index}.{number}" for number in range(COLD_KEYS_PER_NODE)]
-                      for index, server in enumerate(shard.servers)}
-        self.keys = [*self._hot, *itertools.chain(*self._cold.values())]
+        self._prefix = prefix
+        self._counts_keys = counts_keys
+        self._hot = [f"{prefix}hot{number}" for number in range(HOT_KEYS)]
+        self._cold: dict[Server, list[str]] = {}
+        self.keys = list(self._hot)
         self._tokens = itertools.count()
         self._began = time.monotonic()
 
-    def add_clients(self, workload: Workload, interval: float, is_affected: bool) -> None:
+    def clients(self, nodes: Sequence[Node], interval: float, is_affected: bool) -> list[Client]:
         """Gives each kind of request its own connection to each node of an affected shard, so that none blocks another."""
+        self._cold = self._cold | {node: [f"{self._prefix}cold{node.number}.{number}" for number in range(COLD_KEYS_PER_NODE)] for node in nodes}
+        self.keys = [*self._hot, *itertools.chain(*self._cold.values())]
         writers = [self._write, self._write, self._watch]
-        others = [self._read, self._read_cold, self._write_if_present, self._read_keyless]
+        others = [self._read, self._read_cold, self._write_if_present] + [self._read_keyless] * self._counts_keys
 
         def mixed(server: Server, connection: Connection, rng: random.Random) -> bool:
             return rng.choice(writers + others)(server, connection, rng)
 
-        for server in self._shard.servers:
-            for operation in writers + others if is_affected else [mixed]:
-                workload.add_client(server, functools.partial(operation, server), interval, writes=operation in writers)
+        return [Client(node, operation, interval, writes=operation in writers)
+                for node in nodes for operation in (writers + others if is_affected else [mixed])]
 
     def check(self, primary: Server) -> list[Anomaly]:
         """Reads the final data from `primary`. Raises AssertionError if that node refuses."""
@@ -98,7 +100,7 @@ class ShardHistory:
     def _cold_key_of_partner(self, server: Server, rng: random.Random) -> str:
         return rng.choice([key for owner, keys in self._cold.items() if owner is not server for key in keys])
 
-    def _any_read(self, rng: random.Random, key: str | None = None) -> Command:
+    def _any_read(self, rng: random.Random, key: str = "") -> Command:
         key = key or rng.choice(rng.choice((self._hot, self.keys)))
         return rng.choice((length(key), tail(key), Command(("EXISTS", key), lambda found: [exists(key, found)])))
 
@@ -106,7 +108,7 @@ class ShardHistory:
                  if_executed: Sequence[Step] = (), if_aborted: Sequence[Step] = ()) -> Transaction:
         """Sends the commands as one transaction, and records it even if the connection breaks."""
         requests = [command.words for command in commands]
-        text = f"{timestamp()} at {server.host}, {form}: " + "; ".join(" ".join(map(str, words)) for words in requests)
+        text = f"{timestamp()} at {server}, {form}: " + "; ".join(" ".join(map(str, words)) for words in requests)
         if form == "script":
             requests = [("EVAL", RUN_COMMANDS, len(requests), *(words[1] for words in requests),
                          *(word for words in requests for word in (len(words), *words)))]

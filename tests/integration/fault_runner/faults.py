@@ -1,0 +1,64 @@
+"""The table of faults."""
+
+from functools import partial
+
+from .requirements import AOF, BUS, CLUSTER, FILES, SKEIN
+from .steps import failovers, hosts, migrations, network, nodes, restarts, shards
+from .trial import Step
+
+# With an AOF, a synchronous shard must lose nothing in any of these.
+SURVIVABLE_FAULTS = {
+    "kill": Step(nodes.kill),
+    "kill-stale-data": Step(nodes.kill_restoring_old_files, [FILES]),
+    "kill-no-data": Step(nodes.kill_losing_data),
+    "freeze": Step(nodes.freeze),
+    "full-disk": Step(nodes.fill_disk, [AOF]),
+    "partition-two-way": Step(partial(network.isolate, "DROP", "DROP")),
+    "partition-inbound": Step(partial(network.isolate, "DROP", None)),
+    "partition-outbound": Step(partial(network.isolate, None, "DROP")),
+    "partition-in-shard": Step(network.split_shard),
+    "partition-then-freeze": Step(network.split_shard_then_freeze),
+    "partition-then-kill": Step(network.split_shard_then_kill),
+    "reject-tcp-reset": Step(partial(network.reject, "tcp-reset")),
+    "reject-icmp": Step(partial(network.reject, "icmp-port-unreachable")),
+    "forced-failover": Step(network.force_failover, [BUS]),
+    "shard-kill": Step(shards.kill),
+    "shard-kill-one-empty": Step(shards.kill_losing_one_copy),
+    "shard-shutdown": Step(shards.shut_down),
+}
+
+# docs/guide/availability.md compares the downtime in these with Redis's.
+ORDINARY_FAILURES = {
+    "reboot": Step(hosts.reboot),
+    "reboot-all-replica-lost": Step(hosts.reboot_all_losing_replica),
+    "crash": Step(nodes.crash),
+    "crash-no-data": Step(nodes.crash_losing_data),
+    "crash-then-host-lost": Step(hosts.crash_then_lose, cuts_power=True),
+    "power-cut": Step(hosts.cut_power_briefly, cuts_power=True),
+    "blackout": Step(hosts.blackout, cuts_power=True),
+    "blackout-nodes-lost": Step(hosts.blackout_losing_nodes, cuts_power=True),
+    "node-lost": Step(shards.lose_node_then_restart_partner),
+    "host-lost": Step(hosts.lose, cuts_power=True),
+    "blank-disk": Step(hosts.replace_disks, cuts_power=True, spreads_primaries=True),
+    "flapping-then-host-lost": Step(hosts.flap_then_lose, cuts_power=True),
+    "slow-command": Step(nodes.run_slow_command),
+    "slow-load": Step(shards.load_slowly, adds_keys=True),
+    "shard-crash-slow-load": Step(shards.crash_then_load_slowly, adds_keys=True),
+}
+
+FAILOVERS = {
+    "kill-until-replaced": Step(failovers.kill),
+    "kill-two-until-replaced": Step(failovers.kill_with_another_replica, [CLUSTER], spreads_primaries=True),
+    "freeze-until-replaced": Step(failovers.freeze),
+    "partition-until-replaced": Step(failovers.partition, spreads_primaries=True),
+}
+
+# These spread the primaries first, so that no failback interferes.
+INTERRUPTED_RESHARDS = {f"reshard-{fault}": Step(partial(migrations.interrupt_reshard, fault), [CLUSTER], moves_slots=True, spreads_primaries=True)
+                        for fault in ("kill", "freeze", "failover")}
+
+FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | {
+    "kill-all": Step(restarts.kill_and_start_all),
+    "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
+    "migrate-then-blackout": Step(migrations.migrate_then_blackout, [CLUSTER, SKEIN], cuts_power=True, moves_slots=True, spreads_primaries=True),
+}

@@ -1,0 +1,138 @@
+"""Hosts that can be partitioned and switched off, and disks that lose their unsynced data in a power cut."""
+
+import contextlib
+import ctypes
+import errno
+import os
+import pathlib
+import shlex
+import subprocess
+import uuid
+from collections.abc import Iterator, Sequence
+
+from testbed.namespaces import Namespaces
+
+DISK_SIZE = "16M"
+# A command with this prefix cannot reach the machine's network, and leaves no process, mount or namespace behind.
+ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--kill-child", "--mount-proc"]
+
+
+def execute(*words: str | pathlib.Path) -> None:
+    subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
+
+
+def mount_tmpfs(folder: pathlib.Path, size: str = "50%") -> None:
+    folder.mkdir(exist_ok=True)
+    execute("mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "tmpfs", folder)
+
+
+class Host:
+    """A network namespace with its own boot ID, because Skein repairs a torn AOF only after a reboot."""
+
+    def __init__(self, namespaces: Namespaces, index: int, folder: pathlib.Path) -> None:
+        self.index = index
+        self.address: str = namespaces.address(index + 1)
+        self.is_on = True
+        self._namespaces = namespaces
+        self._inside: list[str] = namespaces.inside(namespaces.host(index + 1))
+        self._boot_id = folder / f"boot{index}"
+        self._boot_id.write_text(f"{uuid.uuid4()}\n")
+        # setsid lets a kill include the server's children.
+        script = f'mount --bind {shlex.quote(str(self._boot_id))} /proc/sys/kernel/random/boot_id && exec setsid "$@"'
+        self.prefix = [*self._inside, "sh", "-c", script, "-"]
+
+    def disconnect(self) -> None:
+        self._namespaces.remove_host(self.index + 1)
+        self.is_on = False
+
+    def boot(self) -> None:
+        self._boot_id.write_text(f"{uuid.uuid4()}\n")
+        self._namespaces.add_host(self.index + 1)
+        self.is_on = True
+
+    @contextlib.contextmanager
+    def firewall(self, peers: Sequence["Host"], inbound: str | None, outbound: str | None) -> Iterator[None]:
+        """Applies iptables targets to the traffic with `peers`. Clients are not affected."""
+        def install(rules: list[str]) -> None:
+            text = "\n".join(["*filter", *rules, "COMMIT\n"])
+            subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)
+
+        addresses = ",".join(peer.address for peer in peers)
+        rules = [f"-A {match} {addresses} -p tcp -j {action}"
+                 for match, action in (("INPUT -s", inbound), ("OUTPUT -d", outbound)) if action]
+        if inbound and inbound.startswith("REJECT"):
+            # The resets that REJECT generates must not be filtered themselves.
+            rules = [f"-A {chain} -p tcp --tcp-flags RST RST -j ACCEPT" for chain in ("INPUT", "OUTPUT")] + rules
+        install(rules)
+        yield
+        install([])
+
+
+def create_hosts(count: int, folder: pathlib.Path) -> list[Host]:
+    """Also moves this process to the hosts' bridge. Requires that it runs under ISOLATED and has one thread."""
+    names = pathlib.Path("/run/netns")
+    mount_tmpfs(names)
+    namespaces = Namespaces(count).make()
+    with open(names / namespaces.bridge) as bridge:
+        if ctypes.CDLL(None, use_errno=True).setns(bridge.fileno(), 0):
+            raise OSError(ctypes.get_errno(), "cannot enter the bridge's namespace")
+    return [Host(namespaces, index, folder) for index in range(count)]
+
+
+class Disk:
+    """A tmpfs or, for power cuts, an ext4 file system on a loop device.
+
+    The loop device's image has only what the kernel has written out, so a copy of it is what a power cut would leave.
+    Unlike power/disk_recorder.cc, this also works for Redis, which writes its snapshots through stdio.
+    """
+
+    def __init__(self, path: pathlib.Path, can_lose_power: bool) -> None:
+        self.path = path
+        self.filler = path / "filler"
+        self._image = path.with_suffix(".image")
+        path.mkdir()
+        if can_lose_power:
+            execute("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", self._image, DISK_SIZE)
+            self._mount()
+        else:
+            mount_tmpfs(path, DISK_SIZE)
+
+    def _mount(self) -> None:
+        execute("mount", "-t", "ext4", "-o", "loop,noatime", self._image, self.path)
+
+    def flush(self) -> None:
+        execute("sync", "--file-system", self.path)
+
+    def fill(self) -> None:
+        with open(self.filler, "ab") as filler:
+            for size in (1 << 20, 4096):
+                try:
+                    while True:
+                        os.posix_fallocate(filler.fileno(), self.filler.stat().st_size, size)
+                except OSError as error:
+                    if error.errno != errno.ENOSPC:
+                        raise
+
+    def drop_unsynced_data(self) -> None:
+        """Requires that the processes that use the disk have ended."""
+        copy = self._image.with_suffix(".copy")
+        copied_version = None
+        while copied_version != (version := self._image.stat().st_mtime_ns):  # Background writeback can tear a copy.
+            execute("cp", "--sparse=always", self._image, copy)
+            copied_version = version
+        execute("umount", "--lazy", self.path)
+        copy.replace(self._image)
+        self._mount()
+
+    def verify_power_cut(self) -> None:
+        """Fails unless a power cut keeps an fsynced file and loses one that was only written."""
+        synced, unsynced = self.path / "synced", self.path / "unsynced"
+        for _ in range(3):  # Another program may flush all file systems at the wrong moment.
+            synced.write_text("data")
+            execute("sync", synced)
+            unsynced.write_text("data")
+            self.drop_unsynced_data()
+            if synced.read_text() == "data" and not (unsynced.exists() and unsynced.read_text() == "data"):
+                return
+            unsynced.unlink(missing_ok=True)
+        raise AssertionError("A power cut does not lose exactly the unsynced data on this machine")

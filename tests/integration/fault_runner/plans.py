@@ -1,0 +1,83 @@
+"""Named selections from the tables, and the seeded schedules that they produce. Does no I/O."""
+
+import itertools
+import random
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from .actions import ACTIONS
+from .deployments import DEPLOYMENTS
+from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, SURVIVABLE_FAULTS
+from .verdicts import NODE_TIMEOUT, Persistence
+
+STEPS = FAULTS | ACTIONS
+
+
+class Plan(NamedTuple):
+    deployments: Sequence[str]
+    persistence: Sequence[Persistence]
+    kinds: Sequence[str]
+    steps: int
+    length: int = 20  # The number of steps in one schedule, which runs on a new deployment.
+    node_timeout: float = 2.0
+    rate: float = 10  # The requests per second of each client of the affected shard.
+    jobs: int = 3  # How many deployments run at once.
+    reference: str | None = None  # Every schedule runs on this deployment and on all others, and their downtime is compared.
+    runs_job_queues: bool = False
+    keep_going: bool = False
+
+
+EVERYSEC = [Persistence.EVERYSEC]
+PLANS = {
+    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1400, rate=3, jobs=6),
+    "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
+                      length=50, node_timeout=1.5, rate=30),
+    "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
+                         list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
+    "queues": Plan(["group-min-replicas", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
+                   runs_job_queues=True),
+    # CI runs the following plans.
+    "failover": Plan(["cluster"], [Persistence.CACHE], [*FAILOVERS, "restart"], 5),
+    "reshard": Plan(["cluster-five-shards"], [Persistence.CACHE], list(INTERRUPTED_RESHARDS), 5, node_timeout=3),
+    "migration": Plan(["sync-six-hosts"], EVERYSEC, ["migrate-interrupted"], 6),
+    "operator": Plan(["group"], [Persistence.ALWAYS], ["apply", "restore", "replace-node", "advice-after-crashes"], 4),
+}
+
+
+class Schedule(NamedTuple):
+    deployment: str
+    persistence: Persistence
+    steps: Sequence[tuple[str, int]]  # Each has its own seed, so a replay can leave out any of them.
+
+    def __str__(self) -> str:
+        return " ".join([f"{self.deployment}/{self.persistence}", *(f"{kind}:{seed}" for kind, seed in self.steps)])
+
+
+def can_run(kind: str, deployment: str, persistence: Persistence) -> bool:
+    return all(need(DEPLOYMENTS[deployment], persistence) for need in STEPS[kind].needs)
+
+
+def parse_schedule(words: Sequence[str]) -> Schedule:
+    """Reads the words of a printed schedule. Raises ValueError if they are invalid."""
+    deployment, _, persistence = words[0].partition("/")
+    if deployment not in DEPLOYMENTS:
+        raise ValueError(f"there is no deployment '{deployment}'")
+    schedule = Schedule(deployment, Persistence(persistence), [(kind, int(seed or 0)) for kind, _, seed in (word.partition(":") for word in words[1:])])
+    for kind, _ in schedule.steps:
+        if kind not in STEPS or not can_run(kind, deployment, schedule.persistence):
+            raise ValueError(f"there is no step '{kind}' for {words[0]}")
+    return schedule
+
+
+def draw_schedules(plan: Plan, seed: int) -> Iterator[Schedule]:
+    """The pairs of a deployment and a persistence take turns. Each gets every kind of step once before any repeats."""
+    rng = random.Random(seed)
+
+    def rounds(kinds: Sequence[str]) -> Iterator[tuple[str, int]]:
+        while True:
+            yield from ((kind, rng.randrange(10_000)) for kind in rng.sample(kinds, len(kinds)))
+
+    pairs = list(itertools.product([plan.reference] if plan.reference else plan.deployments, plan.persistence))
+    sources = [(pair, rounds(kinds)) for pair in rng.sample(pairs, len(pairs)) if (kinds := [each for each in plan.kinds if can_run(each, *pair)])]
+    for first, (pair, source) in zip(range(0, plan.steps, plan.length), itertools.cycle(sources)):
+        yield Schedule(*pair, list(itertools.islice(source, min(plan.length, plan.steps - first))))

@@ -1,0 +1,19 @@
+"""The conditions under which a step can run."""
+
+from .deployments import PERSISTENCE_OPTIONS, Program, Shape
+from .trial import Requirement
+from .verdicts import Persistence
+
+CLUSTER: Requirement = lambda deployment, _: deployment.shape is Shape.CLUSTER
+BUS: Requirement = lambda deployment, _: deployment.shape is not Shape.SENTINEL
+ONE_KEYSPACE: Requirement = lambda deployment, _: deployment.shape is Shape.CLUSTER or deployment.shards == 1
+SYNC_CLUSTER: Requirement = lambda deployment, _: "sync-replication" in deployment.options
+SHARED_SETTINGS: Requirement = lambda deployment, _: "cluster-settings" in deployment.options
+
+SKEIN: Requirement = lambda deployment, _: not deployment.is_reference
+MIXED: Requirement = lambda deployment, _: Program.PREVIOUS in deployment.programs
+# The previous release is known to fail the step.
+CURRENT: Requirement = lambda deployment, _: deployment.programs == (Program.SKEIN,)
+
+AOF: Requirement = lambda _, persistence: PERSISTENCE_OPTIONS[persistence]["appendonly"] == "yes"
+FILES: Requirement = lambda _, persistence: persistence not in (Persistence.NONE, Persistence.CACHE)

@@ -1,0 +1,1 @@
+"""The implementations of the steps that faults.py and actions.py list."""

@@ -1,0 +1,53 @@
+"""Partitions between hosts. Clients keep reaching both sides."""
+
+import time
+
+from ..trial import Target, Trial
+from .nodes import kill_if_in_sync, retry_kill, sometimes_idle
+
+
+def isolate(inbound: str | None, outbound: str | None, trial: Trial, target: Target) -> None:
+    with sometimes_idle(trial, target), trial.injector.partitioned(target.node.machine, (), inbound, outbound):
+        time.sleep(target.seconds)
+
+
+def reject(answer: str, trial: Trial, target: Target) -> None:
+    action = f"REJECT --reject-with {answer}"
+    isolate(action, target.rng.choice((action, None)), trial, target)
+
+
+def split_shard(trial: Trial, target: Target) -> None:
+    with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
+        time.sleep(target.seconds)
+
+
+def split_shard_then_freeze(trial: Trial, target: Target) -> None:
+    """Lets the primary continue alone first. If it is then frozen, its outdated replica must not be promoted."""
+    with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
+        time.sleep(target.rng.uniform(0.4, 1.0) * trial.topology.timeout)
+        with trial.injector.frozen(target.node):
+            time.sleep(target.seconds)
+
+
+def split_shard_then_kill(trial: Trial, target: Target) -> None:
+    """Kills the node while writes have not reached the replica, which a plain kill rarely does at this write rate."""
+    def try_kill() -> bool:
+        with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
+            time.sleep(trial.topology.timeout / 12)
+            if not kill_if_in_sync(trial, target):
+                return False
+            # The kernel would deliver the dead process's writes if the partition ended before the failover.
+            time.sleep(target.seconds)
+            return True
+
+    retry_kill(trial, try_kill)
+    trial.injector.erase_data(target.node)
+
+
+def force_failover(trial: Trial, target: Target) -> None:
+    """Replaces a primary long before it could notice a partition. A primary that is not the target stays connected."""
+    action = "DROP" if target.node is target.primary else None
+    with sometimes_idle(trial, target), trial.injector.partitioned(target.primary.machine, (), action, action):
+        # A replica that has just left the in-sync set refuses.
+        trial.topology.wait(lambda: target.replica.request("CLUSTER", "FAILOVER", "FORCE"), "a reply to CLUSTER FAILOVER")
+        time.sleep(trial.topology.timeout / 3 + target.seconds)

@@ -1,0 +1,109 @@
+"""Runs one schedule on one deployment, in a process and in namespaces of its own."""
+
+import collections
+import dataclasses
+import os
+import pathlib
+import pickle
+import subprocess
+import sys
+import time
+import traceback
+
+from .checks import CHECKS
+from .deployments import DEPLOYMENTS, Shape
+from .hosts import ISOLATED
+from .job_queues import JobQueues
+from .plans import STEPS, Plan, Schedule
+from .shapes import TOPOLOGIES
+from .topology import Topology, Violation, log
+from .trial import Trial
+from .verdicts import Stage
+
+STEP_SECONDS = 600  # This limit only ends a run that hangs.
+
+
+@dataclasses.dataclass
+class Result:
+    schedule: Schedule
+    folder: pathlib.Path
+    counts: list[collections.Counter[str]] = dataclasses.field(default_factory=list)  # For each step that has ended.
+    stages: list[Stage] = dataclasses.field(default_factory=list)
+    notes: list[str] = dataclasses.field(default_factory=list)
+    failures: list[tuple[int, str]] = dataclasses.field(default_factory=list)  # Each with the number of its step.
+
+
+def fail(topology: Topology, result: Result, text: str) -> None:
+    log(f"FAILED: {text}")
+    result.failures.append((len(result.counts), text))
+    topology.save_state(f"failure-{len(result.failures)}")
+
+
+def run_steps(plan: Plan, trial: Trial, result: Result) -> None:
+    topology = trial.topology
+    topology.create()
+    topology.wait_healthy()
+    queues = JobQueues(topology, plan.rate) if plan.runs_job_queues else None
+    for number, (kind, seed) in enumerate(result.schedule.steps):
+        started = time.monotonic()
+        if plan.reference:
+            topology.spread_primaries()  # The step must hit the same roles in every deployment.
+        trial.run_step(number, kind, STEPS[kind], seed)
+        for name, check in CHECKS.items():
+            if (violations := list(check(trial))) and not topology.deployment.is_reference:
+                fail(topology, result, f"{name}: {'; '.join(violations[:3])}")
+        if result.failures and not plan.keep_going:
+            return
+        if queues:
+            queues.end_step(kind)
+        trial.counts["seconds"] = round(time.monotonic() - started)
+        result.counts.append(trial.counts)
+        result.stages += trial.observer.stages if plan.reference else []
+    if queues and queues.finish(result.notes) and not topology.deployment.is_reference:
+        raise Violation("acknowledged jobs were neither delivered nor stored")
+    for node in topology.nodes:
+        if report := node.sanitizers_report():
+            raise Violation(f"{node}: {report}")
+
+
+def run_here(plan: Plan, result: Result) -> None:
+    schedule = result.schedule
+    deployment = DEPLOYMENTS[schedule.deployment]
+    if plan.reference and deployment.shape is Shape.CLUSTER:  # One shard's outage must not count for the others.
+        deployment = deployment._replace(options={**deployment.options, "cluster-require-full-coverage": "no"})
+    cuts_power = any(STEPS[kind].cuts_power for kind, _ in schedule.steps)
+    topology = TOPOLOGIES[deployment.shape](deployment, schedule.persistence, plan.node_timeout, result.folder, cuts_power)
+    try:
+        log(str(schedule))
+        run_steps(plan, Trial(topology, len(schedule.steps), plan.rate), result)
+    except Exception as error:
+        log(traceback.format_exc())
+        fail(topology, result, str(error) if isinstance(error, Violation) else repr(error))
+    for node in topology.nodes:
+        if node.running():
+            node.kill()
+
+
+def run_isolated(plan: Plan, schedule: Schedule, folder: pathlib.Path) -> Result:
+    result = Result(schedule, folder)
+    folder.mkdir()
+    with open(folder / "events.log", "wb") as events:
+        try:
+            subprocess.run([*ISOLATED, sys.executable, "-m", __name__], input=pickle.dumps((plan, schedule, folder)), stdout=events, stderr=events,
+                           env=os.environ | {"PYTHONPATH": str(pathlib.Path(__file__).parents[1])}, check=True, start_new_session=True,
+                           timeout=STEP_SECONDS * (1 + len(schedule.steps)))
+        except subprocess.SubprocessError as error:
+            return dataclasses.replace(result, failures=[(len(schedule.steps), f"the schedule could not run: {error}")])
+    return Result(**pickle.loads((folder / "result.pickle").read_bytes()))
+
+
+def main() -> None:
+    plan, schedule, folder = pickle.load(sys.stdin.buffer)
+    result = Result(schedule, folder)
+    run_here(plan, result)
+    (folder / "result.pickle").write_bytes(pickle.dumps(vars(result)))
+    os._exit(0)  # After a failure, the clients' threads are still running.
+
+
+if __name__ == "__main__":
+    main()

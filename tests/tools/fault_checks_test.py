@@ -1,0 +1,35 @@
+#!/usr/bin/python3
+"""The fault runner's checks that a correct server rarely exercises, on evidence whose verdict is known."""
+
+import pathlib
+import sys
+import unittest
+from unittest.mock import MagicMock
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+
+from fault_runner.checks import check_last_copies, check_outages_reported  # noqa: E402
+from fault_runner.dataset import Loss  # noqa: E402
+from fault_runner.nodes import Finding  # noqa: E402
+from fault_runner.verdicts import Cause, Downtime, Observation, Persistence, Write  # noqa: E402
+
+
+class Checks(unittest.TestCase):
+    def test_a_write_that_only_an_absent_node_had_must_be_in_a_kept_copy(self):
+        downtimes = [Downtime(0, Cause.CRASH, 100, 105, keeps_until=80), Downtime(1, Cause.CRASH, 100, keeps_until=95)]
+        trial, copy = MagicMock(), MagicMock()
+        trial.observer.losses = [(Observation(False, Persistence.SNAPSHOTS, 0, 1, downtimes, []), Loss("key", Write(0, 90, 90), b"w7\n"))]
+        trial.topology.data_nodes = [MagicMock(kept_copies=lambda: [copy])]
+        for contents, violations in (b"REDIS w6\nw7\n", 0), (b"REDIS w6\nw77\n", 1):
+            copy.read_bytes.return_value = contents
+            self.assertEqual(len(list(check_last_copies(trial))), violations)
+
+    def test_every_node_must_report_an_outage_as_critical(self):
+        trial = MagicMock()
+        for severity, violations in ("critical", 0), ("warning", 1):
+            trial.observer.outage_reports = [(0, {MagicMock(): [Finding("kShardDown", each, "", "")] for each in ("critical", severity)})]
+            self.assertEqual(len(list(check_outages_reported(trial))), violations)
+
+
+if __name__ == "__main__":
+    unittest.main()
