@@ -171,6 +171,15 @@ class Losses(unittest.TestCase):
             faults = [dataclasses.replace(restarted(node, -inf), has_dump=node == holder) for node in (PRIMARY, REPLICA)]
             self.assertEqual(judge(faults, lost=[write(90)._replace(is_deletion=True)], synchronous=False, persistence=Persistence.CACHE), expected)
 
+    def test_a_last_copy_without_a_loss_needs_a_documented_cause(self):
+        def may_discard(*downtimes, **fields):
+            return verdicts.may_discard_data(dataclasses.replace(HEALTHY, downtimes=list(downtimes), **fields))
+
+        self.assertTrue(may_discard(restarted(PRIMARY), restarted(REPLICA)))
+        self.assertFalse(may_discard(restarted(PRIMARY, 80)))
+        self.assertTrue(may_discard(restarted(PRIMARY, 80), synchronous=False, uses_sentinel=True))
+        self.assertFalse(may_discard(restarted(PRIMARY), restarted(REPLICA), synchronous=False, uses_sentinel=True))
+
     def test_what_one_server_keeps(self):
         for cause, expected in (Cause.POWER_CUT, [inf, 98, 50, -inf, -inf]), (Cause.SHUTDOWN, [inf, inf, inf, -inf, -inf]):
             self.assertEqual([verdicts.durable_until(each, cause, 100, 50) for each in Persistence], expected)

@@ -207,7 +207,9 @@ def may_discard_data(seen: Observation) -> bool:
     """Returns whether a node can have had writes, acknowledged or not, that are more than a tail and that the shard gave up."""
     # A synchronous shard can restart without its primary, whose files may have writes that it could not commit.
     has_recovered = seen.synchronous and all(map(seen.has_restarted, seen.nodes))
-    return bool(seen.lost) or has_recovered or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
+    # A replica that the Sentinels have not reconfigured yet resyncs from a primary that has restarted with less data.
+    may_resync = seen.uses_sentinel and seen.keeps_until(seen.primary) < math.inf
+    return bool(seen.lost) or has_recovered or may_resync or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
 
 
 def explain_loss(seen: Observation, write: Write) -> Reason | None:
