@@ -160,7 +160,8 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   open.push_back(Question::kCapabilities);
   if (!source_.is_none()) {
     request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str(),
-                                 "capa", wire_words::kIdOffsetCapability});
+                                 "capa", wire_words::kIdOffsetCapability, "capa",
+                                 std::string(wire_words::kNodeIs) + self_.str()});
     open.push_back(Question::kCapabilities);
   }
   if (!token_.empty()) {

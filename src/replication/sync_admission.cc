@@ -6,11 +6,14 @@
 
 namespace skein {
 
-SyncAdmission decide_sync_admission(const NodeId& wanted, const SyncSourceStatus& source) {
+SyncAdmission decide_sync_admission(const NodeId& wanted, const SyncSourceStatus& source,
+                                    const NodeId& replica) {
   if (!wanted.is_none() && wanted != source.id) return SyncAdmission::kWrongNode;
   if (source.rejects_token) return SyncAdmission::kWrongToken;
-  if (source.is_replica && !source.is_link_up && !source.gives_data_to_primary)
-    return SyncAdmission::kNoPrimaryLink;
+  // Another node that asks has missed this one's demotion, and may have newer data.
+  const bool is_restoring =
+      !source.restoring_primary.is_none() && (replica.is_none() || replica == source.restoring_primary);
+  if (source.is_replica && !source.is_link_up && !is_restoring) return SyncAdmission::kNoPrimaryLink;
   if (source.is_loading || source.has_no_data_role || source.may_be_outdated) return SyncAdmission::kNotReady;
   return SyncAdmission::kAdmit;
 }

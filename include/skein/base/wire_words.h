@@ -35,6 +35,7 @@ inline constexpr std::string_view kReplicasLack = "replicas-lack=";
 inline constexpr std::string_view kModulePeersAre = "module-peers=";
 // In a cluster a replica names the node that it means to copy.
 inline constexpr std::string_view kSourceIs = "source=";
+inline constexpr std::string_view kNodeIs = "node=";  // The replica's own cluster node ID.
 // A cluster replica with this capability gets, after the ID in +CONTINUE, the offset at which that ID began.
 inline constexpr std::string_view kIdOffsetCapability = "id-offset";
 // A primary sends its slot migration marks to its replicas after this prefix.

@@ -90,7 +90,10 @@ class PrimaryLinkMachine {
   explicit PrimaryLinkMachine(Settings settings) : settings_(std::move(settings)) {}
   void set(Settings settings) { settings_ = std::move(settings); }
   // In a cluster, the node that is meant: another one may have its address by now, and then refuses.
-  void mean(const NodeId& source) { source_ = source; }
+  void mean(const NodeId& source, const NodeId& self) {
+    source_ = source;
+    self_ = self;
+  }
   // With a token, the handshake fails unless the primary supports synchronous replication.
   void set_token(const SyncToken& token) { token_ = token; }
   [[nodiscard]] const SyncToken& token() const { return token_; }
@@ -224,6 +227,7 @@ class PrimaryLinkMachine {
   Settings settings_;
   std::string primary_;
   NodeId source_;
+  NodeId self_;
   SyncToken token_;
   Phase phase_;
   PrimaryModules primary_modules_;

@@ -17,16 +17,18 @@ struct SyncSourceStatus {
   bool is_loading = false;
   bool is_replica = false;
   bool is_link_up = false;
-  bool gives_data_to_primary =
-      false;                      // This replica's primary has lost its data, and may restore it from here.
+  NodeId
+      restoring_primary{};  // This replica's primary, if it has lost its data and may restore it from here.
   bool has_no_data_role = false;  // The node is a witness, or waits for a role in its replica group.
   bool may_be_outdated = false;   // See ClusterNode::refuses_replicas().
 };
 
 enum class SyncAdmission : std::uint8_t { kAdmit, kWrongNode, kWrongToken, kNoPrimaryLink, kNotReady };
 
-// `wanted` is the node that the replica expects at this address, or none if it did not say.
-[[nodiscard]] SyncAdmission decide_sync_admission(const NodeId& wanted, const SyncSourceStatus& source);
+// `wanted` is the node that the replica expects at this address, and `replica` its own ID. Each is none if
+// the replica did not say.
+[[nodiscard]] SyncAdmission decide_sync_admission(const NodeId& wanted, const SyncSourceStatus& source,
+                                                  const NodeId& replica = {});
 
 // Returns the error reply without its "-", or an empty string for kAdmit. Replicas retry after each of them.
 [[nodiscard]] std::string describe_sync_refusal(SyncAdmission verdict, const NodeId& wanted);

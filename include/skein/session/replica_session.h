@@ -35,6 +35,7 @@ struct ReplicaSession {
   std::optional<int> valkey_major;  // version; a Skein tells one, too
   int valkey_minor = 0;
   NodeId source;  // capa source=: the member of its cluster that it takes this node for
+  NodeId node;    // capa node=: its own cluster node ID
   // With its ACKs a Skein tells the oldest of its own replicas.
   PeerAge oldest_behind = PeerAge::kCurrent;
   ModuleSet modules{};        // capa modules=: the built-in modules whose values it can load.

@@ -71,6 +71,8 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =
         NodeId::parse(call.arg(at).substr(wire_words::kSourceIs.size())).value_or(NodeId{});
+  if (call.arg(at).starts_with(wire_words::kNodeIs))
+    introduced(call).node = NodeId::parse(call.arg(at).substr(wire_words::kNodeIs.size())).value_or(NodeId{});
   if (call.arg(at).starts_with(wire_words::kModulesAre))
     introduced(call).modules = ModuleSet::parse(call.arg(at).substr(wire_words::kModulesAre.size()));
   if (call.session.is_primary_link && call.arg(at).starts_with(wire_words::kModulePeersAre))

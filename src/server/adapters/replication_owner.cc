@@ -96,7 +96,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
             .is_loading = node_->loading.shuts_gate(),
             .is_replica = node_->replication.follows_primary(),
             .is_link_up = node_->replication.is_link_up(),
-            .gives_data_to_primary = member != nullptr && member->gives_data_to_primary(),
+            .restoring_primary =
+                member != nullptr && member->gives_data_to_primary() ? source_id() : NodeId{},
             .has_no_data_role = role == ServingRole::kWitness || role == ServingRole::kWaiting,
             .may_be_outdated = member != nullptr && member->refuses_replicas()};
   }

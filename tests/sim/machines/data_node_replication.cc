@@ -122,7 +122,9 @@ SyncSourceStatus DataNode::sync_source_status(const SyncToken& token) const {
   const Node& self = node.topology().self();
   return {.id = node.id(),
           .rejects_token = !token.empty() && !node.accepts_replica(token),
-          .gives_data_to_primary = node.gives_data_to_primary(),
+          .restoring_primary = node.gives_data_to_primary() && !self.primary.is_none()
+                                   ? node.topology().node(self.primary).id
+                                   : NodeId{},
           .has_no_data_role = is_group && !self.is_replica() && !self.is_voter(),
           .may_be_outdated = node.refuses_replicas()};
 }

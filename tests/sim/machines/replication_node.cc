@@ -106,7 +106,7 @@ void ReplicationNode::tick() {
 void ReplicationNode::on_connected(ConnectionNumber connection) {
   if (connection != connection_) return;
   source_->id = owner_.wanted_node(*source_);
-  link_.mean(source_->id);
+  link_.mean(source_->id, owner_.sync_source_status({}).id);
   handle(link_.on_connected(owner_.now()));
 }
 

@@ -62,6 +62,7 @@ class ReplicationNode {
     std::string ip;
     std::uint16_t port = 0;
     NodeId wanted;
+    NodeId node;
     SyncToken token;
     bool has_data = false;  // It has resynced partially, or acknowledged its full sync.
     ReplOffset acknowledged;

@@ -21,6 +21,8 @@ void apply_replconf(ReplicationNode::Replica& replica, std::string_view option, 
   if (option == "ip-address") replica.ip = value;
   if (option == "capa" && value.starts_with(wire_words::kSourceIs))
     replica.wanted = *NodeId::parse(value.substr(wire_words::kSourceIs.size()));
+  if (option == "capa" && value.starts_with(wire_words::kNodeIs))
+    replica.node = NodeId::parse(value.substr(wire_words::kNodeIs.size())).value_or(NodeId{});
   if (option == "sync-token") {
     const std::size_t dash = value.find('-');
     replica.token = {*parse_uint64(value.substr(0, dash)), *parse_uint64(value.substr(dash + 1))};
@@ -101,7 +103,8 @@ void ReplicationNode::on_requests(ConnectionNumber connection, std::string_view 
     if (command_[0] == "PSYNC") return on_psync(connection, command_[1], *parse_int64(command_[2]));
     if (command_[0] != "REPLCONF") return drop_replica(connection);
     if (command_[1] == "ACK") return on_ack(replica, command_);
-    apply_replconf(replica, command_[1], command_[2]);
+    for (std::size_t i = 1; i + 1 < command_.size(); i += 2)
+      apply_replconf(replica, command_[i], command_[i + 1]);
     replies += "+OK\r\n";
   }
   if (!replies.empty()) owner_.send(connection, replies);
@@ -121,7 +124,7 @@ SyncAdmission ReplicationNode::admission_of(const Replica& replica) const {
   status.is_loading = is_loading();
   status.is_replica = is_replica();
   status.is_link_up = link_.is_streaming();
-  return decide_sync_admission(replica.wanted, status);
+  return decide_sync_admission(replica.wanted, status, replica.node);
 }
 
 void ReplicationNode::on_psync(ConnectionNumber connection, std::string_view id, std::int64_t next_byte) {

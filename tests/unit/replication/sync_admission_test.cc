@@ -6,9 +6,11 @@ namespace skein::sync_admission_test {
 
 using enum SyncAdmission;
 
+NodeId node_id(char digit) { return *NodeId::parse(std::string(NodeId::kSize, digit)); }
+
 TEST(SyncAdmission, OnlyTheWantedNodeServes) {
-  const NodeId wanted = *NodeId::parse(std::string(NodeId::kSize, 'a'));
-  const NodeId other = *NodeId::parse(std::string(NodeId::kSize, 'b'));
+  const NodeId wanted = node_id('a');
+  const NodeId other = node_id('b');
   EXPECT_EQ(decide_sync_admission(wanted, {.id = wanted}), kAdmit);
   EXPECT_EQ(decide_sync_admission({}, {.id = other}), kAdmit);
   EXPECT_EQ(decide_sync_admission(wanted, {}), kWrongNode);
@@ -19,13 +21,16 @@ TEST(SyncAdmission, OnlyTheWantedNodeServes) {
 TEST(SyncAdmission, AReplicaNeedsItsLinkUnlessItsPrimaryHasLostTheData) {
   EXPECT_EQ(decide_sync_admission({}, {.is_replica = true}), kNoPrimaryLink);
   EXPECT_EQ(decide_sync_admission({}, {.is_replica = true, .is_link_up = true}), kAdmit);
-  EXPECT_EQ(decide_sync_admission({}, {.is_replica = true, .gives_data_to_primary = true}), kAdmit);
+  const SyncSourceStatus giver{.is_replica = true, .restoring_primary = node_id('a')};
+  EXPECT_EQ(decide_sync_admission({}, giver, node_id('a')), kAdmit);
+  EXPECT_EQ(decide_sync_admission({}, giver, node_id('b')), kNoPrimaryLink);
+  EXPECT_EQ(decide_sync_admission({}, giver), kAdmit) << "older releases do not name themselves";
 }
 
 TEST(SyncAdmission, IncompleteOrOutdatedDataIsNotServed) {
-  EXPECT_EQ(decide_sync_admission({},
-                                  {.is_loading = true, .is_replica = true, .gives_data_to_primary = true}),
-            kNotReady);
+  EXPECT_EQ(
+      decide_sync_admission({}, {.is_loading = true, .is_replica = true, .restoring_primary = node_id('a')}),
+      kNotReady);
   EXPECT_EQ(decide_sync_admission({}, {.has_no_data_role = true}), kNotReady);
   EXPECT_EQ(decide_sync_admission({}, {.may_be_outdated = true}), kNotReady);
 }

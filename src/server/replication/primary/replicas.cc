@@ -17,7 +17,7 @@ using Phase = ReplicaSession::Phase;
 namespace {
 
 SyncAdmission admission_of(const ReplicaSession& replica, const ReplicationOwner& node) {
-  return decide_sync_admission(replica.source, node.sync_source_status(replica.token));
+  return decide_sync_admission(replica.source, node.sync_source_status(replica.token), replica.node);
 }
 
 }  // namespace

@@ -214,7 +214,8 @@ void PrimaryLink::on_socket_up() {
   socket_->stream().options().set_keep_alive(parts_.config->tcp_keepalive);
   connected_ = true;
   if (buffer_.empty()) buffer_.resize(kReadAtOnce);
-  link_.mean(parts_.node.source_id());  // each time: the source may change while its address stays
+  // The source may change while its address stays.
+  link_.mean(parts_.node.source_id(), parts_.node.own_id());
   handle(link_.on_connected(read_boot_clock()));
 }
 
