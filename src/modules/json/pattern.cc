@@ -140,7 +140,7 @@ class PatternParser {
       const bool is_posix =
           rest_.starts_with("[:") && rest_.substr(2, kLongestPosixName).find(":]") != std::string_view::npos;
       std::string item = is_posix ? std::string(take_through(']')) : take_item();
-      if (item == "[") has_inner_bracket_ = true;
+      if (item == "[" && !has_at(0, "]")) has_inner_bracket_ = true;
       token.text += item;
       if (const auto perl = perl_test(item)) {
         token.tests.push_back(*perl);

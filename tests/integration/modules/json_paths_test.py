@@ -74,6 +74,9 @@ class Paths(ModuleTest):
             source = pattern(2)
             self.assertEqual([text for text in texts if re.search(source, text)], self.find(texts, matching(source)), source)
 
+    def test_a_class_may_end_with_an_opening_bracket(self):
+        self.assertEqual(["[é]"], self.find(["[é]", "[["], matching(r"\[[^[]*]")))
+
     def test_unsupported_syntax_is_an_error_and_changes_nothing(self):
         for text in ("a", "é"):
             for prefix in ("", r"\w|"):
