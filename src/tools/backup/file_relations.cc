@@ -47,13 +47,17 @@ FileAge compare_files(const DumpSummary& file, const DumpSummary& other) {
   DatasetPosition theirs = other.position;
   // Without a backlog, writes may not advance the offset. A later generation would then look like a mere
   // prefix of its ancestor, so only the versions are compared.
-  if (!(file.is_position_exact && other.is_position_exact) && ours.version && theirs.version &&
-      ours.version->shard_hash == theirs.version->shard_hash) {
+  const bool are_of_one_shard =
+      ours.version && theirs.version && ours.version->shard_hash == theirs.version->shard_hash;
+  if (!(file.is_position_exact && other.is_position_exact) && are_of_one_shard) {
     ours.ancestors.clear();
     theirs.ancestors.clear();
   }
   const DatasetOrder order = compare_datasets(ours, theirs);
   if (order == DatasetOrder::kUnrelated) return FileAge::kUnrelated;
+  // Without versions, a branch may come from a test server or a detached replica as well as from a failover.
+  const bool has_diverged = order == DatasetOrder::kDivergedNewer || order == DatasetOrder::kDivergedOlder;
+  if (has_diverged && !are_of_one_shard) return FileAge::kUndecided;
   FileAge age = is_newer(order) ? FileAge::kNewer : FileAge::kOlder;
   if (order == DatasetOrder::kSame) age = settle_equal_positions(file, other);
   if ((age == FileAge::kNewer && may_omit_keys(file) && other.keys > 0) ||

@@ -148,11 +148,14 @@ class RestorePlanner {
   }
 
   // As on the cluster bus, a slot belongs to the shard that has claimed it in the highest config epoch.
+  // That claim must also be the later one, because nodes keep their epochs when a cluster is reset and
+  // rebuilt.
   void drop_moved_slots(Index i) {
     SlotBitmap& slots = plan_.steps[i].slots;
     for (const Index j : readable_) {
       if (ages_[i][j] != FileAge::kUnrelated || are_in_one_backup(i, j)) continue;
-      if (are_of_one_cluster(data(i), data(j)) && data(i).owned->epoch < data(j).owned->epoch)
+      if (are_of_one_cluster(data(i), data(j)) && data(i).owned->epoch < data(j).owned->epoch &&
+          data(i).owned->time.value <= data(j).owned->time.value)
         slots = slots - (data(i).owned->slots & data(j).owned->slots);
       if (plan_.steps[j].is_used)
         slots = slots - (data(i).hidden_slots & (covered_slots(j) - data(j).hidden_slots));

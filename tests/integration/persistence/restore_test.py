@@ -273,6 +273,18 @@ class Plans(Restores):
         self.restore(self.directory)
         self.assertEqual(["a", "b"], self.keys())
 
+    def test_a_detached_replica_does_not_supersede_its_primary(self):
+        primary, detached = self.server(), self.server()
+        follow(detached, primary)
+        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's child to exit")
+        detached.ask("REPLICAOF", "NO", "ONE")
+        self.save(primary, "dump.rdb", "SET current 1")
+        self.save(detached, "dump.rdb.bak", "SET trial 1")
+        self.assertIn("dump.rdb.bak may have writes", self.restore(self.directory))
+        self.assertEqual(["current"], self.keys())
+        (self.directory / "dump.rdb.bak").rename(self.directory / "other.rdb")
+        self.assert_incomplete("nothing proves", self.directory, ["current", "trial"])
+
     def test_a_standalone_history_across_a_restart(self):
         source = self.replicated()
         self.save(source, "dump.rdb", "SET a 1")
