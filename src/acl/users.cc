@@ -44,10 +44,10 @@ void Users::put(User user) {
   ++revision_;
 }
 
-void Users::mark_unverified(const std::string& name) {
-  if (unverified_.contains(name)) return;
-  const auto before = find(name);
-  unverified_[name].before = before != nullptr ? std::optional(*before) : std::nullopt;
+void Users::mark_unverified(const std::string& name, const Login& author) {
+  const auto [entry, is_new] = unverified_.try_emplace(name, Undo{.author = author});
+  if (entry->second.author != author) entry->second.author = {};
+  if (const auto before = find(name); is_new && before != nullptr) entry->second.before = *before;
 }
 
 bool Users::remove(std::string_view name) {

@@ -163,10 +163,16 @@ bool Access::has_shown_password(const Session& session) {
          std::ranges::count(session.user->digests, session.login_proof, login_proof_of) > 0;
 }
 
+bool Access::still_accepts(const Users::Login& login) const {
+  const auto user = users_.find(login.user);
+  return user != nullptr && user->is_on && std::ranges::count(user->digests, login.proof, login_proof_of) > 0;
+}
+
 void Access::verify_login(Session& session) { session.login_proof = kVerifiedLogin; }
 
 void Access::before_user_change(const Session& caller, const std::string& name) {
-  if (cluster_check_ && !is_verified(caller)) users_.mark_unverified(name);
+  if (cluster_check_ && !is_verified(caller))
+    users_.mark_unverified(name, {caller.user->name, caller.login_proof});
 }
 
 void Access::note(const Session& session, const RefusedCall& call, Now now) {

@@ -51,16 +51,22 @@ class Users {
   };
   Reread reload_changed(DeclaredUsers declared, const IsShared& is_shared);
 
+  struct Login {
+    std::string user;
+    std::uint64_t proof = 0;  // See Session::login_proof.
+    friend bool operator==(const Login&, const Login&) = default;
+  };
   // A user is unverified once a client without a verified login has changed it (see Access::is_verified).
   // Loading or saving its rules verifies it.
   struct Undo {
     std::optional<User> before{};  // Nullopt if the user did not exist.
     bool is_possible = true;
+    Login author{};  // The login that has made all the changes, if there is just one.
   };
   using Unverified = std::map<std::string, Undo, std::less<>>;
   [[nodiscard]] const Unverified& unverified() const { return unverified_; }
   // Must be called before the change.
-  void mark_unverified(const std::string& name);
+  void mark_unverified(const std::string& name, const Login& author);
   // Marks an existing user that comes from a former cluster as unverified.
   void mark_inherited(const std::string& name) { unverified_.try_emplace(name, Undo{.is_possible = false}); }
   void verify(const std::string& name) { unverified_.erase(name); }

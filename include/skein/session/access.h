@@ -78,6 +78,8 @@ class Access {
   // The same, whether or not the user is verified.
   [[nodiscard]] static bool has_shown_password(const Session& session);
   static void verify_login(Session& session);
+  // Returns whether the login had a password, and its user still accepts that.
+  [[nodiscard]] bool still_accepts(const Users::Login& login) const;
   // Must be called before `caller` changes the user `name`.
   void before_user_change(const Session& caller, const std::string& name);
   // Returns why the client lacks the right, or "". `session` is null for a client without a login.

@@ -29,8 +29,9 @@ void disconnect_revoked_clients(Call& call) {
 bool may_save_users(Call& call) {
   const std::string_view why = call.node.access.check_right(&call.session, ClusterRight::kSaveUsers);
   if (!why.empty())
-    call.reply.error(
-        fmt::format("ERR Cannot save users that were changed without a verified login, because {}", why));
+    call.reply.error(fmt::format(
+        "ERR Cannot save users that were changed without a verified login, because {}. Until they are saved, a restart loses them and their passwords",
+        why));
   return why.empty();
 }
 

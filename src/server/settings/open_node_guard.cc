@@ -124,26 +124,57 @@ void OpenNodeGuard::update() {
     users.verify_all();
 }
 
-// A password is never removed. Such a user stays unverified until the other nodes have it too.
+// Joining must neither open the node nor lock its operator out. The users that are kept for that reason stay
+// unverified until the other nodes have them too.
+std::set<std::string> OpenNodeGuard::choose_kept_users() const {
+  const Users& users = parts_.access.users();
+  std::set<std::string> kept;
+  bool has_administrator = false;
+  for (const auto& [name, user] : users.all()) {
+    const User* result = user.get();
+    if (const auto entry = users.unverified().find(name); entry != users.unverified().end()) {
+      const std::optional<User>& before = entry->second.before;
+      const bool would_open = before && before->takes_any_password &&
+                              (revokes_login(*before, *user) ||
+                               (administrator_.is_open(*before) && !administrator_.is_open(*user)));
+      if (would_open || !entry->second.is_possible) {
+        kept.insert(name);
+      } else {
+        result = before ? &*before : nullptr;
+      }
+    }
+    has_administrator = has_administrator || (result != nullptr && administrator_.matches(*result));
+  }
+  for (const auto& [name, undo] : users.unverified()) {
+    if (!has_administrator && administrator_.matches(*users.find(name))) kept.insert(name);
+  }
+  return kept;
+}
+
 std::vector<std::string> OpenNodeGuard::revert_users(const PeerLogins& peers) {
   Users& users = parts_.access.users();
   if (peers.same_users) users.verify_all();
-  std::vector<std::string> reverted;
   for (const auto& [name, undo] : Users::Unverified(users.unverified())) {
-    const auto running = users.find(name);
-    const std::optional<User>& before = undo.before;
     if (is_shared_user(parts_.settings, name) ||
-        (peers.same_administrators && administrator_.matches(*running))) {
+        (peers.same_administrators && administrator_.matches(*users.find(name))))
       users.verify(name);
-    } else if (!undo.is_possible) {
-      continue;
-    } else if (!before) {
+  }
+  const std::set<std::string> kept = choose_kept_users();
+  const Users::Unverified changes = users.unverified();
+  std::vector<std::string> reverted;
+  for (const auto& [name, undo] : changes) {
+    if (kept.contains(name)) continue;
+    // A client whose password stays valid could repeat its changes anyway.
+    const bool is_author_verified = !changes.contains(undo.author.user);
+    if ((is_author_verified || kept.contains(undo.author.user)) && parts_.access.still_accepts(undo.author)) {
+      if (is_author_verified) users.verify(name);
+    } else if (undo.before) {
+      if (rules_of(*undo.before) != rules_of(*users.find(name))) reverted.push_back(name);
+      users.put(*undo.before);
+      users.verify(name);
+    } else {
       users.remove(name);
       reverted.push_back(name);
-    } else if (!(before->takes_any_password && revokes_login(*before, *running))) {
-      if (rules_of(*before) != rules_of(*running)) reverted.push_back(name);
-      users.put(*before);
-      users.verify(name);
     }
   }
   return reverted;

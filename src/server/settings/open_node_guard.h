@@ -3,6 +3,8 @@
 #pragma once
 
 #include <optional>
+#include <set>
+#include <string>
 
 #include <skein/acl/shared_users.h>
 #include <skein/base/time.h>
@@ -44,6 +46,7 @@ class OpenNodeGuard {
   [[nodiscard]] bool has_verified_login(const Session& session, const PeerLogins& peers) const;
   void track_exposure(MonoTime now);
   void revoke(const PeerLogins& peers);
+  [[nodiscard]] std::set<std::string> choose_kept_users() const;
   [[nodiscard]] std::vector<std::string> revert_users(const PeerLogins& peers);
 
   Parts parts_;

@@ -200,7 +200,7 @@ SharedApplier::Names SharedApplier::apply_users(bool is_late) {
       user = new_user(split.subject, context);
     }
     const auto running = users.find(split.subject);
-    is_distrusted ? users.mark_unverified(user->name) : users.verify(user->name);
+    is_distrusted ? users.mark_unverified(user->name, {}) : users.verify(user->name);
     if (!changes_shared_user(settings, running.get(), *user)) continue;
     if (is_late && running != nullptr && revokes_login(*running, *user)) revoked.insert(running.get());
     users.put(std::move(*user));

@@ -84,6 +84,30 @@ class Joining(OpenNodeTest):
         self.check_join(group.add())
 
 
+class Provisioning(OpenNodeTest):
+    """A script closes a new node before it joins, and the other nodes have an administrator that it lacks."""
+
+    def test_the_node_stays_closed_and_keeps_the_scripts_users(self):
+        cluster = self.enterContext(sharing_cluster())
+        for server in cluster.servers:
+            server.ask("ACL", "SETUSER", "other", "on", ">other", "+@all")
+        for server in cluster.servers:
+            server.ask(*FIRST_PASSWORD)
+        for login, rule in ("default", ">pw"), ("admin", "off"), ("admin", "-@all"):
+            with self.subTest(rule):
+                new = self.enterContext(Server(**cluster.options | {"cluster-seeds": None}))
+                new.ask("ACL", "SETUSER", "guest", "on", ">x", "+@read", "+ping")
+                new.ask("ACL", "SETUSER", login, "on", ">pw", "+@all")
+                script = self.log_in(new, login, "pw")
+                script.ask("ACL", "SETUSER", "default", rule)
+                script.ask("ACL", "SETUSER", "app", "on", ">x", "+@read", "+ping")
+                script.ask("CLUSTER", "MEET", cluster.servers[0].host, cluster.servers[0].port)
+                wait_log(new, "Undid the changes")
+                self.assertEqual([True, True, False], [accepts(new, *each) for each in ((login, "pw"), ("app", "x"), ("guest", "x"))])
+                with Connection(new.port, new.host) as anonymous:
+                    self.assertRegex(anonymous.request("ACL", "LIST"), b"^-NO(AUTH|PERM)")
+
+
 class OpenWitness(OpenNodeTest):
     def setUp(self):
         group = Group(data=2, witnesses=1, password="pw", **SHARING)
