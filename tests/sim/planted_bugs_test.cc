@@ -198,6 +198,7 @@ constexpr Regression kRegressions[] = {
     {"takeover_ends_a_recovery", &PlantedBugs::takeover_keeps_waiting, "it is refused"},
     {"recovery_keeps_roles", &PlantedBugs::owner_loses_ties, "A owns shard 0"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
+    {"partition_after_forced_failover", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},
     {"update_replaces_old_slots", &PlantedBugs::update_keeps_old_slots, "for the owner of slot 0"},
     {"empty_primary_and_former_sibling", &PlantedBugs::ignore_former_siblings, "is emptied by"},

@@ -53,7 +53,8 @@ inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding unde
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
 inline constexpr Exemption kForced{"second writer: FORCE or TAKEOVER", {.seeds = 12}};
-inline constexpr Exemption kVotersDiffer{"second writer: voters differ after TAKEOVER", {.seeds = 1}};
+inline constexpr Exemption kVotersDiffer{"second writer: voters differ after FORCE or TAKEOVER",
+                                         {.seeds = 1}};
 inline constexpr Exemption kMigration{"second writer: other end of a migration",
                                       {.seeds = 98, .writes = 1.5}};
 inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved", {.seeds = 1}};

@@ -182,14 +182,15 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
   return {};
 }
 
-// TAKEOVER creates a voter without asking a majority. If only one of two nodes counts that voter, the lease
-// of one and the election of the other can rest on majorities that do not overlap.
+// FORCE and TAKEOVER replace a voter that still has its lease. If only one of two nodes counts that voter,
+// the lease of one and the election of the other can rest on majorities that do not overlap.
 bool WriteRules::voters_differ_by_takeover(const Host& host, const Promotion& election) const {
   const std::set<NodeId> voters = voters_seen_by(host);
   std::map<NodeId, const Promotion*> latest;
   for (const Promotion& promotion : promotions_) latest[promotion.winner->node_id()] = &promotion;
   return std::ranges::any_of(latest, [&](const auto& entry) {
-    if (entry.second->kind != PromotionKind::kTakenOver) return false;
+    const PromotionKind kind = entry.second->kind;
+    if (kind != PromotionKind::kTakenOver && kind != PromotionKind::kForced) return false;
     // A candidate that replaces this very node has counted it as a voter.
     const bool is_counted = election.voters.contains(entry.first) || election.replaced == entry.first;
     return voters.contains(entry.first) != is_counted;
@@ -259,7 +260,9 @@ void WriteRules::on_pong(const Host& host, const NodeId& sender) {
   // 500 ms and a tick, and must be answered within the limit too.
   const nanoseconds answered_after = queue_.now() - host.started_at() + milliseconds{600};
   const bool is_late = answered_after > promised_wait(host, restart->second.is_empty);
-  if (is_late && !host.node().is_holding_back() && !restart->second.last_pong.contains(sender)) return;
+  // The choice has been made once the primary serves or is handing over.
+  const bool has_chosen = !host.node().is_holding_back() || host.node().is_yielding();
+  if (is_late && has_chosen && !restart->second.last_pong.contains(sender)) return;
   const auto replica = cluster_.hosts().find(sender);
   if (replica == cluster_.hosts().end() || replica->second->followed() != host.node_id()) return;
   restart->second.last_pong[sender] = queue_.now();
