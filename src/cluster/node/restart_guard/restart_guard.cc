@@ -74,10 +74,9 @@ void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
   is_deferred_ = uses_.records.is_on();
   if (!start_recovery(now)) return;
   // A file can have a version but no keys, or only the keys of this node's former shard.
-  const bool is_empty =
-      !loaded || (uses_.versions.own() ? keys_.total_keys() == 0
-                                       : VersionedId::decode(loaded->history) && keys_.total_keys() > 0 &&
-                                             uses_.guard_state.count_shard_keys() == 0);
+  const bool is_empty = !loaded || (uses_.versions.own() ? keys_.total_keys() == 0
+                                                         : VersionedId::decode(loaded->history) &&
+                                                               uses_.guard_state.count_shard_keys() == 0);
   uses_.guard_state.set_position(is_empty ? std::nullopt : loaded);
   uses_.guard_state.set_phase(is_empty ? GuardPhase::kSilent : GuardPhase::kComparing);
   if (!is_empty) return update(now);
