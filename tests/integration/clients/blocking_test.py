@@ -125,6 +125,8 @@ class Blocking(unittest.TestCase):
                                for line in one.ask_text("CLUSTER", "NODES").splitlines()), 20, "the handshake to be over")
         waiter = self.blocked_client(one, "BLPOP", "{t}k", "0")
         slot = one.ask("CLUSTER", "KEYSLOT", "{t}k")
+        # Without IMPORTING, a heartbeat between the next two commands would take the slot back and demote the target.
+        two.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", one.ask_text("CLUSTER", "MYID"))
         for server in (two, one):
             server.ask("CLUSTER", "SETSLOT", slot, "NODE", other)
         self.assertEqual(b"-MOVED %d %s:%d\r\n" % (slot, two.host.encode(), two.port), waiter.read_reply())
