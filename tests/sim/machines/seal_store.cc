@@ -87,6 +87,8 @@ void SealStore::on_acknowledged(insync::Incarnation incarnation, ReplOffset offs
   if (offset == ReplOffset{}) return;
   const auto version = insync::version_to_seal({host_.data().stamp().id, offset, offset});
   auto& highest = acknowledged_[incarnation];
+  // Generations start again when a dissolved group is formed anew, but the offset continues.
+  if (highest && highest->offset < offset) highest.reset();
   highest = version ? std::max(highest, version) : std::nullopt;
   check();
 }

@@ -99,6 +99,8 @@ SeedRun run_group_seed(Seed seed) {
     stage.adopt();
   }
   if (!random.one_in(3)) {
+    // Until a replica has rewritten its AOF after the first sync, even a kill would destroy data.
+    sim.run_for(1200ms);
     if (random.one_in(2)) draw_any_host(sim, random).fail_over("");
     sim.run_for(draw_between(random, 0s, 1s));
     stage.dissolve(stage.primary());
