@@ -270,17 +270,21 @@ class RestorePlanner {
           fmt::format("{} has no keys, but is newer than {}. To undo a flush, move the newer file away",
                       path(*step.superseded_by), file.path));
     if (step.is_used || step.superseded_by || file.intent > Intent::kPossible) return;
+    // The file may well be a missing shard if others have unusual names too, or if it is a cluster node's.
+    const bool may_be_shard =
+        !is_covered && (!std::ranges::all_of(used_, [&](Index j) { return is_named(j); }) ||
+                        (file.source && data(i).position.version));
     if (file.source) {
-      (is_expected ? plan_.losses : plan_.warnings)
+      SlotBitmap only_here = data(i).used_slots;
+      for (const Index j : used_) only_here = only_here - covered_slots(j);
+      (is_expected || (may_be_shard && 2 * only_here.count() > data(i).used_slots.count()) ? plan_.losses
+                                                                                           : plan_.warnings)
           .push_back(fmt::format(
               "{} may have writes that the used files lack, but is not provably newer or from another shard. "
               "Name the file that you want, or move the other away. To merge dumps, give them names that end in .rdb",
               file.path));
       return;
     }
-    // If other shards have been found under unusual names, this file may well be one more.
-    const bool may_be_shard =
-        !is_covered && !std::ranges::all_of(used_, [&](Index j) { return is_named(j); });
     (is_expected || may_be_shard ? plan_.losses : plan_.warnings)
         .push_back(fmt::format("{} may hold data, but cannot be read: {}", file.path, file.note));
   }

@@ -285,6 +285,14 @@ class Plans(Restores):
         (self.directory / "dump.rdb.bak").rename(self.directory / "other.rdb")
         self.assert_incomplete("nothing proves", self.directory, ["current", "trial"])
 
+    def test_a_file_that_may_be_the_missing_shard_is_not_just_left_out(self):
+        for name, key, slots in ("dump.rdb", "b", (0, 8000)), ("dump.rdb.1", "a", (8001, 16383)):
+            node = self.server(cluster_enabled="yes", cluster_require_full_coverage="no")
+            node.ask("CLUSTER", "ADDSLOTSRANGE", *slots)
+            wait_until(lambda: "cluster_state:ok" in node.ask_text("CLUSTER", "INFO"), 30, "the cluster")
+            self.save(node, name, f"SET {key} 1")
+        self.assert_incomplete("dump.rdb.1 may have writes", self.directory, ["b"])
+
     def test_a_standalone_history_across_a_restart(self):
         source = self.replicated()
         self.save(source, "dump.rdb", "SET a 1")
