@@ -48,7 +48,7 @@ bool was_emptied_by_another(const Shard& shard, const InfoReport& report) {
 // Returns whether the replica has data that the primary lacks. `had_keys` says whether the primary may have
 // had keys before it restarted.
 bool has_more(const Instance& replica, const Instance& primary, bool had_keys, bool has_just_started) {
-  if (replica.is_down || replica.lacks_data) return false;
+  if (replica.lacks_data) return false;
   const bool has_what_is_gone = had_keys && !primary.has_keys && replica.has_keys;
   return has_what_is_gone || has_lost_writes(replica, has_just_started);
 }
@@ -73,7 +73,7 @@ std::optional<MonoTime> find_unseen_loss(const Shard& shard, bool has_just_start
   }
   if (!primary.history || !last || *last > primary.started + kRounding) return std::nullopt;
   const bool is_lost = std::any_of(shard.replicas.begin(), shard.replicas.end(), [&](const auto& replica) {
-    return cut_off_at(*replica) >= *last - 2 * kRounding &&
+    return cut_off_at(*replica) >= *last - 2 * kRounding && !replica->is_down &&
            has_more(*replica, primary, primary.history->is_blank(), has_just_started);
   });
   return is_lost ? last : std::nullopt;
@@ -241,7 +241,9 @@ void InfoHandler::update_lost_data(Shard& shard) {
                                                shard.settings.failover_timeout
                                          : state_.since(restart.seen) > kJustStarted;
   const bool has_lost = !is_over && std::ranges::any_of(shard.replicas, [&](const auto& replica) {
-    return has_more(*replica, primary, restart.had_keys, has_just_started);
+    // TILT mode does not clear the flag of a replica that answers again.
+    const bool is_back = state_.in_tilt() && replica->info_at >= restart.seen;
+    return (!replica->is_down || is_back) && has_more(*replica, primary, restart.had_keys, has_just_started);
   });
   if (!has_lost) primary.lost_data.reset();
   if (has_lost && primary.lost_data < restart.seen) note_loss(primary);
