@@ -61,6 +61,7 @@ void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
   data_of_.erase(&host);  // what it found on its disk may be long out of date
   promotions_->on_started(host);
+  emptied_by_.erase(&host);
   std::erase_if(offers_, [&](const auto& offer) { return offer.first.second == host.machine(); });
   // An operator's order ends with the process, but the validity factor still applies after a restart.
   if (host.settings().replica_validity_factor != 0) overruled_.erase(&host);
@@ -159,6 +160,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   const auto from = hosts_.find(primary);
   // The exemption covers only the replica's first full sync after the promotion.
   const bool is_overruled = from != hosts_.end() && overruled_[from->second].erase(replica.node().id()) > 0;
+  emptied_by_[&replica] = from != hosts_.end() && contents.empty() ? from->second : nullptr;
   if (from == hosts_.end() || before.total_keys() == 0 || !contents.empty()) return;
   const Host& source = *from->second;
   if (!source.lost_its_data()) return;
@@ -173,9 +175,12 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   if (is_overruled) return journal_.count_exemption(exemption::kEmptiedByOperator);
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
-  const auto waited = queue_.now() - source.started_at();
+  // A successor need not wait again if the node whose empty dataset it has copied has waited.
+  const Host* const origin = emptied_by_[&source];
+  const Host& waiter = origin != nullptr && origin->started_at() < source.started_at() ? *origin : source;
+  const auto waited = queue_.now() - waiter.started_at();
   const bool is_soon = waited < 2 * source.settings().node_timeout + kMostCaution;
-  if (!is_soon && !was_heard_holding_back(source, replica))
+  if (!is_soon && !was_heard_holding_back(waiter, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   broken(replica, fmt::format("had {} keys and is emptied by {}, which came back without its data {} ms ago",
                               before.total_keys(), source.name(),

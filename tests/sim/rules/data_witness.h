@@ -140,6 +140,8 @@ class DataWitness {
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
   std::map<std::pair<const Host*, NodeId>, WorldTime> heard_holding_back_;
   std::map<const Host*, std::set<NodeId>> silent_at_order_;  // the other replicas, at the last order
+  std::map<const Host*, const Host*>
+      emptied_by_;  // The source of a process's last full sync, if that was empty.
   std::map<const Host*, std::set<NodeId>> overruled_;  // The nodes that it may empty since its promotion.
   std::map<Slot, const Host*> last_writer_;
   std::uint64_t acknowledged_ = 0;

@@ -279,7 +279,7 @@ void SentinelWorld::arrive(Connection* connection, Words words) {
   if (is_server(to) && words[0] == "SLAVEOF" && machine_at(words[1]) == to)
     broken_ = fmt::format("{} is told to follow itself at {}", ip(to), words[1]);
   if (is_server(to))
-    return reply(connection, servers_[to]->answer(words, connection->link.value * 100 + connection->from));
+    return reply(connection, servers_[to]->answer(words, std::hash<Connection*>{}(connection)));
   if (auto answer = answer_as_sentinel(to, words)) reply(connection, std::move(*answer));
 }
 
