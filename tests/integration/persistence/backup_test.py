@@ -215,6 +215,7 @@ class Problems(Backups):
         self.target.ask("CONFIG", "SET", "maxmemory", 0)
         self.assertIn("Repeating an interrupted restore", self.run_tool("--restore"))
         self.assertEqual(before, digest(self.primaries))
+        self.cluster.wait_agreed()  # On a busy machine, the digest can block a node for longer than the node timeout.
         self.assert_refused("Restore into an empty cluster")
 
     def test_a_backup_fails_if_slots_move(self):
