@@ -30,14 +30,14 @@ REVIEWED = {
         "SENTINEL FAILOVER: asking", "received SENTINEL FAILOVER", "has been removed from", "CLUSTER FORGET is waiting",
         "the AOF has no FLUSHALL", "SENTINEL FAILOVER is disabled", "SENTINEL FAILOVER needs a login", "after CLUSTER RESET. A restart",
         "TAKEOVER requested by", "To add it again, run CLUSTER MEET", "and REPLICAOF changes it", "see FUNCTION LIST",
-        "This also follows a `TAKEOVER`"],
+        "This also follows a `TAKEOVER`", "RDB file from before CLUSTER RESET"],
     "It is combined with a text that has the warning": [
         "{} TAKEOVER. {}", "{} FORCE. {}", "CLUSTER FORGET {}", "REPLICAOF {} {}`", "REPLICAOF NO ONE at a replica, then"],
     "The step keeps all data in this situation": [
         "FORCE to drain this shard", "Retry when that has ended, or use FORCE", "cancels the plan on this node and keeps its data",
         "to direct clients to the promoted server", "but their shards may then need this node back", "delays its shutdown, because",
         "was lost before it took its slots", "command to retry immediately"],
-    "The node is an empty spare": ["send CLUSTER REPLICATE to this node", "choose a primary yourself"],
+    "The node is an empty spare": ["send CLUSTER REPLICATE to this node", "choose a primary yourself", "CLUSTER RESET here releases them"],
     "It names the loss in other words": ["along with all other libraries", "To truncate it at that offset"],
 }
 EXCEPTIONS = [part for parts in REVIEWED.values() for part in parts]

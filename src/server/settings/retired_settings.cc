@@ -97,7 +97,7 @@ void RetiredSettings::warn(const Essentials& essentials, settings_record::Safegu
   if (!essentials.aof.entries.empty())
     parts_.log.warning(
         keeps.aof
-            ? "Keeping appendonly yes from the retired shared settings, because this node's own files would turn the AOF off. Add it to them, or run CONFIG SET appendonly no"
+            ? "Keeping appendonly yes from the retired shared settings, because this node's own files would turn the AOF off. Add it to them, or run CONFIG SET appendonly no, after which a crash loses unsaved writes"
             : "This node starts WITHOUT THE AOF that its retired shared settings turned on. To keep it, run CONFIG SET appendonly yes and add that to its configuration");
 }
 

@@ -16,6 +16,7 @@
 #include <skein/config/config.h>
 #include <skein/config/later_directives.h>
 #include <skein/keyspace/encoding.h>
+#include <skein/resp/reply_errors.h>
 
 #include "library_check.h"
 #include "takeover_options.h"
@@ -358,7 +359,7 @@ class TakeoverCheck {
     const auto replies = ask_({{"XINFO", "STREAM", key}});
     if (!replies || replies->front().kind == Reply::Kind::kError) {
       const std::string& error = replies ? replies->front().text : replies.error().message();
-      if (error == "ERR no such key") return;
+      if (error == errors::kNoSuchKey) return;
       found_.unchecked.push_back("streams: XINFO failed with " + shown_word(error));
       checks_streams_ = false;
       return;
