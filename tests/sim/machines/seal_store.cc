@@ -88,7 +88,9 @@ void SealStore::on_acknowledged(insync::Incarnation incarnation, ReplOffset offs
   const auto version = insync::version_to_seal({host_.data().stamp().id, offset, offset});
   auto& highest = acknowledged_[incarnation];
   // Generations start again when a dissolved group is formed anew, but the offset continues.
-  if (highest && highest->offset < offset) highest.reset();
+  const auto id = VersionedId::decode(host_.data().stamp().id);
+  const bool is_new_group = id && std::exchange(acknowledged_shard_, id->shard_hash) != id->shard_hash;
+  if (is_new_group && highest && highest->offset <= offset) highest.reset();
   highest = version ? std::max(highest, version) : std::nullopt;
   check();
 }

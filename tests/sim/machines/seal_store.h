@@ -52,6 +52,7 @@ class SealStore {
   std::vector<std::optional<insync::Seal>> findable_;
   // The version is unset after an acknowledgement of unversioned data, which no seal can cover.
   std::map<insync::Incarnation, std::optional<DataVersion>> acknowledged_;
+  std::optional<std::uint64_t> acknowledged_shard_;  // The shard hash of the last acknowledged data.
 };
 
 }  // namespace skein::sim

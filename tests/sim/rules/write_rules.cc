@@ -150,8 +150,8 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
   }
 }
 
-// After a TAKEOVER, other voters have confirmed the old primary in a higher epoch. The winner becomes its
-// replica again, and loses the writes that it has accepted.
+// After FORCE or TAKEOVER, other voters have confirmed the old primary in a higher epoch. The winner becomes
+// its replica again, and loses the writes that it has accepted.
 void WriteRules::override_promotion(Promotion& promotion, const Host& confirmed) {
   promotion.overridden_by = &confirmed;
   conflicts_.push_back({&confirmed, promotion.slots, exemption::kTwoPrimaries});
@@ -171,7 +171,7 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
   }
   if (later.kind == PromotionKind::kForced || later.kind == PromotionKind::kTakenOver)
     return exemption::kForced;
-  if (voters_differ_by_takeover(host, later)) return exemption::kVotersDiffer;
+  if (voters_differ_by_operator(host, later)) return exemption::kVotersDiffer;
   if (queue_.now() - later.at <= host.settings().node_timeout / kDriftDivisor) return exemption::kClockDrift;
   // Redis sends no UPDATE about a claim with the same epoch, so the primary resumes after the rejoin delay.
   const bool is_hidden = later.epoch == host.node().topology().self().config_epoch &&
@@ -184,7 +184,7 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
 
 // FORCE and TAKEOVER replace a voter that still has its lease. If only one of two nodes counts that voter,
 // the lease of one and the election of the other can rest on majorities that do not overlap.
-bool WriteRules::voters_differ_by_takeover(const Host& host, const Promotion& election) const {
+bool WriteRules::voters_differ_by_operator(const Host& host, const Promotion& election) const {
   const std::set<NodeId> voters = voters_seen_by(host);
   std::map<NodeId, const Promotion*> latest;
   for (const Promotion& promotion : promotions_) latest[promotion.winner->node_id()] = &promotion;

@@ -93,7 +93,7 @@ class WriteRules {
   void check_single_writer(const Host& host, KeyValue value);
   // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty one.
   [[nodiscard]] Exemption explain_second_writer(const Host& host, Slot slot, const Promotion& later) const;
-  [[nodiscard]] bool voters_differ_by_takeover(const Host& host, const Promotion& election) const;
+  [[nodiscard]] bool voters_differ_by_operator(const Host& host, const Promotion& election) const;
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
   void exempt_missing_writes(const Host& host, Exemption reason);
