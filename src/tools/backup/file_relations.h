@@ -1,4 +1,4 @@
-// What two data files show about each other: which is newer, and whether they are from different shards.
+// Decides which of two data files is newer, and whether they are from different shards.
 // Does no I/O. See docs/internals/restore.md.
 #pragma once
 

@@ -110,7 +110,7 @@ class RestorePlanner {
           candidates_.push_back(i);
       }
     }
-    // Of several files with the same data, the first is used, so put the most informative one first.
+    // The plan uses the first of any duplicates, so prefer files that record their slots and position.
     std::ranges::stable_sort(candidates_, std::greater{}, [&](Index i) {
       return std::tuple(data(i).keys > 0, data(i).owned ? data(i).owned->time.value : 0,
                         !data(i).position.id.is_none(), is_named(i));

@@ -1,5 +1,5 @@
-// What a takeover depends on in each version of Redis and Valkey: the command options that Skein rejects,
-// and the command-line options that Skein needs.
+// Lists, for each version of Redis and Valkey, the command options that Skein rejects and the command-line
+// options that Skein needs to replace that server.
 #pragma once
 
 #include <compare>
