@@ -399,13 +399,13 @@ plant(cluster/node/state/epochs.cc
 plant(cluster/node/slots/owners.cc
   [[!uses_.own_claim.defer_slot(]]
   [[sim::planted.gain_without_record || !uses_.own_claim.defer_slot(]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[if (!uses_.own_claim.is_recorded()) return false;]]
   [[if (!uses_.own_claim.is_recorded() && !(sim::planted.release_without_record && store.marks().phase == MigrationPhase::kReleased)) return false;]])
 plant(cluster/node/node.cc
   [[member_->own_claim.is_recorded() && !is_unsent]]
   [[(member_->own_claim.is_recorded() && !is_unsent) || sim::planted.answer_without_record]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[if (uses_.own_claim.needs_record()) return false;]]
   [[may_undo_ = sim::planted.abort_undecided_claim;
   if (uses_.own_claim.needs_record()) return false;]])
@@ -589,7 +589,7 @@ plant(cluster/node/rules/recovery.cc
 plant(cluster/node/sync/in_sync_set.cc
   [[!uses_.grants.awaits_predecessor()]]
   [[(!uses_.grants.awaits_predecessor() || sim::planted.add_member_during_promise)]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[uses_.in_sync.has_committed(*marks_offset_)]]
   [[(uses_.in_sync.has_committed(*marks_offset_) || sim::planted.migrate_during_promise)]])
 plant(cluster/node/sync/lease_grants.cc
@@ -656,7 +656,7 @@ plant(replication/commit/commit_machine.cc
 plant(cluster/node/migration/migration_jobs.cc
   [[steps_.push_back({.kind = Step::kPauseWrites});]]
   [[if (sim::planted.skipped_handover_rule != 1) steps_.push_back({.kind = Step::kPauseWrites});]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[  if (store.marks().shard.is_none()) return true;]]
   [[  if (store.marks().shard.is_none()) return true;
   if (sim::planted.skipped_handover_rule == 2 && store.marks().phase == MigrationPhase::kGranted) return true;
@@ -669,19 +669,19 @@ plant(cluster/node/state/mark_store.cc
   [[  if (!announced_ ||]]
   [[  if (sim::planted.skipped_handover_rule == 4 && self().is_primary() && marks_.phase == MigrationPhase::kImported) return MigrationPhase::kNone;
   if (!announced_ ||]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[store.operators_choice() || is_other_shard_gone();]]
   [[store.operators_choice() || is_other_shard_gone() || (sim::planted.skipped_handover_rule == 5 && now.mono - changed_at_ > kOutcomeDelay);]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[if (!has_released && store.reports().phase == MigrationPhase::kTaken)]]
   [[if (!has_released && (store.reports().phase == MigrationPhase::kTaken || sim::planted.skipped_handover_rule == 6))]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[(missing.empty() && reports.phase == MigrationPhase::kReleased);]]
   [[(missing.empty() && (reports.phase == MigrationPhase::kReleased || sim::planted.skipped_handover_rule == 8));]])
 plant(cluster/node/failover/claims.cc
   [[uses_.marks.is_handing_over(slot) && !is_of_own_shard]]
   [[uses_.marks.is_handing_over(slot) && !is_of_own_shard && !(sim::planted.skipped_handover_rule == 9 && uses_.marks.marks().phase == MigrationPhase::kTaken)]])
-plant(cluster/node/migration/handover.cc
+plant(cluster/node/migration/slot_transfer.cc
   [[if (has_slots && self().config_epoch <= reports.epoch]]
   [[if (has_slots && self().config_epoch <= reports.epoch && sim::planted.skipped_handover_rule != 10]])
 

@@ -3,8 +3,8 @@
 #include "members/forming.h"
 #include "members/removal_check.h"
 #include "members/spare_search.h"
-#include "migration/handover.h"
 #include "migration/migration_jobs.h"
+#include "migration/slot_transfer.h"
 #include "outages.h"
 #include "replica_exchange.h"
 #include "restart_guard/restart_guard.h"
@@ -75,7 +75,7 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
   });
   for (const auto& more :
        {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
-        uses_.sync_report.findings(now), uses_.handover.findings(now), uses_.migration_jobs.findings(now),
+        uses_.sync_report.findings(now), uses_.transfer.findings(now), uses_.migration_jobs.findings(now),
         uses_.spare_search.findings(now), uses_.forming.findings()}) {
     all.insert(all.end(), more.begin(), more.end());
   }

@@ -14,7 +14,7 @@ class Datasets;
 class Decisions;
 class Drift;
 class Forming;
-class Handover;
+class SlotTransfer;
 class MigrationJobs;
 class Outages;
 class RemovalCheck;
@@ -32,7 +32,7 @@ class Examination final : public Part {
     Decisions& decisions;
     const Forming& forming;
     const SyncReport& sync_report;
-    const Handover& handover;
+    const SlotTransfer& transfer;
     const MigrationJobs& migration_jobs;
     const RemovalCheck& removal_check;
     const SpareSearch& spare_search;

@@ -41,8 +41,8 @@
 #include "members/removal_check.h"
 #include "members/seeds.h"
 #include "members/spare_search.h"
-#include "migration/handover.h"
 #include "migration/migration_jobs.h"
+#include "migration/slot_transfer.h"
 #include "outages.h"
 #include "packets.h"
 #include "replica_exchange.h"
@@ -168,16 +168,16 @@ class Member final : private KnowledgeOwner, public Part {
   Forming forming{owned,
                   {decisions, epochs, discovery, owners, roles, seeds, removal_check, bus_links, rows, guard,
                    versions, quorum}};
-  Handover handover{owned,
-                    {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
-                     write_lease, own_claim, quorum}};
-  MigrationJobs migration_jobs{owned, {decisions, handover, mf_state, marks, moves}};
+  SlotTransfer transfer{owned,
+                        {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
+                         write_lease, own_claim, quorum}};
+  MigrationJobs migration_jobs{owned, {decisions, transfer, mf_state, marks, moves}};
   ReplicaExchange exchange{owned,
                            {bus_links, decisions, forming, heartbeats, in_sync, mf_state, migration_jobs,
                             roles, records}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
-                          {guard, guard_state, decisions, forming, sync_report, handover, migration_jobs,
+                          {guard, guard_state, decisions, forming, sync_report, transfer, migration_jobs,
                            removal_check, spare_search, outages, quorum, settings_exchange, drift, exchange,
                            datasets}};
   ManualFailover manual_failover{owned,

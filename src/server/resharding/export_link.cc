@@ -211,7 +211,7 @@ void ExportLink::on_effect(std::span<const std::string_view> arguments) {
   encoder_.add_call(0, original);
 }
 
-void ExportLink::send(LinkMessage message, const ShardId& shard) {
+void ExportLink::send(LinkMessage message, const MigrationShardId& shard) {
   if (stage_ != Stage::kStreaming) return;
   has_sent_paused_ = has_sent_paused_ || message == LinkMessage::kPaused;
   encoder_.add_bare(link_messages::command_for(message, shard));

@@ -41,7 +41,7 @@ class ExportLink final : private EffectTap {
   // Requests the snapshot of the slots. A later `poll` starts it, as soon as no other child process is
   // running.
   void request_copy() { stage_ = Stage::kWaitingForFork; }
-  void send(LinkMessage message, const ShardId& shard);
+  void send(LinkMessage message, const MigrationShardId& shard);
   // Sends the buffered writes, and checks the timeout and the buffer limit. Starts a requested snapshot only
   // if `may_fork` is set.
   void poll(MonoTime now, bool may_fork);

@@ -29,7 +29,7 @@ void ImportLink::push(std::span<const std::string_view> words) {
   client_.begin_push().append(bytes);
 }
 
-void ImportLink::send(LinkMessage message, const ShardId& shard) {
+void ImportLink::send(LinkMessage message, const MigrationShardId& shard) {
   if (message != LinkMessage::kAccept) return push(link_messages::command_for(message, shard));
   client_.begin_push().append("+OK\r\n");
   is_accepted_ = takes_data_ = true;

@@ -43,7 +43,7 @@ class ImportLink final : private Peer {
   bool run_or_delay(std::span<const std::string_view> arguments);
   // Returns why the import is waiting, or an empty string.
   [[nodiscard]] std::string_view describe_wait() const;
-  void send(LinkMessage message, const ShardId& shard);
+  void send(LinkMessage message, const MigrationShardId& shard);
   // Sends a keepalive ACK when one is due, and fails the link if the source has been silent for repl-timeout.
   void poll(MonoTime now);
   // Stops the import. If `reason` is not empty, sends it as an error to the source node, which then closes

@@ -25,7 +25,7 @@ void JobLink::accept(Session& session, const SlotBitmap& slots) {
     migrator().on_link_failed("the target " + disk.error().message(), read_clocks());
 }
 
-void JobLink::send(LinkMessage message, const ShardId& shard) {
+void JobLink::send(LinkMessage message, const MigrationShardId& shard) {
   // Tell LoadedKeys that it need not back up these slots before deleting their keys. When the source sends
   // kGrant, the target already has the keys. When the target sends kAccept, it has no keys in the slots.
   if (message == LinkMessage::kGrant || message == LinkMessage::kAccept)

@@ -35,7 +35,7 @@ class JobLink final : public link_messages::Listener, private KeyListener {
 
   void connect();
   void accept(Session& session, const SlotBitmap& slots);
-  void send(LinkMessage message, const ShardId& shard);
+  void send(LinkMessage message, const MigrationShardId& shard);
   void close(std::string_view reason);
   // Executes a request that the source node of a slot migration has sent on `session`. If the import must
   // wait, blocks the request instead and returns false.

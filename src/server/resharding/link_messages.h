@@ -49,7 +49,8 @@ inline constexpr std::array<std::pair<LinkMessage, std::string_view>, 5> kNames{
 }
 
 // Returns the CLUSTER SYNCSLOTS command for `message`, which must be listed in kNames.
-[[nodiscard]] inline std::vector<std::string_view> command_for(LinkMessage message, const ShardId& shard) {
+[[nodiscard]] inline std::vector<std::string_view> command_for(LinkMessage message,
+                                                               const MigrationShardId& shard) {
   std::vector<std::string_view> words{"CLUSTER", "SYNCSLOTS"};
   for (const auto& [known, name] : kNames) {
     if (known == message) words.push_back(name);

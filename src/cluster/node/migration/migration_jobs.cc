@@ -8,7 +8,7 @@
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
-#include "migration/handover.h"
+#include "migration/slot_transfer.h"
 #include "slots/slot_moves.h"
 #include "state/decisions.h"
 #include "state/manual_failover_state.h"
@@ -255,11 +255,11 @@ void MigrationJobs::on_link_message(LinkMessage message, std::string_view detail
 }
 
 void MigrationJobs::on_link_failed(std::string reason, Now now) {
-  uses_.handover.on_link_lost();
+  uses_.transfer.on_link_lost();
   if (has_link()) finish_current(State::kFailed, std::move(reason), now);
 }
 
-void MigrationJobs::set_draining(bool is_draining) { uses_.handover.set_draining(is_draining); }
+void MigrationJobs::set_draining(bool is_draining) { uses_.transfer.set_draining(is_draining); }
 
 void MigrationJobs::follow_marks(std::string_view text) {
   // Accept the state even if this node is a primary, because a replica that has just been promoted can still
@@ -269,7 +269,7 @@ void MigrationJobs::follow_marks(std::string_view text) {
 }
 
 const MigrationMarks& MigrationJobs::marks() const { return uses_.store.marks(); }
-const SlotAccess& MigrationJobs::slot_access() const { return uses_.handover.slot_access(); }
+const SlotAccess& MigrationJobs::slot_access() const { return uses_.transfer.slot_access(); }
 
 bool MigrationJobs::is_busy() const {
   return job_ || !queue_.empty() || (self().is_primary() && uses_.store.has_job()) ||
@@ -288,8 +288,8 @@ std::vector<const MigrationJob*> MigrationJobs::jobs() const {
 
 std::string MigrationJobs::describe_wait() const {
   if (!job_ || job_->state >= State::kPaused) return {};
-  const Handover& handover = uses_.handover;
-  if (!handover.may_write()) return "writes are paused on this primary";
+  const SlotTransfer& transfer = uses_.transfer;
+  if (!transfer.may_write()) return "writes are paused on this primary";
   if (!last_status_.link_wait.empty()) return std::string(last_status_.link_wait);
   switch (job_->state) {
     case State::kConnecting: return "the target has not accepted the job";
@@ -297,7 +297,7 @@ std::string MigrationJobs::describe_wait() const {
     case State::kPauseRequested: return "the source has not begun the handover";
     default: break;
   }
-  if (!handover.is_durable()) return handover.describe_wait();
+  if (!transfer.is_durable()) return transfer.describe_wait();
   return job_->is_export ? "the target has not received the latest writes" : "the AOF has not been fsynced";
 }
 
@@ -321,7 +321,7 @@ void MigrationJobs::log_wait(MonoTime now) {
 }
 
 std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& status, Now now) {
-  Handover& handover = uses_.handover;
+  SlotTransfer& transfer = uses_.transfer;
   if (job_ && has_link()) {
     std::string obstacle = find_obstacle(*job_);
     // Abort the import if the source asks for the outcome before its grant of the slots has arrived, because
@@ -331,18 +331,18 @@ std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& st
       obstacle = "the source's grant did not arrive in time";
     if (!obstacle.empty()) finish_current(State::kFailed, std::move(obstacle), now);
   }
-  handover.update(status, job_ && has_link() && job_->id == marks().job, now);
+  transfer.update(status, job_ && has_link() && job_->id == marks().job, now);
   if (job_ && has_link()) {
     job_->is_export ? continue_export(*job_, status, now) : continue_import(*job_, status, now);
   } else if (job_ && !self().is_primary() && uses_.store.has_job()) {
     finish_current(State::kFailed, "this node was replaced, and the new primary settles the job", now);
   } else if (job_ && (!uses_.store.has_job() || marks().job != job_->id)) {
-    finish_current(handover.failure().empty() ? State::kSucceeded : State::kFailed, handover.failure(), now);
+    finish_current(transfer.failure().empty() ? State::kSucceeded : State::kFailed, transfer.failure(), now);
   }
   if (!job_ && self().is_primary() && uses_.store.is_handing_over()) adopt_marks(now);
   if (!job_) start_next(now);
   while (finished_.size() > status.max_finished_jobs) finished_.pop_front();
-  handover.publish(steps_, now);
+  transfer.publish(steps_, now);
   last_status_ = status;
   log_wait(now.mono);
   return std::exchange(steps_, {});
@@ -351,7 +351,7 @@ std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& st
 void MigrationJobs::start_next(Now now) {
   while (!queue_.empty() && now.mono >= retry_at_) {
     std::string obstacle = find_obstacle(queue_.front());
-    if (obstacle.empty() && (uses_.store.has_job() || !uses_.handover.may_write())) return;
+    if (obstacle.empty() && (uses_.store.has_job() || !uses_.transfer.may_write())) return;
     MigrationJob job = std::move(queue_.front());
     queue_.pop_front();
     if (!obstacle.empty()) {
@@ -380,69 +380,69 @@ void MigrationJobs::adopt_marks(Now now) {
 }
 
 void MigrationJobs::continue_export(MigrationJob& job, const MigrationOwnerStatus& status, Now now) {
-  Handover& handover = uses_.handover;
+  SlotTransfer& transfer = uses_.transfer;
   const nanoseconds waited = now.mono - entered_at_;
   const bool is_pausing = job.state == State::kPaused || (job.state == State::kGranting && is_state_new_);
   if (is_pausing && waited > kMaxWritePause)
     return finish_current(State::kFailed, "the target did not catch up while writes were paused for a second",
                           now);
-  const nanoseconds limit = job.state == State::kGranting ? handover.undo_limit() : kMaxCatchUp;
-  if (job.state >= State::kCopied && !handover.is_durable() && waited > limit)
-    return finish_current(State::kFailed, handover.describe_wait(), now);
-  if (!handover.may_write()) return;
+  const nanoseconds limit = job.state == State::kGranting ? transfer.undo_limit() : kMaxCatchUp;
+  if (job.state >= State::kCopied && !transfer.is_durable() && waited > limit)
+    return finish_current(State::kFailed, transfer.describe_wait(), now);
+  if (!transfer.may_write()) return;
 
   if (job.state == State::kAccepted) {
-    handover.begin(job, now.mono);
+    transfer.begin(job, now.mono);
     enter(job, State::kCopying, now);
     steps_.push_back({.kind = Step::kCopy});
-  } else if (job.state == State::kCopied && handover.is_durable() && status.is_caught_up) {
+  } else if (job.state == State::kCopied && transfer.is_durable() && status.is_caught_up) {
     // Pause writes first, because the target takes kPaused to mean that it has received every write (rule 1).
     steps_.push_back({.kind = Step::kPauseWrites});
     send(LinkMessage::kPaused);
     enter(job, State::kPaused, now);
   } else if (job.state == State::kGranting && std::exchange(is_state_new_, false)) {
-    handover.set_phase(MigrationPhase::kGranted, other_shard_, now.mono);
+    transfer.set_phase(MigrationPhase::kGranted, other_shard_, now.mono);
     steps_.push_back({.kind = Step::kResumeWrites});
-  } else if (job.state == State::kGranting && handover.is_durable()) {
+  } else if (job.state == State::kGranting && transfer.is_durable()) {
     // The replicas have saved the phase kGranted, so the target may now be told to take the slots (rule 2).
     send(LinkMessage::kGrant);
-    handover.on_grant_sent(now.mono);
+    transfer.on_grant_sent(now.mono);
     enter(job, State::kSettling, now);
   }
 }
 
 void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatus& status, Now now) {
-  Handover& handover = uses_.handover;
+  SlotTransfer& transfer = uses_.transfer;
   const bool is_fsynced = !status.fsynced || *status.fsynced >= must_be_fsynced_;
   const nanoseconds waited = now.mono - entered_at_;
   // Fail the import if it has waited too long. In state kAccepted the source has had no reply yet, so the
   // limit is halved there. The import then fails before the source assumes that the connection is dead.
   if ((job.state == State::kAccepted && waited > kMaxCatchUp / 2) ||
       (job.state == State::kCopied && waited > kMaxCatchUp) ||
-      (job.state == State::kGranting && waited > handover.undo_limit()))
+      (job.state == State::kGranting && waited > transfer.undo_limit()))
     return finish_current(State::kFailed,
-                          is_fsynced ? handover.describe_wait() : "the AOF has not been fsynced", now);
-  if (!handover.may_write()) return;
+                          is_fsynced ? transfer.describe_wait() : "the AOF has not been fsynced", now);
+  if (!transfer.may_write()) return;
 
   if (job.state == State::kAccepted && std::exchange(is_state_new_, false)) {
-    handover.begin(job, now.mono);
-  } else if (job.state == State::kAccepted && handover.is_durable()) {
+    transfer.begin(job, now.mono);
+  } else if (job.state == State::kAccepted && transfer.is_durable()) {
     // Accept keys only after this node and its replicas have saved the migration state. Otherwise a crash
     // could leave imported keys that no node knows to delete.
     enter(job, State::kCopying, now);
     send(LinkMessage::kAccept);
   } else if (job.state == State::kCopied && std::exchange(is_state_new_, false)) {
     // The replicas and the AOF catch up before the source pauses its writers, so that the pause is short.
-    handover.set_phase(MigrationPhase::kImported, {}, now.mono);
+    transfer.set_phase(MigrationPhase::kImported, {}, now.mono);
     sync_aof(status);
-  } else if (job.state == State::kCopied && handover.is_durable() && is_fsynced) {
+  } else if (job.state == State::kCopied && transfer.is_durable() && is_fsynced) {
     send(LinkMessage::kRequestPause);
     enter(job, State::kPauseRequested, now);
   } else if (job.state == State::kPaused && std::exchange(is_state_new_, false)) {
     sync_aof(status);
     send(LinkMessage::kRequestFailover);
   } else if (job.state == State::kGranting && is_fsynced) {
-    handover.set_phase(MigrationPhase::kTaken, other_shard_, now.mono);
+    transfer.set_phase(MigrationPhase::kTaken, other_shard_, now.mono);
     enter(job, State::kSettling, now);
   }
 }

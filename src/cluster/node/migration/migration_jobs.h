@@ -1,6 +1,6 @@
 // Runs the jobs of atomic slot migration, one at a time: it validates and queues them, and drives the
-// protocol between the two primaries until the source allows the target to take the slots. Handover
-// (handover.h) does the rest.
+// protocol between the two primaries until the source allows the target to take the slots. SlotTransfer
+// (slot_transfer.h) does the rest.
 #pragma once
 
 #include <deque>
@@ -14,7 +14,7 @@
 namespace skein::member {
 
 class Decisions;
-class Handover;
+class SlotTransfer;
 class ManualFailoverState;
 class MarkStore;
 class SlotMoves;
@@ -23,7 +23,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
  public:
   struct Uses {
     Decisions& decisions;
-    Handover& handover;
+    SlotTransfer& transfer;
     const ManualFailoverState& mf_state;
     MarkStore& store;
     const SlotMoves& moves;
@@ -82,7 +82,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
   MonoTime retry_at_{};
   MonoTime entered_at_{};      // When the current job entered its state.
   bool is_state_new_ = false;  // The action that begins this state has not been taken yet.
-  ShardId other_shard_;
+  MigrationShardId other_shard_;
   ReplOffset must_be_fsynced_;
   MigrationOwnerStatus last_status_;
   MonoTime checks_wait_at_{};

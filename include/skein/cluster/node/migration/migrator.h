@@ -50,7 +50,7 @@ struct MigrationStep {
   };
   Kind kind = Kind::kCloseLink;
   LinkMessage message = LinkMessage::kAccept;
-  ShardId shard{};
+  MigrationShardId shard{};
   std::string text{};
 };
 

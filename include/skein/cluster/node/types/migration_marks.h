@@ -15,7 +15,7 @@ namespace skein {
 
 // Migration jobs and shards have random IDs in the form of a node ID.
 using JobId = NodeId;
-using ShardId = NodeId;
+using MigrationShardId = NodeId;
 
 enum class MigrationPhase : std::uint8_t {
   kNone,  // The job has ended at this shard.
@@ -36,11 +36,11 @@ enum class MigrationPhase : std::uint8_t {
 // replicas in the replication stream, and every node saves them in nodes.conf.
 struct MigrationMarks {
   // Identifies this shard across failovers. It is empty until the shard's first job.
-  ShardId shard;
+  MigrationShardId shard;
   JobId job;
   MigrationPhase phase = MigrationPhase::kNone;
   SlotBitmap slots;
-  ShardId other_shard;
+  MigrationShardId other_shard;
   std::vector<NodeId> peers;  // The nodes of the other shard, with its primary first.
   // Slots in which any local keys are left over from earlier migrations and must be deleted. A slot stays
   // listed until this shard owns or imports it again, because a restart from an old file can bring the keys
@@ -59,8 +59,8 @@ struct MigrationMessage {
   // reached there and to report its own phase.
   struct Question {
     JobId job;
-    ShardId shard;   // The receiver's shard.
-    NodeId primary;  // That shard's primary when the job began.
+    MigrationShardId shard;  // The receiver's shard.
+    NodeId primary;          // That shard's primary when the job began.
     // The sender's phase. Unset until the sender and its replicas have saved that phase.
     std::optional<MigrationPhase> phase;
     std::uint64_t nonce = 0;

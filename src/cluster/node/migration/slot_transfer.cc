@@ -1,4 +1,4 @@
-#include "migration/handover.h"
+#include "migration/slot_transfer.h"
 
 #include <algorithm>
 
@@ -32,17 +32,17 @@ constexpr seconds kRepeatWhenIdle{10};
 
 }  // namespace
 
-nanoseconds Handover::undo_limit() const {
+nanoseconds SlotTransfer::undo_limit() const {
   return std::clamp<nanoseconds>(settings_.node_timeout / 2, seconds{1}, seconds{5});
 }
 
-bool Handover::is_acting_primary(MonoTime now) const {
+bool SlotTransfer::is_acting_primary(MonoTime now) const {
   const WriteLease& lease = uses_.write_lease;
   return self().is_primary() && !uses_.quorum.is_cut_off() && now < lease.write_lease_end() &&
          lease.may_assign_slots(true, now);
 }
 
-NodeIndex Handover::find_unconfirmed_replica() const {
+NodeIndex SlotTransfer::find_unconfirmed_replica() const {
   const insync::Record* const record = uses_.records.is_on() ? uses_.records.record() : nullptr;
   NodeIndex found = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -59,7 +59,7 @@ NodeIndex Handover::find_unconfirmed_replica() const {
 // could be promoted have saved it. Without synchronous replication, a handover that can no longer be undone
 // waits at most one node timeout for the replicas. A lagging replica could otherwise keep the slots
 // unavailable indefinitely.
-bool Handover::passes_barrier(MonoTime now) const {
+bool SlotTransfer::passes_barrier(MonoTime now) const {
   const MarkStore& store = uses_.store;
   if (!may_write_ || !is_acting_primary(now)) return false;
   if (store.marks().shard.is_none()) return true;
@@ -73,7 +73,7 @@ bool Handover::passes_barrier(MonoTime now) const {
          find_unconfirmed_replica().is_none();
 }
 
-std::string Handover::describe_wait() const {
+std::string SlotTransfer::describe_wait() const {
   if (!outbox_.is_saved(marks_barrier_)) return "nodes.conf has not been saved";
   if (const NodeIndex replica = find_unconfirmed_replica(); !replica.is_none())
     return fmt::format("replica {} has not caught up", name_node(topology_.node(replica)));
@@ -81,7 +81,7 @@ std::string Handover::describe_wait() const {
   return "this primary cannot accept writes";
 }
 
-void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now) {
+void SlotTransfer::update(const MigrationOwnerStatus& status, bool has_link, Now now) {
   MarkStore& store = uses_.store;
   if (std::exchange(was_primary_, self().is_primary()) != self().is_primary()) {
     may_undo_ = false;
@@ -123,7 +123,7 @@ void Handover::update(const MigrationOwnerStatus& status, bool has_link, Now now
   change(std::move(marks), now.mono);
 }
 
-void Handover::change(MigrationMarks marks, MonoTime now) {
+void SlotTransfer::change(MigrationMarks marks, MonoTime now) {
   uses_.store.set(std::move(marks));
   marks_barrier_ = outbox_.last_barrier();
   marks_offset_.reset();
@@ -131,7 +131,7 @@ void Handover::change(MigrationMarks marks, MonoTime now) {
   changed_at_ = now;
 }
 
-void Handover::begin(const MigrationJob& job, MonoTime now) {
+void SlotTransfer::begin(const MigrationJob& job, MonoTime now) {
   MigrationMarks marks = uses_.store.marks();
   if (marks.shard.is_none()) marks.shard = NodeId::parse(random_.hex(NodeId::kSize)).value_or(NodeId{});
   marks.job = job.id;
@@ -145,7 +145,7 @@ void Handover::begin(const MigrationJob& job, MonoTime now) {
   change(std::move(marks), now);
 }
 
-void Handover::set_phase(MigrationPhase phase, const ShardId& other_shard, MonoTime now) {
+void SlotTransfer::set_phase(MigrationPhase phase, const MigrationShardId& other_shard, MonoTime now) {
   MigrationMarks marks = uses_.store.marks();
   marks.phase = phase;
   marks.other_shard = other_shard;
@@ -156,14 +156,16 @@ void Handover::set_phase(MigrationPhase phase, const ShardId& other_shard, MonoT
   marks_barrier_ = outbox_.last_barrier();
 }
 
-void Handover::on_grant_sent(MonoTime now) {
+void SlotTransfer::on_grant_sent(MonoTime now) {
   may_undo_ = false;
   asks_at_ = now + kOutcomeDelay;
 }
 
-SlotBitmap Handover::unowned_slots() const { return uses_.store.marks().slots - topology_.slots_of(kSelf); }
+SlotBitmap SlotTransfer::unowned_slots() const {
+  return uses_.store.marks().slots - topology_.slots_of(kSelf);
+}
 
-void Handover::end(std::string failure, Now now) {
+void SlotTransfer::end(std::string failure, Now now) {
   MigrationMarks marks = uses_.store.marks();
   marks.phase = MigrationPhase::kNone;
   marks.leftovers = marks.leftovers | unowned_slots();
@@ -172,14 +174,14 @@ void Handover::end(std::string failure, Now now) {
   may_undo_ = is_granted_ = false;
 }
 
-bool Handover::is_other_shard_gone() const {
+bool SlotTransfer::is_other_shard_gone() const {
   const MarkStore& store = uses_.store;
   return std::ranges::all_of(store.find_peers(), [&](NodeIndex peer) {
     return store.reports().in_other_shards.contains(topology_.node(peer).id);
   });
 }
 
-void Handover::continue_as_source(Now now) {
+void SlotTransfer::continue_as_source(Now now) {
   const MarkStore& store = uses_.store;
   if (may_undo_) return;
   const bool has_released = store.marks().phase == MigrationPhase::kReleased;
@@ -198,7 +200,7 @@ void Handover::continue_as_source(Now now) {
   uses_.roles.become_replica_of(owner, Successor::kStranger, now.mono);
 }
 
-void Handover::release(Now now) {
+void SlotTransfer::release(Now now) {
   MigrationMarks marks = uses_.store.marks();
   const NodeId taker = uses_.store.reports().sender;
   std::erase(marks.peers, taker);
@@ -210,7 +212,7 @@ void Handover::release(Now now) {
   marks_barrier_ = outbox_.last_barrier();
 }
 
-void Handover::continue_as_target(Now now) {
+void SlotTransfer::continue_as_target(Now now) {
   const MarkStore& store = uses_.store;
   const MarkStore::Reports& reports = store.reports();
   // Abort if this node restarted before it claimed the slots, because it may have lost imported keys.
@@ -250,7 +252,7 @@ void Handover::continue_as_target(Now now) {
 
 // Takes the slots under a new config epoch and announces them. Returns false, and takes nothing, if more
 // nodes must learn the current epoch first. It also returns false if it has left the claim to a shard record.
-bool Handover::claim(const SlotBitmap& slots, Now now) {
+bool SlotTransfer::claim(const SlotBitmap& slots, Now now) {
   if (!uses_.epochs.prepare_unvoted_epoch()) return false;
   may_undo_ = false;
   uses_.store.set_unclaimed(false);
@@ -262,7 +264,7 @@ bool Handover::claim(const SlotBitmap& slots, Now now) {
   return true;
 }
 
-void Handover::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) {
+void SlotTransfer::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) {
   MarkStore& store = uses_.store;
   const bool is_new = replicated_revision_ != store.revision();
   const bool is_active = store.has_job() || store.has_questions();
@@ -283,11 +285,11 @@ void Handover::replicate_marks(std::vector<MigrationStep>& steps, MonoTime now) 
   replicated_at_ = now;
 }
 
-void Handover::send_to(NodeIndex index, MessageType type, Now now) {
+void SlotTransfer::send_to(NodeIndex index, MessageType type, Now now) {
   if (!index.is_none() && links(index).can_send()) uses_.heartbeats.send_gossip(type, index, {}, now);
 }
 
-void Handover::publish(std::vector<MigrationStep>& steps, Now now) {
+void SlotTransfer::publish(std::vector<MigrationStep>& steps, Now now) {
   MarkStore& store = uses_.store;
   update_access(now);
   if (self().is_replica() && std::exchange(replicated_revision_, store.revision()) != store.revision())
@@ -320,13 +322,13 @@ void Handover::publish(std::vector<MigrationStep>& steps, Now now) {
     send_to(replica, MessageType::kPing, now);
 }
 
-SlotBitmap Handover::without_returned_slots(SlotBitmap slots) const {
+SlotBitmap SlotTransfer::without_returned_slots(SlotBitmap slots) const {
   const NodeIndex primary = self().is_primary() ? kSelf : self().primary;
   for (const OpenSlot& open : topology_.importing()) slots.reset(open.slot);
   return primary.is_none() ? slots : slots - topology_.slots_of(primary);
 }
 
-void Handover::update_access(Now now) {
+void SlotTransfer::update_access(Now now) {
   MarkStore& store = uses_.store;
   const MigrationMarks& marks = store.marks();
   if (marks.shard.is_none() && access_.revision == 0) return;
@@ -357,7 +359,7 @@ void Handover::update_access(Now now) {
   access_ = next;
 }
 
-std::vector<Diagnosis> Handover::findings(MonoTime now) const {
+std::vector<Diagnosis> SlotTransfer::findings(MonoTime now) const {
   const MarkStore& store = uses_.store;
   if (!self().is_primary() || !store.is_handing_over() || now - changed_at_ <= settings_.node_timeout)
     return {};

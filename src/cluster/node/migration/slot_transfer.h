@@ -23,7 +23,7 @@ class Roles;
 class ShardRecords;
 class WriteLease;
 
-class Handover final : public Part {
+class SlotTransfer final : public Part {
  public:
   struct Uses {
     Decisions& decisions;
@@ -39,7 +39,7 @@ class Handover final : public Part {
     const OwnClaim& own_claim;
     const NodeQuorum& quorum;
   };
-  Handover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SlotTransfer(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Checks whether the replicas have saved the migration state, and advances the handover as far as possible.
   // `has_link` is true while the current migration job still uses its connection to the other primary.
@@ -63,7 +63,7 @@ class Handover final : public Part {
   // The caller must check may_write() before calling begin() or set_phase(), which change the migration
   // state.
   void begin(const MigrationJob& job, MonoTime now);
-  void set_phase(MigrationPhase phase, const ShardId& other_shard, MonoTime now);
+  void set_phase(MigrationPhase phase, const MigrationShardId& other_shard, MonoTime now);
 
   void on_grant_sent(MonoTime now);
   void on_link_lost() { asks_at_ = {}; }
