@@ -25,7 +25,7 @@ skein_layer(cluster/forming SEES base cluster/topology)
 skein_layer(cluster/settings SEES base)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
 skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming cluster/settings
-            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members settings migration)
+            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members settings migration commands)
 skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 

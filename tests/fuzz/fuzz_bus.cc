@@ -139,11 +139,11 @@ void receive(Member& member, LinkId link, std::string_view bytes) {
   const auto* packet = std::get_if<Packet>(&decoded);
   const Topology before = member.node().topology();
   const Epoch epoch = member.node().current_epoch();
-  const auto refused = member.node().refused_packets();
+  const auto refused = member.node().views.refused_packets();
   member.receive(link, exact.view());
   const Topology& after = member.node().topology();
   if (packet == nullptr) {
-    expect(member.node().refused_packets() == refused + 1, "a refused packet is counted");
+    expect(member.node().views.refused_packets() == refused + 1, "a refused packet is counted");
     expect(after.revision() == before.revision(), "a refused packet changes nothing");
     expect(!member.carry_out(), "and has no consequence");
     return;

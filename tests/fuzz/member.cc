@@ -92,21 +92,21 @@ bool Member::carry_out() {
 
 void Member::check_views() {
   node_.topology().for_each_node([](NodeIndex, const Node& node) { check_node(node); });
-  const auto text = without_handshakes(node_.nodes_text(now_)) + "vars currentEpoch " +
+  const auto text = without_handshakes(node_.views.nodes_text(now_)) + "vars currentEpoch " +
                     std::to_string(node_.current_epoch().value) + " lastVoteEpoch " +
                     std::to_string(node_.last_vote_epoch().value) + "\n";
   const auto read = parse_nodes_conf(text);
   if (!read) throw Finding("CLUSTER NODES is not readable: " + read.error().message());
   expect(read->topology.assigned_slots() == node_.topology().assigned_slots(), "all slots are shown");
-  (void)node_.slots_view();
-  (void)node_.shards_view();
-  (void)node_.links_view(now_);
-  (void)node_.info();
+  (void)node_.views.slots_view();
+  (void)node_.views.shards_view();
+  (void)node_.views.links_view(now_);
+  (void)node_.views.info();
 }
 
 std::string Member::saved_text() {
   last_saved_.clear();
-  node_.save_config(now_);
+  node_.commands.save_config(now_);
   carry_out();
   expect(!last_saved_.empty(), "a save was asked for");
   return last_saved_;

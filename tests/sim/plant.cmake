@@ -12,7 +12,9 @@ function(plant source piece mistake)
     list(APPEND sources ${source})
     set(sources ${sources} PARENT_SCOPE)
     file(READ ${SOURCE}/${source} text)
-    string(PREPEND text "#include \"${header}\"\n")
+    # An assertion would stop a planted bug before the simulator's checkers, which are under test here, could find it.
+    string(PREPEND text "#include <skein/base/assert.h>\n#undef SKEIN_ASSERT\n"
+                        "#define SKEIN_ASSERT(condition) static_cast<void>(false && (condition))\n#include \"${header}\"\n")
   else()
     set(text "${text_of_${source}}")
   endif()

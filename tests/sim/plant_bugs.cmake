@@ -58,7 +58,7 @@ plant(cluster/node/members/forming_group.cc
 plant(cluster/node/members/forming_group.cc
   [[(!was_interrupted)]]
   [[(!was_interrupted || sim::planted.resume_after_interruption)]])
-plant(cluster/node/sync/succession.cc
+plant(cluster/node/sync/candidates.cc
   [[is_adopted)]]
   [[(is_adopted && !sim::planted.recover_without_adopted))]])
 plant(cluster/forming/adoption.cc
@@ -175,13 +175,6 @@ plant(cluster/node/state/outbox.cc
   [[  ++last_barrier_;]]
   [[  if (!sim::planted.act_before_saving) ++last_barrier_;]])
 
-# An assertion would stop these two bugs before the simulator's checkers, which are under test here, could find them.
-plant(cluster/node/member.cc
-  [[durable == durable_ ||]]
-  [[sim::planted.act_before_saving || durable == durable_ ||]])
-plant(cluster/node/state/epochs.cc
-  [[SKEIN_ASSERT(self().is_voter() &&]]
-  [[if (!sim::planted.vote_twice) SKEIN_ASSERT(self().is_voter() &&]])
 
 plant(cluster/node/state/outbox.cc
   [[  if (last_barrier_ <= saved_barrier_ ||]]
@@ -276,9 +269,9 @@ plant(cluster/node/packet_handlers.cc
 
 # The rules of synchronous replication.
 plant(cluster/node/sync/succession.cc
-  [[records.seal().may_be_on_disk()]]
-  [[records.seal().may_be_on_disk() && !sim::planted.recover_before_erasure]])
-plant(cluster/node/node.cc
+  [[uses_.seal.machine().may_be_on_disk()]]
+  [[uses_.seal.machine().may_be_on_disk() && !sim::planted.recover_before_erasure]])
+plant(cluster/node/interface/sync_control.cc
   [[if (!version || !member_->records.is_member())]]
   [[if (!version || !member_->records.is_member() || sim::planted.no_seal_at_clean_stop)]])
 plant(cluster/node/sync/commit_tracker.cc
@@ -297,9 +290,9 @@ plant(cluster/node/shard_record/seal_machine.cc
   [=[must_erase_ = !outcome;]=]
   [=[must_erase_ = !outcome;
   if (!done.write.seal && sim::planted.trust_failed_erasure) may_be_on_disk_ = false;]=])
-plant(cluster/node/state/shard_records.cc
-  [=[status.fsynced && is_member()]=]
-  [=[status.fsynced && (sim::planted.seal_as_non_member ? is_on() : is_member())]=])
+plant(cluster/node/state/own_seal.cc
+  [=[status.fsynced && records.is_member()]=]
+  [=[status.fsynced && (sim::planted.seal_as_non_member ? records.is_synchronous() : records.is_member())]=])
 plant(cluster/node/sync/in_sync_set.cc
   [=[return data_.is_stopping &&]=]
   [=[return !sim::planted.remove_members_at_shutdown && data_.is_stopping &&]=])
@@ -326,7 +319,7 @@ plant(cluster/node/sync/in_sync_set.cc
   [=[  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     const NodeId& id = topology_.node(index).id;
     if (sim::planted.add_lagging_replica && tracker_.is_all_committed() && uses_.records.record()->find(id) == nullptr && next.find(id) == nullptr && is_connected(id))
-      next.members.push_back({id, uses_.records.peer(id).status->incarnation});
+      next.members.push_back({id, uses_.reports.peer(id).status->incarnation});
   }
   if (next.members.size() == 1 &&]=])
 plant(cluster/node/sync/in_sync_set.cc
@@ -338,15 +331,15 @@ plant(cluster/node/sync/succession.cc
 plant(cluster/node/state/shard_records.cc
   [=[if (!saved_.shards.empty()) renew_incarnation();]=]
   [=[if (!saved_.shards.empty()) renew_incarnation();
-  if (sim::planted.keep_incarnation && is_on() && record()->find(self().id) != nullptr) incarnation_ = record()->find(self().id)->incarnation;]=])
+  if (sim::planted.keep_incarnation && is_synchronous() && record()->find(self().id) != nullptr) incarnation_ = record()->find(self().id)->incarnation;]=])
 plant(cluster/node/sync/succession.cc
   [=[bool Succession::accepts(const SyncToken& token) const {]=]
   [=[bool Succession::accepts(const SyncToken& token) const {
   if (sim::planted.accept_any_token) return true;]=])
 # A restarted primary is also fenced, which alone would refuse the sync.
-plant(cluster/node/node.cc
-  [=[bool ClusterNode::refuses_replicas() const {]=]
-  [=[bool ClusterNode::refuses_replicas() const {
+plant(cluster/node/interface/recovery_control.cc
+  [=[bool RecoveryControl::refuses_replicas() const {]=]
+  [=[bool RecoveryControl::refuses_replicas() const {
   if (sim::planted.accept_any_token) return false;]=])
 plant(cluster/node/sync/commit_tracker.cc
   [=[std::optional<ReplOffset> common = end;]=]
@@ -360,7 +353,7 @@ plant(cluster/node/sync/commit_tracker.cc
 plant(cluster/node/sync/proposals.cc
   [=[on_vote(acceptor, *vote)]=]
   [=[on_vote(acceptor, sim::planted.ignore_accepted_value ? insync::Vote{vote->promised, vote->accepted, {}} : *vote)]=])
-plant(cluster/node/state/shard_records.cc
+plant(cluster/node/state/record_votes.cc
   [=[unsaved_votes_[base.shard] =]=]
   [=[if (!sim::planted.vote_before_saving) unsaved_votes_[base.shard] =]=])
 plant(cluster/node/sync/proposals.cc
@@ -369,11 +362,11 @@ plant(cluster/node/sync/proposals.cc
 plant(cluster/node/sync/proposals.cc
   [=[proposer_.emplace(ballot, [base = *records.record()](]=]
   [=[insync::Record base = *records.record();
-  if (sim::planted.count_reachable_acceptors) std::erase_if(base.acceptors, [&](const NodeId& id) { return records.is_unreachable(id); });
+  if (sim::planted.count_reachable_acceptors) std::erase_if(base.acceptors, [&](const NodeId& id) { return conditions_.is_unreachable(id); });
   proposer_.emplace(ballot, [base](]=])
-plant(cluster/node/sync/succession.cc
-  [[!records.has_abandoned_data()]]
-  [[(sim::planted.compare_any_file || !records.has_abandoned_data())]])
+plant(cluster/node/sync/candidates.cc
+  [[!uses_.data_origin.has_abandoned_data()]]
+  [[(sim::planted.compare_any_file || !uses_.data_origin.has_abandoned_data())]])
 
 # cluster-quorum nodes.
 plant(cluster/node/failover/promotion.cc
@@ -390,7 +383,7 @@ plant(cluster/node/state/own_claim.cc
 plant(cluster/node/state/own_claim.cc
   [[inherited_ = inherited_ -]]
   [[if (!sim::planted.inherit_moved_slots) inherited_ = inherited_ -]])
-plant(cluster/node/state/shard_records.cc
+plant(cluster/node/state/record_votes.cc
   [[if (conflicts)]]
   [[if (conflicts && !sim::planted.promise_despite_newer_claim)]])
 plant(cluster/node/state/epochs.cc
@@ -402,7 +395,7 @@ plant(cluster/node/slots/owners.cc
 plant(cluster/node/migration/slot_transfer.cc
   [[if (!uses_.own_claim.is_recorded()) return false;]]
   [[if (!uses_.own_claim.is_recorded() && !(sim::planted.release_without_record && store.marks().phase == MigrationPhase::kReleased)) return false;]])
-plant(cluster/node/node.cc
+plant(cluster/node/interface/operator_commands.cc
   [[member_->own_claim.is_recorded() && !is_unsent]]
   [[(member_->own_claim.is_recorded() && !is_unsent) || sim::planted.answer_without_record]])
 plant(cluster/node/migration/slot_transfer.cc
@@ -493,7 +486,7 @@ plant(cluster/node/restart_guard/replica_reports.cc
   [[return has_owner && !sim::planted.ignore_peer_shards;]])
 plant(cluster/node/restart_guard/replica_reports.cc
   [[    if (!has_left(index))]]
-  [[    if (sim::planted.skip_failed_predecessor && !was_heard(index) && topology_.node(index).has_failed()) continue;
+  [[    if (sim::planted.skip_failed_predecessor && !conditions_.was_heard(index) && topology_.node(index).has_failed()) continue;
     if (!has_left(index))]])
 plant(cluster/node/state/guard_state.cc
   [[!arrival.packet.paused]]
@@ -543,13 +536,13 @@ plant(cluster/node/rules/recovery.cc
 plant(cluster/node/rules/recovery.cc
   [[highest >= copy.sealed]]
   [[!sim::planted.ignore_proof && (highest >= copy.sealed || sim::planted.ignore_sealed_version)]])
-plant(cluster/node/sync/succession.cc
+plant(cluster/node/sync/candidates.cc
   [[seal->incarnation == member->incarnation]]
   [[(seal->incarnation == member->incarnation || sim::planted.ignore_sealed_incarnation)]])
 plant(cluster/node/rules/recovery.cc
   [[survey.has_restarted_member;]]
   [[(survey.has_restarted_member || sim::planted.time_out_without_member);]])
-plant(cluster/node/sync/succession.cc
+plant(cluster/node/sync/candidates.cc
   [[copy.ignores_versions = !report]]
   [[copy.ignores_versions = !report || sim::planted.rank_like_older_release || sim::planted.compare_any_file]])
 plant(cluster/node/failover/manual_failover.cc
@@ -578,7 +571,7 @@ plant(cluster/node/rules/recovery.cc
 plant(cluster/node/restart_guard/restart_guard.cc
   [[if (!awaits_header_ ||]]
   [[if (sim::planted.ignore_own_header || !awaits_header_ ||]])
-plant(cluster/node/failover/manual_failover.cc
+plant(cluster/node/commands/failover_command.cc
   [[uses_.guard.stop_waiting(now)]]
   [[!sim::planted.takeover_keeps_waiting && uses_.guard.stop_waiting(now)]])
 plant(cluster/node/rules/recovery.cc
@@ -595,7 +588,7 @@ plant(cluster/node/migration/slot_transfer.cc
 plant(cluster/node/sync/lease_grants.cc
   [[if (has_recovered)]]
   [[if (has_recovered && !sim::planted.no_promise_after_recovery)]])
-plant(cluster/node/state/shard_records.cc
+plant(cluster/node/state/record_votes.cc
   [[&& !state->vote.value;]]
   [[&& (!state->vote.value || sim::planted.confirm_despite_successor);]])
 plant(cluster/node/sync/lease_grants.cc

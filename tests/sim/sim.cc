@@ -166,18 +166,20 @@ Cluster Sim::cluster(ClusterShape shape) {
   run_for(100ms);
   for (std::uint32_t i = 0; i < shape.nodes() && shape.gives_epochs; ++i) {
     const auto epoch = std::to_string(i + 1);
-    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.set_config_epoch(epoch, now); });
+    hosts_[i]->operate(
+        [&](ClusterNode& node, Now now) { return node.commands.set_config_epoch(epoch, now); });
   }
   give_slots(cluster);
   const std::string port = std::to_string(kPort);
   for (std::uint32_t i = 1; i < shape.nodes(); ++i) {
     const std::string_view target[] = {hosts_.front()->ip(), port};
-    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.meet(target, now); });
+    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.commands.meet(target, now); });
   }
   if (!await(Agreement::kMembers, 30s)) return cluster;
   for (std::uint32_t i = shape.primaries; i < shape.nodes(); ++i) {
     const auto primary = hosts_[i % shape.primaries]->node().id();
-    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.replicate(primary.view(), now); });
+    hosts_[i]->operate(
+        [&](ClusterNode& node, Now now) { return node.commands.replicate(primary.view(), now); });
   }
   if (await(Agreement::kHealth, 30s)) await_data(30s);
   return cluster;
@@ -189,7 +191,7 @@ void Sim::give_slots(const Cluster& cluster) {
     const auto from = std::to_string(first.value);
     const auto to = std::to_string(last.value);
     const std::string_view range[] = {from, to};
-    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.add_slot_ranges(range, now); });
+    hosts_[i]->operate([&](ClusterNode& node, Now now) { return node.commands.add_slot_ranges(range, now); });
   }
 }
 

@@ -20,7 +20,7 @@ struct SyncSourceStatus {
   NodeId
       restoring_primary{};  // This replica's primary, if it has lost its data and may restore it from here.
   bool has_no_data_role = false;  // The node is a witness, or waits for a role in its replica group.
-  bool may_be_outdated = false;   // See ClusterNode::refuses_replicas().
+  bool may_be_outdated = false;   // See RecoveryControl::refuses_replicas().
 };
 
 enum class SyncAdmission : std::uint8_t { kAdmit, kWrongNode, kWrongToken, kNoPrimaryLink, kNotReady };

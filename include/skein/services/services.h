@@ -78,7 +78,7 @@ class Services final : public NodeView, public ServiceParts {
 
   // The rows of COMMAND INFO, by Command::index. They never change.
   std::vector<CachedReply> command_rows;
-  // The replies to CLUSTER SLOTS for each kind of connection, and the ClusterNode::slots_view_version that
+  // The replies to CLUSTER SLOTS for each kind of connection, and the NodeViews::slots_view_version that
   // they show.
   std::vector<CachedReply> slots_replies;
   std::string slots_version;

@@ -2,14 +2,8 @@
 #include "doctor/doctor_parts.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
-#include "members/spare_search.h"
-#include "migration/migration_jobs.h"
-#include "migration/slot_transfer.h"
-#include "outages.h"
 #include "replica_exchange.h"
 #include "restart_guard/restart_guard.h"
-#include "settings/drift.h"
-#include "settings/settings_exchange.h"
 #include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
@@ -61,9 +55,6 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {
-  if (shared_.group_state != GroupState::kMember) return uses_.forming.findings();
-  // The other checks would mistake the effects of the removal for network faults and a lost shard.
-  if (uses_.removal_check.is_removed()) return {uses_.removal_check.finding()};
   std::vector<Diagnosis> all;
   look_at_self(now, [&](const Patient& patient) {
     for (Finding& found : examine(patient)) {
@@ -73,17 +64,7 @@ std::vector<Diagnosis> Examination::findings(MonoTime now) const {
     }
     if (auto unreachable = examine_unreachable(patient)) all.push_back(std::move(*unreachable));
   });
-  for (const auto& more :
-       {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
-        uses_.sync_report.findings(now), uses_.transfer.findings(now), uses_.migration_jobs.findings(now),
-        uses_.spare_search.findings(now), uses_.forming.findings()}) {
-    all.insert(all.end(), more.begin(), more.end());
-  }
   return all;
-}
-
-ShardOutages Examination::shard_outages(MonoTime now) const {
-  return uses_.removal_check.is_removed() ? ShardOutages{} : uses_.outages.shards(now);
 }
 
 Viewpoint Examination::viewpoint(MonoTime now) const {
@@ -103,27 +84,6 @@ Viewpoint Examination::viewpoint(MonoTime now) const {
 std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
   if (uses_.removal_check.is_removed()) return {};
   return look_at_self(now, [](const Patient& patient) { return examine_bus_ports(patient); });
-}
-
-DoctorReport Examination::doctor_report(MonoTime now) const {
-  const Node& node = self();
-  DoctorReport report{.id = node.id,
-                      .ip = node.address.ip,
-                      .port = node.address.port,
-                      .is_primary = node.is_primary(),
-                      .slots = node.slot_count,
-                      .state = shared_.state,
-                      .nodes = topology_.node_count(),
-                      .primaries_with_slots = topology_.voter_count(),
-                      .current_epoch = voter_.current_epoch,
-                      .findings = findings(now),
-                      .decisions = {},
-                      .group = settings_.wish.group,
-                      .is_witness = node.is_witness,
-                      .viewpoint = viewpoint(now)};
-  for (const Decisions::Decision& decision : uses_.decisions.last())
-    report.decisions.push_back({decision.at, decision.verdict, decision.text});
-  return report;
 }
 
 }  // namespace skein::member

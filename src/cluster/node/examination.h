@@ -12,16 +12,10 @@ namespace skein::member {
 class GuardState;
 class Datasets;
 class Decisions;
-class Drift;
 class Forming;
-class SlotTransfer;
-class MigrationJobs;
-class Outages;
 class RemovalCheck;
 class ReplicaExchange;
 class RestartGuard;
-class SettingsExchange;
-class SpareSearch;
 class SyncReport;
 
 class Examination final : public Part {
@@ -32,22 +26,15 @@ class Examination final : public Part {
     Decisions& decisions;
     const Forming& forming;
     const SyncReport& sync_report;
-    const SlotTransfer& transfer;
-    const MigrationJobs& migration_jobs;
     const RemovalCheck& removal_check;
-    const SpareSearch& spare_search;
-    const Outages& outages;
     const NodeQuorum& quorum;
-    const SettingsExchange& settings_exchange;
-    const Drift& drift;
     const ReplicaExchange& exchange;
     const Datasets& datasets;
   };
   Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  [[nodiscard]] DoctorReport doctor_report(MonoTime now) const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
-  [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
+  [[nodiscard]] Viewpoint viewpoint(MonoTime now) const;
   void watch_ports(Now now);  // port_watch.cc, each tick
 
  private:
@@ -56,7 +43,6 @@ class Examination final : public Part {
     bool is_told;
   };
   [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
-  [[nodiscard]] Viewpoint viewpoint(MonoTime now) const;
   template <typename Look>
   auto look_at_self(MonoTime now, Look&& look) const;
   [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;

@@ -7,7 +7,6 @@
 
 #include <skein/cluster/node/doctor/doctor.h>
 
-#include "commands.h"
 #include "links/heartbeats.h"
 #include "links/links.h"
 #include "members/forming.h"
@@ -118,7 +117,7 @@ void GroupMembership::leave(NodeIndex last_primary, Now now) {
   shared_.group_state = GroupState::kPlain;
   shared_.wants_dissolution = waits_for_seeds_ = false;
   uses_.mf_state.end_failover();
-  uses_.commands.leave_cluster(Commands::Departure::kDissolution);
+  uses_.departure.leave_cluster(Departure::Kind::kDissolution);
   uses_.decisions.decide(
       EventLevel::kWarning, "kDissolved",
       fmt::format(
@@ -142,7 +141,7 @@ Result<void> GroupMembership::check_can_dissolve() const {
   std::string absent;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
-    if (!links(index).can_send() || uses_.records.is_unreachable(node.id))
+    if (!links(index).can_send() || conditions_.is_unreachable(node.id))
       absent += (absent.empty() ? "" : ", ") + name_node(node);
   });
   if (!absent.empty()) {

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "members/departure.h"
 #include "state/member_part.h"
 
 namespace skein::member {
 
-class Commands;
 class Decisions;
 class Forming;
 class Heartbeats;
@@ -25,13 +25,13 @@ class GroupMembership final : public Part {
  public:
   struct Uses {
     Links& bus_links;
-    Commands& commands;
     Decisions& decisions;
     Forming& forming;
     Heartbeats& heartbeats;
     ManualFailoverState& mf_state;
     const ShardRecords& records;
     const Seeds& seeds;
+    Departure& departure;
   };
   GroupMembership(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

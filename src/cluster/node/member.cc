@@ -86,14 +86,36 @@ void Member::on_settings(NodeSettings settings, Now now) {
 
 void Member::on_tick(Now now) {
   ++shared_.ticks;
+  detect_failures(now);
+  find_members(now);
+  advance_failovers(now);
+  do_housekeeping(now);
+  if (records.is_in_use()) {
+    settle_record(now);
+    retry_sync_requests(now);
+  }
+  settle_input(now);
+}
+
+// A stall of this process must be discounted before any other node is suspected.
+void Member::detect_failures(Now now) {
   detector.detect_own_stall(now.mono);
   news.repeat_pfails();
   detector.ping_members(now);
+}
+
+void Member::find_members(Now now) {
   name_search.on_tick(now.mono);
   forming.advance(now);
   spare_search.on_tick(now);
   removal_check.on_tick(forming.is_introducing_itself(), now);
+}
+
+// A manual failover times out before the election can use it. Voluntary moves follow, so that they see a
+// failover that has just begun.
+void Member::advance_failovers(Now now) {
   write_lease.renew_lease(now);
+  primary_handover.update(now);
   manual_failover.update(now);
   elections.run_election(now);
   migration.follow_orphan(now);
@@ -101,23 +123,26 @@ void Member::on_tick(Now now) {
   exchange.on_tick(now);
   guard.update(now);
   guard_state.close_stale_link();
+}
+
+// No failover depends on the order of these calls.
+void Member::do_housekeeping(Now now) {
   examination.watch_ports(now);
-  outages.on_tick([&] { return examination.findings(now.mono); }, now);
+  outages.on_tick([&] { return findings.collect(now.mono); }, now);
   messages.on_tick(now);
   settings_exchange.on_tick(now);
   drift.on_tick(now);
   owners.forget_emptied_slots();
-  if (records.is_in_use()) {
-    update_sync_replication(now);
-    proposals.on_tick(now);
-    read_lease.on_tick(now);
-    if (shared_.ticks % 10 == 0) {
-      records.drop_unknown_nodes();
-      if (!removal_check.is_removed() && shared_.group_state == GroupState::kMember)
-        sync_report.log_findings(now);
-    }
-  }
-  settle_input(now);
+}
+
+// This follows settle_record, so that a request that the tick has made obsolete is not repeated.
+void Member::retry_sync_requests(Now now) {
+  proposals.on_tick(now);
+  read_lease.on_tick(now);
+  if (shared_.ticks % 10 != 0) return;
+  records.drop_unknown_nodes();
+  if (!removal_check.is_removed() && shared_.group_state == GroupState::kMember)
+    sync_report.log_findings(now);
 }
 
 void Member::on_wake(Now now) {
@@ -145,7 +170,7 @@ void Member::on_packet(const PacketOrigin& origin, std::string_view bytes, Now n
 }
 
 void Member::on_data(DataStatus facts, Now now) {
-  const bool wanted = manual_failover.wants_data() || facts.has_diverged != data_.has_diverged;
+  const bool wanted = mf_state.wants_data() || facts.has_diverged != data_.has_diverged;
   const bool has_got_copy = data_.awaits_full_sync && facts.primary_link_up && self().is_replica();
   data_ = std::move(facts);
   recovery_log.on_data();
@@ -153,7 +178,8 @@ void Member::on_data(DataStatus facts, Now now) {
   // Else the others take this replica for empty, or far behind, until its next heartbeat.
   if (has_got_copy && !data_.awaits_full_sync) heartbeats.broadcast_pong(now);
   if (!wanted) return;
-  manual_failover.on_data(now);
+  primary_handover.on_data(now);
+  manual_failover.update(now);
   settle_input(now);
 }
 
@@ -169,22 +195,6 @@ void Member::on_saved(SaveTicket ticket, Now now) {
   settle_input(now);
 }
 
-void Member::update_sync_replication(Now now) {
-  records.update();
-  if (!records.is_in_use()) return;
-  proposals.update(now);
-  quorum.update();
-  if (quorum.is_retired()) records.drop_unused_claims();
-  promotion.follow_record(now);
-  own_claim.update();
-  succession.update(now);
-  guard.follow_record(now);
-  lease_grants.update(now.mono);
-  in_sync.update(now);
-  read_lease.update(now);
-  sync_report.log_record(now);
-}
-
 // A primary that announces no shard ID, such as Redis 7.0, stands for its shard with its node ID.
 void Member::follow_shard_id() {
   if (!self().is_replica() || self().primary.is_none()) return;
@@ -198,11 +208,47 @@ void Member::follow_shard_id() {
 }
 
 void Member::settle_input(Now now) {
+  settle_membership(now);
+  settle_record(now);
+  settle_authority(now);
+  settle_service(now);
+  save_changes(now);
+}
+
+// Decides to which group and shard this node belongs, and so which record applies to it.
+void Member::settle_membership(Now now) {
   membership.update(now);
   exchange.protect_former_shard(now);
   follow_shard_id();
   forgetting.finish_deferred(now.mono);
-  update_sync_replication(now);
+}
+
+void Member::settle_record(Now now) {
+  // Find out which record is chosen, and whether this node is still its member.
+  records.update();
+  if (!records.is_in_use()) return;
+  seal.update();
+  proposals.update(now);
+  quorum.update();
+  if (quorum.is_retired()) records.drop_unused_claims();
+
+  // Take the role that the record gives this node, or propose to replace its primary.
+  promotion.follow_record(now);
+  own_claim.update();
+  role_alignment.update(now);
+  succession.update(now);
+  guard.follow_record(now);
+
+  // A new primary adds no member until its predecessor's lease is over, and its own lease needs all members.
+  lease_grants.update(now.mono);
+  in_sync.update(now);
+  read_lease.update(now);
+  sync_report.log_record(now);
+}
+
+// Spreads failures and promotions, and decides whether this primary may write, and with which dataset
+// version. Open votes close first, because they keep answers from counting for the write lease.
+void Member::settle_authority(Now now) {
   news.send_pfails(now);
   news.announce_primary(now);
   open_votes.close_decided();
@@ -211,6 +257,11 @@ void Member::settle_input(Now now) {
   const bool is_data_unknown = shared_.ticks == 0 && data_.stamp.id.is_none();
   versions.update(data_.is_loading || is_data_unknown ? RecoveryProgress::kWaiting : guard.progress(),
                   now.mono);
+}
+
+// Tells the server whether to serve and from whom to replicate. A node that lacks the settings record must
+// not start replicating.
+void Member::settle_service(Now now) {
   service.refresh_state(now.mono);
   settings_exchange.update(now.mono);
   following.refresh_replication();
@@ -218,6 +269,11 @@ void Member::settle_input(Now now) {
     recovery_log.on_shard_recovers();
   recovery_log.update(guard.progress());
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
+}
+
+// This comes last, so that one save covers all changes of the input and releases the packets that announce
+// them.
+void Member::save_changes(Now now) {
   decisions.tell_decisions(now);
   failback.remember_handover(now.mono);
   const DurableState durable{voter_.current_epoch, voter_.last_vote_epoch, self().config_epoch,
@@ -237,6 +293,7 @@ UnsavedState Member::unsaved_state(Now now) const {
                         records.saved(), marks.marks(), marks.is_unclaimed(), shared_.shard_id,
                         epochs.votes_to_save(), shared_.highest_generation},
                        {}};
+  unsaved.state.sync.lineage = data_origin.lineage();
   unsaved.state.group = shared_.group;
   unsaved.state.exchange_partner = shared_.exchange_partner;
   unsaved.state.has_settings_file = settings_exchange.has_file();

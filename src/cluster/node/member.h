@@ -7,7 +7,9 @@
 #include <optional>
 #include <tuple>
 
-#include "commands.h"
+#include "commands/failover_command.h"
+#include "commands/node_commands.h"
+#include "commands/slot_commands.h"
 #include "elections/confirmations.h"
 #include "elections/elections.h"
 #include "elections/roles.h"
@@ -18,6 +20,7 @@
 #include "failover/failback.h"
 #include "failover/group_discovery.h"
 #include "failover/manual_failover.h"
+#include "failover/primary_handover.h"
 #include "failover/promotion.h"
 #include "failover/replica_migration.h"
 #include "failover/role_checker.h"
@@ -31,6 +34,7 @@
 #include "links/pubsub_relay.h"
 #include "links/unverified_nodes.h"
 #include "members/addresses.h"
+#include "members/departure.h"
 #include "members/discovery.h"
 #include "members/failure_detector.h"
 #include "members/forgetting.h"
@@ -43,6 +47,7 @@
 #include "members/spare_search.h"
 #include "migration/migration_jobs.h"
 #include "migration/slot_transfer.h"
+#include "node_findings.h"
 #include "outages.h"
 #include "packets.h"
 #include "replica_exchange.h"
@@ -52,6 +57,7 @@
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
 #include "state/bans.h"
+#include "state/data_origin.h"
 #include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
@@ -64,9 +70,15 @@
 #include "state/open_slots.h"
 #include "state/open_votes.h"
 #include "state/own_claim.h"
+#include "state/own_seal.h"
+#include "state/peer_reports.h"
+#include "state/record_votes.h"
 #include "state/recovery_log.h"
+#include "state/sync_messages.h"
 #include "state/versions.h"
 #include "state/views.h"
+#include "sync/candidates.h"
+#include "sync/role_alignment.h"
 #include "sync/sync_report.h"
 
 namespace skein::member {
@@ -91,6 +103,12 @@ class Member final : private KnowledgeOwner, public Part {
   void on_data(DataStatus facts, Now now);
   // Every input ends with it, and every command, whatever came out: state, replication target, save.
   void settle_input(Now now);
+  // Ends a command's input, and returns its outcome.
+  template <typename Outcome>
+  Outcome settled(Now now, Outcome outcome) {
+    settle_input(now);
+    return outcome;
+  }
   Effects take_effects();
   void save_config() { save_lazily(); }
 
@@ -105,8 +123,13 @@ class Member final : private KnowledgeOwner, public Part {
   NodeEditor rows{owned};
   ManualFailoverState mf_state{owned};
   Views views{owned};
-  ShardRecords records{owned, {mf_state}};
-  NodeQuorum quorum{owned, {records}};
+  PeerReports reports{owned};
+  DataOrigin data_origin{owned};
+  ShardRecords records{owned, {data_origin, reports}};
+  OwnSeal seal{owned, {records}};
+  RecordVotes record_votes{owned, {records, reports}};
+  SyncMessages sync_messages{owned, {mf_state, record_votes, records, reports, seal}};
+  NodeQuorum quorum{owned, {records, reports}};
   OwnClaim own_claim{owned, {records}};
   Versions versions{owned, {records}};
   RecoveryLog recovery_log{owned, {versions}};
@@ -121,11 +144,13 @@ class Member final : private KnowledgeOwner, public Part {
   UnverifiedNodes unverified{owned, {bus_links}};
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks,
-                         datasets}};
-  Proposals proposals{owned, {heartbeats, records, quorum}};
-  LeaseGrants lease_grants{owned, {records}};
-  InSyncSet in_sync{owned, {mf_state, proposals, records, marks, lease_grants, own_claim, quorum}};
-  ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records}};
+                         datasets, sync_messages}};
+  Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports}};
+  LeaseGrants lease_grants{owned, {records, record_votes, reports}};
+  InSyncSet in_sync{owned,
+                    {mf_state, proposals, records, marks, lease_grants, own_claim, quorum, data_origin,
+                     reports, seal}};
+  ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records, record_votes, reports}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   SettingsExchange settings_exchange{owned, {heartbeats}};
   Drift drift{owned, {heartbeats}};
@@ -139,27 +164,34 @@ class Member final : private KnowledgeOwner, public Part {
   SlotMoves moves{owned, {decisions, heartbeats, open_slots, owners, marks}};
   RestartGuard guard{owned,
                      {bus_links, guard_state, decisions, heartbeats, moves, mf_state, records, versions,
-                      recovery_log}};
+                      recovery_log, data_origin}};
   Elections elections{owned, {decisions, epochs, heartbeats, moves, mf_state, records, datasets}};
   RoleChecker role_checker{owned, {guard_state, elections, heartbeats, mf_state}};
   UrgentGossip news{owned, {elections, heartbeats, quorum}};
   StateTracker service{owned, {guard_state, in_sync, versions, quorum}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state, guard_state}};
+  Candidates candidates{owned,
+                        {bans, data_origin, guard_state, moves, own_claim, records, reports, seal, versions}};
+  RoleAlignment role_alignment{owned, {candidates, decisions, elections, mf_state, owners, records, roles}};
   Succession succession{owned,
-                        {bans, decisions, elections, mf_state, moves, owners, proposals, records, roles,
-                         versions, own_claim, quorum, guard_state}};
-  SyncReport sync_report{owned, {decisions, in_sync, read_lease, proposals, records, succession, quorum}};
+                        {decisions, mf_state, proposals, records, own_claim, quorum, candidates, data_origin,
+                         reports, seal}};
+  SyncReport sync_report{owned,
+                         {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
+                          reports, seal}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, in_sync}};
   Claims claims{owned,
                 {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks,
                  records}};
-  SyncSource following{owned, {guard, guard_state, mf_state, views, write_lease, records, succession}};
+  SyncSource following{owned,
+                       {guard, guard_state, mf_state, views, write_lease, records, succession, data_origin,
+                        reports}};
   ReplicaMigration migration{owned, {decisions, roles, records}};
   Promotion promotion{owned,
-                      {confirmations, elections, epochs, following, heartbeats, moves, owners, roles, service,
-                       mf_state, marks, own_claim, records}};
+                      {elections, epochs, following, heartbeats, moves, owners, roles, service, mf_state,
+                       marks, own_claim, records}};
   Removal removal{owned,
                   {bus_links, decisions, epochs, unverified, role_checker, messages, open_votes, places,
                    roles, rows}};
@@ -177,34 +209,61 @@ class Member final : private KnowledgeOwner, public Part {
                             roles, records}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
-                          {guard, guard_state, decisions, forming, sync_report, transfer, migration_jobs,
-                           removal_check, spare_search, outages, quorum, settings_exchange, drift, exchange,
-                           datasets}};
+                          {guard, guard_state, decisions, forming, sync_report, removal_check, quorum,
+                           exchange, datasets}};
+  NodeFindings findings{owned,
+                        {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
+                         settings_exchange, spare_search, sync_report, transfer}};
   ManualFailover manual_failover{owned,
-                                 {guard, guard_state, decisions, elections, epochs, heartbeats, promotion,
-                                  roles, mf_state, write_lease, in_sync, records, own_claim, datasets,
+                                 {guard_state, decisions, elections, heartbeats, mf_state, datasets,
                                   bus_links}};
+  PrimaryHandover primary_handover{owned,
+                                   {datasets, decisions, guard, guard_state, heartbeats, in_sync, mf_state,
+                                    roles, write_lease}};
+  FailoverCommand failover_command{owned,
+                                   {datasets, decisions, elections, epochs, guard, guard_state, in_sync,
+                                    manual_failover, mf_state, own_claim, promotion, records}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
-  Commands commands{owned, {bans,       decisions, epochs,    following, forgetting, forming,  unverified,
-                            heartbeats, moves,     discovery, owners,    removal,    roles,    rows,
-                            views,      records,   marks,     own_claim, quorum,     versions, recovery_log}};
+  Departure departure{owned,
+                      {decisions, epochs, following, forgetting, forming, marks, owners, records,
+                       recovery_log, roles, rows, versions}};
+  SlotCommands slot_commands{owned,
+                             {decisions, epochs, forgetting, heartbeats, marks, moves, own_claim, owners,
+                              quorum, roles, unverified}};
+  NodeCommands node_commands{owned, {bans, departure, discovery, forgetting, roles, views}};
   GroupMembership membership{owned,
-                             {bus_links, commands, decisions, forming, heartbeats, mf_state, records, seeds}};
+                             {bus_links, decisions, forming, heartbeats, mf_state, records, seeds,
+                              departure}};
   GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
   FailureDetector detector{owned,
-                           {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records}};
+                           {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records,
+                            reports}};
   Packets packets{owned, {bus_links, decisions, epochs, unverified, views, detector, quorum}};
 
  private:
   void resume(const SavedState& saved, MonoTime now);
   void follow_shard_id();
-  void update_sync_replication(Now now);
+
+  // The phases of a tick, in order.
+  void detect_failures(Now now);
+  void find_members(Now now);
+  void advance_failovers(Now now);
+  void do_housekeeping(Now now);
+  void retry_sync_requests(Now now);
+  // The phases that end every input, in order. Each uses the results of the earlier ones.
+  void settle_membership(Now now);
+  void settle_record(Now now);
+  void settle_authority(Now now);
+  void settle_service(Now now);
+  void save_changes(Now now);
+
   void register_packet_handlers();
   void answer_ping(Arrival& arrival);
   bool on_outbound_reply(Arrival& arrival);
   void on_gossip(const Arrival& arrival);
   void on_vote_request(const Arrival& arrival);
+  void on_vote(const Arrival& arrival);
 
   // This node's epochs, slot count and role after the previous input, and the last barrier at that time. An
   // input that changes one of them must mark a new barrier, or the node could announce it before it is saved.

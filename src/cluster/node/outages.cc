@@ -36,20 +36,12 @@ std::string quote_outage_line(std::string_view line) {
 
 }  // namespace
 
-// The FAIL flag alone is not enough: it outlasts a primary's return, and a minority cannot set it.
-bool Outages::is_absent(NodeIndex node, MonoTime now) const {
-  const Node& row = topology_.node(node);
-  const MonoTime heard = health_.at(node).data_received;
-  return (row.has_failed() || (row.is_suspected() && !uses_.quorum.reaches_quorum())) &&
-         (heard == MonoTime{} || now - heard >= settings_.node_timeout);
-}
-
 bool Outages::lacks_quorum(const NodeId& owner) const {
   const insync::Record* record = uses_.records.record_of(owner);
   if (record == nullptr) return !uses_.quorum.reaches_quorum();
   // A sole member is its own acceptor. If it is unreachable, the shard lacks its data rather than votes.
   if (record->acceptors.size() == 1) return false;
-  return !record->is_quorum([&](const NodeId& id) { return !uses_.records.is_unreachable(id); });
+  return !record->is_quorum([&](const NodeId& id) { return !conditions_.is_unreachable(id); });
 }
 
 bool Outages::is_blocked(MonoTime now) const {
@@ -91,7 +83,7 @@ std::vector<Diagnosis> Outages::quote_faults() const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const std::string_view report = health_.at(index).fault;
     const std::size_t line_end = report.find('\n');
-    if (index == kSelf || line_end == std::string_view::npos || doctor::is_unreachable(node) ||
+    if (index == kSelf || line_end == std::string_view::npos || node.is_flagged() ||
         !links(index).can_send() || found.size() == doctor::kNamed)
       return;
     found.push_back(
@@ -125,7 +117,8 @@ void Outages::check_owners(Now now) {
   std::map<NodeId, Streaks> before = std::exchange(streaks_, {});
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_voter()) return;
-    if (is_absent(index, now.mono)) streaks_[node.id].absent = before[node.id].absent + 1;
+    if (conditions_.is_absent(index, uses_.quorum.reaches_quorum(), now.mono))
+      streaks_[node.id].absent = before[node.id].absent + 1;
     const bool has_quorum = !lacks_quorum(node.id);
     if (!has_quorum) streaks_[node.id].without_quorum = before[node.id].without_quorum + 1;
     // In a large cluster, two nodes rarely exchange heartbeats, so the report or the record may be outdated.
@@ -162,7 +155,9 @@ ShardOutages Outages::shards(MonoTime now) const {
     if (!node.is_voter()) return;
     const auto entry = streaks_.find(node.id);
     const Streaks streaks = entry == streaks_.end() ? Streaks{} : entry->second;
-    if (!health_.at(index).outage.empty() || (streaks.absent >= kChecksBeforeOutage && is_absent(index, now)))
+    if (!health_.at(index).outage.empty() ||
+        (streaks.absent >= kChecksBeforeOutage &&
+         conditions_.is_absent(index, uses_.quorum.reaches_quorum(), now)))
       found.down.push_back(node.id);
     if (streaks.without_quorum >= kChecksBeforeOutage && lacks_quorum(node.id))
       found.without_quorum.push_back(node.id);
@@ -180,7 +175,8 @@ Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
                               topology_.node(owner).has_failed() ? ailment_name(Ailment::kFailedPrimary)
                               : uses_.quorum.is_cut_off()        ? "kCutOff"
                                                                  : ailment_name(Ailment::kMinority))};
-  if (is_absent(owner, now)) found.text += ": that primary is unreachable, and no replica has replaced it";
+  if (conditions_.is_absent(owner, uses_.quorum.reaches_quorum(), now))
+    found.text += ": that primary is unreachable, and no replica has replaced it";
   std::vector<NodeIndex> nodes = topology_.replicas_of(owner);
   nodes.insert(nodes.begin(), owner);
   found.nodes = ids_of(topology_, nodes);
@@ -190,7 +186,8 @@ Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
     if (!shard.is_none() && health_.at(index).last_shard == shard) found.nodes.push_back(node.id);
   });
   const auto reporter = std::ranges::find_if(nodes, [&](NodeIndex node) {
-    return !health_.at(node).outage.empty() && !is_absent(node, now);
+    return !health_.at(node).outage.empty() &&
+           !conditions_.is_absent(node, uses_.quorum.reaches_quorum(), now);
   });
   if (reporter == nodes.end()) return found;
   const std::string name = name_node(topology_.node(*reporter));

@@ -50,7 +50,6 @@ class Outages final : public Part {
     int without_quorum = 0;
   };
 
-  [[nodiscard]] bool is_absent(NodeIndex node, MonoTime now) const;
   [[nodiscard]] bool lacks_quorum(const NodeId& owner) const;
   [[nodiscard]] bool is_blocked(MonoTime now) const;
   [[nodiscard]] std::optional<Diagnosis> find_own_cause(const Examine& examine, MonoTime now) const;

@@ -37,7 +37,7 @@ void Member::register_packet_handlers() {
 
   packets.on(kHeartbeat, membership, &GroupMembership::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
-  packets.on(kHeartbeat, records, &ShardRecords::on_heartbeat);
+  packets.on(kHeartbeat, sync_messages, &SyncMessages::on_heartbeat);
   packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
   packets.on(kHeartbeat, read_lease, &ReadLease::on_heartbeat);
   packets.on(kHeartbeat, datasets, &Datasets::on_heartbeat);
@@ -57,7 +57,7 @@ void Member::register_packet_handlers() {
   });
 
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
-  packets.on(kAnswer, records, &ShardRecords::on_answer);
+  packets.on(kAnswer, sync_messages, &SyncMessages::on_answer);
   packets.on(kAnswer, quorum, &NodeQuorum::on_answer);
   packets.on(kAnswer, guard, &RestartGuard::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
@@ -103,10 +103,10 @@ void Member::register_packet_handlers() {
   packets.on(MessageType::kModule, settings_exchange, &SettingsExchange::on_message);
   packets.on(MessageType::kAuthRequest, *this, &Member::on_vote_request);
   packets.on(MessageType::kAuthRequest, elections, &Elections::on_rival);
-  packets.on(MessageType::kAuthAck, promotion, &Promotion::on_vote);
+  packets.on(MessageType::kAuthAck, *this, &Member::on_vote);
   packets.on(MessageType::kMfStart, [this](const Arrival& arrival) {
     arrival.packet.marked&& arrival.packet.forced ? group_discovery.on_request(arrival)
-                                                  : manual_failover.on_mfstart(arrival);
+                                                  : primary_handover.on_mfstart(arrival);
   });
 
   packets.on(kAfterPacket, [this](const Arrival& arrival) {
@@ -123,7 +123,7 @@ void Member::answer_ping(Arrival& arrival) {
   if (type == MessageType::kMeet && arrival.sender.is_none()) discovery.start_handshake_with_sender(arrival);
   if (arrival.sender.is_none()) forgetting.rediscover(arrival);
   claims.update_replaced_primary(arrival);
-  if (const NodeIndex owner = records.conflicting_owner(); !owner.is_none())
+  if (const NodeIndex owner = sync_messages.conflicting_owner(); !owner.is_none())
     heartbeats.send_update(arrival.origin.link, owner, arrival.now.mono);
   heartbeats.send_heartbeat(MessageType::kPong, arrival.origin.link,
                             arrival.sender_is_settled ? arrival.sender : kNoNode, arrival.now,
@@ -141,11 +141,18 @@ void Member::on_vote_request(const Arrival& arrival) {
   mf_state.on_asked(arrival.sender);
   // Do not use up this epoch's vote if it cannot be sent to the candidate.
   const bool is_chosen = records.record_of(arrival.packet.sender) != nullptr;
-  if (!(is_chosen ? links(arrival.sender).can_send() : is_reachable_candidate(shared_, arrival.sender)) ||
+  if (!(is_chosen ? links(arrival.sender).can_send() : conditions_.is_reachable_candidate(arrival.sender)) ||
       guard_state.is_silent())
     return;
   const bool is_primary = arrival.packet.replica_of.is_none() && topology_.node(arrival.sender).is_primary();
   is_primary ? confirmations.on_confirmation_request(arrival) : votes.on_vote_request(arrival);
+}
+
+void Member::on_vote(const Arrival& arrival) {
+  if (!topology_.node(arrival.sender).is_voter() || records.mode() == FailoverMode::kRecord ||
+      own_claim.needs_record())
+    return;
+  self().is_primary() ? confirmations.on_confirmation(arrival) : promotion.on_vote(arrival);
 }
 
 // Checks that a packet on an outbound link comes from the expected node. If this returns false, the caller

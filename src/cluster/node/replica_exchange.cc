@@ -36,7 +36,7 @@ constexpr std::chrono::hours kLongestExchange{1};
 
 std::vector<NodeIndex> ReplicaExchange::live_replicas(NodeIndex primary) const {
   std::vector<NodeIndex> replicas = topology_.replicas_of(primary);
-  std::erase_if(replicas, [&](NodeIndex index) { return is_gone(index); });
+  std::erase_if(replicas, [&](NodeIndex index) { return conditions_.is_gone(index); });
   return replicas;
 }
 
@@ -73,8 +73,9 @@ ExchangeStatus::State ReplicaExchange::own_state(MonoTime now) const {
 // Rule X2.
 ExchangeStatus::State ReplicaExchange::shard_state() const {
   const std::vector<NodeIndex> replicas = live_replicas(kSelf);
-  const std::size_t connected = uses_.records.is_on() ? uses_.in_sync.count_replicas_in_sync()
-                                                      : data_.replicas_in_sync.value_or(replicas.size());
+  const std::size_t connected = uses_.records.is_synchronous()
+                                    ? uses_.in_sync.count_replicas_in_sync()
+                                    : data_.replicas_in_sync.value_or(replicas.size());
   bool are_in_sync = connected >= replicas.size();
   for (const NodeIndex index : replicas) {
     if (topology_.node(index).flags.has(NodeFlag::kNoFailover)) return State::kExcluded;
@@ -109,10 +110,10 @@ void ReplicaExchange::watch_cluster(MonoTime now) {
   obstacle_ = {};
   std::size_t live = 0;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.in_handshake() || health_.at(index).hearsay || is_gone(index)) return;
+    if (node.in_handshake() || health_.at(index).hearsay || conditions_.is_gone(index)) return;
     ++live;
     State state = node.is_witness ? State::kReady : health_.at(index).exchange.state;
-    if (index != kSelf && (node.has_failed() || node.is_suspected() || !links(index).accepts_connections()))
+    if (index != kSelf && (node.is_flagged() || !links(index).accepts_connections()))
       state = State::kStopping;
     if (state < obstacle_.state && state != State::kExcluded) obstacle_ = {state, node.id};
     stable_since_ = std::max(stable_since_, links(index).out_lost);
@@ -132,14 +133,16 @@ replica_exchange::Layout ReplicaExchange::read_layout() const {
   replica_exchange::Layout layout;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const ExchangeStatus& status = health_.at(index).exchange;
-    if (!node.is_primary() || node.has_failed() || is_gone(index) || status.state == State::kExcluded) return;
+    if (!node.is_primary() || node.has_failed() || conditions_.is_gone(index) ||
+        status.state == State::kExcluded)
+      return;
     if (!node.is_voter()) {
       if (status.state == State::kReady) layout.spares.push_back(copy_at(index));
       return;
     }
     replica_exchange::ShardCopies shard{copy_at(index), {}, status.min_replicas};
     for (const NodeIndex replica : replicas_of[index.value]) {
-      if (!is_gone(replica)) shard.replicas.push_back(copy_at(replica));
+      if (!conditions_.is_gone(replica)) shard.replicas.push_back(copy_at(replica));
     }
     std::ranges::sort(shard.replicas, {}, &Copy::id);
     layout.shards.push_back(std::move(shard));

@@ -15,7 +15,7 @@ namespace skein {
 namespace {
 
 void record_atomic_move(Call& call, const AtomicMove& move) {
-  if (ClusterNode* const member = following_member(call)) member->follow_move(move);
+  if (ClusterNode* const member = following_member(call)) member->commands.follow_move(move);
   call.reply.ok();
 }
 

@@ -56,7 +56,7 @@ void bootstrap(Call& call, ClusterNode& member) {
   if (call.origin != CallOrigin::kClient)
     return call.reply.error(
         "ERR CLUSTER BOOTSTRAP waits for other nodes, and cannot be part of a transaction");
-  const BootstrapOutcome outcome = member.bootstrap(*request, call.now);
+  const BootstrapOutcome outcome = member.commands.bootstrap(*request, call.now);
   if (outcome) return conclude(call, *outcome, [&] { call.reply.verbatim("txt", **outcome); });
   services_of(call).cluster_actions->carry_out_command();
   call.suspend(SuspendReason::kSeeds);
@@ -79,7 +79,7 @@ void dissolve(Call& call, ClusterNode& member) {
         "ERR The servers would restart without the group's shared users and directives. First save them on every "
         "node with CONFIG REWRITE (and ACL SAVE with an aclfile), then pass the names in CLUSTER SETTINGS LIST to "
         "CLUSTER SETTINGS RELEASE");
-  if (const auto outcome = member.dissolve(call.now)) return conclude(call, *outcome);
+  if (const auto outcome = member.group.dissolve(call.now)) return conclude(call, *outcome);
   services_of(call).cluster_actions->carry_out_command();
   call.suspend(SuspendReason::kSeeds);
 }

@@ -51,7 +51,7 @@ void write_migrations(const Services& services, const Keyspace& keyspace, InfoTe
 }  // namespace
 
 void write_cluster_info(const Services& services, const Keyspace& keyspace, InfoText& to) {
-  const ClusterInfo info = services.cluster->info();
+  const ClusterInfo info = services.cluster->views.info();
   to.status("cluster_state", info.state == ClusterState::kOk ? "ok" : "fail", gauge("redis_cluster_state"));
   to.field("cluster_slots_assigned", info.slots_assigned, gauge("redis_cluster_slots_assigned"));
   to.field("cluster_slots_ok", info.slots_ok, gauge("redis_cluster_slots_ok"));

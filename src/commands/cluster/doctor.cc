@@ -28,11 +28,11 @@ void cluster_doctor(Call& call) {
   if (waits_for_password_hashes(call)) return;
   const Services& services = services_of(call);
   const NodeCondition own = services.process.condition();
-  if (services.cluster == nullptr || services.cluster->group_state() == GroupState::kPlain) {
+  if (services.cluster == nullptr || services.cluster->group.group_state() == GroupState::kPlain) {
     answer(call, own);
     return;
   }
-  answer(call, diagnose(own, services.cluster->doctor_report(call.now)));
+  answer(call, diagnose(own, services.cluster->views.doctor_report(call.now)));
 }
 
 void summary(Call& call) {

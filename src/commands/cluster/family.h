@@ -38,7 +38,9 @@ void on_member(Call& call) {
 }
 
 // The arguments behind the subcommand's name.
-[[nodiscard]] inline ClusterNode::Args own_arguments(const Call& call) { return call.arguments.subspan(2); }
+[[nodiscard]] inline OperatorCommands::Args own_arguments(const Call& call) {
+  return call.arguments.subspan(2);
+}
 
 // Answers once what the member decided has been carried out. `answer` writes the reply of a success.
 template <typename Value, typename Answer>
@@ -67,11 +69,11 @@ inline void conclude(Call& call, const Result<void>& result) {
 [[nodiscard]] inline bool waits_in_doubt(Call& call, ClusterNode& member, bool bumps_epoch) {
   const bool holds_lease = (call.node.facts.gates & gate::kLease) == 0;
   if (call.origin != CallOrigin::kClient) return false;
-  if (!member.may_assign_slots(holds_lease, call.now.mono)) {
+  if (!member.commands.may_assign_slots(holds_lease, call.now.mono)) {
     call.suspend(member.is_yielding() ? SuspendReason::kPaused : SuspendReason::kNoLease);
     return true;
   }
-  if (!bumps_epoch || member.prepare_epoch_bump()) return false;
+  if (!bumps_epoch || member.commands.prepare_epoch_bump()) return false;
   call.suspend(SuspendReason::kEpoch);
   return true;
 }
@@ -80,7 +82,7 @@ inline void conclude(Call& call, const Result<void>& result) {
 // recorded.
 inline void hold_for_claim(Call& call) {
   if (call.origin == CallOrigin::kPrimary || call.session.peer() == nullptr) return;
-  if (services_of(call).cluster->claim_status() == ClaimStatus::kPending)
+  if (services_of(call).cluster->commands.claim_status() == ClaimStatus::kPending)
     services_of(call).replication.hold_for_claim(call.session);
 }
 

@@ -10,13 +10,13 @@ namespace {
 
 void bumpepoch(Call& call, ClusterNode& member) {
   if (waits_in_doubt(call, member, true)) return;
-  const auto bumped = member.bump_epoch(call.now);
+  const auto bumped = member.commands.bump_epoch(call.now);
   conclude(call, bumped, [&] { call.reply.status(*bumped); });
   if (bumped) hold_for_claim(call);
 }
 
 void count_failure_reports(Call& call, ClusterNode& member) {
-  const auto count = member.count_failure_reports(call.arg(2), call.now);
+  const auto count = member.commands.count_failure_reports(call.arg(2), call.now);
   if (count) {
     call.reply.integer(*count);
   } else {
@@ -29,22 +29,24 @@ void failover(Call& call, ClusterNode& member) {
     refuse_extra_arguments(call);
     return;
   }
-  conclude(call, member.failover(own_arguments(call), call.now));
+  conclude(call, member.commands.failover(own_arguments(call), call.now));
 }
 
-void forget(Call& call, ClusterNode& member) { conclude(call, member.forget(call.arg(2), call.now)); }
+void forget(Call& call, ClusterNode& member) {
+  conclude(call, member.commands.forget(call.arg(2), call.now));
+}
 
 void meet(Call& call, ClusterNode& member) {
   if (call.size() > 5) {
     refuse_extra_arguments(call);
     return;
   }
-  conclude(call, member.meet(own_arguments(call), call.now, call.compat().meet_port_kind));
+  conclude(call, member.commands.meet(own_arguments(call), call.now, call.compat().meet_port_kind));
 }
 
 // Of the primary it has already: what that link waits for is tried at once, as by REPLICAOF.
 void replicate(Call& call, ClusterNode& member) {
-  const auto result = member.replicate(call.arg(2), call.now);
+  const auto result = member.commands.replicate(call.arg(2), call.now);
   if (result) services_of(call).replication.hurry_link();
   conclude(call, result);
 }
@@ -54,19 +56,19 @@ void reset(Call& call, ClusterNode& member) {
     refuse_extra_arguments(call);
     return;
   }
-  conclude(call, member.reset(own_arguments(call), call.now));
+  conclude(call, member.commands.reset(own_arguments(call), call.now));
   // A replica's reset is propagated as FLUSHALL, and the reply waits for the AOF like that of any write.
   call.propagate_nothing();
   call.session.written = services_of(call).replication.replication_facts().offset;
 }
 
 void saveconfig(Call& call, ClusterNode& member) {
-  member.save_config(call.now);
+  member.commands.save_config(call.now);
   conclude(call, Result<void>{});
 }
 
 void set_config_epoch(Call& call, ClusterNode& member) {
-  conclude(call, member.set_config_epoch(call.arg(2), call.now));
+  conclude(call, member.commands.set_config_epoch(call.arg(2), call.now));
 }
 
 constexpr ArgSpec kFailoverOptions[] = {{.name = "force", .type = ArgType::kPureToken, .token = "FORCE"},

@@ -29,11 +29,11 @@ void conclude_slots(Call& call, const Result<void>& result) {
 }
 
 void addslots(Call& call, ClusterNode& member) {
-  conclude_slots(call, member.add_slots(own_arguments(call), call.now));
+  conclude_slots(call, member.commands.add_slots(own_arguments(call), call.now));
 }
 
 void delslots(Call& call, ClusterNode& member) {
-  conclude_slots(call, member.del_slots(own_arguments(call), call.now));
+  conclude_slots(call, member.commands.del_slots(own_arguments(call), call.now));
 }
 
 bool has_whole_ranges(Call& call) {
@@ -44,27 +44,27 @@ bool has_whole_ranges(Call& call) {
 
 void addslotsrange(Call& call, ClusterNode& member) {
   if (!has_whole_ranges(call)) return;
-  conclude_slots(call, member.add_slot_ranges(own_arguments(call), call.now));
+  conclude_slots(call, member.commands.add_slot_ranges(own_arguments(call), call.now));
 }
 
 void delslotsrange(Call& call, ClusterNode& member) {
   if (!has_whole_ranges(call)) return;
-  conclude_slots(call, member.del_slot_ranges(own_arguments(call), call.now));
+  conclude_slots(call, member.commands.del_slot_ranges(own_arguments(call), call.now));
 }
 
 void flushslots(Call& call, ClusterNode& member) {
-  conclude(call, member.flush_slots(call.now));
+  conclude(call, member.commands.flush_slots(call.now));
   hold_for_claim(call);
 }
 
 void setslot(Call& call, ClusterNode& member) {
   const bool takes_slot = call.size() > 4 && call.is_word(3, "node") && call.arg(4) == member.id().view();
   if (waits_in_doubt(call, member, takes_slot)) return;
-  const auto done = member.set_slot(own_arguments(call), call.now);
+  const auto done = member.commands.set_slot(own_arguments(call), call.now);
   // Keys on their way were sent by what the slot's state was.
   const auto slot = parse_int64(call.arg(2));
   if (done && slot) services_of(call).migrations.end_flights(Slot{static_cast<std::uint16_t>(*slot)});
-  if (done && member.replicas_want_set_slot()) {
+  if (done && member.commands.replicas_want_set_slot()) {
     call.tell_replicas();
     // On the answer the operator goes on to the other end, which an heir without this word would contradict.
     if (call.origin == CallOrigin::kClient) services_of(call).replication.hold_replies(call.session);
@@ -75,7 +75,8 @@ void setslot(Call& call, ClusterNode& member) {
 // In a primary's stream the word is news, and no order.
 void setslot_by_origin(Call& call) {
   if (call.origin != CallOrigin::kPrimary) return on_member<setslot>(call);
-  if (ClusterNode* const member = following_member(call)) member->follow_set_slot(own_arguments(call));
+  if (ClusterNode* const member = following_member(call))
+    member->commands.follow_set_slot(own_arguments(call));
   call.reply.ok();
 }
 

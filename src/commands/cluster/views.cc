@@ -22,7 +22,7 @@ void info(Call& call, ClusterNode& /*member*/) {
 }
 
 void links(Call& call, ClusterNode& member) {
-  const auto views = member.links_view(call.now);
+  const auto views = member.views.links_view(call.now);
   call.reply.array(views.size());
   for (const LinkView& view : views) {
     const auto figures = services_of(call).cluster_actions->link_figures(view.link);
@@ -50,11 +50,11 @@ void myid(Call& call, ClusterNode& member) { call.reply.bulk(member.id().view())
 void myshardid(Call& call, ClusterNode& member) { call.reply.bulk(member.shard_id().view()); }
 
 void nodes(Call& call, ClusterNode& member) {
-  call.reply.verbatim("txt", member.nodes_text(call.now, link_of(call)));
+  call.reply.verbatim("txt", member.views.nodes_text(call.now, link_of(call)));
 }
 
 void replicas(Call& call, ClusterNode& member) {
-  const auto lines = member.replicas(call.arg(2), call.now, link_of(call));
+  const auto lines = member.views.replicas(call.arg(2), call.now, link_of(call));
   if (!lines) {
     call.reply.error(lines.error().message());
     return;
@@ -102,7 +102,7 @@ void write_shard_node(ReplyWriter& reply, const ShardNode& node) {
 }
 
 void shards(Call& call, ClusterNode& member) {
-  const auto views = member.shards_view(link_of(call));
+  const auto views = member.views.shards_view(link_of(call));
   call.reply.array(views.size());
   for (const Shard& shard : views) {
     call.reply.map(2);
@@ -146,13 +146,13 @@ void write_slots(ReplyWriter& reply, const std::vector<SlotsEntry>& entries) {
 
 void slots(Call& call, ClusterNode& member) {
   Services& services = services_of(call);
-  if (std::string version = member.slots_view_version(); version != services.slots_version) {
+  if (std::string version = member.views.slots_view_version(); version != services.slots_version) {
     services.slots_version = std::move(version);
     services.slots_replies = std::vector<CachedReply>(4);
   }
   const auto [uses_tls, uses_ipv6] = link_of(call);
   CachedReply& cached = services.slots_replies[(uses_tls ? 2U : 0U) + (uses_ipv6 ? 1U : 0U)];
-  cached.write(call.reply, [&](ReplyWriter& to) { write_slots(to, member.slots_view(link_of(call))); });
+  cached.write(call.reply, [&](ReplyWriter& to) { write_slots(to, member.views.slots_view(link_of(call))); });
 }
 
 constexpr HistoryEntry kSlotsHistory[] = {{"4.0.0", "Ids of the nodes."},

@@ -34,7 +34,7 @@ void write_modules_section(const InfoSource& from, InfoText& to) {
 }
 
 void write_lease(const InfoSource& from, InfoText& to) {
-  const LeaseFigures lease = from.services.cluster->lease_figures();
+  const LeaseFigures lease = from.services.cluster->views.lease_figures();
   const bool held = lease.verdict == LeaseVerdict::kHeld;
   const auto left = held ? std::max(lease.end - from.now.mono, nanoseconds{0}) : nanoseconds{0};
   to.state("cluster_write_lease", lease_verdict_name(lease.verdict), gauge("skein_write_lease_state"));
@@ -45,21 +45,21 @@ void write_lease(const InfoSource& from, InfoText& to) {
   to.field("cluster_write_lease_left_ms", std::chrono::duration_cast<milliseconds>(left).count(),
            gauge("skein_write_lease_left_seconds", Metric::Unit::kMilliseconds));
   to.field("cluster_write_lease_lapses", lease.lapses, counter("redis_cluster_write_lease_lapses"));
-  to.field("cluster_epoch_wait", from.services.cluster->awaits_epoch() ? 1 : 0,
+  to.field("cluster_epoch_wait", from.services.cluster->views.awaits_epoch() ? 1 : 0,
            gauge("redis_cluster_epoch_wait"));
-  to.state("restart_guard_state", from.services.cluster->restart_guard_state(),
+  to.state("restart_guard_state", from.services.cluster->views.restart_guard_state(),
            gauge("skein_restart_guard_state"));
-  to.state("recovery_state", from.services.cluster->recovery_state(), gauge("skein_recovery_state"));
+  to.state("recovery_state", from.services.cluster->views.recovery_state(), gauge("skein_recovery_state"));
 }
 
 void write_sync_replication(const InfoSource& from, InfoText& to) {
-  const SyncInfo sync = from.services.cluster->sync_info();
+  const SyncInfo sync = from.services.cluster->views.sync_info();
   to.state("sync_replication_state", name_of(sync.state), gauge("skein_sync_replication_state"));
   if (sync.state == SyncInfo::State::kOff) return;
   to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
   to.field("sync_unready_nodes", sync.unready_nodes, gauge("skein_sync_unready_nodes"));
   to.field("sync_record", sync.record_number);
-  const QuorumInfo quorum = from.services.cluster->quorum_info();
+  const QuorumInfo quorum = from.services.cluster->views.quorum_info();
   to.state("sync_quorum", quorum.uses_nodes ? "nodes" : "primaries", gauge("skein_sync_quorum"));
   to.field("sync_acceptors", quorum.acceptors.size(), gauge("skein_sync_acceptors"));
   to.field("sync_acceptors_reachable", quorum.reachable, gauge("skein_sync_acceptors_reachable"));
@@ -125,24 +125,24 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
   if (from.services.settings.has_group_name()) write_group(from, to);
   if (from.services.cluster != nullptr) {
     write_lease(from, to);
-    to.field("cluster_inbound_only_peers", from.services.cluster->count_inbound_only_peers(),
+    to.field("cluster_inbound_only_peers", from.services.cluster->views.count_inbound_only_peers(),
              gauge("redis_cluster_inbound_only_peers"));
-    to.state("cluster_failback_state", from.services.cluster->failback_state(),
+    to.state("cluster_failback_state", from.services.cluster->views.failback_state(),
              gauge("skein_failback_state"));
-    to.state("cluster_replica_exchange_state", from.services.cluster->replica_exchange_state(),
+    to.state("cluster_replica_exchange_state", from.services.cluster->views.replica_exchange_state(),
              gauge("skein_replica_exchange_state"));
-    if (const std::string wait = from.services.cluster->forming_wait(); !wait.empty())
+    if (const std::string wait = from.services.cluster->views.forming_wait(); !wait.empty())
       to.field("cluster_forming_wait", wait);
-    if (from.services.cluster->awaits_replacement(from.now.mono))
+    if (from.services.cluster->shutdown.awaits_replacement(from.now.mono))
       to.field("cluster_shutdown_awaits_replica", 1);
     if (const std::string wait = from.services.cluster->migrator().describe_wait(); !wait.empty())
       to.field("cluster_slot_migration_wait", wait);
-    to.field("cluster_settings_version", from.services.cluster->settings_version(),
+    to.field("cluster_settings_version", from.services.cluster->shared_settings.settings_version(),
              gauge("redis_cluster_settings_version"));
     if (const auto why = from.services.access.check_right(nullptr, ClusterRight::kChangeShared); !why.empty())
       to.field("cluster_settings_login_needed", why);
     write_sync_replication(from, to);
-    const ShardOutages outages = from.services.cluster->shard_outages(from.now.mono);
+    const ShardOutages outages = from.services.cluster->views.shard_outages(from.now.mono);
     to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));
     to.field("cluster_shards_without_quorum", outages.without_quorum.size(),
              gauge("redis_cluster_shards_without_quorum"));
@@ -151,7 +151,7 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
   const FindingCounts findings =
       count_findings(from.services.cluster == nullptr
                          ? examine(own)
-                         : diagnose(own, from.services.cluster->doctor_report(from.now)).findings);
+                         : diagnose(own, from.services.cluster->views.doctor_report(from.now)).findings);
   to.field("cluster_doctor_findings", findings.all, gauge("redis_cluster_doctor_findings"));
   to.field("cluster_doctor_critical", findings.critical, gauge("redis_cluster_doctor_critical"));
   to.field("cluster_doctor_warnings", findings.warning, gauge("redis_cluster_doctor_warnings"));

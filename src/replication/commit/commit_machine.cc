@@ -26,7 +26,7 @@ void CommitMachine::settle(const ClusterNode& node, MonoTime now, bool allows_re
   // Do not change which commands are refused in the middle of a script.
   if (!in_script) {
     refuses_keys_ = node.state() != ClusterState::kOk && !allows_reads_when_down;
-    has_no_data_ = node.is_holding_back() && !state_.offset;
+    has_no_data_ = node.recovery.is_holding_back() && !state_.offset;
   }
   if (state_.offset) release(*state_.offset);
   drop_overdue(now - 2 * node.settings().node_timeout);

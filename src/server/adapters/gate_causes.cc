@@ -37,7 +37,8 @@ void Components::update_role_causes() {
   // Reply with LOADING while the restart guard suspects that this primary lost data in a restart. The node's
   // slots count as down, but cluster-allow-reads-when-down would still let clients read the incomplete
   // dataset.
-  gates.set(GateCause::kHoldingBack, role.is_in_cluster() && role.cluster().node().is_holding_back() &&
+  gates.set(GateCause::kHoldingBack, role.is_in_cluster() &&
+                                         role.cluster().node().recovery.is_holding_back() &&
                                          config->cluster_allow_reads_when_down);
   gates.set(GateCause::kReadOnlyReplica, replica && config->replica_read_only);
   gates.set(GateCause::kPrimaryLost,

@@ -18,7 +18,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   void on_following(const PrimaryAddress& primary) override {
     if (node_->role.is_on_bus() && primary != node_->config->replicaof)
-      node_->role.cluster().node().forget_last_group_primary();
+      node_->role.cluster().node().group.forget_last_group_primary();
     if (!node_->config->cluster_enabled) node_->config.found_primary(primary);
     // Rewrite the AOF when a writable replica is promoted. Its AOF has only the primary's stream, but the
     // writes of its own clients must now be durable too.
@@ -43,12 +43,12 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   [[nodiscard]] bool copies_fill_disk() const override { return node_->copy_space.fills_disk(); }
 
   [[nodiscard]] std::string recovery_points() const override {
-    return node_->role.is_in_cluster() ? node_->role.cluster().node().recovery_points().text() : "";
+    return node_->role.is_in_cluster() ? node_->role.cluster().node().recovery.recovery_points().text() : "";
   }
 
   void follow_recovery_points(std::string_view points) override {
     if (node_->role.is_in_cluster())
-      node_->role.cluster().node().follow_recovery_points(RecoveryPoints::parse(points));
+      node_->role.cluster().node().recovery.follow_recovery_points(RecoveryPoints::parse(points));
   }
 
   void before_new_data(const DataReplacement& by) override {
@@ -63,7 +63,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     node_->keyspace.libraries().add_texts(facts.functions);
     node_->append_only.on_new_data();
     if (!node_->role.is_in_cluster()) return;
-    node_->role.cluster().node().forget_followed_moves();
+    node_->role.cluster().node().commands.forget_followed_moves();
     follow_recovery_points(facts.recovery_points);
     node_->slot_migrations.follow_marks(facts.slot_migration);
   }
@@ -80,26 +80,26 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     if (!node_->role.is_in_cluster()) return;
     ClusterRunner& cluster = node_->role.cluster();
     cluster.tell_data();
-    cluster.node().on_sync_request({id, offset}, read_clocks());
+    cluster.node().recovery.on_sync_request({id, offset}, read_clocks());
     cluster.carry_out_effects(false);
   }
 
   [[nodiscard]] const std::optional<IdGrant>& id_grant() const override {
-    return node_->role.cluster().node().id_grant();
+    return node_->role.cluster().node().recovery.id_grant();
   }
 
   [[nodiscard]] SyncSourceStatus sync_source_status(const SyncToken& token) const override {
     const ClusterNode* const member = node_->role.is_in_cluster() ? &node_->role.cluster().node() : nullptr;
     const ServingRole role = node_->facts.group_role;
     return {.id = own_id(),
-            .rejects_token = !token.empty() && (member == nullptr || !member->accepts_replica(token)),
+            .rejects_token = !token.empty() && (member == nullptr || !member->sync.accepts_replica(token)),
             .is_loading = node_->loading.shuts_gate(),
             .is_replica = node_->replication.follows_primary(),
             .is_link_up = node_->replication.is_link_up(),
             .restoring_primary =
-                member != nullptr && member->gives_data_to_primary() ? source_id() : NodeId{},
+                member != nullptr && member->recovery.gives_data_to_primary() ? source_id() : NodeId{},
             .has_no_data_role = role == ServingRole::kWitness || role == ServingRole::kWaiting,
-            .may_be_outdated = member != nullptr && member->refuses_replicas()};
+            .may_be_outdated = member != nullptr && member->recovery.refuses_replicas()};
   }
 
   [[nodiscard]] NodeId own_id() const override {
@@ -113,7 +113,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   }
 
   [[nodiscard]] ReplOffset seal_limit(const SyncToken& token) const override {
-    return node_->role.cluster().node().seal().limit(token.replica, node_->replication.stamp().id);
+    return node_->role.cluster().node().sync.seal().limit(token.replica, node_->replication.stamp().id);
   }
 
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
@@ -136,7 +136,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   [[nodiscard]] NodeId source_id() const override {
     // During an adoption, a replica must not sync from a primary that has restarted without its files.
     if (node_->role.is_on_bus() && !node_->role.is_in_cluster())
-      return node_->role.cluster().node().adopted_primary();
+      return node_->role.cluster().node().group.adopted_primary();
     if (!node_->role.is_in_cluster()) return {};
     const auto& source = node_->role.cluster().replication_source();
     return source ? source->primary : NodeId{};

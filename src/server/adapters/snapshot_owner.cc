@@ -20,10 +20,10 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     if (node_->role.is_in_cluster()) {
       const auto& cluster = node_->role.cluster().node();
       facts.slot_migration = encode(cluster.migrator().marks());
-      facts.recovery_points = cluster.recovery_points().text();
+      facts.recovery_points = cluster.recovery.recovery_points().text();
       // The data of a disconnected replica or a recovering primary can be older than its view of the slots.
       if (cluster.topology().self().is_replica() ? node_->replication.is_link_up()
-                                                 : cluster.recovery_state() == "none")
+                                                 : cluster.views.recovery_state() == "none")
         facts.saved_slots = SavedSlots::encode(cluster.topology(), facts.created);
     }
     return facts;

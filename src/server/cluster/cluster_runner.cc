@@ -212,7 +212,7 @@ void ClusterRunner::tick() {
   const Now now = read_clocks();
   if (save_ != nullptr && save_->has_failed && now.mono >= save_->retry_at) save_in_background();
   node_->on_data(owner_.data_facts(), now);
-  node_->set_hears_key_events(owner_.hears_key_events());
+  node_->pubsub.set_hears_key_events(owner_.hears_key_events());
   node_->on_tick(now);
   carry_out_effects(false);
   bus_.tick(now.mono);
@@ -269,7 +269,7 @@ Result<void> ClusterRunner::note_state() {
 
 // Leaves at the end of the turn, with all others.
 void ClusterRunner::publish(std::string_view channel, std::string_view message, bool to_shard) {
-  node_->publish(channel, message, to_shard ? Audience::kShard : Audience::kEverybody);
+  node_->pubsub.publish(channel, message, to_shard ? Audience::kShard : Audience::kEverybody);
 }
 
 void ClusterRunner::publish_changes() {

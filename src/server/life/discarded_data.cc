@@ -87,9 +87,9 @@ OutgoingData DiscardedData::describe_own_data() const {
   const SlotBitmap migrated = node.migrator().slot_access().hidden | node.migrator().marks().leftovers;
   if (!own.is_placed_file)
     migrated.for_each([&](Slot slot) { own.keys -= parts_.keyspace.db(0).count_in_slot(slot); });
-  own.recoveries = node.recovery_points();
+  own.recoveries = node.recovery.recovery_points();
   own.is_outdated_cache = is_outdated_cache();
-  own.is_held_elsewhere = node.is_data_held_elsewhere();
+  own.is_held_elsewhere = node.recovery.is_data_held_elsewhere();
   return own;
 }
 

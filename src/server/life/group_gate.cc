@@ -38,8 +38,8 @@ ServingRole GroupGate::decide_role() const {
   if (!parts_.role.is_in_cluster()) return ServingRole::kPrimary;
   const ClusterNode& node = parts_.role.cluster().node();
   if (node.topology().self().slot_count == 0) return ServingRole::kWaiting;
-  return node.state() == ClusterState::kOk && !node.read_lease().refuses ? ServingRole::kPrimary
-                                                                         : ServingRole::kFenced;
+  return node.state() == ClusterState::kOk && !node.sync.read_lease().refuses ? ServingRole::kPrimary
+                                                                              : ServingRole::kFenced;
 }
 
 void GroupGate::update() {
@@ -71,7 +71,8 @@ bool GroupGate::is_serving_primary() const {
       parts_.gates.shuts(gate::kLoading | gate::kReadOnly))
     return false;
   // A primary that has just been replaced lets commands wait for a moment before it refuses them.
-  return !role.is_in_cluster() || role.cluster().node().sync_info().state != SyncInfo::State::kNoPrimary;
+  return !role.is_in_cluster() ||
+         role.cluster().node().views.sync_info().state != SyncInfo::State::kNoPrimary;
 }
 
 }  // namespace skein

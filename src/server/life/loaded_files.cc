@@ -144,7 +144,7 @@ bool LoadedFiles::has_spread() const {
   if (parts_.role.is_replica() || replication.replicas().count() <= replication.replicas_syncing())
     return false;
   if (!parts_.role.is_in_cluster()) return true;
-  const auto& grant = parts_.role.cluster().node().id_grant();
+  const auto& grant = parts_.role.cluster().node().recovery.id_grant();
   return grant && !grant->is_deferred;
 }
 

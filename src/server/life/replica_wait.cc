@@ -19,8 +19,8 @@ milliseconds ReplicaWait::timeout() const {
 }
 
 bool ReplicaWait::expects_replica(const ShutdownRequest& request) const {
-  return parts_.role.cluster().node().expects_replica(read_boot_clock(),
-                                                      parts_.final_save.relies_on_rdb(request));
+  return parts_.role.cluster().node().shutdown.expects_replica(read_boot_clock(),
+                                                               parts_.final_save.relies_on_rdb(request));
 }
 
 void ReplicaWait::pause_writes(bool on) { parts_.gatekeeper.pause_writes(GateCause::kShutdown, on); }
@@ -39,8 +39,9 @@ void ReplicaWait::begin() {
         "No replica is in sync. Looking for a spare or a connecting replica to hand over to, within "
         "'shutdown-timeout'. SHUTDOWN NOW ends the wait, and loses any data that is not saved.");
     parts_.replication.replicas().hurry_full_syncs(true);
-    parts_.role.cluster().node().start_spare_search(read_clocks(), parts_.final_save.relies_on_rdb(
-                                                                       parts_.stopping.ending.request()));
+    parts_.role.cluster().node().shutdown.start_spare_search(read_clocks(),
+                                                             parts_.final_save.relies_on_rdb(
+                                                                 parts_.stopping.ending.request()));
     parts_.role.cluster().carry_out_effects(false);
   }
   const std::size_t without = replicas().count_unsynced();
@@ -61,7 +62,7 @@ void ReplicaWait::update() {
   if (!ending.has_expected_replica() || parts_.stopping.is_final) return;
   const ShutdownReplicas current = replicas();
   const bool awaits = current.count_unsynced() == 0 && !current.any_can_catch_up() &&
-                      parts_.role.cluster().node().awaits_replacement(read_boot_clock());
+                      parts_.role.cluster().node().shutdown.awaits_replacement(read_boot_clock());
   if (std::exchange(awaits_replacement_, awaits) == awaits) return;
   if (parts_.final_save.relies_on_rdb(ending.request())) {
     if (awaits) parts_.final_save.save_in_advance();

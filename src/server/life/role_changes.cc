@@ -39,11 +39,11 @@ void RoleChanges::guard_against_data_loss() {
   const auto& loaded = parts_.replication.loaded_position();
   parts_.role.cluster().node().on_data(parts_.role.cluster().data_facts(), read_clocks());
   if (parts_.keyspace.total_keys() == 0 && !(loaded && VersionedId::decode(loaded->id))) {
-    parts_.role.cluster().node().hold_back_without_data(read_clocks());
+    parts_.role.cluster().node().recovery.hold_back_without_data(read_clocks());
   } else {
     // A file without an offset, such as a standalone server's dump, counts as the start of a new stream.
     const auto end = loaded.value_or(History::Former{parts_.replication.history().id, {}});
-    parts_.role.cluster().node().compare_data({end.id, end.until}, read_clocks());
+    parts_.role.cluster().node().recovery.compare_data({end.id, end.until}, read_clocks());
   }
   // A primary that need not wait for other nodes has chosen its generation. Save it before the first client
   // can write.
@@ -72,7 +72,7 @@ void RoleChanges::follow_cluster() {
 
 bool RoleChanges::follow_group_state() {
   if (!parts_.role.is_on_bus()) return false;
-  const GroupState state = parts_.role.cluster().node().group_state();
+  const GroupState state = parts_.role.cluster().node().group.group_state();
   const auto before = std::exchange(group_state_, state);
   if (before == state) return false;
   parts_.role.set_in_cluster(!is_standalone(state));
@@ -98,7 +98,7 @@ bool RoleChanges::follow_group_state() {
 
 void RoleChanges::resume_standalone_role(bool was_member) {
   PrimaryAddress primary = was_member ? PrimaryAddress{} : parts_.config->replicaof;
-  if (const auto& last = parts_.role.cluster().node().last_group_primary();
+  if (const auto& last = parts_.role.cluster().node().group.last_group_primary();
       last && !parts_.config->cluster_witness) {
     primary = {last->host, last->port};
     if (!was_member && primary != parts_.config->replicaof) {

@@ -49,7 +49,7 @@ class RoleChanges {
   // Starts or stops replication to match the cluster state. During loading, the change is deferred until
   // loading ends.
   void follow_cluster();
-  // Applies ClusterNode::group_state(), and returns true if it has changed. A cluster node calls it only
+  // Applies GroupControl::group_state(), and returns true if it has changed. A cluster node calls it only
   // once.
   bool follow_group_state();
   void on_loading_changed();

@@ -24,7 +24,8 @@ constexpr seconds kFinalSealTimeout{5};
 }  // namespace
 
 bool SealKeeper::is_in_use() const {
-  return parts_.role.is_on_bus() && parts_.role.cluster().node().uses_sync_replication() && !is_finished_;
+  return parts_.role.is_on_bus() && parts_.role.cluster().node().sync.uses_sync_replication() &&
+         !is_finished_;
 }
 
 std::string SealKeeper::path() const { return parts_.role.cluster().config_path() + ".seal"; }
@@ -39,12 +40,12 @@ JobThread& SealKeeper::thread() {
 }
 
 void SealKeeper::load() {
-  if (is_in_use()) parts_.role.cluster().node().on_seal_loaded(SealFile::read(path()));
+  if (is_in_use()) parts_.role.cluster().node().sync.on_seal_loaded(SealFile::read(path()));
 }
 
 void SealKeeper::update() {
   if (!is_in_use()) return;
-  const insync::SealMachine& machine = parts_.role.cluster().node().seal();
+  const insync::SealMachine& machine = parts_.role.cluster().node().sync.seal();
   const ReplOffset limit = machine.limit();
   run_machine();
   if (machine.limit() > limit || machine.awaits_disk()) advance_later();
@@ -53,7 +54,8 @@ void SealKeeper::update() {
 void SealKeeper::run_machine() {
   const auto fsynced =
       parts_.settings.sync_seal_writes ? parts_.append_only.fsynced_position() : std::nullopt;
-  const auto write = parts_.role.cluster().node().update_seal({data_position(), fsynced}, read_boot_clock());
+  const auto write =
+      parts_.role.cluster().node().sync.update_seal({data_position(), fsynced}, read_boot_clock());
   if (!write) return;
   const auto outcome = std::make_shared<Result<void>>();
   thread().submit([this, outcome, seal = write->seal,
@@ -62,7 +64,7 @@ void SealKeeper::run_machine() {
 }
 
 void SealKeeper::on_data_changed() {
-  if (is_in_use() && parts_.role.cluster().node().seal().limit() != insync::SealMachine::kNoLimit)
+  if (is_in_use() && parts_.role.cluster().node().sync.seal().limit() != insync::SealMachine::kNoLimit)
     advance_later();
 }
 
@@ -78,7 +80,7 @@ void SealKeeper::advance_later() {
 void SealKeeper::advance() {
   if (!is_in_use()) return;
   run_machine();
-  if (parts_.role.cluster().node().seal().awaits_disk()) parts_.append_only.fsync_position();
+  if (parts_.role.cluster().node().sync.seal().awaits_disk()) parts_.append_only.fsync_position();
   parts_.replication.acknowledge_progress();
   if (parts_.replication.follows_primary() || parts_.turn.is_held() || parts_.loading.is_loading()) return;
   // The end of an event loop iteration recomputes the commit offset and releases the replies.
@@ -88,17 +90,17 @@ void SealKeeper::advance() {
 
 void SealKeeper::on_written(const Result<void>& outcome) {
   ClusterNode& node = parts_.role.cluster().node();
-  const bool had_error = !node.seal().error().empty();
-  node.on_seal_written(outcome, read_boot_clock());
+  const bool had_error = !node.sync.seal().error().empty();
+  node.sync.on_seal_written(outcome, read_boot_clock());
   if (!outcome && !had_error) parts_.log.warning("Cannot write the seal file: " + outcome.error().message());
-  if (had_error && node.seal().error().empty()) parts_.log.notice("The seal file can be written again.");
+  if (had_error && node.sync.seal().error().empty()) parts_.log.notice("The seal file can be written again.");
   advance();
 }
 
 void SealKeeper::finish() {
   if (!is_in_use()) return;
   is_finished_ = true;
-  const auto seal = parts_.role.cluster().node().final_seal(data_position());
+  const auto seal = parts_.role.cluster().node().sync.final_seal(data_position());
   if (!seal && thread_ == nullptr) return;
   const auto promise = std::make_shared<std::promise<Result<void>>>();
   auto future = promise->get_future();

@@ -26,7 +26,7 @@ bool is_primary_up_on_bus(const ClusterNode* node) {
   if (node == nullptr || node->topology().self().primary.is_none()) return false;
   const Node& primary = node->topology().node(node->topology().self().primary);
   return !primary.is_suspected() && !primary.has_failed() &&
-         std::ranges::any_of(node->links_view(read_clocks()),
+         std::ranges::any_of(node->views.links_view(read_clocks()),
                              [&](const LinkView& link) { return link.node == primary.id && link.connected; });
 }
 
@@ -39,13 +39,13 @@ Readiness ServiceStatus::readiness() const {
   return decide_readiness(
       {.is_stopping = parts_.stopping.is_final || parts_.stopping.ending.is_under_way(),
        .is_loading = parts_.loading.shuts_gate(),
-       .has_joined = node == nullptr || (node->has_joined() && !node->is_holding_back()),
-       .lacks_settings = node != nullptr && node->is_behind_in_settings(),
+       .has_joined = node == nullptr || (node->has_joined() && !node->recovery.is_holding_back()),
+       .lacks_settings = node != nullptr && node->shared_settings.is_behind_in_settings(),
        .is_link_down = is_link_down,
        .has_data = is_link_down && replication.has_replica_data(),
        .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node),
        .awaits_membership = node != nullptr && replication.is_link_up() && !replication.has_diverged() &&
-                            node->sync_info().awaits_membership});
+                            node->views.sync_info().awaits_membership});
 }
 
 std::string_view ServiceStatus::state() const {

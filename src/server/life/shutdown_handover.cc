@@ -23,7 +23,7 @@ bool HandoverInCluster::owns_slots() const {
 
 void HandoverInCluster::fill(EndingFacts& facts, const ShutdownRequest& request) const {
   facts.is_needed_as_acceptor =
-      parts_.role.is_in_cluster() && parts_.role.cluster().node().is_needed_as_acceptor();
+      parts_.role.is_in_cluster() && parts_.role.cluster().node().shutdown.is_needed_as_acceptor();
   if (!(parts_.config->cluster_handover_on_shutdown || request.failover) || !owns_slots()) return;
   ClusterNode& node = parts_.role.cluster().node();
   const bool is_up = node.state() == ClusterState::kOk;
@@ -49,7 +49,7 @@ void HandoverInCluster::begin() {
       acknowledged.push_back({replica.ip, replica.port,
                               replica.has_data_set ? std::max(replica.offset, ReplOffset{1}) : ReplOffset{}});
     }
-    parts_.role.cluster().node().begin_handover(read_clocks(), acknowledged);
+    parts_.role.cluster().node().shutdown.begin_handover(read_clocks(), acknowledged);
     parts_.role.cluster().carry_out_effects(false);
   });
 }
@@ -88,7 +88,7 @@ void HandoverInCluster::on_handed_over() {
   if (std::exchange(parts_.stopping.handed_over, true)) return;
   handover_begun_ = false;
   takeover_request_.reset();
-  parts_.role.cluster().fall_silent(!parts_.role.cluster().node().is_needed_as_acceptor());
+  parts_.role.cluster().fall_silent(!parts_.role.cluster().node().shutdown.is_needed_as_acceptor());
   parts_.log.notice("A replica owns the slots of this node now. Continuing the shutdown.");
   parts_.gatekeeper.pause_writes(GateCause::kManualFailover, false);
   // Also end the shutdown's own write pause, which is active if the node waited for its replicas before the
@@ -105,10 +105,10 @@ void HandoverInCluster::on_not_handed_over(std::string_view why) {
 }
 
 void HandoverInCluster::abandon() {
-  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().stop_spare_search();
+  if (parts_.role.is_in_cluster()) parts_.role.cluster().node().shutdown.stop_spare_search();
   takeover_request_.reset();
   if (!std::exchange(handover_begun_, false)) return;
-  parts_.role.cluster().node().abandon_handover(read_clocks());
+  parts_.role.cluster().node().shutdown.abandon_handover(read_clocks());
   parts_.role.cluster().carry_out_effects(false);
 }
 
@@ -116,7 +116,7 @@ void HandoverInCluster::cancel() {
   abandon();
   if (!std::exchange(parts_.stopping.handed_over, false)) return;
   parts_.role.cluster().fall_silent(false);
-  parts_.role.cluster().node().abandon_handover(read_clocks());
+  parts_.role.cluster().node().shutdown.abandon_handover(read_clocks());
   parts_.role.cluster().carry_out_effects(false);
   parts_.role_changes.follow_cluster();
 }

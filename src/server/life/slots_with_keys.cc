@@ -27,7 +27,7 @@ Result<void> claim_slots_with_keys(ClusterRunner& cluster, const Keyspace& keysp
     if (owner.is_none()) {
       log.warning(fmt::format("I have keys for unassigned slot {}. Taking responsibility for it.", i));
       const std::string_view slots[] = {number};
-      done = node.add_slots(slots, now);
+      done = node.commands.add_slots(slots, now);
     } else {
       log.warning(
           fmt::format("I have keys for slot {}, but the slot is assigned to another node. Setting it to "
@@ -35,7 +35,7 @@ Result<void> claim_slots_with_keys(ClusterRunner& cluster, const Keyspace& keysp
                       i));
       const std::string id(topology.node(owner).id.view());
       const std::string_view words[] = {number, "importing", id};
-      done = node.set_slot(words, now);
+      done = node.commands.set_slot(words, now);
     }
     if (!done) log.warning(done.error().message());
     claimed = true;

@@ -39,7 +39,8 @@ void SyncFile::yield_to_empty_primary() {
 }
 
 void SyncFile::before_exit() {
-  if (!is_cache() || !is_outdated() || !parts_.role.cluster().node().has_just_replaced_stopped_primary())
+  if (!is_cache() || !is_outdated() ||
+      !parts_.role.cluster().node().shutdown.has_just_replaced_stopped_primary())
     return;
   parts_.log.notice(
       "Removing the outdated RDB file of an earlier full sync, because this node has no persistence");

@@ -69,7 +69,8 @@ void add_replication(const Services& services, DashboardJson& to) {
 
 void add_cluster_activity(const Services& services, DashboardJson& to) {
   const ClusterNode& node = *services.cluster;
-  if (const SyncInfo sync = node.sync_info(); !sync.nodes.empty()) to["in_sync"] = !sync.awaits_membership;
+  if (const SyncInfo sync = node.views.sync_info(); !sync.nodes.empty())
+    to["in_sync"] = !sync.awaits_membership;
   if (const MigrationJob* const job = node.migrator().current_job(); job != nullptr && job->is_export) {
     to["migration"] = {{"slots", describe_slots(job->slots)},
                        {"target", job->target.view()},
@@ -89,7 +90,7 @@ void add_cluster_activity(const Services& services, DashboardJson& to) {
 // Returns the nodes that do not answer on the cluster bus. A failover can replace such a node long before the
 // node timeout marks it as failed.
 std::vector<NodeId> find_silent_ids(const ClusterNode& cluster, Now now) {
-  for (Diagnosis& finding : cluster.doctor_report(now).findings) {
+  for (Diagnosis& finding : cluster.views.doctor_report(now).findings) {
     if (finding.name == "kNodesUnreachable" || finding.name == "kIsolated") return std::move(finding.nodes);
   }
   return {};
@@ -115,7 +116,7 @@ std::vector<Diagnosis> Dashboard::own_findings(Now now) const {
     return order_by_cause(std::move(converted));
   }
   if (services.cluster == nullptr) return examine(services.process.condition());
-  return diagnose(services.process.condition(), services.cluster->doctor_report(now)).findings;
+  return diagnose(services.process.condition(), services.cluster->views.doctor_report(now)).findings;
 }
 
 std::string Dashboard::own_summary() const {
@@ -157,11 +158,11 @@ std::string Dashboard::own_summary() const {
 std::string Dashboard::cluster_nodes(Now now) const {
   const ClusterNode& cluster = *parts_.services.cluster;
   const Topology& topology = cluster.topology();
-  const std::vector<Location> hosts = cluster.locations();
+  const std::vector<Location> hosts = cluster.views.locations();
   std::vector<DashboardJson> ranges(hosts.size(), DashboardJson::array());
   for (const auto& [first, last, owner] : topology.owned_ranges())
     ranges[owner.value].push_back({first.value, last.value});
-  const ShardOutages outages = cluster.shard_outages(now.mono);
+  const ShardOutages outages = cluster.views.shard_outages(now.mono);
   const std::vector<NodeId> silent = find_silent_ids(cluster, now);
   std::string list;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
@@ -188,7 +189,7 @@ std::string Dashboard::cluster_nodes(Now now) const {
         {"age_ms",
          has_summary ? std::chrono::duration_cast<milliseconds>(now.mono - peer->received_at).count() : 0},
         {"problem", peer != nullptr ? peer->problem : ""}};
-    const insync::Record* const record = node.is_voter() ? cluster.shard_record(node.id) : nullptr;
+    const insync::Record* const record = node.is_voter() ? cluster.sync.shard_record(node.id) : nullptr;
     if (record != nullptr && record->claim) {
       for (const NodeId& acceptor : record->acceptors) row["acceptors"].push_back(acceptor.view());
     }

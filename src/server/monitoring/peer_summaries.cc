@@ -49,7 +49,8 @@ void PeerSummaries::refresh(const ClusterNode& node, MonoTime now) {
   topology.for_each_node([&](NodeIndex index, const Node& other) {
     // Skip nodes that have not answered on the cluster bus, because the request would send them the
     // masterauth password.
-    if (index == kSelf || other.in_handshake() || node.is_hearsay(index) || !other.address.is_known()) return;
+    if (index == kSelf || other.in_handshake() || node.views.is_hearsay(index) || !other.address.is_known())
+      return;
     Peer& peer = peers_[other.id];
     const nanoseconds waited = peer.asked_at ? now - *peer.asked_at : nanoseconds::max();
     if (!peer.is_waiting && !other.has_failed() && waited >= interval_for(topology.node_count()))

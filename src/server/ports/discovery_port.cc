@@ -40,9 +40,8 @@ class DiscoveryPort::Responder final : public DiscoveryActions {
 
   // Renews the listing and publishes the differences, so that replies never run ahead of events.
   void refresh(MonoTime now) {
-    const GroupView view = role_.cluster().node().group_view({.uses_tls = node_.settings.tls_replication,
-                                                              .uses_ipv6 = uses_ipv6_},
-                                                             now);
+    const GroupView view = role_.cluster().node().group.group_view(
+        {.uses_tls = node_.settings.tls_replication, .uses_ipv6 = uses_ipv6_}, now);
     sentinel::GroupListing next(node_.settings.group_name, view);
     if (listing_) {
       for (const sentinel::Event& event : next.events_since(*listing_))
@@ -67,7 +66,7 @@ class DiscoveryPort::Responder final : public DiscoveryActions {
       return Error("NOPERM SENTINEL FAILOVER needs a login as a user with +cluster|failover");
     }
     // The effects are carried out at the end of this event loop iteration.
-    return role_.cluster().node().request_group_failover(facts_.now);
+    return role_.cluster().node().group.request_group_failover(facts_.now);
   }
 
  private:
@@ -119,7 +118,7 @@ void DiscoveryPort::update_state() {
   const DiscoveryState state = settings.group_discovery_port == 0 ? kOff
                                : !parts_.role.is_in_cluster()
                                    ? kNoGroup
-                                   : parts_.role.cluster().node().discovery_state();
+                                   : parts_.role.cluster().node().group.discovery_state();
   const DiscoveryState before = std::exchange(parts_.facts.discovery, state);
   const bool tls_has_changed = std::exchange(uses_tls_, settings.tls_replication) != settings.tls_replication;
   if (before == kOpen && (state != kOpen || tls_has_changed))

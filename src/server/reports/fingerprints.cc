@@ -107,13 +107,14 @@ void Fingerprints::update() {
   }
   ClusterNode& node = runner_->node();
   // A rejected login says nothing about a node once this node's own passwords have changed.
-  if (node.fingerprint(node.id()).announced.passwords != own_.passwords) {
+  if (node.shared_settings.fingerprint(node.id()).announced.passwords != own_.passwords) {
     node.topology().for_each_node([&](NodeIndex, const Node& peer) {
-      if (node.fingerprint(peer.id).plain_passwords == kRejectedLogin) node.set_plain_passwords(peer.id, 0);
+      if (node.shared_settings.fingerprint(peer.id).plain_passwords == kRejectedLogin)
+        node.shared_settings.set_plain_passwords(peer.id, 0);
     });
   }
-  node.set_fingerprint(own_, now);
-  node.set_plain_passwords(node.id(), fingerprint_of(passwords_));
+  node.shared_settings.set_fingerprint(own_, now);
+  node.shared_settings.set_plain_passwords(node.id(), fingerprint_of(passwords_));
   // Many users that change all the time must not keep the main thread busy.
   next_update_ = now + std::min<nanoseconds>(50 * (read_boot_clock() - now), seconds{5});
 }
@@ -151,9 +152,9 @@ bool Fingerprints::fetch_passwords() {
   std::erase_if(failed_at_, [&](const auto& entry) { return now - entry.second >= kPasswordFetchBackoff; });
   const ClusterNode& node = runner_->node();
   node.topology().for_each_node([&](NodeIndex index, const Node& peer) {
-    const KnownFingerprint& known = node.fingerprint(peer.id);
+    const KnownFingerprint& known = node.shared_settings.fingerprint(peer.id);
     if (index == kSelf || known.plain_passwords != 0 || known.announced.users != own_.users) return;
-    if (node.is_hearsay(index) || peer.has_failed() || peer.is_suspected() || !peer.address.is_known())
+    if (node.views.is_hearsay(index) || peer.has_failed() || peer.is_suspected() || !peer.address.is_known())
       return;
     if (failed_at_.contains(peer.id) || requests_.size() == kMaxPasswordFetches) return;
     const auto finish = std::bind_front(&Fingerprints::on_reply, this, peer.id, known.announced.passwords);
@@ -177,8 +178,8 @@ void Fingerprints::on_reply(const NodeId& id, Fingerprint::Hash announced, const
   const auto hash =
       is_rejected ? kRejectedLogin : static_cast<Fingerprint::Hash>(parse_uint64(reply.text).value_or(0));
   if (hash == 0) failed_at_[id] = now;
-  if (runner_->node().fingerprint(id).announced.passwords == announced)
-    runner_->node().set_plain_passwords(id, hash);
+  if (runner_->node().shared_settings.fingerprint(id).announced.passwords == announced)
+    runner_->node().shared_settings.set_plain_passwords(id, hash);
   requests_.erase(id);
   if (!requests_.empty()) return;
   // The waiting commands run again now, and must not start another fetch.

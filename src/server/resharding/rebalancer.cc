@@ -44,7 +44,7 @@ Reply failure_reply(std::string text) {
 void add_drift_warnings(const ClusterNode& node, RebalancePlan& plan) {
   std::set<NodeId> warned;
   const auto check = [&](const NodeId& target, const NodeId& source) {
-    std::string warning = node.describe_drift(target, source);
+    std::string warning = node.shared_settings.describe_drift(target, source);
     if (!warning.empty() && warned.insert(target).second) plan.warnings.push_back(std::move(warning));
   };
   for (const RebalancePlan::Move& move : plan.moves) {
@@ -76,15 +76,16 @@ bool Rebalancer::has_moved(const RebalancePlan::Move& move) const {
 Result<std::string> Rebalancer::start(const RebalanceRequest& request, Session& client) {
   if (is_active() && !request.is_dry_run)
     return Error("ERR This node is already rebalancing or draining. See CLUSTER REBALANCE STATUS");
-  if (request.is_drain && !request.is_forced && node().may_owe_replica()) {
+  if (request.is_drain && !request.is_forced && node().views.may_owe_replica()) {
     return Error(
         "ERR Replicas are being exchanged, and another shard needs one of this shard's replicas. Retry when that has ended, or use FORCE");
   }
   const Topology& topology = node().topology();
-  auto plan = request.is_drain ? plan_drain(topology, request.is_forced, node().quorum_info().uses_nodes)
-                               : plan_rebalance(topology, request.excluded,
-                                                static_cast<std::size_t>(parts_.settings.cluster_replicas),
-                                                node().locations());
+  auto plan = request.is_drain
+                  ? plan_drain(topology, request.is_forced, node().views.quorum_info().uses_nodes)
+                  : plan_rebalance(topology, request.excluded,
+                                   static_cast<std::size_t>(parts_.settings.cluster_replicas),
+                                   node().views.locations());
   if (!plan) return plan.error();
   add_drift_warnings(node(), *plan);
   const std::string text = plan->describe(topology);
@@ -157,7 +158,7 @@ void Rebalancer::pair_next() {
   message_ = fmt::format("Making {} a replica of {}", name_of(replica), name_of(primary));
   const MonoTime deadline = read_boot_clock() + kPairingTimeout;
   if (replica == node().id()) {
-    const auto done = node().replicate(primary.view(), read_clocks());
+    const auto done = node().commands.replicate(primary.view(), read_clocks());
     parts_.role.cluster().carry_out_command();
     return done ? await_pairing(deadline)
                 : finish(State::kFailed, message_ + " failed: " + done.error().message());

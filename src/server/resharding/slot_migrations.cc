@@ -10,7 +10,7 @@ namespace skein {
 SlotMigrator& SlotMigrations::migrator() const { return parts_.role.cluster().node().migrator(); }
 
 MigrationOwnerStatus SlotMigrations::status() const {
-  return {.may_write = may_write() && parts_.role.cluster().node().id_grant().has_value(),
+  return {.may_write = may_write() && parts_.role.cluster().node().recovery.id_grant().has_value(),
           .end = parts_.replication.offset(),
           .fsynced = parts_.replication.replicas().fsynced(),
           .is_caught_up = parts_.link.exporting() != nullptr && parts_.link.exporting()->is_caught_up(),
@@ -58,7 +58,7 @@ void SlotMigrations::apply_access() {
   }
   // Keys that a migration left in another shard's slots must not be deleted while this primary is checking
   // whether it lost writes in a restart. That check compares its data with its replicas' data.
-  const bool may_delete = may_write() && !parts_.role.cluster().node().refuses_replicas();
+  const bool may_delete = may_write() && !parts_.role.cluster().node().recovery.refuses_replicas();
   parts_.leftovers.update(access, is_new, may_delete);
 }
 

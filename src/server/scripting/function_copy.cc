@@ -50,7 +50,7 @@ bool FunctionCopy::is_needed() const {
 void FunctionCopy::start_attempt() {
   client_.reset();
   const ClusterNode& node = parts_.role.cluster().node();
-  const std::vector<NodeIndex> sources = node.primaries_with_functions();
+  const std::vector<NodeIndex> sources = node.views.primaries_with_functions();
   if (!is_needed() || sources.empty()) return;
   const Node& source = node.topology().node(sources[attempts_++ % sources.size()]);
   source_ = name_node(source);

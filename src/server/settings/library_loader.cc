@@ -21,7 +21,7 @@ std::string_view LibraryLoader::find_obstacle() const {
     return "oldest-peer or an old replica does not allow functions";
   // The rule for expiry also covers pauses, and a restarted primary whose replication offset must not move.
   const ClusterNode& node = parts_.role.cluster().node();
-  const bool may_write = parts_.keyspace.context().rules.delete_expired && !node.is_holding_back() &&
+  const bool may_write = parts_.keyspace.context().rules.delete_expired && !node.recovery.is_holding_back() &&
                          (parts_.facts.gates & (gate::kDisk | gate::kLease | gate::kGroup)) == 0 &&
                          (node.state() == ClusterState::kOk || node.topology().self().slot_count == 0);
   return may_write ? "" : "this primary accepts no writes at present";

@@ -29,14 +29,14 @@ constexpr std::string_view kPeersMayHavePasswords =
 
 void OpenNodeGuard::attach(const ClusterNode& node) {
   node_ = &node;
-  has_protected_peers_ = node.compare_logins(parts_.fingerprints.last()).any_protected;
+  has_protected_peers_ = node.shared_settings.compare_logins(parts_.fingerprints.last()).any_protected;
   parts_.access.set_cluster_check(std::bind_front(&OpenNodeGuard::check, this));
 }
 
 // A standalone server that has data counts too, so that it keeps its users when a group adopts it.
 bool OpenNodeGuard::is_member() const {
   return node_->topology().assigned_slots() > 0 ||
-         (is_standalone(node_->group_state()) && parts_.keyspace.total_keys() > 0);
+         (is_standalone(node_->group.group_state()) && parts_.keyspace.total_keys() > 0);
 }
 
 bool OpenNodeGuard::is_open() const {
@@ -58,8 +58,8 @@ bool OpenNodeGuard::has_verified_login(const Session& session, const PeerLogins&
 std::string_view OpenNodeGuard::check(const Session* session, ClusterRight right) const {
   if (!parts_.settings.cluster_settings) return {};
   if (session != nullptr ? parts_.access.is_verified(*session) : !is_open()) return {};
-  const PeerLogins peers = node_->compare_logins(session != nullptr ? parts_.fingerprints.with_current_users()
-                                                                    : parts_.fingerprints.last());
+  const PeerLogins peers = node_->shared_settings.compare_logins(
+      session != nullptr ? parts_.fingerprints.with_current_users() : parts_.fingerprints.last());
   if (session != nullptr && has_verified_login(*session, peers)) return {};
   if (right == ClusterRight::kSaveUsers &&
       (parts_.access.users().unverified().empty() || (peers.same_administrators && !is_joining_)))
@@ -107,18 +107,18 @@ void OpenNodeGuard::update() {
     is_joining_ = has_protected_peers_ = false;
     if (users.unverified().empty()) return;
   }
-  const PeerLogins peers = node_->compare_logins(is_joining_ ? parts_.fingerprints.with_current_users()
-                                                             : parts_.fingerprints.last());
+  const PeerLogins peers = node_->shared_settings.compare_logins(
+      is_joining_ ? parts_.fingerprints.with_current_users() : parts_.fingerprints.last());
   const bool is_decided =
       peers.any_protected || peers.knows_all || now - *member_since_ >= settings_record::kSpreadTimeout;
   if (peers.any_protected || (peers.reaches_any && is_decided))
     has_protected_peers_ = peers.any_protected && parts_.settings.cluster_settings;
   track_exposure(now);
   // A node that can serve all keys alone is a deployment, which others join.
-  if (is_standalone(node_->group_state()) ||
+  if (is_standalone(node_->group.group_state()) ||
       (node_->topology().node_count() == 1 && node_->topology().assigned_slots() == kSlotCount))
     is_joining_ = false;
-  if (!peers.reaches_any || !is_decided || node_->is_behind_in_settings()) return;
+  if (!peers.reaches_any || !is_decided || node_->shared_settings.is_behind_in_settings()) return;
   if (std::exchange(is_joining_, false) && peers.any_protected) return revoke(peers);
   if (!peers.any_protected || (peers.same_administrators && parts_.fingerprints.has_current_users()))
     users.verify_all();

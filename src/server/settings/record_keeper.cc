@@ -30,7 +30,7 @@ Result<void> RecordKeeper::apply_file() {
 Result<void> RecordKeeper::attach(ClusterRunner& runner) {
   ClusterNode& node = runner.node();
   const bool is_alone = node.topology().node_count() == 1 && node.topology().assigned_slots() == 0;
-  auto state = load_settings_file(runner.config_path(), node.id(), node.has_settings_file(),
+  auto state = load_settings_file(runner.config_path(), node.id(), node.shared_settings.has_settings_file(),
                                   {parts_.settings.cluster_settings, is_alone});
   if (!state && parts_.settings.cluster_settings) return state.error();
   const std::string path = settings_file_of(runner.config_path());
@@ -40,16 +40,17 @@ Result<void> RecordKeeper::attach(ClusterRunner& runner) {
         "Ignoring the cluster-wide settings in {}, because {}. This node uses its own files, so a shared password or "
         "appendonly setting does not apply, and revoked passwords may work here",
         path, state ? "they belong to another node ID" : "they cannot be read and cluster-settings is no"));
-    state = settings_record::State{.node = node.id(), .has_lost_votes = node.has_settings_file()};
+    state =
+        settings_record::State{.node = node.id(), .has_lost_votes = node.shared_settings.has_settings_file()};
   } else if (state->has_lost_votes) {
     parts_.log.notice(
         "This node has lost its votes on the cluster-wide settings. It votes again once the other "
         "acceptors have completed a round");
   }
   runner_ = &runner;
-  node.settings_machine().store().on_applied(id_of(applied_));
-  node.settings_machine().store().report(ignored_, failed_);
-  node.on_settings_loaded(*state, read_clocks());
+  node.shared_settings.settings_machine().store().on_applied(id_of(applied_));
+  node.shared_settings.settings_machine().store().report(ignored_, failed_);
+  node.shared_settings.on_settings_loaded(*state, read_clocks());
   on_cluster_input();
   return {};
 }
@@ -65,8 +66,8 @@ void RecordKeeper::apply(const settings_record::RecordPtr& record, bool is_late)
 
 void RecordKeeper::on_cluster_input() {
   if (runner_ == nullptr) return;
-  settings_record::Machine& machine = runner_->node().settings_machine();
-  if (const auto state = runner_->node().take_settings_save()) start_save(*state);
+  settings_record::Machine& machine = runner_->node().shared_settings.settings_machine();
+  if (const auto state = runner_->node().shared_settings.take_settings_save()) start_save(*state);
   if (retry_save_at_ && read_boot_clock() >= *retry_save_at_) start_save(*machine.store().running_save());
   if (machine.store().needs_apply() || machine.wanted_edit() || machine.requests().has_outcomes())
     run_later();
@@ -74,7 +75,7 @@ void RecordKeeper::on_cluster_input() {
 
 void RecordKeeper::start_save(const settings_record::State& state) {
   retry_save_at_.reset();
-  const bool may_retire = !runner_->node().settings_machine().store().saved().record;
+  const bool may_retire = !runner_->node().shared_settings.settings_machine().store().saved().record;
   // A record is retired on this thread, so that the file has normally changed when CLUSTER RESET or CONFIG
   // SET replies.
   if (!state.record && state.vote == settings_record::Vote{}) {
@@ -102,7 +103,7 @@ void RecordKeeper::finish_save(const Result<void>& outcome) {
     return;
   }
   if (was_failing) parts_.log.notice("Saving the cluster-wide settings works again");
-  runner_->node().on_settings_saved(read_clocks());
+  runner_->node().shared_settings.on_settings_saved(read_clocks());
   runner_->carry_out_effects(false);
 }
 
@@ -114,7 +115,7 @@ void RecordKeeper::run_later() {
 void RecordKeeper::run_callbacks() {
   is_run_posted_ = false;
   if (parts_.turn.is_held()) return;
-  settings_record::Machine& machine = runner_->node().settings_machine();
+  settings_record::Machine& machine = runner_->node().shared_settings.settings_machine();
   settings_record::Store& store = machine.store();
   if (store.needs_apply()) {
     if (applied_ && id_of(store.to_apply()).cluster != applied_->id.cluster && on_retired_)
@@ -133,7 +134,7 @@ void RecordKeeper::run_callbacks() {
       answer(*request, document.error());
     }
   }
-  runner_->node().advance_settings(read_clocks());
+  runner_->node().shared_settings.advance_settings(read_clocks());
   runner_->carry_out_effects(false);
   for (const auto& outcome : machine.requests().take_outcomes()) answer(outcome.request, describe(outcome));
 }
@@ -143,20 +144,22 @@ void RecordKeeper::report(std::vector<std::string> ignored, std::vector<std::str
   ignored_ = std::move(ignored);
   failed_ = std::move(failed);
   if (runner_ == nullptr) return;
-  runner_->node().settings_machine().store().report(ignored_, failed_);
+  runner_->node().shared_settings.settings_machine().store().report(ignored_, failed_);
   run_later();
 }
 
 SettingsRecord::RequestId RecordKeeper::propose(Edit edit, Done done) {
   SKEIN_ASSERT(runner_ != nullptr);
-  const RequestId request = runner_->node().submit_settings(/*is_takeover=*/!edit, read_clocks());
+  const RequestId request =
+      runner_->node().shared_settings.submit_settings(/*is_takeover=*/!edit, read_clocks());
   callbacks_[request] = {std::move(edit), std::move(done)};
   run_later();
   return request;
 }
 
 void RecordKeeper::cancel(RequestId request) {
-  if (callbacks_.erase(request) > 0) runner_->node().settings_machine().requests().remove(request);
+  if (callbacks_.erase(request) > 0)
+    runner_->node().shared_settings.settings_machine().requests().remove(request);
 }
 
 void RecordKeeper::answer(RequestId request, const Result<Confirmation>& result) {
@@ -208,7 +211,7 @@ Result<SettingsRecord::Confirmation> RecordKeeper::describe(const settings_recor
 std::vector<SettingsRecord::NodeStatus> RecordKeeper::nodes() const {
   std::vector<NodeStatus> all;
   if (runner_ == nullptr) return all;
-  const settings_record::Machine& machine = runner_->node().settings_machine();
+  const settings_record::Machine& machine = runner_->node().shared_settings.settings_machine();
   const settings_record::RecordPtr record = machine.store().to_apply();
   const auto& peers = machine.peers().all();
   runner_->node().topology().for_each_node([&](NodeIndex index, const Node& node) {

@@ -181,14 +181,15 @@ void RetiredSettings::restore_own_values(SharedDocument retired) {
 
 void RetiredSettings::update() {
   if (node_ == nullptr) return;
-  settings_record::Store& store = node_->settings_machine().store();
+  settings_record::Store& store = node_->shared_settings.settings_machine().store();
   if (store.needs_apply()) return;
   // A safeguard ends for good once the node's files make it unnecessary, or an operator overrides it.
   if (keeps_default_user_ && administrator_.is_open(*parts_.access.users().default_user()))
     needed_.password = false;
   store.limit_safeguards({needed_.password, needed_.aof && parts_.config->appendonly});
-  if (former_ && node_->topology().assigned_slots() > 0 && node_->compare_logins({}).reaches_any &&
-      !node_->is_behind_in_settings())
+  if (former_ && node_->topology().assigned_slots() > 0 &&
+      node_->shared_settings.compare_logins({}).reaches_any &&
+      !node_->shared_settings.is_behind_in_settings())
     restore_own_values(*std::exchange(former_, std::nullopt));
 }
 

@@ -274,10 +274,10 @@ Result<void> SettingEffects::rewrite_config(RewriteExtent extent) {
       plan.to_write->dir != parts_.config->dir || std::find(lost.begin(), lost.end(), "dir") != lost.end();
   if (parts_.role.is_on_bus() && !moves && rewritten.refusal.empty())
     parts_.role.cluster().on_config_rewritten();
-  if (parts_.role.is_on_bus() && parts_.role.cluster().node().last_group_primary() &&
+  if (parts_.role.is_on_bus() && parts_.role.cluster().node().group.last_group_primary() &&
       std::ranges::count(lost, "replicaof") == 0) {
-    parts_.role.cluster().node().forget_last_group_primary();
-    parts_.role.cluster().node().save_config(parts_.facts.now);
+    parts_.role.cluster().node().group.forget_last_group_primary();
+    parts_.role.cluster().node().commands.save_config(parts_.facts.now);
     parts_.role.cluster().carry_out_command();
   }
   return result;

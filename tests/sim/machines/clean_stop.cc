@@ -28,12 +28,12 @@ EndingFacts CleanStop::facts() const {
     if (replica.has_data && now - replica.heard < kResponsiveFor) has_replica = true;
   }
   if (host_.is_standalone()) return status;
-  status.is_needed_as_acceptor = node.is_needed_as_acceptor();
+  status.is_needed_as_acceptor = node.shutdown.is_needed_as_acceptor();
   if (!node.topology().self().is_voter()) return status;
   const bool is_up = node.state() == ClusterState::kOk;
   status.can_hand_over = is_up && has_replica;
-  status.expects_replica =
-      (is_up || ending_.has_expected_replica()) && !has_replica && node.expects_replica(now, relies_on_rdb());
+  status.expects_replica = (is_up || ending_.has_expected_replica()) && !has_replica &&
+                           node.shutdown.expects_replica(now, relies_on_rdb());
   return status;
 }
 
@@ -70,8 +70,8 @@ void CleanStop::take_step_later(Ending::Step step) {
 
 void CleanStop::take_step(Ending::Step step) {
   host_.give_data_facts();
-  host_.node_->stop_spare_search();
-  if (std::exchange(is_handover_begun_, false)) host_.node_->abandon_handover(host_.now());
+  host_.node_->shutdown.stop_spare_search();
+  if (std::exchange(is_handover_begun_, false)) host_.node_->shutdown.abandon_handover(host_.now());
   if (step == Ending::Step::kHandOver) begin_handover();
   if (step == Ending::Step::kWait) begin_wait();
   const bool exits = step == Ending::Step::kEnd && !ending_.wait_as_acceptor(facts(), host_.now().mono);
@@ -88,7 +88,7 @@ void CleanStop::begin_handover() {
                        replica.has_data ? std::max(replica.acknowledged, ReplOffset{1}) : ReplOffset{}});
   }
   is_handover_begun_ = true;
-  host_.node_->begin_handover(host_.now(), offsets);
+  host_.node_->shutdown.begin_handover(host_.now(), offsets);
 }
 
 void CleanStop::begin_wait() {
@@ -97,7 +97,7 @@ void CleanStop::begin_wait() {
   last_offset_ = host_.data().data().offset();
   host_.data().replication().request_acks();
   host_.data().replication().hurry_full_syncs();
-  if (ending_.has_expected_replica()) host_.node_->start_spare_search(host_.now(), relies_on_rdb());
+  if (ending_.has_expected_replica()) host_.node_->shutdown.start_spare_search(host_.now(), relies_on_rdb());
 }
 
 }  // namespace skein::sim

@@ -76,7 +76,7 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
   const Topology& topology = node.topology();
   if (host_.is_standalone())
     return {is_replica() || host_.settings().is_witness ? Verdict::kRefused : Verdict::kServe, {}};
-  if (node.is_holding_back() || node.state() != ClusterState::kOk) return {Verdict::kRefused, {}};
+  if (node.recovery.is_holding_back() || node.state() != ClusterState::kOk) return {Verdict::kRefused, {}};
   const NodeIndex owner = topology.owner(request.slot);
   if (owner.is_none() || host_.is_loading()) return {Verdict::kRefused, {}};
   if (const SlotAccess& access = node.migrator().slot_access(); access.blocked.has(request.slot))
@@ -98,7 +98,7 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
 
 void DataNode::write(WriteRequest request) {
   auto [verdict, target] = judge(request);
-  if (verdict == Verdict::kServe && host_.node().read_lease().end != MonoTime::max()) {
+  if (verdict == Verdict::kServe && host_.node().sync.read_lease().end != MonoTime::max()) {
     if (!request.arrived) request.arrived = host_.now().mono;
     if (const ReadVerdict lease = host_.admit_command(*request.arrived); lease != ReadVerdict::kRun)
       verdict = lease == ReadVerdict::kWait ? Verdict::kWait : Verdict::kRefused;
@@ -169,7 +169,7 @@ void DataNode::release(Commit commit, ReplOffset committed) {
 }
 
 void DataNode::update_commit() {
-  if (!host_.node().uses_sync_replication()) return;
+  if (!host_.node().sync.uses_sync_replication()) return;
   is_in_sync() && !replication_->source()->token.empty() ? replication_->acknowledge_progress()
                                                          : host_.seal().update();
   acks_.clear();
@@ -181,7 +181,7 @@ void DataNode::update_commit() {
   const auto end = is_replica() ? std::nullopt : std::optional(is_loading() ? ReplOffset{} : data_.offset());
   const CommitState next = host_.commit(acks_, end);
   if (next.offset && next.offset != commit_->state().offset)
-    host_.seal().on_acknowledged(host_.node().sync_identity().incarnation, *next.offset);
+    host_.seal().on_acknowledged(host_.node().sync.sync_identity().incarnation, *next.offset);
   commit_->apply(next, !end, false);
   commit_->settle(host_.node(), host_.now().mono, false, false);
 }
@@ -237,7 +237,7 @@ void DataNode::empty() {
 
 void DataNode::note_own_data() {
   const ClusterNode& node = host_.node();
-  if (!is_replica() && node.topology().self().is_voter() && !node.is_holding_back() && may_write()) {
+  if (!is_replica() && node.topology().self().is_voter() && !node.recovery.is_holding_back() && may_write()) {
     witness_.on_holds_own(host_);
   }
 }
@@ -307,7 +307,8 @@ void DataNode::packet(const Arrival& arrival) {
 void DataNode::migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done) {
   const Topology& topology = host_.node().topology();
   const KeyValue value = data_.value(slot, key);
-  const bool may_leave = topology.self().is_primary() && !host_.node().is_holding_back() && may_write();
+  const bool may_leave =
+      topology.self().is_primary() && !host_.node().recovery.is_holding_back() && may_write();
   if (value == 0 || !may_leave || is_in_flight(slot, key)) return done(false);
   const LinkId link = LinkId::outbound(++last_link_);
   flights_.push_back({slot, key, value, link, host_.now().mono + kMigrateTimeout, std::move(done)});
@@ -332,7 +333,7 @@ bool DataNode::may_take_key(Slot slot) const {
   const Topology& topology = node.topology();
   const bool expects_it = topology.owner(slot) == kSelf || !topology.importing_from(slot).is_none();
   return expects_it && topology.self().is_primary() && node.state() == ClusterState::kOk &&
-         !node.is_holding_back() && may_write();
+         !node.recovery.is_holding_back() && may_write();
 }
 
 // REPLACE: a key that was sent before, and whose answer was lost, is sent again.

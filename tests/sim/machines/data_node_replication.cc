@@ -83,7 +83,7 @@ void DataNode::run_standalone(bool as_primary) {
 }
 
 void DataNode::follow_id_grant() {
-  if (is_in_cluster()) replication_->follow_id_grant(host_.node().id_grant());
+  if (is_in_cluster()) replication_->follow_id_grant(host_.node().recovery.id_grant());
 }
 
 MonoTime DataNode::now() const { return host_.now().mono; }
@@ -121,16 +121,16 @@ SyncSourceStatus DataNode::sync_source_status(const SyncToken& token) const {
   const ClusterNode& node = host_.node();
   const Node& self = node.topology().self();
   return {.id = node.id(),
-          .rejects_token = !token.empty() && !node.accepts_replica(token),
-          .restoring_primary = node.gives_data_to_primary() && !self.primary.is_none()
+          .rejects_token = !token.empty() && !node.sync.accepts_replica(token),
+          .restoring_primary = node.recovery.gives_data_to_primary() && !self.primary.is_none()
                                    ? node.topology().node(self.primary).id
                                    : NodeId{},
           .has_no_data_role = is_group && !self.is_replica() && !self.is_voter(),
-          .may_be_outdated = node.refuses_replicas()};
+          .may_be_outdated = node.recovery.refuses_replicas()};
 }
 
 SyncMetadata DataNode::sync_metadata() const {
-  return {is_in_cluster() ? host_.node().recovery_points().text() : "", migration_.own_marks()};
+  return {is_in_cluster() ? host_.node().recovery.recovery_points().text() : "", migration_.own_marks()};
 }
 
 void DataNode::on_sync_request(const ReplicationId& id, ReplOffset offset) {
@@ -152,12 +152,13 @@ void DataNode::on_acknowledged() {
 }
 
 NodeId DataNode::wanted_node(const ReplicationNode::Source& source) const {
-  return is_in_cluster() ? source.id : host_.node().adopted_primary();
+  return is_in_cluster() ? source.id : host_.node().group.adopted_primary();
 }
 
 ReplOffset DataNode::safe_offset(const SyncToken& token) {
   host_.seal().update();
-  const ReplOffset offset = std::min(data_.offset(), host_.node().seal().limit(token.replica, stamp().id));
+  const ReplOffset offset =
+      std::min(data_.offset(), host_.node().sync.seal().limit(token.replica, stamp().id));
   host_.seal().on_acknowledged(token.replica, offset);
   return offset;
 }
@@ -168,8 +169,8 @@ void DataNode::before_flush(const SyncPayload& incoming) {
   witness_.on_full_copy(host_, replication_->source()->id, data_, incoming.data.contents());
   OutgoingData outgoing = replication_->outgoing_data();
   if (is_in_cluster()) {
-    outgoing.recoveries = host_.node().recovery_points();
-    outgoing.is_held_elsewhere = host_.node().is_data_held_elsewhere();
+    outgoing.recoveries = host_.node().recovery.recovery_points();
+    outgoing.is_held_elsewhere = host_.node().recovery.is_data_held_elsewhere();
     for (const auto& [slot, keys] : data_.slots()) {
       if (host_.migrator().slot_access().hidden.has(slot)) outgoing.keys -= keys.size();
     }

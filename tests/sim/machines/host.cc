@@ -132,9 +132,9 @@ void Host::report_loaded_data() {
   give_data_facts();
   const DataStamp loaded = data_.stamp();
   if (data_.total_keys() == 0 && !VersionedId::decode(loaded.id)) {
-    node_->hold_back_without_data(now());
+    node_->recovery.hold_back_without_data(now());
   } else if (node_->topology().self().is_primary()) {
-    node_->compare_data({loaded.id, loaded.offset}, now());
+    node_->recovery.compare_data({loaded.id, loaded.offset}, now());
   }
 }
 
@@ -164,7 +164,7 @@ void Host::lose_power() {
   if (!is_up()) return;
   note("loses power");
   // The fsyncs of `appendfsync always` are simulated only while there is a seal. Otherwise they take no time.
-  if (seal_.is_fsync_always() && !node_->seal().may_be_on_disk()) files_.on_killed(data_.data());
+  if (seal_.is_fsync_always() && !node_->sync.seal().may_be_on_disk()) files_.on_killed(data_.data());
   world_.network.power_fails(machine_);
   disk_.lose_power(random_);
   forget_process();
@@ -220,7 +220,7 @@ void Host::set_clock_rate(double rate) {
 }
 
 ReadVerdict Host::admit_command(MonoTime arrived) {
-  const ReadVerdict verdict = node_->admit_command(arrived, now());
+  const ReadVerdict verdict = node_->sync.admit_command(arrived, now());
   // Only a command that waits has effects, such as the pings that ask for a lease.
   if (verdict != ReadVerdict::kRun) {
     for (const auto& effect : node_->take_effects())
@@ -243,7 +243,7 @@ void Host::give_data_facts() { node_->on_data(data_.facts(), now()); }
 
 void Host::on_sync_request(const DataPosition& position) {
   give_data_facts();
-  node_->on_sync_request(position, now());
+  node_->recovery.on_sync_request(position, now());
   settle();
 }
 
@@ -268,8 +268,8 @@ template <typename Command>
 bool Host::assign_slots(bool bumps_epoch, Command&& command) {
   if (!is_running()) return false;
   const bool holds_lease = now().mono < node_->write_lease_end();
-  if (!node_->may_assign_slots(holds_lease, now().mono)) return false;
-  if (bumps_epoch && !node_->prepare_epoch_bump()) return false;
+  if (!node_->commands.may_assign_slots(holds_lease, now().mono)) return false;
+  if (bumps_epoch && !node_->commands.prepare_epoch_bump()) return false;
   const Epoch before = node_->topology().self().config_epoch;
   if (!operate(std::forward<Command>(command))) return false;
   if (!holds_lease && node_->topology().self().config_epoch > before)
@@ -282,7 +282,8 @@ bool Host::set_slot(Slot slot, std::string_view action, const NodeId& other) {
   std::vector<std::string_view> args{number, action};
   if (!other.is_none()) args.push_back(other.view());
   const bool takes_slot = action == "node" && other == node_id();
-  if (!assign_slots(takes_slot, [&](ClusterNode& node, Now now) { return node.set_slot(args, now); }))
+  if (!assign_slots(takes_slot,
+                    [&](ClusterNode& node, Now now) { return node.commands.set_slot(args, now); }))
     return false;
   world_.data_witness.on_operated(slot);
   world_.data_witness.writes().on_set_slot(*this, slot, action);
@@ -290,7 +291,7 @@ bool Host::set_slot(Slot slot, std::string_view action, const NodeId& other) {
 }
 
 bool Host::bump_epoch() {
-  return assign_slots(true, [](ClusterNode& node, Now now) { return node.bump_epoch(now); });
+  return assign_slots(true, [](ClusterNode& node, Now now) { return node.commands.bump_epoch(now); });
 }
 
 bool Host::fail_over(std::string_view option) {
@@ -298,7 +299,8 @@ bool Host::fail_over(std::string_view option) {
   is_in_takeover_ = option == "takeover";
   const bool is_accepted = operate([&](ClusterNode& node, Now now) {
     if (is_in_takeover_) world_.data_witness.on_ordered(*this);
-    auto result = node.failover(option.empty() ? ClusterNode::Args{} : ClusterNode::Args{args}, now);
+    auto result =
+        node.commands.failover(option.empty() ? OperatorCommands::Args{} : OperatorCommands::Args{args}, now);
     if (SyncRules* rules = world_.data_witness.sync_rules(); result && is_in_takeover_ && rules != nullptr)
       rules->on_takeover(*this);
     if (result) force_expires_ = option == "force" ? now.mono + kForcedFor : MonoTime{};
@@ -433,7 +435,7 @@ void Host::receive(const Arrival& arrival) {
   if (!arrival.link.is_inbound() && !targets_.contains(arrival.link)) return;
   world_.witness.before_packet(*this, arrival);
   give_data_facts();
-  if (node_->is_holding_back())
+  if (node_->recovery.is_holding_back())
     world_.data_witness.on_heard_holding_back(*this, PacketView{*arrival.bytes}.sender_id());
   const bool is_signed = settings_store_ && settings_store_->is_bus_signed;
   node_->on_packet({arrival.link, arrival.remote_ip, arrival.local_ip, is_signed}, *arrival.bytes, now());

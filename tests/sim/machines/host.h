@@ -109,7 +109,7 @@ class Host final : public Peer {
   // Returns null unless the process is shutting down.
   [[nodiscard]] CleanStop* clean_stop() { return stop_ ? &*stop_ : nullptr; }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end) {
-    return node_->commit(links, end, now().mono);
+    return node_->sync.commit(links, end, now().mono);
   }
   void pause();
   void resume();
@@ -140,7 +140,7 @@ class Host final : public Peer {
   // All of it, in a file that is on the disk before the old data goes.
   void save_full_sync(const Dataset& data) { files_.on_full_sync(data); }
   void follow_recovery_points(std::string_view text) {
-    node_->follow_recovery_points(RecoveryPoints::parse(text));
+    node_->recovery.follow_recovery_points(RecoveryPoints::parse(text));
   }
   // Processes an input to the SlotMigrator, if the run has migrations.
   void settle_migration();

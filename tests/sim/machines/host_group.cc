@@ -11,17 +11,17 @@ namespace skein::sim {
 void Host::follow_source(const std::optional<ReplicateFrom>& source) {
   bus_source_ = source;
   if (stop_ && stop_->ignores_role_changes()) return;
-  if (!is_standalone() && !skein::is_standalone(node_->group_state()))
+  if (!is_standalone() && !skein::is_standalone(node_->group.group_state()))
     source ? data_.replicate_from(*source) : data_.stop_replicating();
 }
 
 void Host::follow_group_state() {
   const bool was_standalone = is_standalone();
-  const GroupState before = std::exchange(group_state_, node_->group_state());
+  const GroupState before = std::exchange(group_state_, node_->group.group_state());
   if (was_standalone == is_standalone()) return;
   note(is_standalone() ? "is a standalone server" : "follows its group");
   if (!is_standalone()) return follow_source(bus_source_);
-  const auto& last = node_->last_group_primary();
+  const auto& last = node_->group.last_group_primary();
   take_standalone_role(last ? last->host : before == GroupState::kMember ? "" : replicaof_);
 }
 
@@ -32,7 +32,7 @@ void Host::take_standalone_role(const std::string& primary_ip) {
 }
 
 bool Host::replica_of(const std::string& ip) {
-  if (!is_running() || node_->group_state() != GroupState::kPlain) return false;
+  if (!is_running() || node_->group.group_state() != GroupState::kPlain) return false;
   note("gets REPLICAOF " + (ip.empty() ? "NO ONE" : ip));
   if (ip.empty() && !replicaof_.empty()) world_.data_witness.last_copies().on_promoted(*this);
   if (ip != replicaof_) take_standalone_role(ip);
@@ -42,7 +42,7 @@ bool Host::replica_of(const std::string& ip) {
 
 void Host::rewrite_config() {
   replicaof_line_ = is_standalone() ? replicaof_ : "";
-  node_->forget_last_group_primary();
+  node_->group.forget_last_group_primary();
 }
 
 // A node takes a new ID when its group is dissolved.

@@ -22,7 +22,8 @@ void MigrationLink::reset() {
 }
 
 bool MigrationLink::may_write() const {
-  return !data_.is_replica() && !data_.is_loading() && host_.node().id_grant() && !data_.pauses_writes();
+  return !data_.is_replica() && !data_.is_loading() && host_.node().recovery.id_grant() &&
+         !data_.pauses_writes();
 }
 
 void MigrationLink::advance() {
@@ -82,7 +83,7 @@ void MigrationLink::tick() {
     host_.migrator().on_link_failed("the link timed out", host_.now());
     opened_at_ = host_.now().mono;
   }
-  if (!may_write() || pauses_writes_ || host_.node().refuses_replicas()) return;
+  if (!may_write() || pauses_writes_ || host_.node().recovery.refuses_replicas()) return;
   const SlotAccess& access = host_.migrator().slot_access();
   for (const auto& [slot, keys] : data_.data().slots()) {
     if (access.to_delete.has(slot)) return data_.erase(slot, keys.begin()->first);

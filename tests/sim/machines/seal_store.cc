@@ -21,7 +21,7 @@ void SealStore::on_start() {
   proven_.reset();
   if (is_downgraded_) return;
   const auto loaded = insync::parse_seal_file(host_.disk_.read(kSealFileName).value_or(""));
-  host_.node_->on_seal_loaded(loaded);
+  host_.node_->sync.on_seal_loaded(loaded);
   const std::optional<insync::Seal> seal = loaded ? *loaded : std::nullopt;
   if (seal && insync::version_to_seal(host_.data().stamp()) >= seal->version) proven_ = seal->incarnation;
 }
@@ -37,8 +37,8 @@ void SealStore::update() {
   ClusterNode& node = *host_.node_;
   insync::SealStatus status{host_.data().stamp(), std::nullopt};
   if (is_fsync_always_ && !is_downgraded_) status.fsynced = stamp_of_file(host_.files_.fsynced());
-  const auto next = node.update_seal(status, host_.now().mono);
-  if (node.seal().awaits_disk() && !host_.data().data().is_at_position_of(host_.files_.fsynced()) &&
+  const auto next = node.sync.update_seal(status, host_.now().mono);
+  if (node.sync.seal().awaits_disk() && !host_.data().data().is_at_position_of(host_.files_.fsynced()) &&
       !std::exchange(is_fsyncing_data_, true)) {
     after_disk_wait([this] {
       is_fsyncing_data_ = false;
@@ -70,14 +70,14 @@ void SealStore::fsync() {
 }
 
 void SealStore::finish(const Result<void>& outcome) {
-  host_.node_->on_seal_written(outcome, host_.now().mono);
+  host_.node_->sync.on_seal_written(outcome, host_.now().mono);
   host_.data().look_again();
   host_.data_has_come();
   host_.settle_migration();
 }
 
 void SealStore::on_clean_stop() {
-  const auto seal = host_.node().final_seal(host_.data().stamp());
+  const auto seal = host_.node().sync.final_seal(host_.data().stamp());
   if (!seal || is_downgraded_ || fault_ != Fault::kNone) return;
   write(seal);
   fsync();

@@ -7,18 +7,20 @@
 
 namespace skein::sim {
 
-settings_record::Machine& SettingsStore::machine() const { return host_.node_->settings_machine(); }
+settings_record::Machine& SettingsStore::machine() const {
+  return host_.node_->shared_settings.settings_machine();
+}
 
 void SettingsStore::on_start() {
   changes_.clear();
   const Topology& topology = host_.node_->topology();
   const auto state =
-      settings_record::decide_start(file, host_.node_id(), host_.node_->has_settings_file(),
+      settings_record::decide_start(file, host_.node_id(), host_.node_->shared_settings.has_settings_file(),
                                     {host_.settings().shares_settings,
                                      topology.node_count() == 1 && topology.assigned_slots() == 0});
   if (!state)
     return host_.journal_().violation(host_.name() + " refuses to start: " + state.error().message());
-  host_.node_->on_settings_loaded(*state, host_.now());
+  host_.node_->shared_settings.on_settings_loaded(*state, host_.now());
   applied.clear();
   if (!state->record) rules_.on_applied(host_, nullptr);
 }
@@ -26,14 +28,14 @@ void SettingsStore::on_start() {
 int SettingsStore::submit(bool is_takeover) {
   const int change = rules_.add_change(is_takeover);
   host_.note(fmt::format("gets {} {}", is_takeover ? "takeover" : "change", change));
-  changes_[host_.node_->submit_settings(is_takeover, host_.now())] = change;
-  host_.node_->advance_settings(host_.now());
+  changes_[host_.node_->shared_settings.submit_settings(is_takeover, host_.now())] = change;
+  host_.node_->shared_settings.advance_settings(host_.now());
   host_.settle();
   return change;
 }
 
 bool SettingsStore::advance() {
-  if (const auto state = host_.node_->take_settings_save()) save(*state);
+  if (const auto state = host_.node_->shared_settings.take_settings_save()) save(*state);
   for (const auto& outcome : machine().requests().take_outcomes())
     rules_.on_outcome(host_, changes_.at(outcome.request), outcome);
   settings_record::Store& store = machine().store();
@@ -48,7 +50,7 @@ bool SettingsStore::advance() {
   } else {
     return false;
   }
-  host_.node_->advance_settings(host_.now());
+  host_.node_->shared_settings.advance_settings(host_.now());
   return true;
 }
 
@@ -68,7 +70,7 @@ void SettingsStore::save(const settings_record::State& state) {
     file = state.is_empty() ? std::nullopt : std::optional(encode_file(state));
     rules_.on_saved(host_, state);
     after_disk_wait([this] {
-      host_.node_->on_settings_saved(host_.now());
+      host_.node_->shared_settings.on_settings_saved(host_.now());
       host_.settle();
     });
   });

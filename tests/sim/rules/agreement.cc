@@ -156,7 +156,7 @@ void IsolationWatch::look(const Hosts& hosts, const Network& network, WorldTime 
     const auto limit = 5 * viewer->settings().node_timeout / 2 + seconds{2};
     if (now - serving_since <= limit) continue;
     const Topology& topology = viewer->node().topology();
-    const QuorumInfo quorum = viewer->node().quorum_info();
+    const QuorumInfo quorum = viewer->node().views.quorum_info();
     std::size_t voters = 0;
     for (const auto& host : hosts) {
       if (now - last[host->id().value] > limit) continue;

@@ -43,7 +43,7 @@ AvailabilityRule::AvailabilityRule(Sim& sim, const Cluster& cluster)
 }
 
 void AvailabilityRule::on_complete_files(const Host& host) {
-  complete_files_[&host].insert(host.node().sync_identity().incarnation);
+  complete_files_[&host].insert(host.node().sync.sync_identity().incarnation);
 }
 
 void AvailabilityRule::observe() {
@@ -59,7 +59,7 @@ void AvailabilityRule::observe() {
         last = {};
         continue;
       }
-      Replicating next{primary.node().sync_identity(), host->node().sync_identity(),
+      Replicating next{primary.node().sync.sync_identity(), host->node().sync.sync_identity(),
                        primary.data().data().offset()};
       if (next.primary == last.primary && next.replica == last.replica &&
           host->data().data().offset() >= last.primary_offset)
@@ -172,7 +172,7 @@ Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
 const insync::Record* AvailabilityRule::newest_record(Shard shard) const {
   const insync::Record* record = nullptr;
   for (const Host* host : nodes(shard)) {
-    const insync::Record* known = is_present(*host) ? host->node().shard_record() : nullptr;
+    const insync::Record* known = is_present(*host) ? host->node().sync.shard_record() : nullptr;
     if (known != nullptr && (record == nullptr || record->id < known->id)) record = known;
   }
   return record;
@@ -182,7 +182,7 @@ std::optional<insync::RecordId> AvailabilityRule::vacant_record(Shard shard) con
   const insync::Record* record = newest_record(shard);
   if (record == nullptr) return std::nullopt;
   const Host& primary = *sim_.data().hosts().at(record->primary().node);
-  return is_present(primary) && primary.node().sync_identity() == record->primary()
+  return is_present(primary) && primary.node().sync.sync_identity() == record->primary()
              ? std::nullopt
              : std::optional(record->id);
 }
@@ -197,7 +197,7 @@ Exemption AvailabilityRule::explain_by_record(Shard shard) const {
     const Host& host = *sim_.data().hosts().at(member.node);
     if (!is_present(host)) continue;
     ++present;
-    if (host.node().sync_identity() == member) ++intact;
+    if (host.node().sync.sync_identity() == member) ++intact;
     const auto files = complete_files_.find(&host);
     if (files != complete_files_.end() && files->second.contains(member.incarnation))
       has_complete_files = true;
@@ -230,8 +230,8 @@ Exemption AvailabilityRule::explain_by_load(Shard shard) const {
 bool AvailabilityRule::had_time_to_join(const Host& replica, const insync::Record& record) const {
   const auto last = replicating_.find(&replica);
   return record.members.size() == 1 && is_present(replica) && last != replicating_.end() &&
-         last->second.primary == record.primary() && last->second.replica == replica.node().sync_identity() &&
-         last->second.duration >= kTimeToJoin;
+         last->second.primary == record.primary() &&
+         last->second.replica == replica.node().sync.sync_identity() && last->second.duration >= kTimeToJoin;
 }
 
 // The long wait for an absent node applies if no present node has data. With asynchronous replication it also

@@ -24,11 +24,11 @@ void ClaimRules::after_step(const Host& host) {
   const Seen before = std::exchange(seen, {host.starts(),
                                            topology.revision(),
                                            {topology.self().config_epoch, topology.slots_of(kSelf)}});
-  const insync::Record* record = host.node().shard_record();
+  const insync::Record* record = host.node().sync.shard_record();
   if (before.starts != seen.starts || before.claim == seen.claim || !topology.self().is_voter() ||
       record == nullptr || !record->claim)
     return;
-  const bool leads = record->primary() == host.node().sync_identity();
+  const bool leads = record->primary() == host.node().sync.sync_identity();
   if (seen.claim.epoch != before.claim.epoch && (!leads || seen.claim.epoch != record->claim->epoch))
     journal_.violation(host.name() + " takes a config epoch without a record");
   if (!(seen.claim.slots - before.claim.slots - (leads ? record->claim->slots : SlotBitmap{})).empty())

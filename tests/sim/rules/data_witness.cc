@@ -112,7 +112,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place))
       broken(host, "takes a place and has no data for it");
     // SyncRules checks the data of a primary that a shard record has chosen.
-    const bool is_chosen = host.node().shard_record(host.node_id()) != nullptr;
+    const bool is_chosen = host.node().sync.shard_record(host.node_id()) != nullptr;
     if (!is_chosen && (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) &&
         !is_offered && (holds == data_of_.end() || holds->second != place) &&
         (kind != PromotionKind::kElected || !promotions_->needs_no_sync(host))) {
@@ -152,7 +152,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
 
 void DataWitness::on_full_copy_served(const Host& host) {
   journal_.count(EventKind::kFullCopy);
-  if (host.node().is_holding_back()) broken(host, "serves a replica while it holds back");
+  if (host.node().recovery.is_holding_back()) broken(host, "serves a replica while it holds back");
 }
 
 void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,

@@ -35,7 +35,7 @@ void PromotionRules::on_started(const Host& host) {
 void PromotionRules::on_synced(const Host& replica, const Host& source) {
   State& state = states_[&replica];
   // A restarted node that still refuses syncs has sent this one from its earlier process.
-  const bool is_from_earlier_process = source.is_up() && source.node().refuses_replicas();
+  const bool is_from_earlier_process = source.is_up() && source.node().recovery.refuses_replicas();
   state.source = {&source, source.starts() - (is_from_earlier_process ? 1 : 0)};
   state.is_current = true;
   state.current_at = queue_.now();

@@ -33,7 +33,8 @@ void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVe
   if (!id || id->shard_hash != hash_shard_id(chooser.node().shard_id()) || data.total_keys() == 0) return;
   // Pings after the last write do not make a dataset newer.
   const std::optional written = DataVersion{id->generation, data.stamp().last_write};
-  if ((chooser.node().shard_record() != nullptr ? written : versions_.ranked_version(data)) <= chosen) return;
+  if ((chooser.node().sync.shard_record() != nullptr ? written : versions_.ranked_version(data)) <= chosen)
+    return;
   // A node that started late, or has been silent, may have missed the choice.
   const milliseconds limit = std::min<milliseconds>(chooser.settings().node_timeout, seconds{1});
   if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)

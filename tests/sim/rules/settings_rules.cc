@@ -81,7 +81,7 @@ std::optional<std::string> SettingsRules::find_divergence() const {
     if (!first) first = store.status().saved;
     if (store.status().saved != *first || store.state() != store.saved())
       return host->name() + " has another record";
-    if (host->node().is_behind_in_settings()) return host->name() + " is not ready";
+    if (host->node().shared_settings.is_behind_in_settings()) return host->name() + " is not ready";
     if (store.state().vote.value) return host->name() + " holds an undecided change";
     if (!store.status().can_vote) return host->name() + " does not vote";
   }

@@ -38,7 +38,7 @@ bool SyncRules::has_moved(KeyValue value) const {
 
 const Host* SyncRules::find_running(const insync::Member& member) const {
   const Host* host = cluster_.hosts().at(member.node);
-  return host->is_up() && host->node().sync_identity() == member ? host : nullptr;
+  return host->is_up() && host->node().sync.sync_identity() == member ? host : nullptr;
 }
 
 std::vector<KeyValue> SyncRules::missing_on(const Host& host, const SlotBitmap& slots) const {
@@ -70,13 +70,13 @@ void SyncRules::end_protection(const SlotBitmap& slots) {
 // The effects of a TAKEOVER last until all nodes are up and agree on the slot's owner and its series.
 bool SyncRules::is_contested(const Host& host, Slot slot) {
   if (!contested_.has(slot)) return false;
-  const insync::Record& own = *host.node().shard_record();
+  const insync::Record& own = *host.node().sync.shard_record();
   for (const auto& [id, other] : cluster_.hosts()) {
     if (!other->is_up()) return true;
     const Topology& topology = other->node().topology();
     if (topology.owner(slot).is_none() || topology.node(topology.owner(slot)).id != host.node_id())
       return true;
-    const insync::Record* known = other->node().shard_record(host.node_id());
+    const insync::Record* known = other->node().sync.shard_record(host.node_id());
     if (known == nullptr || known->id != own.id || other->is_saving()) return true;
   }
   // A greater series can have been lost in a crash before it was saved.
@@ -93,7 +93,7 @@ void SyncRules::check_real_time_order(const Host& host, const WriteRequest& read
   KeyValue seen = read.value;
   while (seen > newest->second) seen = ledger_.at(seen).previous;
   if (seen == newest->second || !must_survive(newest->second)) return;
-  const insync::Record* own = host.node().shard_record();
+  const insync::Record* own = host.node().sync.shard_record();
   if (own == nullptr || !own->is_on || own->id.number == 0)
     return journal_.count_exemption(exemption::kStaleWhileOff);
   if (contested_.has(read.slot)) return journal_.count_exemption(exemption::kStaleAfterTakeover);
@@ -106,7 +106,7 @@ void SyncRules::check_real_time_order(const Host& host, const WriteRequest& read
 void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   if (value == 0) return;
   outcome(value).is_shown = true;
-  const insync::Record* own = host.node().shard_record();
+  const insync::Record* own = host.node().sync.shard_record();
   if (own == nullptr || !own->is_on || own->id.number == 0) return;
   const WriteLedger::Write& write = ledger_.at(value);
   if (is_contested(host, write.slot)) {
@@ -136,7 +136,7 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
 }
 
 void SyncRules::on_takeover(const Host& host) {
-  const insync::Record* record = host.node().shard_record();
+  const insync::Record* record = host.node().sync.shard_record();
   SlotBitmap slots = host.node().topology().slots_of(kSelf);
   if (record != nullptr) shards_[record->id.shard].slots.for_each([&](Slot slot) { slots.set(slot); });
   exempt_missing(host, slots, exemption::kSyncTakeover);
@@ -146,8 +146,9 @@ void SyncRules::on_takeover(const Host& host) {
 
 void SyncRules::after_step(const Host& host) {
   claims_.after_step(host);
-  const insync::Record* record = host.node().shard_record();
-  if (record != nullptr && (host.node().is_holding_back() || host.node().recovery_state() != "none"))
+  const insync::Record* record = host.node().sync.shard_record();
+  if (record != nullptr &&
+      (host.node().recovery.is_holding_back() || host.node().views.recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
   if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
   const auto [known, is_new] = records_.try_emplace(record->id, *record);
@@ -197,7 +198,7 @@ void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
     if (seen_[host].shard != before.id.shard) continue;
     // A restarted primary copies from an intact member without comparing versions. That member can still
     // receive uncommitted writes of the earlier process. on_new_record() checks the committed ones.
-    const bool is_intact = host->is_up() && before.has(host->node().sync_identity());
+    const bool is_intact = host->is_up() && before.has(host->node().sync.sync_identity());
     const bool is_source = (is_intact || has_members_data) && winner.node_id() == before.primary().node;
     const Exemption excuse = is_source ? exemption::kOnlyUncommitted : Exemption{};
     if (host != &winner) cluster_.recoveries().check_choice(winner, versions_[&winner], *host, excuse);

@@ -12,7 +12,7 @@ void VersionRules::on_id_used(const Host& primary) {
   const auto [writer, is_new] = writers_.try_emplace(data.history(), process);
   if (writer->second != process)
     journal_.violation(primary.name() + " extends the replication ID of another process");
-  if (const auto& grant = primary.node().id_grant();
+  if (const auto& grant = primary.node().recovery.id_grant();
       grant && grant->is_deferred && grant->id == data.history()) {
     if (const auto& loaded = data.ids().former; is_new && loaded)
       open_recoveries_[grant->id] = {loaded->id, loaded->until, loaded->until};

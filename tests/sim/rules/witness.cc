@@ -44,7 +44,7 @@ void Witness::on_started(const Host& host) {
   const ConfFacts& saved = *host.durable();
   const Node& self = node.topology().self();
   // A node that has saved the record that dissolves its group leaves the group as it starts.
-  if (node.id() != saved.id && node.last_group_primary()) return on_new_id(host, saved.id);
+  if (node.id() != saved.id && node.group.last_group_primary()) return on_new_id(host, saved.id);
   if (node.id() != saved.id) broken(host, "starts with another id than it saved");
   if (node.current_epoch() < saved.current_epoch || node.current_epoch() < record(host).shown_epoch) {
     broken(host, fmt::format("starts with current epoch {} after it has shown {}", node.current_epoch().value,
@@ -95,7 +95,7 @@ void Witness::before_packet(const Host& host, const Peer::Arrival& arrival) {
     return;
   }
   // Not yet, of whom others have told: until it has answered it is no member.
-  const bool is_member = !node.topology().node(sender).in_handshake() && !node.is_hearsay(sender);
+  const bool is_member = !node.topology().node(sender).in_handshake() && !node.views.is_hearsay(sender);
   // A seed's answer is no word of a member: neither its reports count, nor that it lacks them.
   if (depth_ != Depth::kFull || packet.is_of_seeds()) return;
   if (is_member) return hear(host, packet);
@@ -132,7 +132,7 @@ void Witness::hear(const Host& host, const PacketView& packet) {
   }
   if (packet.is_heartbeat()) {
     if (packet.is_from_primary()) hear_claim(host, packet.sender_id(), packet.config_epoch(), packet.slots());
-    if (packet.is_from_primary() || host.node().quorum_info().uses_nodes) hear_reports(host, packet);
+    if (packet.is_from_primary() || host.node().views.quorum_info().uses_nodes) hear_reports(host, packet);
   } else if (packet.type() == MessageType::kUpdate) {
     const auto about = NodeId::parse(packet.update_node()).value_or(NodeId{});
     const NodeIndex index = topology.find(about);
@@ -197,7 +197,7 @@ void Witness::on_sent(const Host& host, const SendPacket& effect) {
   if (effect.type == MessageType::kAuthAck) check_vote(host, packet, effect.link);
   if (effect.type == MessageType::kAuthRequest && packet.is_from_primary())
     data_.writes().on_confirmation_request(host, packet.config_epoch(), packet.current_epoch());
-  if (packet.is_heartbeat() && packet.is_paused() && host.node().is_holding_back()) {
+  if (packet.is_heartbeat() && packet.is_paused() && host.node().recovery.is_holding_back()) {
     if (const auto to = host.link_target(effect.link)) data_.on_offered(host, *to);
   }
   const std::size_t most = kMostLinkBytes + kLinkBytesForAMember * ids_.size();
@@ -236,7 +236,7 @@ void Witness::check_promises(const Host& host, const PacketView& packet) {
   }
   if (claims_any && packet.config_epoch() == held.epoch && !is_subset(packet.slots(), held.slots)) {
     // The node gained a slot and was replaced between two saves, so it claims nothing after a restart.
-    const insync::Record* shard = node.shard_record();
+    const insync::Record* shard = node.sync.shard_record();
     const bool is_replaced_by_record = shard != nullptr && shard->primary().node != node.id() &&
                                        shard->claim && shard->claim->epoch > held.epoch;
     if (disk->is_primary ? is_replaced_by_record && disk->slots.empty()
@@ -284,7 +284,7 @@ void Witness::check_promotion(const Host& winner) {
   data_.on_promoted(winner, kind);
   if (kind == PromotionKind::kTakenOver) return;
   // ClaimRules checks a promotion without an election.
-  if (const insync::Record* chosen = winner.node().shard_record(); chosen != nullptr && chosen->claim) {
+  if (const insync::Record* chosen = winner.node().sync.shard_record(); chosen != nullptr && chosen->claim) {
     epochs_without_votes_.insert(epoch);
     return;
   }
@@ -429,7 +429,7 @@ void Witness::check_quorum(const Host& host, const Node& failed) {
   if (memory.told_failed.contains(failed.id)) return;
   const Topology& topology = host.node().topology();
   const MonoTime oldest = host.now().mono - 2 * host.settings().node_timeout - seconds{1};
-  if (const QuorumInfo quorum = host.node().quorum_info(); quorum.uses_nodes) {
+  if (const QuorumInfo quorum = host.node().views.quorum_info(); quorum.uses_nodes) {
     auto& reports = record(host).reports[failed.id];
     const auto agreeing = std::ranges::count_if(quorum.acceptors, [&](const NodeId& id) {
       return id == host.node_id() || (reports.contains(id) && reports.at(id) >= oldest);

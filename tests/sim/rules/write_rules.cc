@@ -261,7 +261,7 @@ void WriteRules::on_pong(const Host& host, const NodeId& sender) {
   const nanoseconds answered_after = queue_.now() - host.started_at() + milliseconds{600};
   const bool is_late = answered_after > promised_wait(host, restart->second.is_empty);
   // The choice has been made once the primary serves or is handing over.
-  const bool has_chosen = !host.node().is_holding_back() || host.node().is_yielding();
+  const bool has_chosen = !host.node().recovery.is_holding_back() || host.node().is_yielding();
   if (is_late && has_chosen && !restart->second.last_pong.contains(sender)) return;
   const auto replica = cluster_.hosts().find(sender);
   if (replica == cluster_.hosts().end() || replica->second->followed() != host.node_id()) return;
@@ -306,7 +306,7 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
     const bool is_passed_over = (has_synced_replica && restart.were_loading.contains(id)) ||
                                 (!has_versions && has_synced_successor && has_only_its_file(*other));
     if (needs_recovery(successor, *other) && answers && has_versions && !is_passed_over &&
-        other != &successor && restarted.is_up() && restarted.node().shard_record() == nullptr &&
+        other != &successor && restarted.is_up() && restarted.node().sync.shard_record() == nullptr &&
         !other->data().is_in_sync()) {
       cluster_.recoveries().check_choice(restarted,
                                          &successor == &restarted ? restart.version

@@ -41,7 +41,8 @@ std::vector<Shard> probe_shards(Sim& sim, const Cluster& cluster, const Availabi
 
 void report_outage(Sim& sim, const AvailabilityRule& rule, Shard shard, nanoseconds duration) {
   for (Host* host : rule.nodes(shard))
-    host->note(rule.is_present(*host) ? "reports: " + host->node().doctor_text(host->now()) : "is absent");
+    host->note(rule.is_present(*host) ? "reports: " + host->node().views.doctor_text(host->now())
+                                      : "is absent");
   sim.journal().violation(
       fmt::format("shard {} has been down for {:.1f} s without a documented reason, and Redis would serve it",
                   shard.value, in_seconds(duration)));

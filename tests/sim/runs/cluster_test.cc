@@ -14,15 +14,15 @@ TEST(Cluster, IsFormedAsRedisCliDoes) {
   Sim sim{Seed{1}};
   const auto cluster = sim.cluster({.primaries = 3, .replicas_each = 1});
   EXPECT_EQ(cluster.primary(Shard{2}), HostId{2});
-  EXPECT_EQ(cluster.replicas(Shard{2}), std::vector<HostId>{HostId{5}});
-  for (const auto& host : sim.hosts()) EXPECT_EQ(host->node().info().slots_ok, kSlotCount);
+  EXPECT_EQ(cluster.views.replicas(Shard{2}), std::vector<HostId>{HostId{5}});
+  for (const auto& host : sim.hosts()) EXPECT_EQ(host->node().views.info().slots_ok, kSlotCount);
 }
 
 TEST(Cluster, TensOfNodes) {
   Sim sim{Seed{2}};
   const auto cluster = sim.cluster({.primaries = 15, .replicas_each = 2});
   EXPECT_EQ(cluster.primaries().size(), 15u);
-  EXPECT_EQ(cluster.replicas(Shard{7}).size(), 2u);
+  EXPECT_EQ(cluster.views.replicas(Shard{7}).size(), 2u);
 }
 
 TEST(Failover, ReplicaTakesOverAndTheOldPrimaryFollowsIt) {
@@ -83,7 +83,7 @@ TEST(Membership, ForgedForgettingTakesNoSlots) {
     sim.run_for(1s);
     for (const auto& host : sim.hosts()) {
       EXPECT_EQ(host->node().state(), ClusterState::kOk);
-      EXPECT_EQ(host->node().info().slots_ok, kSlotCount);
+      EXPECT_EQ(host->node().views.info().slots_ok, kSlotCount);
     }
   }
   EXPECT_TRUE(sim.await(Agreement::kHealth, 30s));

@@ -46,7 +46,7 @@ class ExchangeStage {
     return sim.run_until([this, before = moves] { return moves > before; }, limit, 50ms);
   }
   void require_advice(const char* text) {
-    require(host(0).node().doctor_text(host(0).now()).find(text) != std::string::npos,
+    require(host(0).node().views.doctor_text(host(0).now()).find(text) != std::string::npos,
             fmt::format("DOCTOR does not say '{}'", text));
   }
   void await_repair(nanoseconds limit) {
@@ -140,7 +140,7 @@ void every_shard_is_on_one_host(ExchangeStage& stage) {
   stage.await_repair(70s);
   stage.require(stage.most_single_copies == 1, "two shards had one copy");
   stage.require(!stage.moves_within(40s) && stage.moves == 4, "there were needless moves");
-  stage.require(stage.host(0).node().replica_exchange_state() == "balanced", "INFO shows no end");
+  stage.require(stage.host(0).node().views.replica_exchange_state() == "balanced", "INFO shows no end");
 }
 
 void shards_have_two_replicas(ExchangeStage& stage) {
@@ -162,8 +162,9 @@ void nodes_keep_restarting(ExchangeStage& stage) {
 
 void operator_moves_a_replica(ExchangeStage& stage) {
   stage.sim.run_for(40s);
-  stage.host(3).operate(
-      [&](ClusterNode& node, Now now) { return node.replicate(stage.host(1).node_id().view(), now); });
+  stage.host(3).operate([&](ClusterNode& node, Now now) {
+    return node.commands.replicate(stage.host(1).node_id().view(), now);
+  });
   stage.sim.run_for(1s);
   stage.require(!stage.moves_within(25s), "the operator got no time");
   stage.await_repair(30s);
@@ -275,7 +276,8 @@ void setting_is_turned_off_midway(ExchangeStage& stage) {
   await_departure(stage);
   stage.configure_all([](NodeSettings& settings) { settings.replica_exchange = false; });
   stage.sim.run_for(5s);
-  stage.require(stage.host(0).node().expects_replica(stage.host(0).now().mono), "a shutdown would not wait");
+  stage.require(stage.host(0).node().shutdown.expects_replica(stage.host(0).now().mono),
+                "a shutdown would not wait");
   stage.host(4).kill();
   stage.require(!stage.moves_within(75s), "the partner lost its last replica");
   stage.host(4).start();

@@ -33,7 +33,7 @@ struct Zones : Stage {
   void stop(std::uint32_t number) {
     Host& host = sim.host(HostId{number});
     host.operate([](ClusterNode& node, Now now) {
-      node.begin_handover(now);
+      node.shutdown.begin_handover(now);
       return Result<void>{};
     });
     EXPECT_TRUE(sim.run_until([&] { return !host.node().topology().self().is_voter() && !host.is_saving(); },
@@ -47,7 +47,7 @@ struct Zones : Stage {
     sim.run_for(milliseconds{1500});
   }
   [[nodiscard]] std::string_view state(std::uint32_t number) const {
-    return sim.host(HostId{number}).node().failback_state();
+    return sim.host(HostId{number}).node().views.failback_state();
   }
 };
 

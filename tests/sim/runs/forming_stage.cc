@@ -37,7 +37,7 @@ void start_all(Sim& sim) {
 
 void order_majority(Host& host) {
   host.operate([](ClusterNode& node, Now now) {
-    const BootstrapOutcome outcome = node.bootstrap({.commits = true, .by_majority = true}, now);
+    const BootstrapOutcome outcome = node.commands.bootstrap({.commits = true, .by_majority = true}, now);
     return outcome.value_or(std::string());
   });
 }
@@ -80,11 +80,11 @@ SpareRun join_while_replica_is_paused(bool resumes) {
     sim.journal().violation("the spare has not joined");
   sim.run_for(7s);
   SpareRun run;
-  run.wait = spare.node().forming_wait();
-  run.doctor = spare.node().doctor_text(spare.now());
+  run.wait = spare.node().views.forming_wait();
+  run.doctor = spare.node().views.doctor_text(spare.now());
   if (resumes) replica.resume();
   sim.run_for(15s);
-  run.wait_at_end = spare.node().forming_wait();
+  run.wait_at_end = spare.node().views.forming_wait();
   run.is_replica = spare.node().topology().self().is_replica();
   return run;
 }

@@ -195,17 +195,17 @@ TEST(Forming, AStoppingPrimaryRecruitsExactlyOneSpare) {
     for (std::uint32_t i = 0; i < 3; ++i) sim.host({i}).start();
     sim.run_for(15s);
     Host& primary = sim.host({0});
-    EXPECT_FALSE(primary.node().expects_replica(primary.now().mono));
+    EXPECT_FALSE(primary.node().shutdown.expects_replica(primary.now().mono));
     start_all(sim);
     sim.run_for(draw_between(sim.random(), 300ms, 3s));
-    EXPECT_TRUE(primary.node().expects_replica(primary.now().mono));
+    EXPECT_TRUE(primary.node().shutdown.expects_replica(primary.now().mono));
     primary.operate([](ClusterNode& node, Now now) {
-      node.start_spare_search(now);
+      node.shutdown.start_spare_search(now);
       return Result<void>{};
     });
     sim.run_for(15s);
     EXPECT_EQ(primary.node().topology().replicas_of(kSelf).size(), 1U) << "seed " << seed;
-    EXPECT_FALSE(primary.node().expects_replica(primary.now().mono)) << "the search has timed out";
+    EXPECT_FALSE(primary.node().shutdown.expects_replica(primary.now().mono)) << "the search has timed out";
   }
 }
 
@@ -242,7 +242,7 @@ TEST(Forming, AHugeDnsAnswerIsRefusedUntilItShrinks) {
   host.set_dns(kServiceName, ips);
   host.start();
   sim.run_for(1s);
-  EXPECT_NE(host.node().doctor_text(host.now()).find("more than 256 nodes"), std::string::npos);
+  EXPECT_NE(host.node().views.doctor_text(host.now()).find("more than 256 nodes"), std::string::npos);
   EXPECT_LE(sim.network().open_links(host.machine()), 17U);
   grow_dns_answers(sim, 1s);
   start_all(sim);

@@ -30,7 +30,8 @@ void promoted_before_accepting(GroupStage& stage) {
   run_until_accepted_by(stage, 0);
   stage.require(stage.promote(stage.host(1)), "a replica has accepted before its primary");
   stage.sim.run_for(3s);
-  stage.require(stage.host(0).node().group_state() == GroupState::kPlain, "the adoption was not aborted");
+  stage.require(stage.host(0).node().group.group_state() == GroupState::kPlain,
+                "the adoption was not aborted");
   stage.adopt();
 }
 
@@ -49,8 +50,8 @@ void unreachable_seed_aborts_adoption(GroupStage& stage) {
   run_until_accepted_by(stage, 0);
   stage.sim.cut_off({2});
   stage.sim.run_for(8s);
-  stage.require(stage.host(0).node().group_state() == GroupState::kPlain &&
-                    stage.host(1).node().group_state() == GroupState::kPlain,
+  stage.require(stage.host(0).node().group.group_state() == GroupState::kPlain &&
+                    stage.host(1).node().group.group_state() == GroupState::kPlain,
                 "the adoption was not aborted");
   stage.sim.heal();
   stage.adopt();
@@ -156,7 +157,7 @@ void adopted_while_dissolve_waits(GroupStage& stage) {
   const auto poll = [&] {
     stage.sim.run_for(100ms);
     return stage.host(0).operate(
-        [](ClusterNode& node, Now now) { return node.dissolve(now).value_or(Result<void>()); });
+        [](ClusterNode& node, Now now) { return node.group.dissolve(now).value_or(Result<void>()); });
   };
   stage.require(poll() && poll(), "DISSOLVE is refused");
   stage.sim.run_for(1s);
@@ -199,7 +200,7 @@ void any_node_requests_a_failover(GroupStage& stage) {
 void failover_request_is_delayed(GroupStage& stage) {
   start_seeded_group(stage);
   if (stage.sim.violation()) return;
-  const NodeId second = stage.primary().node().shard_record()->members.back().node;
+  const NodeId second = stage.primary().node().sync.shard_record()->members.back().node;
   stage.sim.cut_off({4});
   stage.require(GroupStage::request_failover(stage.host(4)), "SENTINEL FAILOVER is refused");
   for (const auto& host : stage.sim.hosts()) {

@@ -85,12 +85,12 @@ void GroupStage::poll(Host& receiver, const std::function<bool(ClusterNode&, Now
 }
 
 bool GroupStage::request_failover(Host& receiver) {
-  return receiver.operate([](ClusterNode& node, Now now) { return node.request_group_failover(now); });
+  return receiver.operate([](ClusterNode& node, Now now) { return node.group.request_group_failover(now); });
 }
 
 void GroupStage::bootstrap(Host& receiver) {
   poll(receiver, [this, &receiver](ClusterNode& node, Now now) {
-    const auto outcome = node.bootstrap({.commits = true, .seeds = seeds_}, now);
+    const auto outcome = node.commands.bootstrap({.commits = true, .seeds = seeds_}, now);
     if (outcome) receiver.note("answers BOOTSTRAP: " + (*outcome ? **outcome : outcome->error().message()));
     return outcome.has_value();
   });
@@ -98,7 +98,7 @@ void GroupStage::bootstrap(Host& receiver) {
 
 void GroupStage::dissolve(Host& receiver) {
   poll(receiver, [this, &receiver](ClusterNode& node, Now now) {
-    const auto outcome = node.dissolve(now);
+    const auto outcome = node.group.dissolve(now);
     if (!outcome) return false;
     receiver.note("answers DISSOLVE: " + (*outcome ? "OK" : outcome->error().message()));
     for (const auto& one : sim.hosts())
@@ -110,7 +110,7 @@ void GroupStage::dissolve(Host& receiver) {
 
 bool GroupStage::all_are(GroupState state) const {
   return std::ranges::all_of(sim.hosts(), [&](const auto& one) {
-    return one->is_up() && one->node().group_state() == state;
+    return one->is_up() && one->node().group.group_state() == state;
   });
 }
 
@@ -162,7 +162,7 @@ void GroupStage::restart_empty(Host& victim) {
 }
 
 void GroupStage::await_state(Host& awaited, GroupState state) {
-  require(sim.run_until([&] { return awaited.node().group_state() == state; }, 15s, 20us),
+  require(sim.run_until([&] { return awaited.node().group.group_state() == state; }, 15s, 20us),
           awaited.name() + " does not change its state");
 }
 
@@ -174,14 +174,15 @@ void GroupStage::await_group() {
   require(sim.run_until([&] { return all_are(GroupState::kMember); }, 30s), "the group does not form");
   // A node that was replaced stays listed, so await_in_sync() would wait for it.
   const auto is_behind = [](const auto& one) {
-    const QuorumInfo quorum = one->node().quorum_info();
-    const insync::Record* record = one->node().shard_record();
+    const QuorumInfo quorum = one->node().views.quorum_info();
+    const insync::Record* record = one->node().sync.shard_record();
     return !quorum.uses_nodes || !one->node().has_joined() || one->node().state() != ClusterState::kOk ||
-           (!one->settings().is_witness && (record == nullptr || !record->has(one->node().sync_identity())));
+           (!one->settings().is_witness &&
+            (record == nullptr || !record->has(one->node().sync.sync_identity())));
   };
   if (!sim.run_until([&] { return std::ranges::none_of(sim.hosts(), is_behind); }, 60s) && !sim.violation()) {
     const Host& behind = **std::ranges::find_if(sim.hosts(), is_behind);
-    require(false, behind.name() + " is not in sync: " + behind.node().doctor_text(behind.now()));
+    require(false, behind.name() + " is not in sync: " + behind.node().views.doctor_text(behind.now()));
   }
   require(sim.run_until([&] { return clients.write_to_each_slot(); }, 30s), "the group accepts no writes");
 }

@@ -36,8 +36,8 @@ void race_with_successor(SyncStage& stage, nanoseconds span) {
 // Returns just after the primary has renewed its lease.
 void await_fresh_lease(SyncStage& stage) {
   race_with_successor(stage, 500ms);
-  const MonoTime end = stage.primary.node().read_lease().end;
-  stage.sim.run_until([&] { return stage.primary.node().read_lease().end > end; }, 1s, 1ms);
+  const MonoTime end = stage.primary.node().sync.read_lease().end;
+  stage.sim.run_until([&] { return stage.primary.node().sync.read_lease().end > end; }, 1s, 1ms);
 }
 
 void expect_successor(SyncStage& stage) {
@@ -75,7 +75,8 @@ void handover_outcome_is_lost(SyncStage& stage) {
 void paused_primary_is_replaced(SyncStage& stage) {
   stage.sim.run_for(3s);
   stage.primary.take_request({.is_read = true});
-  stage.sim.run_until([&] { return stage.primary.node().sync_info().read_lease == "waiting"; }, 100ms, 20us);
+  stage.sim.run_until([&] { return stage.primary.node().views.sync_info().read_lease == "waiting"; }, 100ms,
+                      20us);
   stage.primary.pause();
   stage.sim.run_for(20ms);
   reject_group(stage, {&stage.primary});
@@ -130,12 +131,14 @@ void whole_shard_restarts(SyncStage& stage) {
   stage.replica.kill();
   stage.sim.heal();
   const ClusterNode& node = stage.primary.node();
-  stage.sim.run_until([&] { return node.shard_record()->primary() == node.sync_identity(); }, 10s, 1ms);
+  stage.sim.run_until([&] { return node.sync.shard_record()->primary() == node.sync.sync_identity(); }, 10s,
+                      1ms);
   stage.sim.run_for(210ms);
-  if (node.read_lease().end != MonoTime{} || stage.members_at(stage.primary) != 1)
+  if (node.sync.read_lease().end != MonoTime{} || stage.members_at(stage.primary) != 1)
     stage.sim.journal().violation("the winner of the recovery did not wait for a whole lease");
   stage.sim.run_for(15ms);
-  if (node.sync_info().read_lease == "waiting") stage.sim.journal().violation("the winner waits too long");
+  if (node.views.sync_info().read_lease == "waiting")
+    stage.sim.journal().violation("the winner waits too long");
 }
 
 // The primary cannot reach its member, so its reads depend on the acceptors.

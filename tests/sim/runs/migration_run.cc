@@ -165,8 +165,8 @@ void check_settled(Sim& sim, Clients& clients, bool is_synchronous) {
   };
   if (!sim.run_until(is_calm, 60s, 1s) && !sim.violation()) {
     const Host& host = *find_unsettled(sim);
-    return sim.journal().violation(
-        fmt::format("a job does not settle on {}: {}", host.name(), host.node().doctor_text(host.now())));
+    return sim.journal().violation(fmt::format("a job does not settle on {}: {}", host.name(),
+                                               host.node().views.doctor_text(host.now())));
   }
   if (const auto second = sim.data().migrations().find_second_owner())
     return sim.journal().violation(*second);

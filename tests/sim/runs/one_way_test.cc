@@ -68,7 +68,9 @@ TEST(OneWay, BlockedConnectionsStopNoShard) {
 
     stage.end();
     EXPECT_EQ(sim.data().count_lost_writes(), 0U);
-    const auto uses_own_links = [](const auto& host) { return host->node().count_inbound_only_peers() == 0; };
+    const auto uses_own_links = [](const auto& host) {
+      return host->node().views.count_inbound_only_peers() == 0;
+    };
     EXPECT_TRUE(sim.run_until([&] { return std::ranges::all_of(sim.hosts(), uses_own_links); }, 2 * timeout));
   }
 }

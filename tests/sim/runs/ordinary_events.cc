@@ -156,7 +156,7 @@ void OrdinaryEvents::replace_blank_node() {
   sim_.journal().note("an operator replaces the blank node");
   const auto is_replaced = [&] {
     // The shard record can name the lost node before it has claimed the slots.
-    const insync::Record* record = survivor->node().shard_record();
+    const insync::Record* record = survivor->node().sync.shard_record();
     return &rule_.owner(shard) != blanked_ &&
            (record == nullptr || record->primary().node != blanked_->node_id());
   };
@@ -166,7 +166,8 @@ void OrdinaryEvents::replace_blank_node() {
     bool is_forgotten = true;
     for (Host* host : all_nodes()) {
       if (host->node().topology().find(blanked_->node_id()).is_none()) continue;
-      host->operate([&](ClusterNode& node, Now now) { return node.forget(blanked_->node_id().view(), now); });
+      host->operate(
+          [&](ClusterNode& node, Now now) { return node.commands.forget(blanked_->node_id().view(), now); });
       is_forgotten = false;
     }
     return is_forgotten;
@@ -175,10 +176,11 @@ void OrdinaryEvents::replace_blank_node() {
     return sim_.journal().violation("the old ID of the blank node cannot be forgotten");
   const std::string port = std::to_string(survivor->settings().port);
   const std::string_view address[] = {survivor->ip(), port};
-  blank.operate([&](ClusterNode& node, Now now) { return node.meet(address, now); });
+  blank.operate([&](ClusterNode& node, Now now) { return node.commands.meet(address, now); });
   if (!sim_.await(Agreement::kHealth, 60s)) return;
-  blank.operate(
-      [&](ClusterNode& node, Now now) { return node.replicate(rule_.owner(shard).node_id().view(), now); });
+  blank.operate([&](ClusterNode& node, Now now) {
+    return node.commands.replicate(rule_.owner(shard).node_id().view(), now);
+  });
 }
 
 void OrdinaryEvents::isolate(const Group& zone) {

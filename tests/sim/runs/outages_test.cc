@@ -15,7 +15,7 @@ void expect_finding_everywhere(Sim& sim, std::string_view name, std::size_t coun
                                const std::vector<std::string>& parts) {
   for (const auto& host : sim.hosts()) {
     if (!host->is_running()) continue;
-    auto findings = host->node().doctor_report(host->now()).findings;
+    auto findings = host->node().views.doctor_report(host->now()).findings;
     std::erase_if(findings, [&](const Diagnosis& finding) { return finding.name != name; });
     const std::string text = format_findings(findings);
     EXPECT_EQ(findings.size(), count) << host->ip() << ": " << text;
@@ -26,7 +26,7 @@ void expect_finding_everywhere(Sim& sim, std::string_view name, std::size_t coun
 bool any_node_reports_outage(Sim& sim) {
   return std::ranges::any_of(sim.hosts(), [](const auto& host) {
     if (!host->is_running()) return false;
-    const ShardOutages outages = host->node().shard_outages(host->now().mono);
+    const ShardOutages outages = host->node().views.shard_outages(host->now().mono);
     return !outages.down.empty() || !outages.without_quorum.empty();
   });
 }
@@ -127,7 +127,7 @@ TEST(Outages, LostNodesExplainEveryWarningOnBothSidesOfAPartition) {
       sim.cut_apart({HostId{0}, HostId{second}});
       sim.run_for(12s);
       for (const auto& host : sim.hosts()) {
-        const std::string text = host->node().doctor_text(host->now());
+        const std::string text = host->node().views.doctor_text(host->now());
         EXPECT_EQ(text.find("cure: bring back"), text.find("cure: ")) << text;
         EXPECT_THAT(text, testing::HasSubstr("consequences:"));
         EXPECT_THAT(text, testing::Not(testing::ContainsRegex("\n2. (critical|warning)")));
@@ -142,7 +142,7 @@ TEST(Outages, AMinorityCountsEveryShardButListsOnlySome) {
   for (std::uint32_t lost = 1; lost < 8; ++lost) sim.host(HostId{lost}).kill();
   sim.run_for(12s);
   const Host& last = sim.host(HostId{0});
-  EXPECT_EQ(last.node().shard_outages(last.now().mono).without_quorum.size(), 8U);
+  EXPECT_EQ(last.node().views.shard_outages(last.now().mono).without_quorum.size(), 8U);
   expect_finding_everywhere(sim, "kShardDown", 6, {"kMinority", "2 more shards"});
 }
 

@@ -130,7 +130,8 @@ class PromotionRounds {
     Host& moved = sim_.host(HostId{cluster_.shape().primaries + 1});
     if (primary() == nullptr || std::ranges::count(shard_, &moved) > 0) return;
     const NodeId target = primary()->node_id();
-    if (!moved.operate([&](ClusterNode& node, Now now) { return node.replicate(target.view(), now); }))
+    if (!moved.operate(
+            [&](ClusterNode& node, Now now) { return node.commands.replicate(target.view(), now); }))
       return;
     sim_.journal().count(FaultKind::kReplicate);
     shard_.push_back(&moved);

@@ -95,14 +95,14 @@ void successor_misses_a_newer_claim(SyncStage& stage) {
 void successor_misses_a_deleted_slot(SyncStage& stage) {
   const std::string_view slot[] = {"1"};
   stage.sim.cut(stage.primary.id(), stage.replica.id());
-  stage.primary.operate([&](ClusterNode& node, Now now) { return node.del_slots(slot, now); });
-  step_until(stage, [&] { return stage.primary.node().claim_status() == ClaimStatus::kRecorded; });
+  stage.primary.operate([&](ClusterNode& node, Now now) { return node.commands.del_slots(slot, now); });
+  step_until(stage, [&] { return stage.primary.node().commands.claim_status() == ClaimStatus::kRecorded; });
   stage.primary.lose_power();
   stage.sim.run_for(6s);
   demand(stage, stage.replica.node().topology().owner(Slot{1}) != kSelf, "the successor takes a slot back");
   stage.sim.heal();
   stage.sim.run_for(5s);
-  stage.replica.operate([&](ClusterNode& node, Now now) { return node.add_slots(slot, now); });
+  stage.replica.operate([&](ClusterNode& node, Now now) { return node.commands.add_slots(slot, now); });
 }
 
 // The source reaches the target and its own replica, which are no quorum.
@@ -161,7 +161,7 @@ void one_link_is_cut(SyncStage& stage) {
 
 // Five acceptors would not survive three failures, unless the other nodes took the failed ones' places.
 void acceptors_fail_in_turn(SyncStage& stage) {
-  std::vector<NodeId> victims = stage.primary.node().quorum_info().acceptors;
+  std::vector<NodeId> victims = stage.primary.node().views.quorum_info().acceptors;
   std::erase(victims, stage.primary.node_id());
   for (const NodeId& id : std::span(victims).first(3)) {
     stage.sim.host(stage.sim.data().hosts().at(id)->id()).kill();
@@ -173,7 +173,7 @@ void acceptors_fail_in_turn(SyncStage& stage) {
 void quorum_switches_only_unanimously(SyncStage& stage) {
   for (const ClusterQuorum quorum : {ClusterQuorum::kPrimaries, ClusterQuorum::kNodes}) {
     const auto has_switched = [&] {
-      return stage.primary.node().quorum_info().uses_nodes == (quorum == ClusterQuorum::kNodes);
+      return stage.primary.node().views.quorum_info().uses_nodes == (quorum == ClusterQuorum::kNodes);
     };
     for (const auto& host : stage.sim.hosts()) {
       demand(stage, !has_switched(), "the shard switches before every node has the setting");

@@ -71,11 +71,12 @@ TEST(NodeQuorum, SixNodesSurviveAnyTwoCrashesThatLeaveEachShardACopy) {
 TEST(NodeQuorum, ForgettingMostAcceptorsAtOnceKeepsAQuorum) {
   SyncStage stage(1, {.primaries = 1, .replicas_each = 4, .quorum = ClusterQuorum::kNodes});
   for (const std::uint32_t gone : {2U, 3U, 4U})
-    stage.primary.operate(
-        [&](ClusterNode& node, Now now) { return node.forget(stage.host(gone).node_id().view(), now); });
+    stage.primary.operate([&](ClusterNode& node, Now now) {
+      return node.commands.forget(stage.host(gone).node_id().view(), now);
+    });
   stage.sim.run_for(4s);
   EXPECT_EQ(stage.primary.node().topology().node_count(), 2U);
-  EXPECT_EQ(stage.primary.node().quorum_info().acceptors.size(), 2U);
+  EXPECT_EQ(stage.primary.node().views.quorum_info().acceptors.size(), 2U);
   EXPECT_TRUE(stage.write(stage.primary));
 }
 

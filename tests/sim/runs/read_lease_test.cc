@@ -15,7 +15,7 @@ std::optional<WriteAnswer> read_at_primary(SyncStage& stage, nanoseconds limit) 
   return reply ? std::optional(reply->answer) : std::nullopt;
 }
 
-std::string_view lease_state(const Host& host) { return host.node().sync_info().read_lease; }
+std::string_view lease_state(const Host& host) { return host.node().views.sync_info().read_lease; }
 
 TEST(ReadLease, NoScenarioHasAStaleRead) {
   for (const SyncScenario& scenario : lease_scenarios()) {
@@ -29,11 +29,11 @@ TEST(ReadLease, IsRenewedOnlyWhileClientsUseIt) {
   use_fast_network(stage);
   stage.sim.run_for(3s);
   EXPECT_EQ(lease_state(stage.primary), "idle");
-  EXPECT_LT(stage.primary.node().read_lease().end, stage.primary.now().mono);
+  EXPECT_LT(stage.primary.node().sync.read_lease().end, stage.primary.now().mono);
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(read_at_primary(stage, 50ms), WriteAnswer::kAcknowledged);
     stage.sim.run_for(1s);
-    EXPECT_GT(stage.primary.node().read_lease().end, stage.primary.now().mono);
+    EXPECT_GT(stage.primary.node().sync.read_lease().end, stage.primary.now().mono);
   }
   stage.replica.kill();
   stage.sim.run_for(1s);
@@ -61,7 +61,7 @@ TEST(ReadLease, ReadsContinueWhenARoundTripOutlastsTheLease) {
   }
   stage.sim.run_for(1s);
   for (int i = 0; i < 10; ++i) EXPECT_EQ(read_at_primary(stage, 4s), WriteAnswer::kAcknowledged);
-  EXPECT_LT(stage.primary.node().read_lease().end, stage.primary.now().mono);
+  EXPECT_LT(stage.primary.node().sync.read_lease().end, stage.primary.now().mono);
 }
 
 TEST(ReadLease, AWaitIsReportedAndEndsWithAnErrorOrAnAnswer) {
@@ -70,12 +70,12 @@ TEST(ReadLease, AWaitIsReportedAndEndsWithAnErrorOrAnAnswer) {
   stage.sim.run_for(300ms);
   EXPECT_EQ(read_at_primary(stage, 2s), std::nullopt);
   EXPECT_EQ(lease_state(stage.primary), "waiting");
-  const auto doctor = [&] { return stage.primary.node().doctor_text(stage.primary.now()); };
+  const auto doctor = [&] { return stage.primary.node().views.doctor_text(stage.primary.now()); };
   EXPECT_THAT(doctor(), testing::HasSubstr("have not confirmed its role: " + stage.replica.ip()));
   stage.sim.run_for(4s);
   EXPECT_EQ(lease_state(stage.primary), "refusing");
   stage.finish();
-  EXPECT_FALSE(stage.primary.node().read_lease().refuses);
+  EXPECT_FALSE(stage.primary.node().sync.read_lease().refuses);
   EXPECT_THAT(doctor(), testing::Not(testing::HasSubstr("have not confirmed")));
 }
 

@@ -18,12 +18,12 @@ TEST(SyncRecovery, TheTimeoutEndsTheWaitForAMemberThatIsAlive) {
   primary.lose_data();
   primary.start();
   EXPECT_FALSE(stage.await_write(primary, seconds{20}));
-  EXPECT_EQ(primary.node().recovery_state(), "waiting-for-member");
-  EXPECT_THAT(primary.node().doctor_text(primary.now()), testing::HasSubstr("sync-recovery-timeout"));
+  EXPECT_EQ(primary.node().views.recovery_state(), "waiting-for-member");
+  EXPECT_THAT(primary.node().views.doctor_text(primary.now()), testing::HasSubstr("sync-recovery-timeout"));
 
   set_recovery_timeout(stage.sim, seconds{5});
   EXPECT_TRUE(stage.await_write(primary, seconds{5}));
-  EXPECT_THAT(primary.node().doctor_text(primary.now()), testing::HasSubstr("kSyncRecoveryTimeout"));
+  EXPECT_THAT(primary.node().views.doctor_text(primary.now()), testing::HasSubstr("kSyncRecoveryTimeout"));
   stage.finish();
 }
 
@@ -51,7 +51,7 @@ TEST(SyncRecovery, TheFirstCommandRemovesAStoppedPredecessor) {
   stage.sim.run_for(seconds{15});
   stage.primary.shut_down();
   stage.sim.run_for(milliseconds{500});
-  EXPECT_EQ(stage.replica.node().shard_record()->members.size(), 2U);
+  EXPECT_EQ(stage.replica.node().sync.shard_record()->members.size(), 2U);
   EXPECT_TRUE(stage.await_write(stage.replica, milliseconds{200}));
   stage.finish();
 }

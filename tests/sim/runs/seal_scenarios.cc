@@ -112,9 +112,9 @@ void seal_cannot_be_erased(SyncStage& stage) {
   stage.write(stage.primary);
   expect_service(stage, stage.replica);
   await_in_sync(stage.sim);
-  const auto members = stage.replica.node().shard_record()->members;
+  const auto members = stage.replica.node().sync.shard_record()->members;
   stage.sim.run_for(20s);
-  if (members != stage.replica.node().shard_record()->members)
+  if (members != stage.replica.node().sync.shard_record()->members)
     stage.sim.journal().violation("the members keep changing");
 }
 
@@ -122,7 +122,7 @@ void seal_write_hangs(SyncStage& stage) {
   seal_each_write(stage);
   stage.primary.slow_disk(20s, 20s);
   stage.write(stage.primary, 3s);
-  if (stage.primary.node().doctor_text(stage.primary.now()).find("kSyncSeal") == std::string::npos)
+  if (stage.primary.node().views.doctor_text(stage.primary.now()).find("kSyncSeal") == std::string::npos)
     stage.sim.journal().violation("DOCTOR does not report the stalled seal");
   stage.replica.fail_over("");
   if (!stage.await_write(stage.replica, 3s)) stage.sim.journal().violation("the manual failover has failed");
@@ -145,7 +145,7 @@ void former_member_cannot_erase_its_seal(SyncStage& stage) {
   stage.host(6).pause();
   restart_from_old_file(stage.primary);
   stage.sim.run_until(
-      [&] { return stage.primary.node().shard_record()->primary().node == stage.replica.node_id(); }, 5s,
+      [&] { return stage.primary.node().sync.shard_record()->primary().node == stage.replica.node_id(); }, 5s,
       200us);
   restart_from_old_file(stage.replica);
   stage.sim.run_for(5s);

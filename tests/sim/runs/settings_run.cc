@@ -43,16 +43,16 @@ bool SettingsStage::repair_membership() {
     const Topology& topology = one->node().topology();
     for (const NodeId& id : departed) {
       if (!topology.find(id).is_none())
-        run([&](ClusterNode& node, Now now) { return node.forget(id.view(), now); });
+        run([&](ClusterNode& node, Now now) { return node.commands.forget(id.view(), now); });
     }
     const Host& primary = host(one->id().value % cluster.shape().primaries);
     if (topology.find(primary.node_id()).is_none() ||
         (primary.is_up() && primary.node().topology().find(one->node_id()).is_none())) {
       const std::string port = std::to_string(primary.settings().port);
       const std::string_view address[] = {primary.ip(), port};
-      run([&](ClusterNode& node, Now now) { return node.meet(address, now); });
+      run([&](ClusterNode& node, Now now) { return node.commands.meet(address, now); });
     } else if (&primary != one.get() && topology.self().is_primary() && topology.self().slot_count == 0) {
-      run([&](ClusterNode& node, Now now) { return node.replicate(primary.node_id().view(), now); });
+      run([&](ClusterNode& node, Now now) { return node.commands.replicate(primary.node_id().view(), now); });
     }
   }
   return is_complete;
@@ -87,7 +87,7 @@ void SettingsStage::finish() {
   sim.run_until(
       [&] {
         return std::ranges::none_of(sim.hosts(), [](const auto& one) {
-          return one->node().restart_guard_state() != "inactive";
+          return one->node().views.restart_guard_state() != "inactive";
         });
       },
       30s);

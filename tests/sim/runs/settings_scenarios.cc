@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 using enum settings_record::Verdict;
 
 bool reports(SettingsStage& s, std::uint32_t at, std::string_view finding) {
-  const DoctorReport report = s.host(at).node().doctor_report(s.host(at).now());
+  const DoctorReport report = s.host(at).node().views.doctor_report(s.host(at).now());
   return std::ranges::count(report.findings, finding, &Diagnosis::name) > 0;
 }
 
@@ -107,7 +107,7 @@ void disk_is_full(SettingsStage& s) {
   s.host(2).start();
   s.expect(pending == std::vector{s.host(2).node_id()}, "the wrong nodes are pending");
   s.sim.run_for(1s);
-  s.expect(s.host(2).node().is_behind_in_settings(), "a node is ready although it is behind");
+  s.expect(s.host(2).node().shared_settings.is_behind_in_settings(), "a node is ready although it is behind");
   s.expect(reports(s, 0, "kSettingsBehind"), "DOCTOR misses the node that is behind");
 }
 
@@ -116,7 +116,7 @@ void file_is_lost(SettingsStage& s) {
   s.host(2).kill();
   s.host(2).start();
   s.expect(!settings_record::decide_start(std::nullopt, s.host(2).node_id(),
-                                          s.host(2).node().has_settings_file()),
+                                          s.host(2).node().shared_settings.has_settings_file()),
            "a node would start without its file");
   // Only nodes 1 and 2 know the next change. Node 2 then gets the older file of node 0.
   s.sim.cut_off(HostId{0});
@@ -170,7 +170,7 @@ void two_clusters_meet(SettingsStage& s) {
   SettingsRules other_cluster(s.sim.hosts(), s.sim.journal());
   s.host(2).share_settings(other_cluster);
   const std::string_view slot[] = {"100"};
-  s.host(2).operate([&](ClusterNode& node, Now now) { return node.add_slots(slot, now); });
+  s.host(2).operate([&](ClusterNode& node, Now now) { return node.commands.add_slots(slot, now); });
   for (int i = 0; i < 5; ++i) s.store(2).submit();
   s.sim.run_for(1s);
   s.sim.run_until([&] { return s.repair_membership(); }, 10s);

@@ -17,7 +17,7 @@ constexpr nanoseconds kKeyLimit = 5s;
 
 const Dataset::Keys* SlotMoves::keys_at(HostId host, Slot slot) const {
   const Host& asked = sim_.host(host);
-  if (!asked.is_running() || asked.node().is_holding_back()) return nullptr;
+  if (!asked.is_running() || asked.node().recovery.is_holding_back()) return nullptr;
   return &asked.data().data().keys(slot);
 }
 
@@ -62,8 +62,9 @@ void SlotMoves::await_target(const MovePtr& move) {
   const Host& target = sim_.host(move->to);
   if (!target.is_up() || target.starts() != move->target_starts)
     return end(move, "stops: its target does not answer");
-  const ClaimStatus claim =
-      target.node().quorum_info().uses_nodes ? target.node().claim_status() : ClaimStatus::kRecorded;
+  const ClaimStatus claim = target.node().views.quorum_info().uses_nodes
+                                ? target.node().commands.claim_status()
+                                : ClaimStatus::kRecorded;
   if (claim == ClaimStatus::kUnknown) return end(move, "stops: its target has closed the connection");
   later(move, target.is_paused() || target.is_saving() || claim == ClaimStatus::kPending
                   ? &SlotMoves::await_target

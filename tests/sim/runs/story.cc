@@ -97,15 +97,16 @@ const std::vector<Story::Step>& Story::steps() {
       {R"(an operator makes ([A-Z]) a replica of ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
          const NodeId id = story.named(words[2]).node().id();
-         return unless(story.named(words[1]).operate(
-                           [&](ClusterNode& node, Now now) { return node.replicate(id.view(), now); }),
+         return unless(story.named(words[1]).operate([&](ClusterNode& node, Now now) {
+           return node.commands.replicate(id.view(), now);
+         }),
                        "it is refused");
        }},
       {R"(an operator tells ([A-Z]) to forget ([A-Z]))",
        [](Story& story, Words words) -> Outcome {
          const NodeId id = story.named(words[2]).node().id();
          return unless(story.named(words[1]).operate(
-                           [&](ClusterNode& node, Now now) { return node.forget(id.view(), now); }),
+                           [&](ClusterNode& node, Now now) { return node.commands.forget(id.view(), now); }),
                        "it is refused");
        }},
       {R"(then shard (\d+) still belongs to ([A-Z]))",

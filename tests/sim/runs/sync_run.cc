@@ -94,8 +94,8 @@ void approach_failback(Sim& sim) {
 const Host* find_not_in_sync(const Sim& sim) {
   for (const auto& host : sim.hosts()) {
     if (!host->is_up()) return host.get();
-    const SyncInfo info = host->node().sync_info();
-    if (host->settings().quorum == ClusterQuorum::kNodes && !host->node().quorum_info().uses_nodes)
+    const SyncInfo info = host->node().views.sync_info();
+    if (host->settings().quorum == ClusterQuorum::kNodes && !host->node().views.quorum_info().uses_nodes)
       return host.get();
     if (host->settings().is_witness) continue;
     if (info.state != SyncInfo::State::kOn || info.awaits_membership ||
@@ -133,7 +133,7 @@ bool await_in_sync(Sim& sim, nanoseconds limit) {
   if (const Host* host = find_not_in_sync(sim))
     sim.journal().violation(
         fmt::format("{} is not in sync: {}", host->name(),
-                    host->is_up() ? host->node().doctor_text(host->now()) : "it is down"));
+                    host->is_up() ? host->node().views.doctor_text(host->now()) : "it is down"));
   return false;
 }
 

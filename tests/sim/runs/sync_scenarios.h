@@ -23,7 +23,7 @@ struct SyncStage {
   bool await_write(Host& to, nanoseconds limit);
   void cut_replication(Host& a, Host& b);
   [[nodiscard]] std::size_t members_at(const Host& viewer) const {
-    return viewer.node().shard_record()->members.size();
+    return viewer.node().sync.shard_record()->members.size();
   }
   // Ends all faults, and checks that the cluster recovers with every protected write.
   void finish();

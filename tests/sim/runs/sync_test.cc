@@ -15,7 +15,7 @@ constexpr std::uint64_t kSyncSeedsInCi = 150;
 // Returns the text and the fix of the DOCTOR findings with this name.
 std::string finding_at(const Host& host, std::string_view name) {
   std::string text;
-  for (const auto& finding : host.node().doctor_report(host.now()).findings) {
+  for (const auto& finding : host.node().views.doctor_report(host.now()).findings) {
     if (finding.name == name) text += finding.text + " " + finding.cure;
   }
   return text;
@@ -64,9 +64,9 @@ TEST(SyncReplication, ANewPrimaryDoesNotListAReplacedPrimaryAsAcceptor) {
     stage.sim.run_for(40ms);
     stage.primary.kill();
     const ClusterNode& winner = stage.replica.node();
-    ASSERT_TRUE(
-        stage.sim.run_until([&] { return winner.shard_record()->primary().node == winner.id(); }, 1s, 100us));
-    EXPECT_TRUE(winner.shard_record()->has_acceptor(stage.host(4).node_id())) << "seed " << seed;
+    ASSERT_TRUE(stage.sim.run_until([&] { return winner.sync.shard_record()->primary().node == winner.id(); },
+                                    1s, 100us));
+    EXPECT_TRUE(winner.sync.shard_record()->has_acceptor(stage.host(4).node_id())) << "seed " << seed;
     finish_without_loss(stage);
   }
 }
@@ -182,7 +182,7 @@ TEST(SyncReplication, ARestartedPrimaryWaitsForItsMemberUntilAnOperatorGivesItUp
     EXPECT_THAT(finding_at(stage.primary, "kSyncNoPrimary"),
                 testing::HasSubstr("Bring back " + stage.replica.ip()));
     const auto forget = [&](ClusterNode& node, Now now) {
-      return node.forget(stage.replica.node_id().view(), now);
+      return node.commands.forget(stage.replica.node_id().view(), now);
     };
     EXPECT_TRUE(forgets ? stage.primary.operate(forget) : stage.primary.fail_over("takeover"));
     EXPECT_TRUE(stage.await_write(stage.primary, 5s));

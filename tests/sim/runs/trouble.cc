@@ -632,7 +632,7 @@ void Trouble::move_replica() {
   sim_.journal().count(FaultKind::kReplicate);
   const NodeId id = primaries[random_.below(primaries.size())]->node().id();
   static_cast<void>(
-      replica.operate([&](ClusterNode& node, Now now) { return node.replicate(id.view(), now); }));
+      replica.operate([&](ClusterNode& node, Now now) { return node.commands.replicate(id.view(), now); }));
 }
 
 // The second slot of somebody's: the first ones stay where elections leave them.

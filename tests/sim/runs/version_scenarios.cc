@@ -47,8 +47,9 @@ void replica_has_generation_of_other_shard(VersionStage& stage) {
   stage.sim.run_for(seconds{2});
   stage.cut_replication(stage.primary, moved);
   stage.cut_replication(stage.replica, moved);
-  moved.operate(
-      [&](ClusterNode& node, Now now) { return node.replicate(stage.primary.node_id().view(), now); });
+  moved.operate([&](ClusterNode& node, Now now) {
+    return node.commands.replicate(stage.primary.node_id().view(), now);
+  });
   stage.sim.run_for(seconds{3});
   for (Host* host : {&stage.primary, &stage.replica, &moved}) host->kill();
   for (Host* host : {&moved, &stage.replica, &stage.primary}) host->start();

@@ -80,6 +80,9 @@ struct NodeHealth {
   MonoTime dataset_at{};
 
   [[nodiscard]] bool ping_pending() const { return ping_sent != MonoTime{}; }
+  [[nodiscard]] bool was_heard_within(nanoseconds limit, MonoTime now) const {
+    return data_received != MonoTime{} && now - data_received <= limit;
+  }
 };
 
 class HealthTable {

@@ -103,6 +103,7 @@ struct Node {
   [[nodiscard]] bool is_replica() const { return flags.has(NodeFlag::kReplica); }
   [[nodiscard]] bool has_failed() const { return flags.has(NodeFlag::kFail); }
   [[nodiscard]] bool is_suspected() const { return flags.has(NodeFlag::kPfail); }
+  [[nodiscard]] bool is_flagged() const { return is_suspected() || has_failed(); }
   [[nodiscard]] bool in_handshake() const { return flags.has(NodeFlag::kHandshake); }
   // Primaries that own slots are the ones who vote and whose failure matters.
   [[nodiscard]] bool is_voter() const { return is_primary() && slot_count > 0; }

@@ -40,7 +40,7 @@ class CommitMachine {
   explicit CommitMachine(UncommittedKeys& keys) : keys_(keys) {}
   virtual ~CommitMachine() = default;
 
-  // Applies the result of ClusterNode::commit. Returns true if the write lease may have begun or ended.
+  // Applies the result of SyncControl::commit. Returns true if the write lease may have begun or ended.
   bool apply(const CommitState& next, bool is_replicating, bool in_script);
   // Releases the replies whose writes are committed, and disconnects clients that have waited for two node
   // timeouts. After an input to `node`, call `apply` and then this function.

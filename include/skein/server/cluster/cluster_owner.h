@@ -21,7 +21,7 @@ class ClusterOwner {
   // Called when this node must replicate a different primary or stop replicating; see replication_source().
   // The call is made in order with the cluster state machine's other effects.
   virtual void on_source_changed() = 0;
-  // Called when ClusterNode::group_state() may have changed, but never during a script.
+  // Called when GroupControl::group_state() may have changed, but never during a script.
   virtual void follow_group_state() = 0;
   // If synchronous replication is in use, called after the cluster state machine has handled a packet, tick
   // or command. The call comes before the ClusterRouter is updated.

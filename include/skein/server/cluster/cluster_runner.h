@@ -60,11 +60,11 @@ class ClusterRunner final : public ClusterActions,
   // Does what the member decided. With `operators` it returns only when what must be saved
   // is saved.
   void carry_out_effects(bool operators) {
-    run_effects(operators, node_->uses_sync_replication());
+    run_effects(operators, node_->sync.uses_sync_replication());
     owner_.after_input();
   }
   // Like carry_out_effects(false), for use from ClusterOwner::after_input.
-  void carry_out_own_effects() { run_effects(false, node_->uses_sync_replication()); }
+  void carry_out_own_effects() { run_effects(false, node_->sync.uses_sync_replication()); }
   // Like carry_out_effects(false), for the end of an event loop iteration.
   void on_end_of_turn() { run_effects(false, false); }
   // The data has changed: a member that wants to know is told.
@@ -77,19 +77,21 @@ class ClusterRunner final : public ClusterActions,
   // From now on no packet leaves, until told otherwise: the others keep what they think of this node.
   void fall_silent(bool silent) { silent_ = silent; }
   [[nodiscard]] bool locks_role() const override {
-    return node_->group_state() != GroupState::kPlain || node_->settings().is_witness;
+    return node_->group.group_state() != GroupState::kPlain || node_->settings().is_witness;
   }
   void carry_out_command() override { carry_out_effects(true); }
   // A change that must be saved is noted where the next start finds it, and saved in the background.
   void carry_out_slot_move() override;
   void publish(std::string_view channel, std::string_view message, bool to_shard) override;
   // Key events, for clients that listen on other nodes: KeyspaceNotifier::Forwarder.
-  [[nodiscard]] bool has_subscribers() const override { return node_->has_key_event_subscribers(); }
+  [[nodiscard]] bool has_subscribers() const override { return node_->pubsub.has_key_event_subscribers(); }
   void forward(std::string_view channel, std::string_view event) override {
-    node_->publish(channel, event, Audience::kKeyEventSubscribers);
+    node_->pubsub.publish(channel, event, Audience::kKeyEventSubscribers);
   }
   // Whether this node's primary tells here what happens to the keys of both.
-  [[nodiscard]] bool is_told_by_primary() const { return is_replica() && node_->primary_tells_key_events(); }
+  [[nodiscard]] bool is_told_by_primary() const {
+    return is_replica() && node_->pubsub.primary_tells_key_events();
+  }
   // After CONFIG SET of cluster-*, port, tcp-backlog or bind-source-addr.
   void apply_settings();
   // From the settings, or from the file that they name. They act with the next `apply_settings`.
@@ -129,7 +131,7 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] LinkFigures link_figures(LinkId link) const override;
   [[nodiscard]] std::uint64_t links_over_limit() const override { return bus_.links_over_limit(); }
   [[nodiscard]] std::uint64_t messages_dropped() const override {
-    return bus_.messages_dropped() + node_->messages_dropped();
+    return bus_.messages_dropped() + node_->pubsub.messages_dropped();
   }
 
   void ignore_packets_of(std::int64_t type) override { ignored_type_ = type; }

@@ -75,7 +75,7 @@ class ReplicationOwner {
   [[nodiscard]] virtual bool writers_wait() const = 0;
   // Reports the position from which a replica asks to continue. It is called before a sync is admitted.
   virtual void on_sync_request(const ReplicationId& id, ReplOffset offset) = 0;
-  // Returns ClusterNode::id_grant(). It is called only in cluster mode.
+  // Returns RecoveryControl::id_grant(). It is called only in cluster mode.
   [[nodiscard]] virtual const std::optional<IdGrant>& id_grant() const = 0;
   // Returns the offset up to which this replica's seal lets it acknowledge writes on the link with `token`.
   [[nodiscard]] virtual ReplOffset seal_limit(const SyncToken& token) const = 0;

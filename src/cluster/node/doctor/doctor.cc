@@ -43,20 +43,17 @@ std::string span_text(nanoseconds span) {
 
 bool is_settled(const Node& node) { return !node.flags.has_any(NodeFlag::kHandshake | NodeFlag::kNoAddress); }
 
-bool is_unreachable(const Node& node) { return node.has_failed() || node.is_suspected(); }
-
 VotersAway voters_away(const Patient& p) {
   VotersAway found;
   found.away = nodes_that(p, [&](NodeIndex, const Node& node) {
     if (node.is_voter()) ++found.voters;
-    return node.is_voter() && is_unreachable(node);
+    return node.is_voter() && node.is_flagged();
   });
   return found;
 }
 
 bool is_heard(const Patient& p, NodeIndex index) {
-  const MonoTime last = p.health.at(index).data_received;
-  return last != MonoTime{} && p.now - last < p.settings.node_timeout;
+  return p.health.at(index).was_heard_within(p.settings.node_timeout, p.now);
 }
 
 ReplOffset offset_of(const Patient& p, NodeIndex index) {
@@ -65,7 +62,7 @@ ReplOffset offset_of(const Patient& p, NodeIndex index) {
 
 Nodes replicas_by_data(const Patient& p, NodeIndex primary) {
   Nodes replicas = p.topology.replicas_of(primary);
-  std::erase_if(replicas, [&](NodeIndex replica) { return is_unreachable(p.topology.node(replica)); });
+  std::erase_if(replicas, [&](NodeIndex replica) { return p.topology.node(replica).is_flagged(); });
   const auto rank = [&](NodeIndex index) {
     return index == kSelf ? p.own_rank
                           : DatasetRank::of(p.health.at(index).offset, p.health.at(index).dataset);
@@ -200,7 +197,7 @@ std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, c
       found.push_back(index);
   });
   std::stable_partition(found.begin(), found.end(),
-                        [&](NodeIndex index) { return !doctor::is_unreachable(topology.node(index)); });
+                        [&](NodeIndex index) { return !topology.node(index).is_flagged(); });
   return found;
 }
 

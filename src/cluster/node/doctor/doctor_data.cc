@@ -58,8 +58,8 @@ Findings own_primary_link(const Patient& p) {
       "check INFO replication and the log here, that masterauth matches the primary's requirepass, and that "
       "{} connects",
       cli_at(primary));
-  if (is_unreachable(primary)) cure = failover_advice(p, self.primary);
-  if (!p.data.sync_trouble.empty() && !is_unreachable(primary)) {
+  if (primary.is_flagged()) cure = failover_advice(p, self.primary);
+  if (!p.data.sync_trouble.empty() && !primary.is_flagged()) {
     cure =
         "fix the reported error: a full disk here, data of a type that this node does not support, or "
         "different rename-command settings. The sync is retried automatically; INFO replication shows when";
@@ -70,7 +70,7 @@ Findings own_primary_link(const Patient& p) {
 Findings replicas_without_data(const Patient& p) {
   const auto offset = [&](NodeIndex index) { return offset_of(p, index); };
   const Nodes empty = nodes_that(p, [&](NodeIndex index, const Node& node) {
-    return index != kSelf && node.is_replica() && is_settled(node) && !is_unreachable(node) &&
+    return index != kSelf && node.is_replica() && is_settled(node) && !node.is_flagged() &&
            !node.primary.is_none() && (node.primary != kSelf || p.data.replicas_syncing == 0) &&
            p.health.at(index).data_received != MonoTime{} && offset(index).value == 0 &&
            offset(node.primary).value > 0 &&
@@ -90,12 +90,11 @@ Findings lagging_replicas(const Patient& p) {
   Findings found;
   const auto offset = [&](NodeIndex index) { return offset_of(p, index); };
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.is_replica() || node.primary.is_none() || !is_settled(node) || is_unreachable(node)) return;
+    if (!node.is_replica() || node.primary.is_none() || !is_settled(node) || node.is_flagged()) return;
     const Node& primary = p.topology.node(node.primary);
     const NodeHealth& heard = p.health.at(index);
     // Without data it is another finding; without an offset of the primary nothing is known.
-    if (offset(index) <= DataStatus::kUnknownOffset || heard.in_step_at == MonoTime{} ||
-        is_unreachable(primary))
+    if (offset(index) <= DataStatus::kUnknownOffset || heard.in_step_at == MonoTime{} || primary.is_flagged())
       return;
     const std::int64_t behind = offset(node.primary) - offset(index);
     const nanoseconds lag = p.now - heard.in_step_at;
@@ -119,7 +118,7 @@ Findings missing_links(const Patient& p) {
   // A primary that holds back lets no replica copy from it.
   if (!p.topology.self().is_voter() || !p.data.replicas_in_sync || p.holding_back) return {};
   const Nodes replicas = nodes_that(p, [&](NodeIndex index, const Node& node) {
-    return node.primary == kSelf && is_settled(node) && !is_unreachable(node) && !has_just_begun(p, index);
+    return node.primary == kSelf && is_settled(node) && !node.is_flagged() && !has_just_begun(p, index);
   });
   const std::size_t in_sync = *p.data.replicas_in_sync;
   if (in_sync + p.data.replicas_syncing >= replicas.size()) return {};
@@ -144,7 +143,7 @@ Findings no_replica(const Patient& p) {
     const Nodes& replicas = replicas_of[index.value];
     const bool any = std::any_of(replicas.begin(), replicas.end(), [&](NodeIndex replica) {
       const Node& node = p.topology.node(replica);
-      return !is_unreachable(node) && !node.flags.has(NodeFlag::kNoFailover);
+      return !node.is_flagged() && !node.flags.has(NodeFlag::kNoFailover);
     });
     if (any) continue;
     const Nodes lost = lost_from_shard(p, index, silent);
@@ -221,7 +220,7 @@ Findings open_slots_elsewhere(const Patient& p) {
   nanoseconds since{0};
   for (const bool arrives : {false, true}) {
     p.topology.for_each_node([&](NodeIndex index, const Node& node) {
-      if (index == kSelf || !node.is_primary() || is_unreachable(node)) return;
+      if (index == kSelf || !node.is_primary() || node.is_flagged()) return;
       const LinkFacts link = p.links(index);
       if (link.open_slots.empty() || p.now - link.open_since < kStandingStill) return;
       std::map<NodeId, SlotBitmap> ways;

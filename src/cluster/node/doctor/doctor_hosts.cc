@@ -23,7 +23,7 @@ class FailureDomains {
       // A node that has not been heard since this one started may have named its host, as this one has.
       const bool is_unknown = index != kSelf && !p.settings.host_name.empty() &&
                               p.health.at(index).host.empty() &&
-                              (is_unreachable(node) || p.health.at(index).hearsay);
+                              (node.is_flagged() || p.health.at(index).hearsay);
       if (is_settled(node) && !of(index).empty() && !is_unknown) all_.insert(of(index));
     });
   }

@@ -44,7 +44,6 @@ inline constexpr std::size_t kFewestPrimaries = 3;
 [[nodiscard]] std::string span_text(nanoseconds span);
 // Past its handshake, and where it listens is known.
 [[nodiscard]] bool is_settled(const Node& node);
-[[nodiscard]] bool is_unreachable(const Node& node);
 // What of the primaries with slots cannot be reached, and whether the rest is too few to decide anything.
 struct VotersAway {
   std::size_t voters = 0;

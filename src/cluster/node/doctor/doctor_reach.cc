@@ -70,7 +70,7 @@ bool is_reporter(const Patient& p, const Node& node) {
 // The other voters are enough to have called the silent node failed by now, and have not.
 bool others_hear(const Patient& p, NodeIndex silent) {
   const Nodes voters = nodes_that(p, [&](NodeIndex index, const Node& node) {
-    return index != silent && is_reporter(p, node) && !is_unreachable(node);
+    return index != silent && is_reporter(p, node) && !node.is_flagged();
   });
   const std::size_t reports = count_reports(p, silent);
   const std::size_t own = is_reporter(p, p.topology.self()) ? 1 : 0;
@@ -136,7 +136,7 @@ Findings own_bus_port_closed(const Patient& p) {
   std::size_t connected = 0;
   std::size_t inbound = 0;
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (index == kSelf || !is_settled(node) || is_unreachable(node)) return;
+    if (index == kSelf || !is_settled(node) || node.is_flagged()) return;
     const LinkFacts link = p.links(index);
     if (link.in_exists) ++inbound;
     if (link.out_is_up && p.now - link.out_created > p.settings.node_timeout) ++connected;

@@ -24,7 +24,7 @@ Findings state_fail(const Patient& p) {
     return node.is_voter();
   });
   const auto lost = std::count_if(voters.begin(), voters.end(),
-                                  [&](NodeIndex index) { return is_unreachable(p.topology.node(index)); });
+                                  [&](NodeIndex index) { return p.topology.node(index).is_flagged(); });
   const std::size_t unowned = kSlotCount - p.topology.assigned_slots();
   if (p.is_cut_off) why.push_back("this node is cut off from its acceptors");
   if (p.quorum == nullptr && voters.size() - static_cast<std::size_t>(lost) < voters.size() / 2 + 1) {
@@ -126,7 +126,7 @@ Findings slots_without_owner(const Patient& p) {
   }
   // A node learns of slots only from packets of their owner.
   Nodes unheard = nodes_that(p, [&](NodeIndex index, const Node& node) {
-    return index != kSelf && !node.in_handshake() && (p.health.at(index).hearsay || is_unreachable(node));
+    return index != kSelf && !node.in_handshake() && (p.health.at(index).hearsay || node.is_flagged());
   });
   if (!unheard.empty()) {
     const std::string names = list_nodes(p, unheard);
@@ -202,7 +202,7 @@ Findings holding_back(const Patient& p) {
 Findings no_majority_beside_the_voted_out(const Patient& p) {
   const Nodes primaries(p.voted_out.begin(), p.voted_out.end());
   const Nodes silent = nodes_that(p, [&](NodeIndex, const Node& node) {
-    return is_unreachable(node) &&
+    return node.is_flagged() &&
            std::find(primaries.begin(), primaries.end(), node.primary) != primaries.end();
   });
   std::string cure =

@@ -18,7 +18,7 @@ Nodes silent_nodes(const Patient& p) {
   return nodes_that(p, [&](NodeIndex index, const Node& node) {
     const NodeHealth& health = p.health.at(index);
     if (index == kSelf || !is_settled(node) || health.hearsay) return false;
-    if (is_unreachable(node) && !is_heard(p, index)) return true;
+    if (node.is_flagged() && !is_heard(p, index)) return true;
     return health.ping_pending() && health.data_received < health.ping_sent + kOverdue &&
            (silence(p, index) >= kOverdue || !p.links(index).out_is_up);
   });
@@ -47,7 +47,7 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
   Diagnosis found{"kNodesUnreachable", Severity::kNotice, "", "", ids_of(patient.topology, silent)};
   if (patient.quorum != nullptr && std::ranges::any_of(found.nodes, [&](const NodeId& id) {
         return patient.quorum->has_acceptor(id) &&
-               is_unreachable(patient.topology.node(patient.topology.find(id)));
+               patient.topology.node(patient.topology.find(id)).is_flagged();
       }))
     found.severity = Severity::kWarning;
   // The hosts and zones in which no node answers. HostNames shows no zones once only one is left, so they

@@ -58,7 +58,7 @@ bool Elections::is_election_due(const Arrival& arrival) const {
 
 StandingFacts Elections::standing_facts(MonoTime now) const {
   StandingFacts facts = uses_.datasets.eligibility(now);
-  facts.is_chosen = uses_.records.is_on() ? std::optional(is_forced()) : std::nullopt;
+  facts.is_chosen = uses_.records.is_synchronous() ? std::optional(is_forced()) : std::nullopt;
   facts.slots_arrive = uses_.moves.has_arriving_slots_shown();
   facts.by_request = is_forced();
   return facts;
@@ -71,8 +71,12 @@ bool Elections::may_win(MonoTime now) const {
 // The primary that a shard record has chosen asks for forced votes. Voters need not wait for the old
 // primary's lease to end, because that node cannot commit any more.
 bool Elections::is_forced() const {
-  if (uses_.records.has_claim()) return false;
-  return uses_.records.is_on() ? uses_.records.may_claim_slots() : uses_.mf_state.may_elect();
+  switch (uses_.records.mode()) {
+    case FailoverMode::kElection: return uses_.mf_state.may_elect();
+    case FailoverMode::kRecordThenElection: return uses_.records.may_claim_slots();
+    case FailoverMode::kRecord: break;
+  }
+  return false;
 }
 
 void Elections::end_election() {
@@ -134,8 +138,7 @@ Election::Situation Elections::election_situation(Now now) {
   newer_candidate_ = situation.has_newer_candidate ? *newer : kNoNode;
   const auto seems_failed = [&](NodeIndex index) {
     const Node& node = topology_.node(index);
-    return node.has_failed() || node.is_suspected() ||
-           is_silent(health(index), now.mono, settings_.node_timeout - kFailingSoon);
+    return node.is_flagged() || is_silent(health(index), now.mono, settings_.node_timeout - kFailingSoon);
   };
   turn_ = election_queue_.judge(primaries_to_replace(topology_, seems_failed),
                                 {.primary = self().primary,

@@ -54,8 +54,7 @@ void UrgentGossip::send_pfails(Now now) {
     if (node.is_suspected() && !health(index).hearsay) suspects.push_back(index);
     const bool counts = (self().is_voter() && node.is_voter() && uses_.quorum.record() == nullptr) ||
                         std::ranges::count(observers, node.id) > 0;
-    if (counts && !node.is_suspected() && !node.has_failed() && links(index).can_send())
-      voters.push_back(index);
+    if (counts && !node.is_flagged() && links(index).can_send()) voters.push_back(index);
   });
   if (suspects.empty()) return;
   if (voters.size() > kMaxTold) {

@@ -196,7 +196,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
                                claim.claimant == uses_.roles.find_successor();
   // `redis-cli --cluster fix` gives a slot a new owner before it moves the former owner's keys there. It
   // relies on the claim not spreading in between, but a claim that needs a record spreads at once.
-  const bool keeps_keys = uses_.records.has_claim() && uses_.records.leads() &&
+  const bool keeps_keys = uses_.records.mode() == FailoverMode::kRecord && uses_.records.leads() &&
                           !uses_.records.is_in_shard(topology_.node(claim.claimant).id);
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     ++claimed;
@@ -305,7 +305,7 @@ bool Claims::beats_former_primary(const Claim& claim) const {
   if (claim.wins_tie) return true;
   if (claim.former == kSelf) return uses_.epochs.unheard_epoch() == claim.epoch;
   const Node& former = topology_.node(claim.former);
-  return former.is_suspected() || former.has_failed();
+  return former.is_flagged();
 }
 
 // Unassigns this node's remaining slots after it was replaced while unreachable. The new primary does not

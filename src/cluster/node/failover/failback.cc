@@ -37,7 +37,7 @@ void Failback::apply_location() {
 void Failback::restore(const SavedState& saved) {
   handed_over_to_ = saved.handed_over_to;
   was_replaced_ = saved.was_replaced;
-  if (self().is_voter() && uses_.records.is_on()) restarted_in_ = uses_.records.record()->id.shard;
+  if (self().is_voter() && uses_.records.is_synchronous()) restarted_in_ = uses_.records.record()->id.shard;
 }
 
 // With synchronous replication, a primary that crashes is replaced even if it restarts at once. In Redis it
@@ -125,7 +125,7 @@ bool Failback::is_cluster_stable() {
                    shared_.state == ClusterState::kOk && topology_.census().failed_owners == 0 &&
                    !uses_.mf_state.has_bid();
   each_other([&](NodeIndex index) {
-    is_stable = is_stable && (!topology_.node(index).is_suspected() || is_gone(index));
+    is_stable = is_stable && (!topology_.node(index).is_suspected() || conditions_.is_gone(index));
     if (!topology_.node(index).is_voter()) return;
     const NodeLinks& link = links(index);
     is_stable = is_stable && link.accepts_connections() && !link.in.is_none() && link.open_slots.empty();
@@ -148,7 +148,8 @@ std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
   });
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const FailbackMode mode = health_.at(index).failback;
-    if (mode == FailbackMode::kNo || mode > widest || is_gone(index) || hosts.of(index).empty()) return;
+    if (mode == FailbackMode::kNo || mode > widest || conditions_.is_gone(index) || hosts.of(index).empty())
+      return;
     if (node.primary.is_none() || !topology_.node(node.primary).is_voter()) return;
     const RoleMove domain{node.id, hosts.domain_of(node.primary), hosts.domain_of(index)};
     const RoleMove host{node.id, hosts.of(node.primary), hosts.of(index)};

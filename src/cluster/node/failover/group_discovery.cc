@@ -29,7 +29,7 @@ GroupView::Node GroupDiscovery::describe(NodeIndex index, ClientLink client, Mon
                   : node.is_replica()      ? ServingRole::kReplica
                   : node.is_witness        ? ServingRole::kWitness
                                            : ServingRole::kWaiting,
-          .is_down = node.is_suspected() || node.has_failed(),
+          .is_down = node.is_flagged(),
           .has_failed = node.has_failed(),
           .is_in_sync = record != nullptr && record->find(node.id) != nullptr,
           .may_be_promoted = !node.flags.has(NodeFlag::kNoFailover),
@@ -53,7 +53,7 @@ GroupView GroupDiscovery::view(ClientLink client, MonoTime now) const {
     group.voters = record->acceptors.size();
     group.reachable_voters =
         static_cast<std::size_t>(std::ranges::count_if(record->acceptors, [&](const NodeId& id) {
-          return !uses_.records.is_unreachable(id);
+          return !conditions_.is_unreachable(id);
         }));
   }
   return group;
@@ -64,7 +64,7 @@ NodeIndex GroupDiscovery::choose_replica() const {
   const insync::Record* const record = uses_.records.record_of(topology_.node(group_primary()).id);
   if (record == nullptr) return kNoNode;
   for (const insync::Member& candidate : record->members) {
-    if (uses_.records.is_unreachable(candidate.node)) continue;
+    if (conditions_.is_unreachable(candidate.node)) continue;
     const NodeIndex index = topology_.find(candidate.node);
     const Node& node = topology_.node(index);
     const bool is_usable =
@@ -79,7 +79,7 @@ Result<void> GroupDiscovery::request_failover(Now now) {
   if (replica.is_none()) return Error(std::string(wire_words::kNoGoodReplica));
   const Node& primary = topology_.node(group_primary());
   // An unreachable primary is being replaced automatically.
-  if (uses_.records.is_unreachable(primary.id) || uses_.mf_state.has_bid() ||
+  if (conditions_.is_unreachable(primary.id) || uses_.mf_state.has_bid() ||
       uses_.mf_state.yield().is_under_way() ||
       (now.mono < requested_until_ && primary.config_epoch == requested_in_))
     return Error(std::string(wire_words::kFailoverInProgress));

@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
-#include "elections/confirmations.h"
 #include "elections/elections.h"
 #include "elections/roles.h"
 #include "failover/promotion.h"
@@ -22,18 +22,16 @@
 namespace skein::member {
 
 void Promotion::on_vote(const Arrival& arrival) {
-  if (!topology_.node(arrival.sender).is_voter() || uses_.records.has_claim() ||
-      uses_.own_claim.needs_record())
-    return;
-  if (self().is_primary()) return uses_.confirmations.on_confirmation(arrival);
   if (const auto won = uses_.elections.count_vote(arrival)) replace_primary(won, arrival.now);
 }
 
 // Takes over the primary's role and slots. Packets that announce this are held until nodes.conf is saved.
 void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   SKEIN_ASSERT(!epoch || uses_.elections.may_win(now.mono));
-  const SlotBitmap slots =
-      uses_.records.has_claim() ? uses_.own_claim.inherited_slots() : topology_.slots_of(self().primary);
+  SKEIN_ASSERT(uses_.records.mode() != FailoverMode::kRecord ||
+               (!epoch && uses_.records.leads()));  // Rule 13.
+  const SlotBitmap slots = uses_.records.mode() == FailoverMode::kRecord ? uses_.own_claim.inherited_slots()
+                                                                         : topology_.slots_of(self().primary);
   const bool holds_data_of_others = data_age_.at(now.mono) == milliseconds::max();
   const std::vector<ShownSlot> shown = uses_.moves.take_shown_slots();
   const StreamedMoves streamed = uses_.moves.take_told_slots();
@@ -56,7 +54,7 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   give_up_released_slots();
   // The record can hold an imported slot of which the source has not heard yet.
   for (const ShownSlot& open : shown) {
-    if (uses_.records.has_claim() && open.arrives && slots.has(open.slot))
+    if (uses_.records.mode() == FailoverMode::kRecord && open.arrives && slots.has(open.slot))
       uses_.owners.note_taken(open.slot, open.other);
   }
   uses_.moves.open_inherited_slots(shown);
@@ -81,6 +79,9 @@ void Promotion::follow_record(Now now) {
   }
   const auto recorded = uses_.own_claim.take_recorded();
   const Epoch epoch = claim ? claim->epoch : recorded ? recorded->epoch : Epoch{};
+  // Rules 15 and 16: the record holds the epoch and the slots that this node takes.
+  SKEIN_ASSERT(!claim || !recorded ||
+               (recorded->epoch == claim->epoch && (recorded->slots - claim->slots).empty()));
   const std::uint64_t before = claim_stamp();
   if (epoch > self().config_epoch) uses_.epochs.take_recorded_epoch(epoch);
   if (recorded)

@@ -8,7 +8,6 @@
 
 namespace skein::member {
 
-class Confirmations;
 class Elections;
 class Epochs;
 class SyncSource;
@@ -24,7 +23,6 @@ class StreamedMoves;
 class Promotion final : public Part {
  public:
   struct Uses {
-    Confirmations& confirmations;
     Elections& elections;
     Epochs& epochs;
     SyncSource& following;
@@ -40,7 +38,7 @@ class Promotion final : public Part {
   };
   Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  void on_vote(const Arrival& arrival);  // Handles a FAILOVER_AUTH_ACK packet.
+  void on_vote(const Arrival& arrival);  // Handles a voter's FAILOVER_AUTH_ACK on a replica.
   // Promotes this node. `epoch` is the epoch that it won, or nullopt if there was no election.
   void replace_primary(std::optional<Epoch> epoch, Now now);
   // Takes the role, epoch and slots that the shard record gives this node (rule 13). Called after each input.

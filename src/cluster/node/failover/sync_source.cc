@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <skein/base/assert.h>
 #include "restart_guard/restart_guard.h"
 #include "state/guard_state.h"
 #include "state/manual_failover_state.h"
@@ -44,7 +45,7 @@ void SyncSource::refresh_replication() {
   const ShardRecords& records = uses_.records;
   if (!replicating_ && records.leads() &&
       (records.follows_own_shard() ||
-       (!records.is_supported(primary.id) && !records.peer(primary.id).is_unsupported)))
+       (!records.is_supported(primary.id) && !uses_.reports.peer(primary.id).is_unsupported)))
     return;
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
@@ -54,6 +55,8 @@ void SyncSource::refresh_replication() {
       replicating_->ip == primary.address.ip && replicating_->port == port) {
     return;
   }
+  // Rule 8: only the source that the token names accepts the link.
+  SKEIN_ASSERT(!records.is_synchronous() || token.replica == records.me().incarnation);
   replicating_ = ReplicateFrom{primary.id, primary.address.ip, port, token};
   source_is_pending_ = true;
   data_age_.on_new_link();
@@ -67,7 +70,10 @@ void SyncSource::note_data(MonoTime now) {
   const bool is_synced = !source_is_pending_ && data_.primary_link_up && data_.is_whole &&
                          data_.primary_silence != milliseconds::max();
   uses_.guard_state.on_data(is_synced);
-  uses_.records.on_data(replicating_ && is_synced ? std::optional(replicating_->token) : std::nullopt);
+  const bool has_synced = replicating_ && is_synced;
+  if (has_synced) uses_.data_origin.on_synced(replicating_->token);
+  if (uses_.records.is_synchronous())
+    uses_.data_origin.update_lineage(has_synced || (uses_.records.leads() && self().is_primary()));
   if (!data_.is_whole) {
     data_age_.on_lost();
   } else if (self().is_replica()) {

@@ -1,7 +1,9 @@
 // Instructs the server which node to replicate from, and tracks how stale this node's data is.
 #pragma once
 
+#include "state/data_origin.h"
 #include "state/member_part.h"
+#include "state/peer_reports.h"
 
 namespace skein::member {
 
@@ -23,6 +25,8 @@ class SyncSource final : public Part {
     const WriteLease& write_lease;
     ShardRecords& records;
     const Succession& succession;
+    DataOrigin& data_origin;
+    const PeerReports& reports;
   };
   SyncSource(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -70,7 +70,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
       shows_slots && uses_.open_slots.shows_saved_claims() && !header.paused && uses_.records.is_saved();
   const std::optional<Placement> placement = placement_for(to);
   const std::string sync =
-      placement || extras.answers_sync ? uses_.records.message_for(to, now.mono) : std::string{};
+      placement || extras.answers_sync ? uses_.sync_messages.message_for(to, now.mono) : std::string{};
   const std::string migration = placement && !at_once ? uses_.marks.message_for(to, now.mono) : std::string{};
   if (at_once) {
     header.current_epoch = uses_.open_slots.saved_claims().current_epoch;

@@ -3,6 +3,7 @@
 
 #include "state/bans.h"
 #include "state/member_part.h"
+#include "state/sync_messages.h"
 
 namespace skein::member {
 
@@ -38,6 +39,7 @@ class Heartbeats final : public Part {
     ShardRecords& records;
     const MarkStore& marks;
     const Datasets& datasets;
+    SyncMessages& sync_messages;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -19,17 +19,6 @@ bool has_address(const Node& node) {
 
 }  // namespace
 
-bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica) {
-  const NodeLinks& link = shared.links[replica.value];
-  const Topology& topology = shared.topology();
-  const NodeIndex primary = topology.node(replica).primary;
-  if (!link.sends_inbound() || primary.is_none()) return link.can_send();
-  return std::ranges::none_of(topology.replicas_of(primary), [&](NodeIndex sibling) {
-    return shared.links[sibling.value].accepts_connections() &&
-           !topology.node(sibling).flags.has_any(NodeFlag::kPfail | NodeFlag::kFail | NodeFlag::kNoFailover);
-  });
-}
-
 bool Links::open_link(NodeIndex index, MonoTime now) {
   const Node& node = topology_.node(index);
   if (index == kSelf || !links(index).out.is_none() || !has_address(node)) return false;

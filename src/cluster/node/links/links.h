@@ -10,10 +10,6 @@ namespace skein::member {
 class OwnAddress;
 class NodeEditor;
 
-// Returns whether the state of the bus links allows this node to support promoting `replica`. Clients may be
-// unable to reach a replica that accepts no connection from here, so other replicas that do are preferred.
-[[nodiscard]] bool is_reachable_candidate(const Knowledge& shared, NodeIndex replica);
-
 class Links final : public Part {
  public:
   struct Uses {

@@ -48,8 +48,7 @@ bool PubSubRelay::can_receive(NodeIndex index) const {
 // Returns whether to queue messages for the node. A PFAIL or FAIL node is unlikely to reconnect in time.
 bool PubSubRelay::should_queue(NodeIndex index) const {
   const Node& node = topology_.node(index);
-  return !node.is_suspected() && !node.has_failed() && node.address.is_known() &&
-         uses_.mf_state.successor().is_none();
+  return !node.is_flagged() && node.address.is_known() && uses_.mf_state.successor().is_none();
 }
 
 PubSubRelay::Queue* PubSubRelay::queue_for(NodeIndex index) {

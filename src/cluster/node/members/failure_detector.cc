@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/cluster/gossip/judgement.h>
+#include <skein/cluster/node/rules/own_stall.h>
 
 #include "discovery.h"
 #include "elections/urgent_gossip.h"
@@ -52,9 +53,8 @@ void FailureDetector::ping_members(Now now) {
 // sockets. Restart the ping timeouts so that those nodes are not marked PFAIL.
 void FailureDetector::detect_own_stall(MonoTime now) {
   const milliseconds longest = std::max(settings_.node_timeout / 2, 3 * kClusterTick);
-  const bool stood_still = shared_.last_tick != MonoTime{} && now - shared_.last_tick > longest;
-  shared_.last_tick = now;
-  if (!stood_still) return;
+  const bool is_first_tick = shared_.last_tick == MonoTime{};
+  if (take_own_stall(shared_.last_tick, now, longest) == nanoseconds{0} || is_first_tick) return;
   shared_.stood_still_at = now;
   each_other([&](NodeIndex index) {
     if (health(index).ping_pending()) health(index).ping_sent = now;
@@ -223,7 +223,7 @@ void FailureDetector::on_gossip(const Arrival& arrival, const GossipEntry& entry
 void FailureDetector::suspect(NodeIndex index, Now now) {
   SKEIN_ASSERT(is_silent(health(index), now.mono, settings_.node_timeout));
   const Node& node = topology_.node(index);
-  if (node.has_failed() || node.is_suspected()) return;
+  if (node.is_flagged()) return;
   log(EventLevel::kDebug, fmt::format("*** NODE {} possibly failing", node.id.view()));
   uses_.rows.set_suspected(index, true);
   mark_failed_if_agreed(index, now.mono);
@@ -254,8 +254,8 @@ void FailureDetector::clear_fail_if_due(NodeIndex index, MonoTime now) {
   // FAIL stays on a primary to give an election time, which a shard with `cluster-quorum nodes` does not
   // hold.
   const insync::Record* record = uses_.records.record_of(node.id);
-  const auto& status = uses_.records.peer(node.id).status;
-  const bool serves_again = record != nullptr && record->claim && status &&
+  const auto& status = uses_.reports.peer(node.id).status;
+  const bool serves_again = failover_mode(record) == FailoverMode::kRecord && status &&
                             record->primary() == insync::Member{node.id, status->incarnation};
   if (!may_clear_fail(node, health(index), now, settings_.node_timeout) && !serves_again) return;
   log(EventLevel::kNotice,

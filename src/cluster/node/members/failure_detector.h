@@ -4,6 +4,7 @@
 
 #include "state/member_part.h"
 #include "state/node_quorum.h"
+#include "state/peer_reports.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
@@ -26,6 +27,7 @@ class FailureDetector final : public Part {
     WriteLease& write_lease;
     const NodeQuorum& quorum;
     const ShardRecords& records;
+    const PeerReports& reports;
   };
   FailureDetector(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -76,14 +76,15 @@ bool Forgetting::can_fail_over(NodeIndex primary) const {
   bool has_candidate = false;
   std::size_t voters = 0;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (index == primary || node.has_failed() || node.is_suspected()) return;
+    if (index == primary || node.is_flagged()) return;
     if (node.is_voter()) ++voters;
     if (node.primary == primary && !node.flags.has(NodeFlag::kNoFailover)) has_candidate = true;
   });
   const NodeId& id = topology_.node(primary).id;
-  if (const insync::Record* record = uses_.records.record_of(id); record != nullptr && record->claim)
+  if (const insync::Record* record = uses_.records.record_of(id);
+      failover_mode(record) == FailoverMode::kRecord)
     return has_candidate && record->is_quorum([&](const NodeId& other) {
-      return other != id && !uses_.records.is_unreachable(other);
+      return other != id && !conditions_.is_unreachable(other);
     });
   return has_candidate && voters >= fail_quorum(topology_);
 }
@@ -137,6 +138,11 @@ void Forgetting::rediscover(const Arrival& arrival) {
   if (!uses_.bans.lets_back(node.id, node.address, arrival.now.mono)) return;
   node.flags.set(packet.flags.has(NodeFlag::kPrimary) ? NodeFlag::kPrimary : NodeFlag::kReplica);
   (void)uses_.discovery.add_unverified(std::move(node), arrival.now.mono);
+}
+
+void Forgetting::forget_all() {
+  each_other([&](NodeIndex index) { uses_.removal.remove_node(index); });
+  uses_.bans.clear();
 }
 
 }  // namespace skein::member

@@ -41,6 +41,9 @@ class Forgetting final : public Part {
   void on_forgotten(const Arrival& arrival);
   void rediscover(const Arrival& arrival);
 
+  // Removes all other nodes, and lifts all bans.
+  void forget_all();
+
  private:
   [[nodiscard]] bool can_fail_over(NodeIndex primary) const;
   void remove_and_ban(NodeIndex index, MonoTime now);

@@ -35,17 +35,14 @@ void SpareSearch::start(Now now, bool relies_on_rdb) {
   on_tick(now);
 }
 
-bool SpareSearch::is_reachable(NodeIndex index, MonoTime now) const {
-  const NodeHealth& heard = health_.at(index);
-  return links(index).out_is_up && (!heard.ping_pending() || now - heard.ping_sent < kSpareReplyTimeout);
-}
-
 // Chooses the empty node to ask to become this primary's replica. Prefers the node that was asked last, so
 // that two empty nodes do not both start a full sync.
 NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   NodeIndex chosen = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (index == kSelf || !is_reachable(index, now) || !health_.at(index).marks_packets) return;
+    if (index == kSelf || !conditions_.is_prompt(index, kSpareReplyTimeout, now) ||
+        !health_.at(index).marks_packets)
+      return;
     if (search_ && search_->declined.contains(node.id)) return;
     const bool is_empty_primary = node.is_primary() && node.slot_count == 0 && !node.is_witness;
     const bool was_asked = search_ && search_->asked == node.id;
@@ -68,7 +65,7 @@ std::vector<NodeIndex> SpareSearch::shard_peers() const {
 bool SpareSearch::has_just_replaced_stopped_primary() const {
   return std::ranges::any_of(shard_peers(), [&](NodeIndex peer) {
     const Node& node = topology_.node(peer);
-    return node.is_primary() && !node.has_failed() && !node.is_suspected();
+    return node.is_primary() && !node.is_flagged();
   });
 }
 
@@ -80,7 +77,8 @@ bool SpareSearch::expects_replacement(MonoTime now, bool relies_on_rdb) const {
   // A replica that is still loading its files does not count as started: it answers on the bus long before it
   // can replicate.
   const auto has_started = [&](NodeIndex peer) {
-    return is_reachable(peer, now) && health_.at(peer).offset != DataStatus::kUnknownOffset;
+    return conditions_.is_prompt(peer, kSpareReplyTimeout, now) &&
+           health_.at(peer).offset != DataStatus::kUnknownOffset;
   };
   const bool had_replica = !peers.empty() || health_.at(kSelf).exchange.has_lent;
   return had_replica && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
@@ -99,7 +97,9 @@ bool SpareSearch::is_cluster_stopping(MonoTime now) const {
     std::vector<NodeIndex> shard = topology_.replicas_of(index);
     const bool had_replica = !shard.empty() || node.flags.has(NodeFlag::kMigrateTo);
     shard.push_back(index);
-    const auto running = std::ranges::count_if(shard, [&](NodeIndex one) { return is_reachable(one, now); });
+    const auto running = std::ranges::count_if(shard, [&](NodeIndex one) {
+      return conditions_.is_prompt(one, kSpareReplyTimeout, now);
+    });
     ++shards;
     reduced += had_replica && running == 1 ? 1 : 0;
     is_one_gone = is_one_gone || running == 0;
@@ -131,8 +131,9 @@ bool SpareSearch::expects_replica(MonoTime now, bool relies_on_rdb) const {
     if (joiner.is_none() || health_.at(joiner).hearsay) return true;
   }
   return !choose_node_to_ask(now).is_none() ||
-         std::ranges::any_of(topology_.replicas_of(kSelf),
-                             [&](NodeIndex replica) { return is_reachable(replica, now); });
+         std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
+           return conditions_.is_prompt(replica, kSpareReplyTimeout, now);
+         });
 }
 
 void SpareSearch::on_tick(Now now) {

@@ -54,7 +54,6 @@ class SpareSearch final : public Part {
     std::set<NodeId> declined{};
     bool is_wait_logged = false;
   };
-  [[nodiscard]] bool is_reachable(NodeIndex index, MonoTime now) const;
   [[nodiscard]] std::vector<NodeIndex> shard_peers() const;
   [[nodiscard]] bool expects_replacement(MonoTime now, bool relies_on_rdb) const;
   [[nodiscard]] bool is_cluster_stopping(MonoTime now) const;

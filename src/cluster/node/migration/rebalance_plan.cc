@@ -21,7 +21,7 @@ struct SlotShare {
 };
 
 bool is_reachable_member(const Node& node) {
-  return !node.has_failed() && !node.is_suspected() && !node.in_handshake() && node.address.is_known();
+  return !node.is_flagged() && !node.in_handshake() && node.address.is_known();
 }
 
 std::optional<Error> find_rebalance_obstacle(const Topology& topology) {

@@ -43,7 +43,7 @@ bool SlotTransfer::is_acting_primary(MonoTime now) const {
 }
 
 NodeIndex SlotTransfer::find_unconfirmed_replica() const {
-  const insync::Record* const record = uses_.records.is_on() ? uses_.records.record() : nullptr;
+  const insync::Record* const record = uses_.records.is_synchronous() ? uses_.records.record() : nullptr;
   NodeIndex found = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const bool may_be_promoted = record != nullptr && record->id.number > 0
@@ -66,7 +66,7 @@ bool SlotTransfer::passes_barrier(MonoTime now) const {
   if (!marks_offset_ || !outbox_.is_saved(marks_barrier_)) return false;
   // A successor must agree on the slots. This also keeps a target from aborting while its claim is undecided.
   if (!uses_.own_claim.is_recorded()) return false;
-  if (uses_.records.is_on())
+  if (uses_.records.is_synchronous())
     return uses_.in_sync.has_committed(*marks_offset_) && find_unconfirmed_replica().is_none();
   const bool must_continue = !may_undo_ && (store.is_handing_over() || !store.has_job());
   return (must_continue && now - changed_at_ > settings_.node_timeout) ||

@@ -61,16 +61,14 @@ bool RestartGuard::may_be_of_shard(NodeIndex index) const {
   return false;
 }
 
-bool RestartGuard::was_heard(NodeIndex index) const {
-  return health_.at(index).data_received > shared_.started;
-}
-
 // Returns whether the node is, or replicates from, another primary with a valid slot claim.
 bool RestartGuard::has_left(NodeIndex index) const {
   const Node& node = topology_.node(index);
   if (uses_.guard_state.awaits_lent_replica(index)) return false;
   const NodeIndex primary = node.is_primary() ? index : node.primary;
-  if (!was_heard(index) || primary.is_none() || primary == kSelf || !was_heard(primary)) return false;
+  if (!conditions_.was_heard(index) || primary.is_none() || primary == kSelf ||
+      !conditions_.was_heard(primary))
+    return false;
   // After an UPDATE, the last claim can be from when that node replicated this one.
   const auto& claimed = links(primary).claim.ranges();
   if (!topology_.node(primary).is_voter() && !claimed.empty() &&
@@ -143,7 +141,7 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
   // A node counts as silent until it replicates from this one, because only then does it report. An earlier
   // report still shows whether it is worth waiting for.
   const bool follows = node.primary == kSelf;
-  if (!was_heard(index) || (!follows && !peer.held)) return copy;
+  if (!conditions_.was_heard(index) || (!follows && !peer.held)) return copy;
 
   if (peer.held) {
     const HeldData& held = *peer.held;

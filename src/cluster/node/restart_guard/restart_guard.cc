@@ -36,9 +36,9 @@ std::string RestartGuard::name(const NodeId& node) const {
 }
 
 void RestartGuard::follow_record(Now now) {
-  if (!uses_.records.is_on()) {
+  if (!uses_.records.is_synchronous()) {
     if (!std::exchange(is_deferred_, false)) return;
-    if (const auto loaded = uses_.records.loaded_position(); loaded || keys_.total_keys() == 0)
+    if (const auto loaded = uses_.data_origin.loaded_position(); loaded || keys_.total_keys() == 0)
       begin(loaded, now);
     return;
   }
@@ -47,7 +47,7 @@ void RestartGuard::follow_record(Now now) {
 }
 
 bool RestartGuard::start_recovery(Now now) {
-  if (uses_.records.is_on() || recovery_ || !has_slots()) return false;
+  if (uses_.records.is_synchronous() || recovery_ || !has_slots()) return false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (may_be_of_shard(index)) peers_.try_emplace(node.id);
   });
@@ -70,8 +70,8 @@ void RestartGuard::check_header(Now now) {
 void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
   awaits_header_ = false;
   if (uses_.guard_state.phase() == GuardPhase::kLoading) end(now);
-  if (loaded && self().is_primary()) uses_.records.set_loaded_position(loaded);
-  is_deferred_ = uses_.records.is_on();
+  if (loaded && self().is_primary()) uses_.data_origin.set_loaded_position(loaded);
+  is_deferred_ = uses_.records.is_synchronous();
   if (!start_recovery(now)) return;
   // A file can have a version but no keys, or only the keys of this node's former shard.
   const bool is_empty = !loaded || (uses_.versions.own() ? keys_.total_keys() == 0
@@ -183,7 +183,7 @@ milliseconds RestartGuard::longest_silence(Copies copies) const {
     if (copy.is_owner) continue;
     const NodeIndex index = topology_.find(copy.node);
     has_electable = has_electable || copy.can_be_elected;
-    has_unheard = has_unheard || !was_heard(index);
+    has_unheard = has_unheard || !conditions_.was_heard(index);
     if (copy.state == ShardCopy::State::kSilent || !copy.has_data) continue;
     has_data = true;
     needs_election = needs_election || !can_report(index);

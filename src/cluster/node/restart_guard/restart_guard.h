@@ -7,6 +7,7 @@
 
 #include <skein/cluster/node/rules/recovery.h>
 
+#include "state/data_origin.h"
 #include "state/guard_state.h"
 #include "state/member_part.h"
 #include "state/recovery_log.h"
@@ -32,6 +33,7 @@ class RestartGuard final : public Part {
     ShardRecords& records;
     Versions& versions;
     const RecoveryLog& recovery_log;
+    DataOrigin& data_origin;
   };
   RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -76,7 +78,6 @@ class RestartGuard final : public Part {
   [[nodiscard]] bool is_of_other_shard(NodeIndex index) const;
   [[nodiscard]] bool may_be_predecessor(NodeIndex index) const;
   [[nodiscard]] bool may_be_of_shard(NodeIndex index) const;
-  [[nodiscard]] bool was_heard(NodeIndex index) const;
   [[nodiscard]] bool has_left(NodeIndex index) const;
   [[nodiscard]] bool can_report(NodeIndex index) const;
   [[nodiscard]] std::optional<DataVersion> ranked_version(const DataPosition& position,

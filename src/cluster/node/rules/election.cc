@@ -29,8 +29,7 @@ constexpr milliseconds kLongestVote{2000};
 milliseconds round_length(milliseconds node_timeout) { return std::max(2 * node_timeout, kMinRound); }
 
 bool may_stand(const Node& node) {
-  return node.is_replica() && !node.has_failed() && !node.is_suspected() &&
-         !node.flags.has(NodeFlag::kNoFailover);
+  return node.is_replica() && !node.is_flagged() && !node.flags.has(NodeFlag::kNoFailover);
 }
 
 }  // namespace

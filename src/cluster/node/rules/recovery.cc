@@ -1,3 +1,5 @@
+#include <skein/base/assert.h>
+#include <skein/cluster/node/rules/own_stall.h>
 #include <skein/cluster/node/rules/recovery.h>
 
 #include <algorithm>
@@ -142,9 +144,8 @@ void Recovery::on_sync_request(const DataVersion& version, MonoTime now) {
   request_->version = std::max(request_->version, version);
 }
 
-// After a stall of this process, other nodes look silent only because their packets have not been read yet.
 void Recovery::exclude_stall(MonoTime now) {
-  const nanoseconds stall = now - std::exchange(updated_at_, now) - seconds{1};
+  const nanoseconds stall = take_own_stall(updated_at_, now, seconds{1});
   if (stall <= nanoseconds{0}) return;
   begun_ += stall;
   held_at_ += stall;
@@ -185,6 +186,13 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
     if (copy.is_member) note_presence(copy);
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }
+  // R5: the winner is a node that answers. R6: a member that has never reported is skipped only with proof or
+  // after sync-recovery-timeout.
+  SKEIN_ASSERT(survey.winner->state != CopyState::kSilent);
+  SKEIN_ASSERT(decision_.wait != RecoveryWait::kNone || decision_.has_proof || decision_.drops_members ||
+               std::ranges::none_of(copies, [](const ShardCopy& copy) {
+                 return copy.is_member && copy.state == CopyState::kSilent && !copy.has_reported;
+               }));
   decision_.expects_newer =
       request_ && situation.now - request_->first_at < long_wait(situation.node_timeout);
   return decision_;

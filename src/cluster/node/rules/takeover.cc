@@ -99,7 +99,7 @@ HandoverChoice choose_successor(const Topology& topology, const std::vector<Repl
     const Node& node = topology.node(facts.index);
     if (node.flags.has(NodeFlag::kNoFailover)) continue;
     if (choice.verdict == HandoverVerdict::kNoReplica) choice.verdict = HandoverVerdict::kNotReachable;
-    if (node.has_failed() || node.is_suspected() || !facts.link_is_up) continue;
+    if (node.is_flagged() || !facts.link_is_up) continue;
     choice.verdict = HandoverVerdict::kNoData;
     if (!facts.data.fallback) continue;
     const auto is_better = [&](const ReplicaFacts& other) {

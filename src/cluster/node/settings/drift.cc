@@ -88,8 +88,7 @@ PeerLogins Drift::compare_logins(const Fingerprint& own) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
     const Fingerprint& peer = of(node.id).announced;
-    if (health_.at(index).data_received != MonoTime{} && !doctor::is_unreachable(node))
-      peers.reaches_any = true;
+    if (health_.at(index).data_received != MonoTime{} && !node.is_flagged()) peers.reaches_any = true;
     if (peer.users == 0) peers.knows_all = false;
     if (!peer.is_protected()) return;
     peers.any_protected = true;
@@ -168,8 +167,7 @@ std::vector<Diagnosis> Drift::findings(MonoTime now) const {
   std::vector<Sample> nodes;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const Entry& known = entry(node.id);
-    if (!doctor::is_unreachable(node) && now - known.changed_at >= kDriftGrace)
-      nodes.emplace_back(index, &known);
+    if (!node.is_flagged() && now - known.changed_at >= kDriftGrace) nodes.emplace_back(index, &known);
   });
   std::ranges::sort(nodes, {}, [&](const Sample& node) { return topology_.node(node.first).id; });
 

@@ -72,12 +72,7 @@ settings_record::Reach SettingsExchange::reach_of(NodeIndex index) const {
   const NodeLinks& link = links(index);
   const NodeLinks::Signed& proof = link.sends_inbound() ? link.signed_in : link.signed_out;
   if (!link.can_send() || proof.link != link.sending() || node.in_handshake()) return kNone;
-  // A primary keeps its FAIL flag for a while after it returns, so the flag alone does not count.
-  const NodeHealth& heard = health_.at(index);
-  if (node.is_suspected() ||
-      (node.has_failed() && (heard.data_received <= heard.failed_at ||
-                             shared_.last_tick - heard.data_received > settings_.node_timeout)))
-    return kNone;
+  if (conditions_.is_out_of_contact(index)) return kNone;
   return settings_.has_tls() && !proof.is_tls ? kWithoutRecords : kFull;
 }
 

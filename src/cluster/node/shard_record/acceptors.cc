@@ -12,7 +12,13 @@ std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> can
   const auto current = std::ranges::count_if(candidates, &AcceptorCandidate::is_current);
   std::size_t count = std::min(static_cast<std::size_t>(std::max(reachable, current)), kMaxAcceptors);
   if (count > 2 && count % 2 == 0) --count;
+  std::vector<AcceptorCandidate> eligible{candidates.front()};
+  std::ranges::copy_if(candidates.subspan(1), std::back_inserter(eligible),
+                       [](const AcceptorCandidate& node) { return node.is_reachable || node.is_current; });
+  return spread_acceptors(eligible, count);
+}
 
+std::vector<NodeId> spread_acceptors(std::span<const AcceptorCandidate> candidates, std::size_t count) {
   struct Choice {
     const AcceptorCandidate* node;
     bool wraps;
@@ -21,7 +27,7 @@ std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> can
   };
   std::vector<Choice> remaining;
   for (const AcceptorCandidate& node : candidates.subspan(1)) {
-    if (node.is_reachable || node.is_current) remaining.push_back({&node, node.id < candidates.front().id});
+    remaining.push_back({&node, node.id < candidates.front().id});
   }
   const auto cost = [](const Choice& one) {
     return std::tuple<bool, int, int, bool, bool, bool, const NodeId&>(!one.node->is_reachable,

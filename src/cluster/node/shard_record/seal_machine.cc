@@ -34,6 +34,7 @@ std::optional<SealWrite> SealMachine::update(Incarnation incarnation, bool is_ne
 
   if (running_) return std::nullopt;
   auto write = choose_write(seals, seals ? version_to_seal(*status.fsynced) : std::nullopt, now);
+  SKEIN_ASSERT(!write || !write->seal || write->seal->version >= covered_);  // A seal never goes back.
   if (write) running_ = Running{*write, incarnation_};
   if (write && write->seal) may_be_on_disk_ = true;
   return write;

@@ -83,7 +83,7 @@ void Owners::forget_taken_from(const Arrival& arrival) {
   SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
   // The sender's successor can still claim the slots that are in its shard record.
   if (const insync::Record* record = uses_.records.record_of(arrival.packet.sender);
-      record != nullptr && record->claim)
+      failover_mode(record) == FailoverMode::kRecord)
     claimed = claimed | record->claim->slots;
   const NodeId& sender = topology_.node(arrival.sender).id;
   std::erase_if(taken_, [&](const Taken& taken) { return taken.from == sender && !claimed.has(taken.slot); });

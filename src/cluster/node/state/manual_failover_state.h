@@ -1,5 +1,6 @@
 // The state of a manual failover: `bid` is the replica's side and `yield` is the primary's. Heartbeats,
-// elections and the write lease read it, and a role change resets it. manual_failover.h drives it.
+// elections and the write lease read it, and a role change resets it. ManualFailover and PrimaryHandover
+// drive it.
 #pragma once
 
 #include <skein/cluster/node/rules/takeover.h>
@@ -7,6 +8,10 @@
 #include "member_part.h"
 
 namespace skein::member {
+
+// The longest that MFSTART or a shutdown handover is delayed while newly joined nodes connect. This leaves
+// most of the manual failover timeout for the failover itself.
+inline constexpr milliseconds kLongestJoinWait{2000};
 
 class ManualFailoverState final : public Part {
  public:
@@ -26,6 +31,8 @@ class ManualFailoverState final : public Part {
   // Lets this node send packets again when its shutdown is aborted after the handover.
   void cancel_shutdown() { successor_ = {}; }
 
+  // Returns whether either side waits for the data to reach an offset.
+  [[nodiscard]] bool wants_data() const { return bid_.is_catching_up() || yield_.is_pausing(); }
   [[nodiscard]] bool has_bid() const { return bid_.is_under_way(); }
   [[nodiscard]] bool may_elect() const { return bid_.may_elect(); }
   [[nodiscard]] bool is_paused_towards(NodeIndex to) const { return yield_.is_paused_towards(to); }

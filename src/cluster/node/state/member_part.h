@@ -24,6 +24,7 @@
 #include <skein/cluster/node/types/settings.h>
 
 #include "outbox.h"
+#include "peer_conditions.h"
 
 namespace skein::member {
 
@@ -205,7 +206,8 @@ class Part {
         voter_(shared.voter()),
         lease_(shared.lease),
         data_(shared.data),
-        data_age_(shared.data_age) {}
+        data_age_(shared.data_age),
+        conditions_(shared) {}
   Part(const Part&) = delete;
   Part& operator=(const Part&) = delete;
 
@@ -219,16 +221,6 @@ class Part {
   [[nodiscard]] NodeHealth& health(NodeIndex index) { return health_.at(index); }
   [[nodiscard]] NodeLinks& links(NodeIndex index) { return shared_.links[index.value]; }
   [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return shared_.links[index.value]; }
-  // Returns whether a node without slots may never return, so that placement must not wait for it. If most
-  // primaries have never known the node, as after they were replaced, it is suspected forever and never
-  // marked FAIL.
-  [[nodiscard]] bool is_gone(NodeIndex index) const {
-    const Node& node = topology_.node(index);
-    const NodeHealth& heard = health_.at(index);
-    const bool is_long_silent =
-        shared_.last_tick - std::max(heard.data_received, heard.added) > 4 * settings_.node_timeout;
-    return !node.is_voter() && (node.has_failed() || (node.is_suspected() && is_long_silent));
-  }
   [[nodiscard]] bool reaches_majority() const {
     return topology_.census().reachable_voters > topology_.census().voters / 2;
   }
@@ -256,6 +248,7 @@ class Part {
   Lease& lease_;
   DataStatus& data_;
   DataAge& data_age_;
+  const PeerConditions conditions_;
 };
 
 // A part that may change the topology and the epochs. Only these four can be one; all others ask them.

@@ -19,18 +19,19 @@ constexpr seconds kRefusalLifetime{60};
 }  // namespace
 
 const insync::Record* NodeQuorum::find_record_with_claim() const {
-  const insync::Record* found = uses_.records.has_claim() ? uses_.records.record() : nullptr;
+  const insync::Record* found =
+      uses_.records.mode() == FailoverMode::kRecord ? uses_.records.record() : nullptr;
   if (found != nullptr || !holds_claims_) return found;
   topology_.for_each_node([&](NodeIndex, const Node& node) {
     const insync::Record* theirs =
         found == nullptr && node.is_voter() ? uses_.records.record_of(node.id) : nullptr;
-    if (theirs != nullptr && theirs->claim) found = theirs;
+    if (failover_mode(theirs) == FailoverMode::kRecord) found = theirs;
   });
   return found;
 }
 
 const insync::Record* NodeQuorum::record() const {
-  if (!holds_claims_ || uses_.records.has_claim()) return find_record_with_claim();
+  if (!holds_claims_ || uses_.records.mode() == FailoverMode::kRecord) return find_record_with_claim();
   const bool shard_has_slots = topology_.node(self().primary.is_none() ? kSelf : self().primary).is_voter();
   return shard_has_slots ? nullptr : find_record_with_claim();
 }
@@ -53,18 +54,18 @@ std::uint64_t NodeQuorum::counts_until(const NodeId& node) const {
 // A node that was reset or has forgotten this member still answers pings, but would not vote.
 void NodeQuorum::on_answer(const Arrival& arrival) {
   if (!uses_.records.is_in_use() || !arrival.sender_is_settled || !arrival.packet.quorum) return;
-  const auto& status = uses_.records.peer(arrival.packet.sender).status;
+  const auto& status = uses_.reports.peer(arrival.packet.sender).status;
   if (uses_.records.is_member() && status && status->yours.shard == 0) return;
   answers_[arrival.packet.sender] = shared_.ticks + timeout_ticks();
   has_new_answer_ = true;
 }
 
 bool NodeQuorum::is_answering(const NodeId& node) const {
-  return counts_until(node) > shared_.ticks && !uses_.records.is_unreachable(node);
+  return counts_until(node) > shared_.ticks && !conditions_.is_unreachable(node);
 }
 
 void NodeQuorum::update() {
-  lease_.set_waived(uses_.records.has_claim());
+  lease_.set_waived(uses_.records.mode() == FailoverMode::kRecord);
   const std::uint64_t stamp = 1 + shared_.ticks + uses_.records.revision() + topology_.voters_revision();
   const bool has_changed = std::exchange(seen_stamp_, stamp) != stamp;
   if (has_changed) {
@@ -124,7 +125,7 @@ std::vector<NodeId> NodeQuorum::find_observers() const {
   std::vector<NodeId> observers;
   for (const insync::ShardState& state : uses_.records.saved().shards) {
     const insync::Record& listed = state.record;
-    if (!listed.claim || !listed.has_acceptor(self().id)) continue;
+    if (failover_mode(&listed) != FailoverMode::kRecord || !listed.has_acceptor(self().id)) continue;
     for (const insync::Member& member : listed.members) observers.push_back(member.node);
     if (&listed == record())
       observers.insert(observers.end(), listed.acceptors.begin(), listed.acceptors.end());
@@ -135,8 +136,8 @@ std::vector<NodeId> NodeQuorum::find_observers() const {
 bool NodeQuorum::depends_on(NodeIndex index) const {
   const ShardRecords& records = uses_.records;
   const NodeId& node = topology_.node(index).id;
-  if (!records.has_claim() || records.record()->primary().node == node) return false;
-  const auto is_up = [&](const NodeId& id) { return !records.is_unreachable(id); };
+  if (records.mode() != FailoverMode::kRecord || records.record()->primary().node == node) return false;
+  const auto is_up = [&](const NodeId& id) { return !conditions_.is_unreachable(id); };
   return records.record()->is_quorum(is_up) &&
          !records.record()->is_quorum([&](const NodeId& id) { return id != node && is_up(id); });
 }
@@ -155,10 +156,10 @@ std::vector<NodeId> NodeQuorum::find_nodes_without(ClusterQuorum value) const {
 void NodeQuorum::update_wanted() {
   const bool has_setting = settings_.quorum == ClusterQuorum::kNodes;
   is_retired_ = false;
-  is_wanted_ = uses_.records.has_claim();
+  is_wanted_ = uses_.records.mode() == FailoverMode::kRecord;
   if (has_setting ? is_wanted_ : !holds_claims_) return;
   const bool all_want_primaries = find_nodes_without(ClusterQuorum::kPrimaries).empty();
-  if (uses_.records.has_claim()) {
+  if (uses_.records.mode() == FailoverMode::kRecord) {
     is_wanted_ = !all_want_primaries;
     return;
   }
@@ -185,8 +186,8 @@ void NodeQuorum::update_wanted() {
 bool NodeQuorum::can_vote(NodeIndex index) const {
   const ShardRecords& records = uses_.records;
   const NodeId& id = topology_.node(index).id;
-  if (health_.at(index).lacks_node_quorum || records.is_unreachable(id)) return false;
-  const auto& status = records.peer(id).status;
+  if (health_.at(index).lacks_node_quorum || conditions_.is_unreachable(id)) return false;
+  const auto& status = uses_.reports.peer(id).status;
   if (!status) return records.record()->has_acceptor(id);
   return status->yours.shard == records.record()->id.shard && !status->is_leaving;
 }
@@ -205,8 +206,7 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
   });
   insync::Record next{.members = {uses_.records.me()},
                       .acceptors = insync::choose_node_acceptors(candidates)};
-  if (!next.is_quorum([&](const NodeId& id) { return !uses_.records.is_unreachable(id); }))
-    return std::nullopt;
+  if (!next.is_quorum([&](const NodeId& id) { return !conditions_.is_unreachable(id); })) return std::nullopt;
   return std::move(next.acceptors);
 }
 

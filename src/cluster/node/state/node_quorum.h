@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "state/member_part.h"
+#include "state/peer_reports.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
@@ -16,6 +17,7 @@ class NodeQuorum final : public Part {
  public:
   struct Uses {
     const ShardRecords& records;
+    const PeerReports& reports;
   };
   NodeQuorum(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -10,9 +10,9 @@ namespace skein::member {
 
 bool OwnClaim::needs_record() const {
   const ShardRecords& records = uses_.records;
-  if (!records.is_on() || !self().is_primary()) return false;
+  if (!records.is_synchronous() || !self().is_primary()) return false;
   const auto& accepted = records.own_vote().value;
-  return records.has_claim() || has_proposed_change() || (accepted && accepted->claim);
+  return records.mode() == FailoverMode::kRecord || has_proposed_change() || (accepted && accepted->claim);
 }
 
 bool OwnClaim::is_in_effect() const {

@@ -90,7 +90,7 @@ bool RecoveryLog::is_data_held_elsewhere() const {
   const NodeIndex source = topology_.find(source_->id);
   if (source.is_none() || source == self().primary) return false;
   const Node& node = topology_.node(source);
-  return !node.has_failed() && !node.is_suspected() && links(source).can_send();
+  return !node.is_flagged() && links(source).can_send();
 }
 
 }  // namespace skein::member

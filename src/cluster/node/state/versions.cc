@@ -1,5 +1,6 @@
 #include "versions.h"
 
+#include <skein/base/assert.h>
 #include <algorithm>
 #include <utility>
 
@@ -60,6 +61,7 @@ void Versions::withdraw_grant() {
 
 void Versions::grant_generation(const Generation& generation) {
   grant_ = IdGrant{VersionedId{shard_hash(), generation}.encode(id_random_)};
+  SKEIN_ASSERT(VersionedId::decode(grant_->id).value_or(VersionedId{}).shard_hash == shard_hash());  // R1.
   chosen_ = generation;
   unsaved_.reset();
 }
@@ -85,6 +87,9 @@ void Versions::update(RecoveryProgress progress, MonoTime now) {
   const bool is_new_shard = chosen_ == Generation{} && shared_.restarted == MonoTime{};
   if (progress == RecoveryProgress::kWaiting && !is_new_shard) return withdraw_grant();
   update_asynchronous(now);
+  // R3: a serving primary has chosen a generation. R2: it is granted or is being saved.
+  SKEIN_ASSERT(chosen_ && (grant_ || unsaved_));
+  SKEIN_ASSERT(shared_.highest_generation.first_of_series() <= *chosen_);  // R4.
   if (grant_) grant_->is_deferred = progress == RecoveryProgress::kOpen;
 }
 

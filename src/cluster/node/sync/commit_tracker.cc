@@ -1,3 +1,5 @@
+#include <skein/base/assert.h>
+#include <skein/cluster/node/rules/own_stall.h>
 #include <skein/cluster/node/sync/commit_tracker.h>
 
 #include <algorithm>
@@ -31,8 +33,7 @@ void CommitTracker::set_awaited(std::span<const Incarnation> awaited, MonoTime n
 
 void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed,
                            MonoTime now) {
-  const nanoseconds stall = std::max<nanoseconds>(now - updated_ - kOwnStall, nanoseconds{0});
-  updated_ = now;
+  const nanoseconds stall = take_own_stall(updated_, now, kOwnStall);
   end_ = end;
   if (!inherited_) inherited_ = end;
   for (Replica& replica : replicas_) replica.is_connected = false;
@@ -54,7 +55,11 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
     replica.goal = end;
   }
   common = std::min(common, std::optional(sealed));
-  if (common >= inherited_) committed_ = std::max(committed_, common);
+  if (common < inherited_ || common <= committed_) return;
+  committed_ = common;
+  // Rules 1 and 2: every awaited replica has the committed and the inherited writes.
+  for (const Replica& replica : replicas_)
+    SKEIN_ASSERT(!replica.is_awaited || has_committed_data(replica.incarnation));
 }
 
 bool CommitTracker::is_connected(Incarnation replica) const {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
 #include "state/mark_store.h"
 
 namespace skein::member {
@@ -29,11 +30,11 @@ CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<R
   if (!self().is_primary()) return {};
   const bool lacks = lacks_replicas();
   if (is_serving() && end) {
-    tracker_.update(links, *end, uses_.records.seal().limit(), now);
+    tracker_.update(links, *end, uses_.seal.machine().limit(), now);
     has_admitted_writes_ = has_admitted_writes_ || (!lacks && tracker_.committed());
   }
   const insync::Record* newest = uses_.records.newest();
-  return {uses_.records.is_on(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};
+  return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};
 }
 
 bool InSyncSet::refuses_clients(MonoTime now) const {
@@ -42,18 +43,18 @@ bool InSyncSet::refuses_clients(MonoTime now) const {
 
 bool InSyncSet::has_pending_commits() const {
   return is_serving() && !tracker_.is_all_committed() && !lacks_replicas() &&
-         !uses_.records.seal().is_stalled();
+         !uses_.seal.machine().is_stalled();
 }
 
 bool InSyncSet::is_connected(const NodeId& replica) const {
-  const auto& status = std::as_const(uses_.records).peer(replica).status;
+  const auto& status = std::as_const(uses_.reports).peer(replica).status;
   return status && tracker_.is_connected(status->incarnation);
 }
 
 // With synchronous replication, a manual failover needs an in-sync replica. If there is none, any connected
 // replica is allowed, because it will join the in-sync set while writes are paused.
 bool InSyncSet::may_hand_over_to(const NodeId& replica) const {
-  if (!uses_.records.is_on()) return true;
+  if (!uses_.records.is_synchronous()) return true;
   if (!is_serving() || !is_connected(replica) || uses_.quorum.is_cut_off()) return false;
   const insync::Member* member = uses_.records.record()->find(replica);
   return (member != nullptr && problem_of(*member) == Problem::kNone) || count_replicas_in_sync() == 0;
@@ -64,8 +65,8 @@ InSyncSet::Problem InSyncSet::problem_of(const insync::Member& member) const {
   if (index.is_none()) return Problem::kForgotten;
   if (uses_.records.has_restarted(member)) return Problem::kRestarted;
   const bool has_link = tracker_.is_connected(member.incarnation);
-  if (!has_link && uses_.records.leads() && uses_.records.is_leaving(member)) return Problem::kDown;
-  if (has_link ? topology_.node(index).has_failed() : uses_.records.is_unreachable(member.node))
+  if (!has_link && uses_.records.leads() && uses_.reports.is_leaving(member)) return Problem::kDown;
+  if (has_link ? topology_.node(index).has_failed() : conditions_.is_unreachable(member.node))
     return Problem::kDown;
   if (!is_serving() || !tracker_.is_overdue(member.incarnation, lag_limit())) return Problem::kNone;
   return has_link ? Problem::kLagging : Problem::kDisconnected;
@@ -80,7 +81,8 @@ std::size_t InSyncSet::count_replicas_in_sync() const {
 }
 
 bool InSyncSet::lacks_replicas() const {
-  if (shared_.group_state != GroupState::kMember || (shared_.wants_dissolution && !uses_.records.is_on()))
+  if (shared_.group_state != GroupState::kMember ||
+      (shared_.wants_dissolution && !uses_.records.is_synchronous()))
     return false;
   return settings_.sync_replication && settings_.min_sync_replicas > 0 && self().is_primary() &&
          !uses_.records.is_fenced() && count_replicas_in_sync() < settings_.min_sync_replicas;
@@ -117,19 +119,19 @@ bool InSyncSet::is_first_record_known(MonoTime now) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const bool knows = index == kSelf || records.knows_record(node.id);
     voters += knows && node.is_voter() ? 1 : 0;
-    if (knows || node.primary != kSelf || records.is_unreachable(node.id) ||
-        records.peer(node.id).is_unsupported)
+    if (knows || node.primary != kSelf || conditions_.is_unreachable(node.id) ||
+        uses_.reports.peer(node.id).is_unsupported)
       return;
     // A manual failover needs the next record, and cannot wait until a silent replica is marked PFAIL.
     if (!uses_.mf_state.is_yielding() || is_connected(node.id)) replicas_know = false;
   });
-  return replicas_know && (records.has_claim() || voters > topology_.voter_count() / 2) && is_serving() &&
-         lease_.is_good(now);
+  return replicas_know && (records.mode() == FailoverMode::kRecord || voters > topology_.voter_count() / 2) &&
+         is_serving() && lease_.is_good(now);
 }
 
 void InSyncSet::update(Now now) {
   ShardRecords& records = uses_.records;
-  if (!records.is_on() && should_start(now.mono)) {
+  if (!records.is_synchronous() && should_start(now.mono)) {
     records.begin_series(true);
     uses_.proposals.update(now);
   }
@@ -138,10 +140,10 @@ void InSyncSet::update(Now now) {
 
   // Choose the Paxos acceptors again when the topology or a shard record has changed. Also do so once a
   // second, because a change in reachability does not show in either revision.
+  const bool uses_nodes = records.mode() == FailoverMode::kRecord;
   const std::uint64_t stamp = topology_.revision() + records.revision() + (shared_.ticks / 10) +
-                              (records.has_claim() ? records.peers_revision() : 0);
-  const bool is_switching =
-      uses_.quorum.is_wanted() != records.has_claim() || lists_nodes_ != records.has_claim();
+                              (uses_nodes ? uses_.reports.revision() : 0);
+  const bool is_switching = uses_.quorum.is_wanted() != uses_nodes || lists_nodes_ != uses_nodes;
   if (std::exchange(acceptors_stamp_, stamp) != stamp || !acceptors_ || is_switching) choose_acceptors();
   if (is_serving() && !uses_.grants.awaits_predecessor()) find_joiners(now.mono);
   probe_acceptors(now);
@@ -151,6 +153,15 @@ void InSyncSet::update(Now now) {
   awaited_.clear();
   for_each_awaited([&](const insync::Member& member) { awaited_.push_back(member.incarnation); });
   tracker_.set_awaited(awaited_, now.mono);
+
+  assert_awaited(*records.record());                                          // Rule 3.
+  if (uses_.reports.own().request) assert_awaited(uses_.proposals.wanted());  // Rule 5.
+  SKEIN_ASSERT(!is_serving() || tracked_term_ == records.record()->term);     // Rule 9.
+}
+
+void InSyncSet::assert_awaited(const insync::Record& listed) const {
+  for (const insync::Member& member : listed.members)
+    SKEIN_ASSERT(member == uses_.records.me() || std::ranges::count(awaited_, member.incarnation) > 0);
 }
 
 // Only a serving primary switches the quorum, and only if the new acceptors are reachable.
@@ -160,11 +171,11 @@ void InSyncSet::choose_acceptors() {
     acceptors_ = among_nodes ? uses_.quorum.choose_acceptors() : uses_.proposals.choose_acceptors(2);
     return acceptors_.has_value();
   };
-  const bool has_claim = uses_.records.has_claim();
-  const bool switches = uses_.quorum.is_wanted() != has_claim && uses_.own_claim.is_in_effect() &&
+  const bool uses_nodes = uses_.records.mode() == FailoverMode::kRecord;
+  const bool switches = uses_.quorum.is_wanted() != uses_nodes && uses_.own_claim.is_in_effect() &&
                         tracker_.committed() && lease_.is_good(shared_.last_tick) &&
                         !uses_.mf_state.is_yielding();
-  if (!switches || !choose(!has_claim)) choose(has_claim);
+  if (!switches || !choose(!uses_nodes)) choose(uses_nodes);
 }
 
 void InSyncSet::follow_record(MonoTime now) {
@@ -182,7 +193,7 @@ void InSyncSet::follow_record(MonoTime now) {
   joining_.clear();
   penalties_.clear();
   has_admitted_writes_ = has_commands_ = false;
-  uses_.records.set_loaded_position(std::nullopt);
+  uses_.data_origin.set_loaded_position(std::nullopt);
 }
 
 // Finds the replicas that can join the in-sync set. Under constant load a replica never catches up fully, so
@@ -202,7 +213,7 @@ void InSyncSet::find_joiners(MonoTime now) {
     if (node.primary != kSelf || !acceptors_ ||
         record.members.size() + joining_.size() >= insync::kMaxMembers)
       return;
-    const auto& status = records.peer(node.id).status;
+    const auto& status = uses_.reports.peer(node.id).status;
     if (!status || status->own.shard != record.id.shard) return;
     const insync::Member member{node.id, status->incarnation};
     if (record.has(member) || contains_member(joining_, member) || problem_of(member) != Problem::kNone ||
@@ -240,7 +251,7 @@ bool InSyncSet::keeps_members_at_shutdown() const {
 // If the primaries are stopped first instead, they hand over. The successor removes its predecessor only when
 // a client needs a commit, or when it has not been stopped itself within the lag limit.
 bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
-  if (!uses_.records.is_leaving(member) || count_replicas_in_sync() > 0) return false;
+  if (!uses_.reports.is_leaving(member) || count_replicas_in_sync() > 0) return false;
   return !is_serving() || (!has_commands_ && shared_.last_tick - shared_.promoted < lag_limit());
 }
 
@@ -332,7 +343,8 @@ void InSyncSet::confirm_changes(Now now) {
       log(EventLevel::kNotice,
           fmt::format(
               "The {} answered late, so this node may have been partitioned. Writes wait up to {} ms more for its replicas before it removes any from the in-sync set",
-              record.claim ? "acceptors" : "other primaries", lag_limit() / milliseconds{1}));
+              uses_.records.mode() == FailoverMode::kRecord ? "acceptors" : "other primaries",
+              lag_limit() / milliseconds{1}));
     }
   }
   if (is_doubtful && now.mono < *remove_at_) return;
@@ -346,8 +358,9 @@ void InSyncSet::confirm_changes(Now now) {
 void InSyncSet::track_proposed(const insync::Record& next) {
   uses_.own_claim.on_proposed(next);
   for (const insync::Member& member : next.members) {
-    if (!uses_.records.record()->has(member) && !contains_member(proposed_, member))
-      proposed_.push_back(member);
+    if (uses_.records.record()->has(member) || contains_member(proposed_, member)) continue;
+    SKEIN_ASSERT(tracker_.has_committed_data(member.incarnation));  // Rule 4.
+    proposed_.push_back(member);
   }
 }
 
@@ -356,7 +369,7 @@ void InSyncSet::track_proposed(const insync::Record& next) {
 bool InSyncSet::may_catch_up(const insync::Member& member) const {
   const NodeIndex index = topology_.find(member.node);
   return !index.is_none() && !topology_.node(index).has_failed() && !uses_.records.has_restarted(member) &&
-         !uses_.records.is_leaving(member);
+         !uses_.reports.is_leaving(member);
 }
 
 }  // namespace skein::member

@@ -9,8 +9,11 @@
 
 #include "lease_grants.h"
 #include "proposals.h"
+#include "state/data_origin.h"
 #include "state/node_quorum.h"
 #include "state/own_claim.h"
+#include "state/own_seal.h"
+#include "state/peer_reports.h"
 
 namespace skein::member {
 
@@ -26,6 +29,9 @@ class InSyncSet final : public Part {
     const LeaseGrants& grants;
     OwnClaim& own_claim;
     const NodeQuorum& quorum;
+    DataOrigin& data_origin;
+    const PeerReports& reports;
+    const OwnSeal& seal;
   };
   // Why a replica is, or should be, outside the in-sync set.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging };
@@ -47,14 +53,14 @@ class InSyncSet final : public Part {
   // FAILOVER TAKEOVER is then allowed on this node, although it is not a replica.
   [[nodiscard]] bool is_stuck(MonoTime now) const {
     return refuses_clients(now) || uses_.proposals.is_stalled(now) ||
-           (uses_.records.has_claim() && uses_.quorum.is_cut_off());
+           (uses_.records.mode() == FailoverMode::kRecord && uses_.quorum.is_cut_off());
   }
   // Returns whether writes must wait, which has two causes. Either the shard record does not name this node
   // as the primary, or min-sync-replicas is set and this new primary has not yet committed its existing data.
   // As long as a new primary has accepted no write, it may remove a dead replica from the in-sync set and
   // then serve reads.
   [[nodiscard]] bool blocks_writes() const {
-    return uses_.records.is_on() && self().is_primary() &&
+    return uses_.records.is_synchronous() && self().is_primary() &&
            (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
   }
   [[nodiscard]] bool has_committed(ReplOffset offset) const {
@@ -94,7 +100,8 @@ class InSyncSet final : public Part {
   // A cluster with `cluster-quorum nodes` keeps all of its shards synchronous.
   [[nodiscard]] bool wants_sync() const {
     if (settings_.is_group()) return !shared_.wants_dissolution && uses_.records.find_dissolver().is_none();
-    return settings_.sync_replication || uses_.records.has_claim() || uses_.quorum.is_wanted();
+    return settings_.sync_replication || uses_.records.mode() == FailoverMode::kRecord ||
+           uses_.quorum.is_wanted();
   }
   void choose_acceptors();
   void follow_record(MonoTime now);
@@ -106,6 +113,7 @@ class InSyncSet final : public Part {
   void probe_acceptors(Now now);
   void propose_changes(Now now);
   void confirm_changes(Now now);
+  void assert_awaited(const insync::Record& listed) const;
   void track_proposed(const insync::Record& next);
   [[nodiscard]] bool may_catch_up(const insync::Member& member) const;
 

@@ -1,4 +1,5 @@
 #include "lease_grants.h"
+#include <skein/base/assert.h>
 
 namespace skein::member {
 
@@ -11,12 +12,15 @@ constexpr milliseconds kLeasePromiseTime = kReadLeaseTime * 11 / 10;
 
 void LeaseGrants::on_heartbeat(const Arrival& arrival) {
   if (arrival.packet.sync.empty() || !arrival.sender_is_settled) return;
-  ShardRecords::Peer& sender = uses_.records.peer(arrival.packet.sender);
+  PeerReports::Peer& sender = uses_.reports.peer(arrival.packet.sender);
   if (!sender.status || !sender.lease || !sender.lease->request) return;
   const insync::LeaseRequest& request = *sender.lease->request;
   auto& answer = sender.lease_to_send.answer;
   if (answer && !request.supersedes(answer->request)) return;
-  answer = {request, grant(request, arrival.now.mono), uses_.records.knows_no_successor(sender.status->own)};
+  answer = {request, grant(request, arrival.now.mono),
+            uses_.record_votes.knows_no_successor(sender.status->own)};
+  SKEIN_ASSERT(!answer->is_granted || request.gives_up ||
+               promised_until_ > arrival.now.mono + kReadLeaseTime);  // Rule L1.
 }
 
 bool LeaseGrants::grant(const insync::LeaseRequest& request, MonoTime now) {
@@ -26,7 +30,7 @@ bool LeaseGrants::grant(const insync::LeaseRequest& request, MonoTime now) {
   // This also ends a promise to an earlier primary, because the sender has waited for that lease itself.
   if (request.gives_up) promised_until_ = {};
   // A candidate lets its promise run out during the election.
-  if (uses_.records.is_proposing()) return false;
+  if (uses_.reports.own().request) return false;
   if (!request.gives_up) promised_until_ = now + kLeasePromiseTime;
   return true;
 }

@@ -3,6 +3,8 @@
 // over. Rules L1 to L5 are in docs/internals/read-lease.md.
 #pragma once
 
+#include "state/peer_reports.h"
+#include "state/record_votes.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
@@ -14,10 +16,12 @@ class LeaseGrants final : public Part {
  public:
   struct Uses {
     ShardRecords& records;
+    const RecordVotes& record_votes;
+    PeerReports& reports;
   };
   LeaseGrants(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Prepares the answer to a new request. Call it after ShardRecords::on_heartbeat, and before the PONG is
+  // Prepares the answer to a new request. Call it after SyncMessages::on_heartbeat, and before the PONG is
   // sent.
   void on_heartbeat(const Arrival& arrival);
   // Called after each input, once the input's change to the shard record is known.

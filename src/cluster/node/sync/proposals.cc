@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/node/shard_record/acceptors.h>
 
 namespace skein::member {
 
@@ -22,6 +24,8 @@ constexpr std::uint64_t kMaxRetrySteps = 20;
 
 void Proposals::propose(insync::Record next, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
+  // Rule 12: the votes are counted for the record whose acceptors are asked.
+  SKEIN_ASSERT(!proposer_ && base_ == records.record()->id);
   highest_round_ = std::max(highest_round_, records.own_vote().promised.round);
   // A proposal that removes a member never skips the Paxos prepare phase, which proves that this node can
   // receive packets. A primary that can only send could otherwise remove the replica that has to replace it.
@@ -55,19 +59,19 @@ void Proposals::confirm(insync::Record next, Now now) {
 void Proposals::withdraw() {
   is_prepared_ = false;
   proposer_.reset();
-  uses_.records.set_request(std::nullopt);
+  uses_.reports.own().request = std::nullopt;
 }
 
 void Proposals::send_request(Now now) {
-  uses_.records.set_request(
+  uses_.reports.own().request =
       insync::Request{proposer_->ballot(), proposer_->value(), is_forced_,
-                      is_preparing() && !uses_.records.leads() ? wanted_.claim : std::nullopt});
+                      is_preparing() && !uses_.records.leads() ? wanted_.claim : std::nullopt};
   for (const NodeId& acceptor : uses_.records.record()->acceptors) ping(topology_.find(acceptor), now);
-  uses_.records.vote_on_own_request();
+  uses_.record_votes.vote_on_own_request();
 }
 
 void Proposals::update(Now now) {
-  for (const NodeId& proposer : uses_.records.take_answerable()) ping(topology_.find(proposer), now);
+  for (const NodeId& proposer : uses_.record_votes.take_answerable()) ping(topology_.find(proposer), now);
   const auto current_id = [&] {
     const insync::Record* newest = uses_.records.newest();
     return newest == nullptr ? insync::RecordId{} : newest->id;
@@ -77,7 +81,8 @@ void Proposals::update(Now now) {
   if (was_proposing && current_id() == base_) count_votes(now);
   if (current_id() == base_) return;
   base_ = current_id();
-  has_switched_ = std::exchange(had_claim_, uses_.records.has_claim()) != uses_.records.has_claim();
+  const bool uses_nodes = uses_.records.mode() == FailoverMode::kRecord;
+  has_switched_ = std::exchange(used_nodes_, uses_nodes) != uses_nodes;
   withdraw();
   since_.reset();
   highest_round_ = failures_ = 0;
@@ -90,12 +95,12 @@ void Proposals::update(Now now) {
 
 void Proposals::count_votes(Now now) {
   ShardRecords& records = uses_.records;
-  records.vote_on_own_request();
+  uses_.record_votes.vote_on_own_request();
   for (const NodeId& acceptor : records.record()->acceptors) {
-    const ShardRecords::Peer& peer = std::as_const(records).peer(acceptor);
+    const PeerReports::Peer& peer = std::as_const(uses_.reports).peer(acceptor);
     const insync::Vote* vote =
         peer.vote && peer.status && peer.status->yours == base_ ? &*peer.vote : nullptr;
-    if (acceptor == self().id && records.is_vote_saved(acceptor)) vote = &records.own_vote();
+    if (acceptor == self().id && uses_.record_votes.is_vote_saved(acceptor)) vote = &records.own_vote();
     if (vote == nullptr) continue;
     highest_round_ = std::max(highest_round_, vote->promised.round);
     switch (proposer_->on_vote(acceptor, *vote)) {
@@ -120,12 +125,12 @@ void Proposals::count_votes(Now now) {
 bool Proposals::needs_record(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const ShardRecords& records = uses_.records;
-  if (records.knows_record(node.id) || records.peer(node.id).is_unsupported) return false;
+  if (records.knows_record(node.id) || uses_.reports.peer(node.id).is_unsupported) return false;
   // While the list is short, any node may become an acceptor, but only once it has reported this shard.
   const bool seeks_acceptors =
-      records.has_claim() && records.newest()->acceptors.size() < insync::kMaxAcceptors;
+      records.mode() == FailoverMode::kRecord && records.newest()->acceptors.size() < insync::kMaxAcceptors;
   if ((has_switched_ || seeks_acceptors) && records.leads()) return true;
-  if (records.has_claim() && records.newest()->has_acceptor(node.id)) return true;
+  if (records.mode() == FailoverMode::kRecord && records.newest()->has_acceptor(node.id)) return true;
   return node.is_voter() || node.primary == kSelf || records.is_in_shard(node.id) ||
          records.newest()->find(node.id) != nullptr;
 }
@@ -133,8 +138,8 @@ bool Proposals::needs_record(NodeIndex index) const {
 bool Proposals::needs_ping(NodeIndex index) const {
   const ShardRecords& records = uses_.records;
   const NodeId& id = topology_.node(index).id;
-  const ShardRecords::Peer& peer = records.peer(id);
-  if (index == self().primary && records.is_on() && !records.is_in_shard(id)) return true;
+  const PeerReports::Peer& peer = uses_.reports.peer(id);
+  if (index == self().primary && records.is_synchronous() && !records.is_in_shard(id)) return true;
   if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
   if (peer.is_unsupported) return false;
   return !peer.status || peer.was_told_enabled != settings_.sync_replication ||
@@ -161,7 +166,7 @@ void Proposals::ping_shard(Now now) {
 }
 
 void Proposals::ping_if_due(NodeIndex index, Now now) {
-  const MonoTime last = uses_.records.peer(topology_.node(index).id).pinged_at;
+  const MonoTime last = uses_.reports.peer(topology_.node(index).id).pinged_at;
   const bool has_answered = health(index).pong_received >= last;
   if (!outbox_.has_barrier() && now.mono - last >= (has_answered ? kMinPingInterval : kSilentPingInterval))
     ping(index, now);
@@ -170,7 +175,7 @@ void Proposals::ping_if_due(NodeIndex index, Now now) {
 void Proposals::ping(NodeIndex index, Now now) {
   if (index.is_none() || index == kSelf || !links(index).can_send() || topology_.node(index).in_handshake())
     return;
-  uses_.records.peer(topology_.node(index).id).pinged_at = now.mono;
+  uses_.reports.peer(topology_.node(index).id).pinged_at = now.mono;
   uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
 }
 
@@ -182,39 +187,31 @@ std::optional<std::vector<NodeId>> Proposals::choose_acceptors(std::size_t membe
   insync::Record next{.members = {records.me()}, .acceptors = {self().id}};
   if (members == 1) return next.acceptors;
 
-  std::vector<NodeIndex> candidates;
+  std::vector<NodeIndex> candidates{kSelf};
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_voter() || !records.is_supported(node.id)) return;
     // Prefer the primary that the other shard's record names, because during a failover the record changes
     // before the slots move. If that node is unreachable, the record may be outdated, so use the owner of the
     // slots.
     const insync::Record* record = records.record_of(node.id);
-    const NodeIndex primary = record == nullptr || records.is_unreachable(record->primary().node)
+    const NodeIndex primary = record == nullptr || conditions_.is_unreachable(record->primary().node)
                                   ? index
                                   : topology_.find(record->primary().node);
-    if (record != records.record() && primary != kSelf) candidates.push_back(primary);
+    if (record != records.record() && std::ranges::count(candidates, primary) == 0)
+      candidates.push_back(primary);
   });
-  // If there are more primaries than kMaxAcceptors, prefer reachable ones, then those on the least used
-  // zones and hosts, then the current acceptors. Ties go to the IDs that follow this node's, so that shards
-  // choose different acceptors.
   const HostNames hosts(topology_, health_);
-  std::map<std::string_view, int> per_host{{hosts.of(kSelf), 1}};
-  std::map<std::string_view, int> per_zone{{hosts.zone_of(kSelf), 1}};
-  const auto cost = [&](NodeIndex index) {
+  std::vector<insync::AcceptorCandidate> described;
+  for (const NodeIndex index : candidates) {
     const NodeId& id = topology_.node(index).id;
-    return std::tuple(records.is_unreachable(id), per_zone[hosts.zone_of(index)], per_host[hosts.of(index)],
-                      !records.record()->has_acceptor(id), id < self().id, id);
-  };
-  const bool takes_all = candidates.size() < insync::kMaxAcceptors;
-  while (!candidates.empty() && next.acceptors.size() < insync::kMaxAcceptors) {
-    const NodeIndex best = takes_all ? candidates.back() : *std::ranges::min_element(candidates, {}, cost);
-    if (!takes_all) ++per_host[hosts.of(best)];
-    if (!takes_all) ++per_zone[hosts.zone_of(best)];
-    next.acceptors.push_back(topology_.node(best).id);
-    std::erase(candidates, best);
+    described.push_back({.id = id,
+                         .host = hosts.of(index),
+                         .is_reachable = !conditions_.is_unreachable(id),
+                         .is_current = records.record()->has_acceptor(id),
+                         .zone = hosts.zone_of(index)});
   }
-  std::ranges::sort(next.acceptors);
-  if (!next.is_quorum([&](const NodeId& id) { return !records.is_unreachable(id); })) return std::nullopt;
+  next.acceptors = insync::spread_acceptors(described, std::min(described.size(), insync::kMaxAcceptors));
+  if (!next.is_quorum([&](const NodeId& id) { return !conditions_.is_unreachable(id); })) return std::nullopt;
   return next.acceptors;
 }
 

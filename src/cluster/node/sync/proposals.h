@@ -4,6 +4,8 @@
 
 #include "links/heartbeats.h"
 #include "state/node_quorum.h"
+#include "state/peer_reports.h"
+#include "state/record_votes.h"
 #include "state/shard_records.h"
 
 namespace skein::member {
@@ -14,6 +16,8 @@ class Proposals final : public Part {
     Heartbeats& heartbeats;
     ShardRecords& records;
     const NodeQuorum& quorum;
+    RecordVotes& record_votes;
+    PeerReports& reports;
   };
   Proposals(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -62,7 +66,7 @@ class Proposals final : public Part {
   insync::Record wanted_;
   bool is_forced_ = false;
   bool is_prepared_ = false;
-  bool had_claim_ = false;
+  bool used_nodes_ = false;
   bool has_switched_ =
       false;  // The current record has changed the quorum, which all nodes should learn at once.
   std::optional<MonoTime> since_;

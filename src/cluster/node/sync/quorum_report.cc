@@ -13,7 +13,7 @@ QuorumInfo SyncReport::quorum_info() const {
   if (!uses_nodes) record = uses_.records.record();
   if (record == nullptr) return {};
   const auto is_up = [&](const NodeId& id) {
-    return uses_nodes ? uses_.quorum.is_answering(id) : !uses_.records.is_unreachable(id);
+    return uses_nodes ? uses_.quorum.is_answering(id) : !conditions_.is_unreachable(id);
   };
   return {uses_nodes, record->acceptors,
           static_cast<std::size_t>(std::ranges::count_if(record->acceptors, is_up)),
@@ -21,7 +21,8 @@ QuorumInfo SyncReport::quorum_info() const {
 }
 
 std::string_view SyncReport::describe_majority() const {
-  return uses_.records.has_claim() ? "a majority of the acceptors" : "a majority of the primaries";
+  return uses_.records.mode() == FailoverMode::kRecord ? "a majority of the acceptors"
+                                                       : "a majority of the primaries";
 }
 
 void SyncReport::check_cut_off(Findings& found) const {
@@ -49,7 +50,7 @@ void SyncReport::check_acceptor_count(Findings& found) const {
            names(record->acceptors)),
        "Start the nodes that are down, or add a node on another host. A node with cluster-witness yes needs no memory for data"});
   topology_.for_each_node([&](NodeIndex, const Node& node) {
-    if (uses_.records.is_unreachable(node.id)) found.back().nodes.push_back(node.id);
+    if (conditions_.is_unreachable(node.id)) found.back().nodes.push_back(node.id);
   });
 }
 

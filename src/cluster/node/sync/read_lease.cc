@@ -1,5 +1,6 @@
 #include "read_lease.h"
 
+#include <skein/base/assert.h>
 #include <algorithm>
 #include <utility>
 
@@ -27,7 +28,7 @@ const ReadLease::Exchange& ReadLease::exchange_with(const NodeId& node) const {
 void ReadLease::on_heartbeat(const Arrival& arrival) {
   const auto found = exchanges_.find(arrival.packet.sender);
   if (found == exchanges_.end()) return;
-  const ShardRecords::Peer& sender = std::as_const(uses_.records).peer(arrival.packet.sender);
+  const PeerReports::Peer& sender = std::as_const(uses_.reports).peer(arrival.packet.sender);
   if (!sender.status || !sender.lease || !sender.lease->answer) return;
   const insync::LeaseAnswer& answer = *sender.lease->answer;
   const MonoTime sent{nanoseconds{answer.request.sent}};
@@ -43,7 +44,7 @@ void ReadLease::on_heartbeat(const Arrival& arrival) {
 
 // An older release does not answer requests, so waiting for a lease would stop the shard during an upgrade.
 bool ReadLease::has_older_peer() const {
-  return !uses_.records.find_older_nodes(*uses_.records.record()).empty();
+  return !uses_.reports.find_older_nodes(*uses_.records.record()).empty();
 }
 
 MonoTime ReadLease::granted_until(const insync::Member& member) const {
@@ -55,7 +56,7 @@ MonoTime ReadLease::granted_until(const insync::Member& member) const {
 // Returns the latest time at which a quorum of the acceptors knew no successor to the record (rule L5).
 MonoTime ReadLease::confirmed_until(MonoTime now) const {
   const insync::Record& record = *uses_.records.record();
-  const MonoTime own = uses_.records.knows_no_successor(record.id) ? now : MonoTime{};
+  const MonoTime own = uses_.record_votes.knows_no_successor(record.id) ? now : MonoTime{};
   const auto confirmed = [&](const NodeId& id) {
     return id == self().id ? own : exchange_with(id).confirmed;
   };
@@ -73,7 +74,8 @@ MonoTime ReadLease::compute_end(MonoTime now) const {
   if (uses_.grants.awaits_predecessor()) return {};
   // If a sole member is also the only acceptor, its record cannot change without its knowledge.
   const insync::Record& record = *uses_.records.record();
-  if ((record.members.size() == 1 && !record.claim) || has_older_peer()) return MonoTime::max();
+  if ((record.members.size() == 1 && uses_.records.mode() != FailoverMode::kRecord) || has_older_peer())
+    return MonoTime::max();
   MonoTime end = MonoTime::max();
   uses_.in_sync.for_each_awaited(
       [&](const insync::Member& member) { end = std::min(end, granted_until(member)); });
@@ -92,13 +94,18 @@ void ReadLease::update(Now now) {
   const insync::Term term = uses_.records.leads() && self().is_primary() ? uses_.records.record()->term : 0;
   if (std::exchange(term_, term) != term) {
     for (const auto& entry : std::exchange(exchanges_, {}))
-      uses_.records.peer(entry.first).lease_to_send.request.reset();
+      uses_.reports.peer(entry.first).lease_to_send.request.reset();
     wait_.reset();
     gives_up_ = false;
   }
   // In a manual failover this node gives its lease up, so that its successor need not wait.
   if (may_ask() && gives_up_ != uses_.mf_state.is_yielding()) ask(now);
   status_.end = compute_end(now.mono);
+  // Rules L2 and L5: a lease counts from its request. Rule L3: there is none before the predecessor's has
+  // ended.
+  SKEIN_ASSERT(status_.end == MonoTime::max() ||
+               status_.end <= std::max(now.mono, asked_at_ + kReadLeaseTime));
+  SKEIN_ASSERT(term_ == 0 || !uses_.grants.awaits_predecessor() || status_.end == MonoTime{});
 
   if (wait_ && wait_->arrived < status_.end) wait_.reset();
   if (!wait_ && last_arrival_ && *last_arrival_ >= status_.end) wait_ = {*last_arrival_, shared_.ticks};
@@ -137,7 +144,7 @@ void ReadLease::ask(Now now) {
 void ReadLease::send_request(const NodeId& node, Now now) {
   const NodeIndex index = topology_.find(node);
   if (index.is_none() || index == kSelf) return;
-  uses_.records.peer(node).lease_to_send.request = {term_, asked_at_.time_since_epoch().count(), gives_up_};
+  uses_.reports.peer(node).lease_to_send.request = {term_, asked_at_.time_since_epoch().count(), gives_up_};
   Exchange& exchange = exchanges_[node];
   if (!links(index).can_send() || exchange.asked == asked_at_) return;
   if (const LinkId link = links(index).sending(); std::exchange(exchange.link, link) != link)

@@ -7,6 +7,8 @@
 
 #include "in_sync_set.h"
 #include "lease_grants.h"
+#include "state/peer_reports.h"
+#include "state/record_votes.h"
 
 namespace skein::member {
 
@@ -18,10 +20,12 @@ class ReadLease final : public Part {
     const InSyncSet& in_sync;
     const ManualFailoverState& mf_state;
     ShardRecords& records;
+    const RecordVotes& record_votes;
+    PeerReports& reports;
   };
   ReadLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Records the sender's answer. Call it after ShardRecords::on_heartbeat.
+  // Records the sender's answer. Call it after SyncMessages::on_heartbeat.
   void on_heartbeat(const Arrival& arrival);
   // Renews the lease if clients have used it recently.
   void on_tick(Now now);

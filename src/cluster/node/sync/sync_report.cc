@@ -60,7 +60,7 @@ std::string SyncReport::names(const std::vector<NodeId>& nodes) const {
 bool SyncReport::is_forgotten_by_primary() const {
   const ShardRecords& records = uses_.records;
   if (!records.follows_own_shard()) return false;
-  const ShardRecords::Peer& primary = records.peer(topology_.node(self().primary).id);
+  const PeerReports::Peer& primary = uses_.reports.peer(topology_.node(self().primary).id);
   return primary.status && primary.status->yours.shard == 0;
 }
 
@@ -71,8 +71,8 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   if (replica == self().id && is_forgotten_by_primary()) return "forgotten";
   if (const insync::Member* member = records.record()->find(replica))
     return problem_name(uses_.in_sync.problem_of(*member));
-  if (records.is_unreachable(replica)) return "down";
-  if (records.peer(replica).is_unsupported) return "unsupported";
+  if (conditions_.is_unreachable(replica)) return "down";
+  if (uses_.reports.peer(replica).is_unsupported) return "unsupported";
   if (replica == self().id && data_.has_diverged) return "diverged";
   if (!records.leads()) return "out-of-sync";
   return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
@@ -80,19 +80,19 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
 
 bool SyncReport::is_outside_set(NodeIndex replica) const {
   const ShardRecords& records = uses_.records;
-  if (replica == kSelf) return records.is_on() && !records.is_member();
+  if (replica == kSelf) return records.is_synchronous() && !records.is_member();
   const Node& node = topology_.node(replica);
   const insync::Record* record = records.record_of(topology_.node(node.primary).id);
-  if (record == nullptr || !record->is_on) return false;
+  if (record == nullptr) return false;
   const insync::Member* member = record->find(node.id);
-  const auto& status = records.peer(node.id).status;
+  const auto& status = uses_.reports.peer(node.id).status;
   return member == nullptr || (status && status->incarnation != member->incarnation);
 }
 
 std::vector<NodeId> SyncReport::find_unready_nodes() const {
   std::vector<NodeId> unready;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const ShardRecords::Peer& peer = uses_.records.peer(node.id);
+    const PeerReports::Peer& peer = uses_.reports.peer(node.id);
     const bool is_off =
         index == kSelf ? !settings_.sync_replication : peer.status && !peer.status->is_enabled;
     if (!node.has_failed() && ((is_off && uses_.quorum.record() == nullptr) || peer.is_unsupported))
@@ -114,7 +114,7 @@ SyncInfo SyncReport::info() const {
     info.state = SyncInfo::State::kNoPrimary;
   info.read_lease = uses_.read_lease.state_name();
   info.record_number = record->id.number;
-  info.seal_state = records.seal_load_error().empty() ? records.seal().state_name() : "unreadable";
+  info.seal_state = uses_.seal.load_error().empty() ? uses_.seal.machine().state_name() : "unreadable";
   info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
   info.awaits_membership = self().is_replica() && !records.is_member();
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -149,12 +149,13 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
 
 void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
   const ShardRecords& records = uses_.records;
-  if (!records.is_on() || (!uses_.succession.vacant_since() && !uses_.in_sync.refuses_clients(now))) return;
+  if (!records.is_synchronous() || (!uses_.succession.vacant_since() && !uses_.in_sync.refuses_clients(now)))
+    return;
   std::vector<NodeId> up;
   std::vector<NodeId> down;
   for (const insync::Member& member : records.record()->members) {
-    if (uses_.succession.may_be_intact(member, now))
-      (records.is_unreachable(member.node) ? down : up).push_back(member.node);
+    if (uses_.candidates.may_be_intact(member, now))
+      (conditions_.is_unreachable(member.node) ? down : up).push_back(member.node);
   }
   const auto add = [&](std::string_view cause, std::string fix) {
     found.push_back({"kSyncNoPrimary", Severity::kCritical,
@@ -198,16 +199,17 @@ void SyncReport::check_other_shards(Findings& found) const {
   const ShardRecords& records = uses_.records;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const insync::Record* record =
-        node.is_voter() && records.is_down(node.id) ? records.record_of(node.id) : nullptr;
+        node.is_voter() && conditions_.is_down(node.id) ? records.record_of(node.id) : nullptr;
     if (record == nullptr || record == records.record()) return;
     std::vector<NodeId> members;
     for (const insync::Member& member : record->members) {
-      if (!records.is_unreachable(member.node)) return;
+      if (!conditions_.is_unreachable(member.node)) return;
       members.push_back(member.node);
     }
     std::vector<NodeId> survivors;
     for (const NodeIndex replica : topology_.replicas_of(index)) {
-      if (const NodeId& id = topology_.node(replica).id; !records.is_unreachable(id)) survivors.push_back(id);
+      if (const NodeId& id = topology_.node(replica).id; !conditions_.is_unreachable(id))
+        survivors.push_back(id);
     }
     const std::string last_resort =
         survivors.empty()
@@ -225,18 +227,20 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
   const ShardRecords& records = uses_.records;
   std::vector<NodeId> missing;
   std::ranges::copy_if(record.acceptors, std::back_inserter(missing),
-                       [&](const NodeId& id) { return records.is_unreachable(id); });
+                       [&](const NodeId& id) { return conditions_.is_unreachable(id); });
   const insync::Member& primary = record.primary();
   std::vector<NodeId> concerned = missing.empty() ? record.acceptors : missing;
   concerned.push_back(primary.node);
-  const auto& status = records.peer(primary.node).status;
+  const auto& status = uses_.reports.peer(primary.node).status;
   const bool is_intact = primary == records.me() || (status && status->incarnation == primary.incarnation);
   const std::string last_resort =
-      is_intact && !records.is_unreachable(primary.node) &&
+      is_intact && !conditions_.is_unreachable(primary.node) &&
               topology_.node(topology_.find(primary.node)).is_primary()
           ? fmt::format(
                 "If they are gone for good, {} unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
-                record.claim ? "and" : "promote their replicas first. Then,", name(primary.node))
+                failover_mode(&record) == FailoverMode::kRecord ? "and"
+                                                                : "promote their replicas first. Then,",
+                name(primary.node))
           : std::string(kSyncOverride);
   return {
       "kSyncNoQuorum", Severity::kCritical,
@@ -263,7 +267,7 @@ std::optional<Diagnosis> SyncReport::own_outage(MonoTime now) const {
     check_quorum(found, now);
   check_own_primary(found, now);
   check_read_lease(found);
-  if (self().is_voter() && records.seal().is_stalled()) check_seal(found);
+  if (self().is_voter() && uses_.seal.machine().is_stalled()) check_seal(found);
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) check_replicas(found);
   if (found.empty()) return std::nullopt;
   return std::move(found.front());
@@ -284,7 +288,7 @@ void SyncReport::check_read_lease(Findings& found) const {
 
 void SyncReport::check_lease_support(Findings& found) const {
   if (!uses_.records.leads()) return;
-  const std::vector<NodeId> older = uses_.records.find_older_nodes(*uses_.records.record());
+  const std::vector<NodeId> older = uses_.reports.find_older_nodes(*uses_.records.record());
   if (older.empty()) return;
   found.push_back(
       {"kSyncLeaseUnsupported", Severity::kNotice,
@@ -305,7 +309,7 @@ void SyncReport::check_replicas(Findings& found) const {
          fmt::format("Start or add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {}",
                      in_sync)});
   }
-  if (!uses_.records.is_on() || uses_.succession.vacant_since()) return;
+  if (!uses_.records.is_synchronous() || uses_.succession.vacant_since()) return;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!node.is_replica() || (index != kSelf && node.primary != kSelf) || state_of(node.id) == kInSyncState)
       return;
@@ -351,23 +355,23 @@ void SyncReport::check_activation(Findings& found) const {
 
 void SyncReport::check_seal(Findings& found) const {
   const ShardRecords& records = uses_.records;
-  if (!records.is_on()) return;
+  if (!records.is_synchronous()) return;
   constexpr std::string_view kConsequence =
       "If all members of the in-sync set restart, the shard may have to wait for each of them";
-  if (records.seal().is_stalled()) {
+  if (uses_.seal.machine().is_stalled()) {
     found.push_back(
         {"kSyncSeal", self().is_primary() ? Severity::kCritical : Severity::kWarning,
          "This node acknowledges no writes, because an fsync of its AOF or its seal file has not returned",
          "Check the disks that hold the AOF and the cluster-config-file. If this node is a primary, run CLUSTER FAILOVER on one of its replicas"});
-  } else if (!records.seal().error().empty()) {
+  } else if (!uses_.seal.machine().error().empty()) {
     found.push_back({"kSyncSeal", Severity::kWarning,
                      fmt::format("This node cannot write its seal file ({}), and continues without it. {}",
-                                 records.seal().error(), kConsequence),
+                                 uses_.seal.machine().error(), kConsequence),
                      "Free disk space or correct the file's permissions. The node retries by itself"});
-  } else if (!records.seal_load_error().empty()) {
+  } else if (!uses_.seal.load_error().empty()) {
     found.push_back(
         {"kSyncSeal", Severity::kWarning,
-         fmt::format("This node could not read its seal file at startup ({}). {}", records.seal_load_error(),
+         fmt::format("This node could not read its seal file at startup ({}). {}", uses_.seal.load_error(),
                      kConsequence),
          "Start the other nodes of the shard. Do not restore the file from a backup; the node replaces it by itself"});
   }

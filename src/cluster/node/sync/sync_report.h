@@ -6,7 +6,10 @@
 #include "in_sync_set.h"
 #include "read_lease.h"
 #include "state/node_quorum.h"
+#include "state/own_seal.h"
+#include "state/peer_reports.h"
 #include "succession.h"
+#include "sync/candidates.h"
 
 namespace skein::member {
 
@@ -20,6 +23,9 @@ class SyncReport final : public Part {
     const ShardRecords& records;
     const Succession& succession;
     const NodeQuorum& quorum;
+    const Candidates& candidates;
+    const PeerReports& reports;
+    const OwnSeal& seal;
   };
   SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -32,7 +32,7 @@ void LeaseWatch::update_clients() {
   const bool held = !parts_.gates.holds(GateCause::kLeaseLapsed);
   // The primary of a dissolved group gives up its slots, but keeps its role and its writes.
   const auto is_dissolved = [&] {
-    return node_->settings().is_group() && node_->group_state() == GroupState::kPlain;
+    return node_->settings().is_group() && node_->group.group_state() == GroupState::kPlain;
   };
   if ((owned_slots_ && !owns_slots && !is_dissolved()) || (!held && !serves)) {
     parts_.turns.drop_unacknowledged();

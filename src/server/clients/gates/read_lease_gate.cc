@@ -32,9 +32,9 @@ void ReadLeaseGate::set_cluster(ClusterNode& node) {
 // down.
 ReadLeaseStatus ReadLeaseGate::status() const {
   if (node_ == nullptr || (parts_.config->cluster_allow_reads_when_down &&
-                           node_->state() != ClusterState::kOk && !node_->is_holding_back()))
+                           node_->state() != ClusterState::kOk && !node_->recovery.is_holding_back()))
     return {};
-  return node_->read_lease();
+  return node_->sync.read_lease();
 }
 
 void ReadLeaseGate::open_until(MonoTime time) {
@@ -55,7 +55,8 @@ void ReadLeaseGate::on_cluster_changed() {
 }
 
 ReadVerdict ReadLeaseGate::admit_arrival(MonoTime arrived) {
-  return status().end == MonoTime::max() ? ReadVerdict::kRun : node_->admit_command(arrived, read_clocks());
+  return status().end == MonoTime::max() ? ReadVerdict::kRun
+                                         : node_->sync.admit_command(arrived, read_clocks());
 }
 
 ReadVerdict ReadLeaseGate::admit(Session& session) {

@@ -21,7 +21,7 @@ CommitProgress SyncCommit::progress() const {
 void SyncCommit::update(MonoTime now) {
   links_.clear();
   const auto end = parts_.read_links(links_) ? std::nullopt : std::optional(parts_.stream.end());
-  if (apply(node_->commit(links_, end, now), !end, in_script())) parts_.lease.update_clients();
+  if (apply(node_->sync.commit(links_, end, now), !end, in_script())) parts_.lease.update_clients();
 }
 
 void SyncCommit::on_cluster_input() {
@@ -33,7 +33,7 @@ void SyncCommit::on_cluster_input() {
 }
 
 void SyncCommit::settle_claim_holds(MonoTime now) {
-  const ClaimStatus status = node_->claim_status();
+  const ClaimStatus status = node_->commands.claim_status();
   if (status == ClaimStatus::kRecorded) return gate_.release(Commit::kClaim);
   if (in_script()) return;
   const milliseconds limit = 2 * std::max<milliseconds>(node_->settings().node_timeout, seconds{5});

@@ -122,7 +122,7 @@ class Loopback {
   void meet(std::size_t from, std::size_t to) {
     const std::string port = std::to_string(hosts_[to]->settings.port);
     const std::vector<std::string_view> args{"127.0.0.1", port};
-    ASSERT_TRUE(node(from).meet(args, now_));
+    ASSERT_TRUE(node(from).commands.meet(args, now_));
     pump();
   }
 
@@ -130,7 +130,7 @@ class Loopback {
     const std::string a = std::to_string(first);
     const std::string b = std::to_string(last);
     const std::vector<std::string_view> args{a, b};
-    ASSERT_TRUE(node(to).add_slot_ranges(args, now_));
+    ASSERT_TRUE(node(to).commands.add_slot_ranges(args, now_));
     pump();
   }
 
@@ -142,7 +142,7 @@ class Loopback {
       give_slots(i, first, i + 1 == primaries ? kSlotCount - 1 : first + share - 1);
     }
     for (std::size_t i = 0; i < hosts_.size(); ++i)
-      ASSERT_TRUE(node(i).set_config_epoch(std::to_string(i + 1), now_));
+      ASSERT_TRUE(node(i).commands.set_config_epoch(std::to_string(i + 1), now_));
     for (std::size_t i = 1; i < hosts_.size(); ++i) meet(0, i);
     run_for(milliseconds{8000});
   }

@@ -20,7 +20,7 @@ std::vector<std::string_view> words(const std::vector<std::string>& texts) {
 TEST(ClusterNode, StartsAloneAndDown) {
   Loopback net(1);
   EXPECT_EQ(net.node(0).state(), ClusterState::kFail);
-  EXPECT_EQ(net.node(0).info().known_nodes, 1u);
+  EXPECT_EQ(net.node(0).views.info().known_nodes, 1u);
   EXPECT_NE(net.host(0).saved.find("myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"),
             std::string::npos)
       << net.host(0).saved;
@@ -29,7 +29,7 @@ TEST(ClusterNode, StartsAloneAndDown) {
 TEST(ClusterNode, ReplicasAreKnownToAll) {
   Loopback net(6);
   net.form(3);
-  for (std::size_t i = 3; i < 6; ++i) ASSERT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
+  for (std::size_t i = 3; i < 6; ++i) ASSERT_TRUE(net.node(i).commands.replicate(net.id(i - 3), net.now()));
   net.pump();
   net.run_for(4000ms);
   for (std::size_t i = 0; i < 6; ++i) {
@@ -42,8 +42,8 @@ TEST(ClusterNode, ReplicasAreKnownToAll) {
   ASSERT_EQ(sources.size(), 1u);
   EXPECT_EQ(sources[0].port, 7000);
   EXPECT_EQ(sources[0].ip, "127.0.0.1");
-  EXPECT_EQ(net.node(0).replicas(net.id(0), net.now()).value().size(), 1u);
-  EXPECT_EQ(net.node(3).info().my_epoch, Epoch{1});
+  EXPECT_EQ(net.node(0).views.replicas(net.id(0), net.now()).value().size(), 1u);
+  EXPECT_EQ(net.node(3).views.info().my_epoch, Epoch{1});
 }
 
 TEST(ClusterNode, AFailedPrimaryIsFailForAllAndComesBack) {
@@ -53,7 +53,7 @@ TEST(ClusterNode, AFailedPrimaryIsFailForAllAndComesBack) {
   net.run_for(6000ms);
   for (const std::size_t i : {0u, 2u, 3u}) {
     EXPECT_EQ(net.node(i).state(), ClusterState::kFail) << i;
-    EXPECT_NE(net.node(i).nodes_text(net.now()).find("master,fail - "), std::string::npos);
+    EXPECT_NE(net.node(i).views.nodes_text(net.now()).find("master,fail - "), std::string::npos);
   }
   net.restart(1);
   net.run_for(12000ms);
@@ -80,8 +80,8 @@ TEST(ClusterNode, ANewerClaimTakesSlotsAndTheirKeys) {
   net.form(2);
   net.host(0).keys.counts[5] = 2;
   // Taken by an operator at the third node alone: importing, then assigned.
-  ASSERT_TRUE(net.node(2).set_slot(words({"5", "importing", net.id(0)}), net.now()));
-  ASSERT_TRUE(net.node(2).set_slot(words({"5", "node", net.id(2)}), net.now()));
+  ASSERT_TRUE(net.node(2).commands.set_slot(words({"5", "importing", net.id(0)}), net.now()));
+  ASSERT_TRUE(net.node(2).commands.set_slot(words({"5", "node", net.id(2)}), net.now()));
   net.pump();
   net.run_for(3000ms);
   for (std::size_t i = 0; i < 3; ++i) {
@@ -100,9 +100,9 @@ TEST(ClusterNode, WhatItsOwnerDoesNotClaimAnyMoreGoesToWhoDoes) {
   ASSERT_GT(net.view(0, 2).config_epoch, net.view(0, 1).config_epoch);
   constexpr Slot kSlot{12000};
   const std::vector<std::string_view> slot{"12000"};
-  ASSERT_TRUE(net.node(2).del_slots(slot, net.now()));
-  ASSERT_TRUE(net.node(1).del_slots(slot, net.now()));
-  ASSERT_TRUE(net.node(1).add_slots(slot, net.now()));
+  ASSERT_TRUE(net.node(2).commands.del_slots(slot, net.now()));
+  ASSERT_TRUE(net.node(1).commands.del_slots(slot, net.now()));
+  ASSERT_TRUE(net.node(1).commands.add_slots(slot, net.now()));
   net.pump();
   const auto owner_seen_by_0 = [&] {
     return net.node(0).topology().node(net.node(0).topology().owner(kSlot)).id;
@@ -121,14 +121,14 @@ TEST(ClusterNode, APrimaryThatLostItsLastSlotFollowsTheWinner) {
   net.give_slots(0, 0, 0);
   net.give_slots(1, 1, 16383);
   for (std::size_t i = 0; i < 3; ++i)
-    ASSERT_TRUE(net.node(i).set_config_epoch(std::to_string(i + 1), net.now()));
+    ASSERT_TRUE(net.node(i).commands.set_config_epoch(std::to_string(i + 1), net.now()));
   net.meet(0, 1);
   net.meet(0, 2);
   net.run_for(5000ms);
-  ASSERT_TRUE(net.node(2).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(2).commands.replicate(net.id(0), net.now()));
   net.run_for(2000ms);
-  ASSERT_TRUE(net.node(1).set_slot(words({"0", "importing", net.id(0)}), net.now()));
-  ASSERT_TRUE(net.node(1).set_slot(words({"0", "node", net.id(1)}), net.now()));
+  ASSERT_TRUE(net.node(1).commands.set_slot(words({"0", "importing", net.id(0)}), net.now()));
+  ASSERT_TRUE(net.node(1).commands.set_slot(words({"0", "node", net.id(1)}), net.now()));
   net.run_for(4000ms);
   EXPECT_TRUE(net.node(0).topology().self().is_replica());
   EXPECT_EQ(net.seen<ReplicateFrom>(0).back().primary, net.node(1).id());
@@ -139,8 +139,8 @@ TEST(ClusterNode, TwoPrimariesNeverKeepOneEpoch) {
   Loopback net(2);
   net.give_slots(0, 0, 8000);
   net.give_slots(1, 8001, 16383);
-  ASSERT_TRUE(net.node(0).set_config_epoch("4", net.now()));
-  ASSERT_TRUE(net.node(1).set_config_epoch("4", net.now()));
+  ASSERT_TRUE(net.node(0).commands.set_config_epoch("4", net.now()));
+  ASSERT_TRUE(net.node(1).commands.set_config_epoch("4", net.now()));
   net.meet(0, 1);
   net.run_for(4000ms);
   const std::size_t mover = net.id(0) < net.id(1) ? 0 : 1;
@@ -151,11 +151,11 @@ TEST(ClusterNode, TwoPrimariesNeverKeepOneEpoch) {
 TEST(ClusterNode, AFormerReplicaHasItsOwnEpochAndNotThatOfWhomItFollowed) {
   Loopback net(3);
   net.form(2);
-  ASSERT_TRUE(net.node(1).bump_epoch(net.now()));
-  ASSERT_TRUE(net.node(2).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(1).commands.bump_epoch(net.now()));
+  ASSERT_TRUE(net.node(2).commands.replicate(net.id(1), net.now()));
   net.run_for(3000ms);
   ASSERT_EQ(net.view(0, 2).config_epoch, net.view(0, 1).config_epoch);
-  ASSERT_TRUE(net.node(2).reset({}, net.now()));
+  ASSERT_TRUE(net.node(2).commands.reset({}, net.now()));
   net.meet(2, 0);
   net.run_for(3000ms);
   ASSERT_TRUE(net.view(0, 2).is_primary());
@@ -166,7 +166,7 @@ TEST(ClusterNode, AFormerReplicaHasItsOwnEpochAndNotThatOfWhomItFollowed) {
 TEST(ClusterNode, AReplicaDoesNotFollowACycleOfReplicas) {
   Loopback net(4);
   net.form(1);
-  ASSERT_TRUE(net.node(1).replicate(net.id(2), net.now()));
+  ASSERT_TRUE(net.node(1).commands.replicate(net.id(2), net.now()));
   net.run_for(3000ms);
   net.cut(2);
   net.cut(3);
@@ -190,10 +190,10 @@ TEST(ClusterNode, AReplicaDoesNotFollowACycleOfReplicas) {
 TEST(ClusterNode, AnOrdinaryUpdateAboutItsReplicaDoesNotDemoteAPrimary) {
   Loopback net(4);
   net.form(3);
-  ASSERT_TRUE(net.node(3).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(0), net.now()));
   net.run_for(3000ms);
   net.cut(3);
-  ASSERT_TRUE(net.node(0).bump_epoch(net.now()));
+  ASSERT_TRUE(net.node(0).commands.bump_epoch(net.now()));
   net.run_for(100ms);
   net.crash(0);
   net.restart(0);
@@ -213,8 +213,8 @@ TEST(ClusterNode, OneThatStayedBehindIsToldByUpdate) {
   net.form(2);
   net.cut(0);
   net.run_for(300ms);
-  ASSERT_TRUE(net.node(2).set_slot(words({"5", "importing", net.id(0)}), net.now()));
-  ASSERT_TRUE(net.node(2).set_slot(words({"5", "node", net.id(2)}), net.now()));
+  ASSERT_TRUE(net.node(2).commands.set_slot(words({"5", "importing", net.id(0)}), net.now()));
+  ASSERT_TRUE(net.node(2).commands.set_slot(words({"5", "node", net.id(2)}), net.now()));
   net.run_for(300ms);
   net.join(0);
   net.run_for(4000ms);
@@ -225,7 +225,7 @@ TEST(ClusterNode, OneThatStayedBehindIsToldByUpdate) {
 TEST(ClusterNode, ARestartKeepsIdentitySlotsAndEpochs) {
   Loopback net(4);
   net.form(3);
-  ASSERT_TRUE(net.node(3).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(1), net.now()));
   net.run_for(2000ms);
   std::vector<std::string> before;
   for (std::size_t i = 0; i < 4; ++i) before.push_back(net.id(i));
@@ -246,7 +246,7 @@ TEST(ClusterNode, NothingIsShownBeforeItIsSaved) {
   net.form(2);
   net.host(0).saves = false;
   net.host(0).sent.clear();
-  EXPECT_EQ(net.node(0).bump_epoch(net.now()).value(), "BUMPED 4");
+  EXPECT_EQ(net.node(0).commands.bump_epoch(net.now()).value(), "BUMPED 4");
   net.run_for(1500ms);
   EXPECT_TRUE(net.host(0).sent.empty());
   EXPECT_TRUE(net.node(0).is_saving());
@@ -261,17 +261,17 @@ TEST(ClusterNode, NothingIsShownBeforeItIsSaved) {
 TEST(ClusterNode, EndpointsAndShards) {
   Loopback net(3);
   net.form(2);
-  ASSERT_TRUE(net.node(2).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(2).commands.replicate(net.id(0), net.now()));
   net.run_for(3000ms);
-  const std::string without_replica = net.node(1).slots_view_version();
+  const std::string without_replica = net.node(1).views.slots_view_version();
   net.host(2).keys.counts[0] = 1;
   net.node(2).on_data({.offset = {40}}, net.now());
   net.run_for(3000ms);
-  const std::string with_replica = net.node(1).slots_view_version();
+  const std::string with_replica = net.node(1).views.slots_view_version();
   EXPECT_NE(with_replica, without_replica);
   net.run_for(3000ms);
-  EXPECT_EQ(net.node(1).slots_view_version(), with_replica);
-  const auto slots = net.node(1).slots_view();
+  EXPECT_EQ(net.node(1).views.slots_view_version(), with_replica);
+  const auto slots = net.node(1).views.slots_view();
   ASSERT_EQ(slots.size(), 2u);
   EXPECT_EQ(slots[0].first, Slot{0});
   EXPECT_EQ(slots[0].last, Slot{8191});
@@ -283,17 +283,17 @@ TEST(ClusterNode, EndpointsAndShards) {
   auto settings = net.host(1).settings;
   settings.endpoint_type = EndpointType::kUnknownEndpoint;
   net.node(1).on_settings(settings, net.now());
-  EXPECT_EQ(net.node(1).slots_view()[0].nodes[0].endpoint, std::nullopt);
+  EXPECT_EQ(net.node(1).views.slots_view()[0].nodes[0].endpoint, std::nullopt);
   using Pairs = std::vector<std::pair<std::string, std::string>>;
-  EXPECT_EQ(net.node(1).slots_view()[0].nodes[0].metadata, (Pairs{{"ip", "127.0.0.1"}}));
+  EXPECT_EQ(net.node(1).views.slots_view()[0].nodes[0].metadata, (Pairs{{"ip", "127.0.0.1"}}));
 
-  const auto shards = net.node(1).shards_view();
+  const auto shards = net.node(1).views.shards_view();
   ASSERT_EQ(shards.size(), 2u);
   std::size_t nodes = 0;
   for (const auto& shard : shards) nodes += shard.nodes.size();
   EXPECT_EQ(nodes, 3u);
-  EXPECT_EQ(net.node(1).links_view(net.now()).size(), 4u);
-  const auto info = net.node(1).info();
+  EXPECT_EQ(net.node(1).views.links_view(net.now()).size(), 4u);
+  const auto info = net.node(1).views.info();
   EXPECT_EQ(info.slots_ok, 16384u);
   EXPECT_GT(info.messages.sent[0], 0u);
   EXPECT_GT(info.messages.received[1], 0u);
@@ -302,21 +302,21 @@ TEST(ClusterNode, EndpointsAndShards) {
 TEST(ClusterNode, ResetForgetsWhatItShould) {
   Loopback net(3);
   net.form(2);
-  ASSERT_TRUE(net.node(2).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(2).commands.replicate(net.id(0), net.now()));
   net.run_for(1000ms);
   net.host(2).keys.counts[1] = 3;
   const auto before = net.id(2);
-  ASSERT_TRUE(net.node(2).reset({}, net.now()));
+  ASSERT_TRUE(net.node(2).commands.reset({}, net.now()));
   EXPECT_EQ(net.id(2), before);
   EXPECT_EQ(net.node(2).topology().node_count(), 1u);
   EXPECT_TRUE(net.node(2).topology().self().is_primary());
   net.pump();
   EXPECT_EQ(net.seen<StopReplicating>(2).size(), 1u);
   EXPECT_EQ(net.seen<EmptyDataset>(2).size(), 1u);
-  EXPECT_EQ(error_of(net.node(2).reset({}, net.now())),
+  EXPECT_EQ(error_of(net.node(2).commands.reset({}, net.now())),
             "ERR CLUSTER RESET can't be called with master nodes containing keys");
   net.host(2).keys.counts.clear();
-  ASSERT_TRUE(net.node(2).reset(words({"hard"}), net.now()));
+  ASSERT_TRUE(net.node(2).commands.reset(words({"hard"}), net.now()));
   EXPECT_NE(net.id(2), before);
   EXPECT_EQ(net.node(2).current_epoch(), Epoch{0});
 }
@@ -327,49 +327,52 @@ TEST(ClusterNode, RefusesAsRedisDoes) {
   auto& node = net.node(0);
   const auto now = net.now();
   const auto unknown = std::string(40, '7');
-  EXPECT_EQ(error_of(node.add_slots(words({"1"}), now)), "ERR Slot 1 is already busy");
-  EXPECT_EQ(error_of(node.add_slots(words({"x"}), now)), "ERR Invalid or out of range slot");
-  EXPECT_EQ(error_of(node.del_slots(words({"1", "1"}), now)), "ERR Slot 1 specified multiple times");
-  EXPECT_EQ(error_of(node.del_slot_ranges(words({"5", "3"}), now)),
+  EXPECT_EQ(error_of(node.commands.add_slots(words({"1"}), now)), "ERR Slot 1 is already busy");
+  EXPECT_EQ(error_of(node.commands.add_slots(words({"x"}), now)), "ERR Invalid or out of range slot");
+  EXPECT_EQ(error_of(node.commands.del_slots(words({"1", "1"}), now)), "ERR Slot 1 specified multiple times");
+  EXPECT_EQ(error_of(node.commands.del_slot_ranges(words({"5", "3"}), now)),
             "ERR start slot number 5 is greater than end slot number 3");
-  EXPECT_EQ(error_of(node.meet(words({"1.1.1", "77"}), now)), "ERR Invalid node address specified: 1.1.1:77");
-  EXPECT_EQ(error_of(node.meet(words({"127.0.0.1", "60000"}), now)),
+  EXPECT_EQ(error_of(node.commands.meet(words({"1.1.1", "77"}), now)),
+            "ERR Invalid node address specified: 1.1.1:77");
+  EXPECT_EQ(error_of(node.commands.meet(words({"127.0.0.1", "60000"}), now)),
             "ERR Invalid node address specified: 127.0.0.1:60000");
-  EXPECT_EQ(error_of(node.meet(words({"127.0.0.1", "x"}), now, "TCP ")),
+  EXPECT_EQ(error_of(node.commands.meet(words({"127.0.0.1", "x"}), now, "TCP ")),
             "ERR Invalid TCP base port specified: x");
-  EXPECT_EQ(error_of(node.set_slot(words({"1", "importing", net.id(1)}), now)),
+  EXPECT_EQ(error_of(node.commands.set_slot(words({"1", "importing", net.id(1)}), now)),
             "ERR I'm already the owner of hash slot 1");
-  EXPECT_EQ(error_of(node.set_slot(words({"1", "migrating", unknown}), now)),
+  EXPECT_EQ(error_of(node.commands.set_slot(words({"1", "migrating", unknown}), now)),
             "ERR I don't know about node " + unknown);
-  EXPECT_EQ(error_of(node.set_slot(words({"1", "foo"}), now)),
+  EXPECT_EQ(error_of(node.commands.set_slot(words({"1", "foo"}), now)),
             "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
-  EXPECT_EQ(error_of(node.replicate(net.id(0), now)), "ERR Can't replicate myself");
-  EXPECT_EQ(error_of(node.replicate(net.id(1), now)),
+  EXPECT_EQ(error_of(node.commands.replicate(net.id(0), now)), "ERR Can't replicate myself");
+  EXPECT_EQ(error_of(node.commands.replicate(net.id(1), now)),
             "ERR To set a master the node must be empty and without assigned slots.");
-  EXPECT_EQ(error_of(node.forget(net.id(0), now)), "ERR I tried hard but I can't forget myself...");
-  EXPECT_EQ(error_of(node.failover({}, net.now())), "ERR You should send CLUSTER FAILOVER to a replica");
-  EXPECT_EQ(error_of(node.failover(words({"x"}), net.now())), "ERR syntax error");
-  EXPECT_EQ(error_of(node.set_config_epoch("9", now)),
+  EXPECT_EQ(error_of(node.commands.forget(net.id(0), now)), "ERR I tried hard but I can't forget myself...");
+  EXPECT_EQ(error_of(node.commands.failover({}, net.now())),
+            "ERR You should send CLUSTER FAILOVER to a replica");
+  EXPECT_EQ(error_of(node.commands.failover(words({"x"}), net.now())), "ERR syntax error");
+  EXPECT_EQ(error_of(node.commands.set_config_epoch("9", now)),
             "ERR The user can assign a config epoch only when the node does not know any other node.");
   net.host(0).keys.counts[1] = 1;
-  EXPECT_EQ(error_of(node.set_slot(words({"1", "node", net.id(1)}), now)),
+  EXPECT_EQ(error_of(node.commands.set_slot(words({"1", "node", net.id(1)}), now)),
             "ERR Can't assign hashslot 1 to a different node while I still hold keys for this hash slot.");
-  EXPECT_EQ(error_of(node.flush_slots(now)), "ERR DB must be empty to perform CLUSTER FLUSHSLOTS.");
+  EXPECT_EQ(error_of(node.commands.flush_slots(now)), "ERR DB must be empty to perform CLUSTER FLUSHSLOTS.");
 
-  ASSERT_TRUE(net.node(2).replicate(net.id(0), now));
+  ASSERT_TRUE(net.node(2).commands.replicate(net.id(0), now));
   net.run_for(1000ms);
-  EXPECT_EQ(error_of(net.node(2).set_slot(words({"1", "stable"}), now)),
+  EXPECT_EQ(error_of(net.node(2).commands.set_slot(words({"1", "stable"}), now)),
             "ERR Please use SETSLOT only with masters.");
-  EXPECT_EQ(error_of(net.node(2).forget(net.id(0), now)), "ERR Can't forget my master!");
-  EXPECT_EQ(error_of(node.replicate(net.id(2), now)), "ERR I can only replicate a master, not a replica.");
-  EXPECT_EQ(node.replicas(net.id(2), now).error().message(), "ERR The specified node is not a master");
-  EXPECT_EQ(node.count_failure_reports(net.id(1), now).value(), 0);
+  EXPECT_EQ(error_of(net.node(2).commands.forget(net.id(0), now)), "ERR Can't forget my master!");
+  EXPECT_EQ(error_of(node.commands.replicate(net.id(2), now)),
+            "ERR I can only replicate a master, not a replica.");
+  EXPECT_EQ(node.views.replicas(net.id(2), now).error().message(), "ERR The specified node is not a master");
+  EXPECT_EQ(node.commands.count_failure_reports(net.id(1), now).value(), 0);
 }
 
 TEST(ClusterNode, ADamagedPacketChangesNothing) {
   Loopback net(2);
   net.form(1);
-  const auto before = net.node(0).nodes_text(net.now());
+  const auto before = net.node(0).views.nodes_text(net.now());
   PacketHeader header;
   header.type = MessageType::kPing;
   header.sender = net.node(1).id();
@@ -391,8 +394,8 @@ TEST(ClusterNode, ADamagedPacketChangesNothing) {
   net.node(0).on_packet({LinkId::inbound(99), "127.0.0.1", "127.0.0.1"}, encode_heartbeat(header, {}, {}),
                         net.now());
   net.node(0).on_packet({LinkId::inbound(99), "127.0.0.1", "127.0.0.1"}, "junk", net.now());
-  EXPECT_EQ(net.node(0).refused_packets(), 3u);
-  EXPECT_EQ(net.node(0).nodes_text(net.now()), before);
+  EXPECT_EQ(net.node(0).views.refused_packets(), 3u);
+  EXPECT_EQ(net.node(0).views.nodes_text(net.now()), before);
   EXPECT_EQ(net.node(0).current_epoch(), Epoch{2});
 }
 
@@ -429,7 +432,7 @@ struct Ballot {
 
   Ballot() {
     net.form(3);
-    EXPECT_TRUE(net.node(3).replicate(net.id(1), net.now()));
+    EXPECT_TRUE(net.node(3).commands.replicate(net.id(1), net.now()));
     net.run_for(2000ms);
     net.crash(1);
     net.run_for(5000ms);

@@ -113,14 +113,14 @@ TEST(NodesConf, RefusesDamageWithLineAndReason) {
 TEST(NodesConf, RoundTrip) {
   Loopback net(5);
   net.form(3);
-  ASSERT_TRUE(net.node(3).replicate(net.id(0), net.now()));
-  ASSERT_TRUE(net.node(4).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(4).commands.replicate(net.id(1), net.now()));
   const std::vector<std::string> texts{"6000", "importing", net.id(1)};
   const std::vector<std::string_view> args(texts.begin(), texts.end());
-  ASSERT_TRUE(net.node(0).set_slot(args, net.now()));
+  ASSERT_TRUE(net.node(0).commands.set_slot(args, net.now()));
   net.run_for(milliseconds{3000});
   for (std::size_t i = 0; i < 5; ++i) {
-    net.node(i).save_config(net.now());
+    net.node(i).commands.save_config(net.now());
     net.pump();
     const auto saved = net.host(i).saved;
     const auto state = parse_nodes_conf(saved);

@@ -17,7 +17,7 @@ class Shards : public Loopback {
       host(i).data =
           DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
       if (i < primaries) continue;
-      EXPECT_TRUE(node(i).replicate(id(i % primaries), now()));
+      EXPECT_TRUE(node(i).commands.replicate(id(i % primaries), now()));
     }
     pump();
     run_for(milliseconds{4000});

@@ -114,7 +114,7 @@ TEST_F(StartingAsMember, APrimaryWithDataServesItsReplica) {
   ASSERT_TRUE(start_member());
   // The file has no offset, so the replica may have newer data.
   await_log("without having compared its data");
-  run_until([&] { return !node_->cluster->node().refuses_replicas(); });
+  run_until([&] { return !node_->cluster->node().recovery.refuses_replicas(); });
   EXPECT_TRUE(holds(ask("PSYNC ? -1"), "+FULLRESYNC"));
 }
 

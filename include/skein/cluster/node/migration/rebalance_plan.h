@@ -35,7 +35,7 @@ struct RebalancePlan {
 };
 
 // Groups empty nodes into shards with up to `replicas` replicas, and evens out the slots of all primaries but
-// the excluded ones. `hosts` is ClusterNode::locations(). An error's message can be sent to the client as it
+// the excluded ones. `hosts` is NodeViews::locations(). An error's message can be sent to the client as it
 // is.
 [[nodiscard]] Result<RebalancePlan> plan_rebalance(const Topology& topology, std::span<const NodeId> excluded,
                                                    std::size_t replicas,

@@ -18,12 +18,15 @@ struct AcceptorCandidate {
   std::string_view zone{};
 };
 
-// Returns the sorted acceptors, which always include the first candidate. Forgotten nodes must not be passed.
-//
-// The list is as long as the number of reachable candidates, or of current acceptors if that is larger,
-// rounded down to an odd number and at most kMaxAcceptors. Two nodes are both listed. The choice prefers
-// reachable nodes, then the least used zones and hosts, primaries and current acceptors. Ties go to the IDs
-// that follow the first candidate's, so that the shards of a large cluster do not all load the same nodes.
+// Returns `count` of the candidates, sorted, which always include the first. The choice prefers reachable
+// nodes, then the least used zones and hosts, primaries and current acceptors. Ties go to the IDs that follow
+// the first candidate's, so that the shards of a large cluster do not all load the same nodes.
+[[nodiscard]] std::vector<NodeId> spread_acceptors(std::span<const AcceptorCandidate> candidates,
+                                                   std::size_t count);
+
+// Returns the acceptors for `cluster-quorum nodes`. Forgotten nodes must not be passed. The list is as long
+// as the number of reachable candidates, or of current acceptors if that is larger, rounded down to an odd
+// number and at most kMaxAcceptors. Two nodes are both listed.
 [[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
 
 }  // namespace skein::insync

@@ -90,6 +90,19 @@ struct Record {
   friend bool operator==(const Record&, const Record&) = default;
 };
 
+// How a shard replaces its primary. docs/internals/cluster.md follows a failover in each mode.
+enum class FailoverMode : std::uint8_t {
+  kElection,            // Asynchronous replication: the primaries elect a replica, as in Redis.
+  kRecordThenElection,  // A shard record chooses the successor, and an election gives it the slots.
+  kRecord,              // `cluster-quorum nodes`: the record also gives it the slots and the config epoch.
+};
+
+// Returns the mode of a shard with this record. Null means that the shard has none.
+[[nodiscard]] inline FailoverMode failover_mode(const Record* record) {
+  if (record == nullptr || !record->is_on) return FailoverMode::kElection;
+  return record->claim ? FailoverMode::kRecord : FailoverMode::kRecordThenElection;
+}
+
 // A ballot contains the proposer's incarnation, which changes on restart, so a restarted proposer cannot
 // reuse a ballot.
 using Ballot = paxos::Ballot<Incarnation>;

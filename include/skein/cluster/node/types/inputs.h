@@ -78,7 +78,7 @@ struct DataStatus {
   // The position by which the data is ranked. After a restart it is the loaded position, until the node takes
   // a generation or syncs. While an RDB file is loading at startup, it is the position in the file's header.
   DataStamp stamp{};
-  bool uses_granted_id = false;  // This primary has switched to an ID from ClusterNode::id_grant().
+  bool uses_granted_id = false;  // This primary has switched to an ID from RecoveryControl::id_grant().
   bool is_stopping = false;      // A shutdown has begun.
   // Since the data was loaded, the stream has had more than pings, migration marks, expiry and eviction.
   bool has_client_writes = false;

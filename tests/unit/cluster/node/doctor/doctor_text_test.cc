@@ -14,7 +14,7 @@ using testing::Not;
 
 TEST(DoctorText, OfANodeByItself) {
   Loopback net(1);
-  const auto text = net.node(0).doctor_text(net.now());
+  const auto text = net.node(0).views.doctor_text(net.now());
   EXPECT_THAT(text, HasSubstr("this node is in no cluster yet"));
   EXPECT_THAT(text, HasSubstr("cure: redis-cli --cluster create"));
 }
@@ -22,25 +22,26 @@ TEST(DoctorText, OfANodeByItself) {
 TEST(DoctorText, HealthyAndThenNot) {
   Loopback net(6);
   net.form(3);
-  for (std::size_t i = 3; i < 6; ++i) ASSERT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
+  for (std::size_t i = 3; i < 6; ++i) ASSERT_TRUE(net.node(i).commands.replicate(net.id(i - 3), net.now()));
   net.run_for(5000ms);
   for (std::size_t i = 0; i < 6; ++i) {
-    EXPECT_THAT(net.node(i).doctor_text(net.now()), HasSubstr("Nothing is wrong that this node could see."))
+    EXPECT_THAT(net.node(i).views.doctor_text(net.now()),
+                HasSubstr("Nothing is wrong that this node could see."))
         << i;
   }
   net.crash(4);
   net.run_for(6000ms);
-  EXPECT_THAT(net.node(0).doctor_text(net.now()), HasSubstr("[kFailedNodeKnown]"));
-  EXPECT_THAT(net.node(0).doctor_text(net.now()), HasSubstr("[kNoReplica]"));
+  EXPECT_THAT(net.node(0).views.doctor_text(net.now()), HasSubstr("[kFailedNodeKnown]"));
+  EXPECT_THAT(net.node(0).views.doctor_text(net.now()), HasSubstr("[kNoReplica]"));
 }
 
 TEST(DoctorText, AMeetIntoTheVoidIsTold) {
   Loopback net(2);
   net.cut(1);
   const std::vector<std::string_view> args{"127.0.0.1", "7001"};
-  ASSERT_TRUE(net.node(0).meet(args, net.now()));
+  ASSERT_TRUE(net.node(0).commands.meet(args, net.now()));
   net.run_for(3000ms);
-  const auto text = net.node(0).doctor_text(net.now());
+  const auto text = net.node(0).views.doctor_text(net.now());
   EXPECT_THAT(text, HasSubstr("could not connect to bus port 17001"));
   EXPECT_THAT(text, HasSubstr("kNoConnection: Handshake with 127.0.0.1:7001 timed out"));
 }
@@ -54,7 +55,7 @@ TEST(DoctorText, AnIdCopiedToAnotherPlaceIsTold) {
   net.restart(3);
   net.run_for(10000ms);
   std::string all;
-  for (std::size_t i = 0; i < 4; ++i) all += net.node(i).doctor_text(net.now());
+  for (std::size_t i = 0; i < 4; ++i) all += net.node(i).views.doctor_text(net.now());
   EXPECT_THAT(all, HasSubstr(net.id(1) + " answers at both"));
 }
 
@@ -65,7 +66,8 @@ TEST(Decisions, TheOperatorsWordIsNotUndoneByAnOlderPacket) {
   const auto set_slot = [&](std::size_t at, const std::string& slot, const std::string& action,
                             std::size_t node) {
     const std::vector<std::string> texts{slot, action, net.id(node)};
-    ASSERT_TRUE(net.node(at).set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
+    ASSERT_TRUE(
+        net.node(at).commands.set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
     net.pump();
   };
   set_slot(1, "1", "importing", 0);
@@ -94,7 +96,8 @@ void set_slot(Loopback& net, std::size_t at, int slot, const std::string& action
               std::optional<std::size_t> node = {}) {
   std::vector<std::string> texts{std::to_string(slot), action};
   if (node) texts.push_back(net.id(*node));
-  ASSERT_TRUE(net.node(at).set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
+  ASSERT_TRUE(
+      net.node(at).commands.set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
   net.pump();
 }
 
@@ -112,7 +115,7 @@ TEST(Decisions, AReshardIsAFewLinesASecond) {
   for (const std::size_t i : {0, 2}) {
     EXPECT_LE(lines_with(net, i, "slot"), 12u) << i;
   }
-  EXPECT_THAT(net.node(2).doctor_text(net.now()), HasSubstr("slots 0-199 now belong to this node"));
+  EXPECT_THAT(net.node(2).views.doctor_text(net.now()), HasSubstr("slots 0-199 now belong to this node"));
 }
 
 TEST(Decisions, WhatIsOpenedIsSaidToBeClosed) {
@@ -147,29 +150,29 @@ TEST(DoctorText, AHalfMovedSlotIsNotShownToRedis) {
   set_slot(net, 1, 1, "importing", 0);
   set_slot(net, 0, 1, "migrating", 1);
   net.run_for(15s);
-  EXPECT_THAT(net.node(2).doctor_text(net.now()), HasSubstr(": 1 leaving 127.0.0.1:7000"));
-  EXPECT_THAT(net.node(3).doctor_text(net.now()), Not(HasSubstr("leaving 127.0.0.1:7000")));
+  EXPECT_THAT(net.node(2).views.doctor_text(net.now()), HasSubstr(": 1 leaving 127.0.0.1:7000"));
+  EXPECT_THAT(net.node(3).views.doctor_text(net.now()), Not(HasSubstr("leaving 127.0.0.1:7000")));
 }
 
 TEST(DoctorText, AHalfMovedSlotIsSeenByAll) {
   Loopback net(5);
   net.form(3);
-  ASSERT_TRUE(net.node(3).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(0), net.now()));
   net.run_for(3s);
   set_slot(net, 1, 1, "importing", 0);
   set_slot(net, 0, 1, "migrating", 1);
   net.run_for(15s);
   for (const std::size_t i : {2, 3, 4}) {
-    EXPECT_THAT(net.node(i).doctor_text(net.now()), HasSubstr(": 1 leaving 127.0.0.1:7000")) << i;
+    EXPECT_THAT(net.node(i).views.doctor_text(net.now()), HasSubstr(": 1 leaving 127.0.0.1:7000")) << i;
   }
   for (const std::size_t i : {0, 1}) {
-    EXPECT_THAT(net.node(i).doctor_text(net.now()), Not(HasSubstr("kOpenSlotsElsewhere")))
+    EXPECT_THAT(net.node(i).views.doctor_text(net.now()), Not(HasSubstr("kOpenSlotsElsewhere")))
         << "an end has another finding " << i;
   }
   set_slot(net, 1, 1, "stable");
   set_slot(net, 0, 1, "stable");
   net.run_for(3s);
-  EXPECT_THAT(net.node(2).doctor_text(net.now()), Not(HasSubstr("kOpenSlotsElsewhere")));
+  EXPECT_THAT(net.node(2).views.doctor_text(net.now()), Not(HasSubstr("kOpenSlotsElsewhere")));
 }
 
 TEST(DoctorText, AReplicaWhoseOffsetStandsStillIsSeenByAll) {
@@ -178,7 +181,7 @@ TEST(DoctorText, AReplicaWhoseOffsetStandsStillIsSeenByAll) {
   for (std::size_t i = 3; i < 6; ++i) {
     net.host(i).data = DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = 0ms};
     net.host(i - 3).data = DataStatus{.offset = {1000}};
-    ASSERT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
+    ASSERT_TRUE(net.node(i).commands.replicate(net.id(i - 3), net.now()));
   }
   net.run_for(5s);
   for (int second = 0; second < 20; ++second) {
@@ -186,7 +189,7 @@ TEST(DoctorText, AReplicaWhoseOffsetStandsStillIsSeenByAll) {
     net.run_for(1s);
   }
   for (std::size_t i = 0; i < 6; ++i) {
-    const auto text = net.node(i).doctor_text(net.now());
+    const auto text = net.node(i).views.doctor_text(net.now());
     EXPECT_THAT(text, HasSubstr("replica 127.0.0.1:7004")) << i;
     EXPECT_THAT(text, Not(HasSubstr("replica 127.0.0.1:7003"))) << "it keeps up: " << i;
   }
@@ -231,18 +234,20 @@ TEST(Decisions, SlotsThatChangeHandsAreToldOnce) {
   net.form(2);
   for (const std::string slot : {"5", "6", "7"}) {
     const std::vector<std::string> texts{slot, "importing", net.id(0)};
-    ASSERT_TRUE(net.node(2).set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
+    ASSERT_TRUE(
+        net.node(2).commands.set_slot(std::vector<std::string_view>(texts.begin(), texts.end()), net.now()));
     const std::vector<std::string> node{slot, "node", net.id(2)};
-    ASSERT_TRUE(net.node(2).set_slot(std::vector<std::string_view>(node.begin(), node.end()), net.now()));
+    ASSERT_TRUE(
+        net.node(2).commands.set_slot(std::vector<std::string_view>(node.begin(), node.end()), net.now()));
     net.pump();
   }
   net.run_for(2000ms);
-  const auto giver = net.node(0).doctor_text(net.now());
+  const auto giver = net.node(0).views.doctor_text(net.now());
   EXPECT_THAT(giver, HasSubstr("kNewerClaim: slots 5-7 now belong to " + net.id(2)));
   EXPECT_THAT(giver, HasSubstr("previously to this node (config epoch"));
   EXPECT_THAT(giver,
               HasSubstr("kAddedByOperator: slots 0-8191 now belong to this node, previously to nobody"));
-  const auto taker = net.node(2).doctor_text(net.now());
+  const auto taker = net.node(2).views.doctor_text(net.now());
   EXPECT_THAT(taker, HasSubstr("kImporting: slots 5-7 are importing from " + net.id(0)));
   EXPECT_THAT(taker, HasSubstr("kAssignedByOperator: slots 5-7 now belong to this node, previously to " +
                                net.id(0)));

@@ -15,7 +15,7 @@ class Caution : public testing::Test {
  protected:
   Caution() : net(4) {
     net.form(3);
-    EXPECT_TRUE(net.node(kReplica).replicate(net.id(kPrimary), net.now()));
+    EXPECT_TRUE(net.node(kReplica).commands.replicate(net.id(kPrimary), net.now()));
     net.pump();
     give_data(kReplica, 100);
     net.run_for(4000ms);
@@ -27,7 +27,7 @@ class Caution : public testing::Test {
     net.crash(kPrimary);
     net.restart(kPrimary);
     net.host(kPrimary).sent.clear();
-    net.node(kPrimary).hold_back_without_data(net.now());
+    net.node(kPrimary).recovery.hold_back_without_data(net.now());
     net.pump();
   }
   static DataPosition data_up_to(std::int64_t offset) {
@@ -43,7 +43,7 @@ TEST_F(Caution, SaysNothingAndServesNothing) {
   net.host(kReplica).keys.counts[0] = 5;
   start_empty();
   net.run_for(4500ms);
-  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
+  EXPECT_TRUE(net.node(kPrimary).recovery.is_holding_back());
   // It asks, as nobody in particular.
   for (const MessageType type : net.host(kPrimary).sent) EXPECT_EQ(type, MessageType::kPing);
   for (const auto& [link, end] : net.host(kPrimary).outbound) EXPECT_FALSE(net.trusts(end.first, end.second));
@@ -55,7 +55,7 @@ TEST_F(Caution, SaysNothingAndServesNothing) {
 TEST_F(Caution, ToldToEndItHandsOverToNoReplicaThatItHasNotChosen) {
   start_empty();
   net.run_for(500ms);
-  net.node(kPrimary).begin_handover(net.now());
+  net.node(kPrimary).shutdown.begin_handover(net.now());
   net.pump();
   ASSERT_EQ(net.seen<HandoverEnded>(kPrimary).size(), 1u);
   EXPECT_TRUE(net.seen<PauseWriters>(kPrimary).empty());
@@ -66,11 +66,11 @@ TEST_F(Caution, JoinsANewOwnerOfItsSlots) {
   net.run_for(200ms);
   // Another node takes what was its.
   const std::vector<std::string_view> range{"0", "5460"};
-  ASSERT_TRUE(net.node(kOther).del_slot_ranges(range, net.now()));
-  ASSERT_TRUE(net.node(kOther).add_slot_ranges(range, net.now()));
-  ASSERT_TRUE(net.node(kOther).bump_epoch(net.now()));
+  ASSERT_TRUE(net.node(kOther).commands.del_slot_ranges(range, net.now()));
+  ASSERT_TRUE(net.node(kOther).commands.add_slot_ranges(range, net.now()));
+  ASSERT_TRUE(net.node(kOther).commands.bump_epoch(net.now()));
   net.run_for(3000ms);
-  EXPECT_FALSE(net.node(kPrimary).is_holding_back());
+  EXPECT_FALSE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_replica());
   EXPECT_TRUE(net.view(kOther, kPrimary).is_replica());
   EXPECT_FALSE(net.view(kOther, kPrimary).has_failed());
@@ -83,8 +83,8 @@ TEST_F(Caution, AtAnotherAddressItHearsOfItsHeir) {
   net.host(kPrimary).settings.port = 7700;
   net.restart(kPrimary);
   net.host(kPrimary).sent.clear();
-  net.node(kPrimary).hold_back_without_data(net.now());
-  const auto ended = net.run_finely(10000ms, [&] { return !net.node(kPrimary).is_holding_back(); });
+  net.node(kPrimary).recovery.hold_back_without_data(net.now());
+  const auto ended = net.run_finely(10000ms, [&] { return !net.node(kPrimary).recovery.is_holding_back(); });
   EXPECT_TRUE(ended) << "well before its time is over";
   EXPECT_TRUE(net.node(kReplica).topology().self().is_primary());
   net.run_finely(3000ms);
@@ -98,7 +98,7 @@ TEST_F(Caution, AloneItServesNothingAndSaysSo) {
   for (const std::size_t i : {1, 2, 3}) net.crash(i);
   start_empty();
   net.run_for(61000ms);
-  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
+  EXPECT_TRUE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_EQ(net.node(kPrimary).state(), ClusterState::kFail);
   const auto logged = net.seen<LogEvent>(kPrimary);
   const auto says = [&](std::string_view text) {
@@ -113,7 +113,7 @@ TEST_F(Caution, ServesWhenItsReplicaIsEmptyToo) {
   give_data(kReplica, 0);
   start_empty();
   net.run_for(3000ms);
-  EXPECT_FALSE(net.node(kPrimary).is_holding_back());
+  EXPECT_FALSE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_EQ(net.node(kPrimary).state(), ClusterState::kOk);
   EXPECT_FALSE(net.view(kOther, kPrimary).is_suspected());
 }
@@ -122,9 +122,9 @@ TEST_F(Caution, ServesAtLastWhenNobodyTakesOver) {
   net.crash(kReplica);
   start_empty();
   net.run_for(13800ms);
-  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
+  EXPECT_TRUE(net.node(kPrimary).recovery.is_holding_back());
   net.run_for(5000ms);
-  EXPECT_FALSE(net.node(kPrimary).is_holding_back());
+  EXPECT_FALSE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
   const auto logged = net.seen<LogEvent>(kPrimary);
   const bool warned = std::any_of(logged.begin(), logged.end(), [](const LogEvent& event) {
@@ -147,10 +147,10 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveTheData) {
   net.run_finely(500ms);
   ASSERT_TRUE(net.node(kPrimary).topology().self().is_replica());
   net.restart(kReplica);
-  net.node(kReplica).hold_back_without_data(net.now());
+  net.node(kReplica).recovery.hold_back_without_data(net.now());
   net.pump();
-  EXPECT_TRUE(net.node(kReplica).is_holding_back());
-  EXPECT_TRUE(net.run_finely(10000ms, [&] { return !net.node(kReplica).is_holding_back(); }));
+  EXPECT_TRUE(net.node(kReplica).recovery.is_holding_back());
+  EXPECT_TRUE(net.run_finely(10000ms, [&] { return !net.node(kReplica).recovery.is_holding_back(); }));
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
   EXPECT_TRUE(net.node(kReplica).topology().self().is_replica());
 }
@@ -173,8 +173,8 @@ TEST_F(Caution, WhomItHasJustReplacedMayHaveNewerData) {
   net.host(kPrimary).data->stamp = {id, ReplOffset{100}, ReplOffset{100}};
   net.host(kReplica).data = DataStatus{.offset = ReplOffset{50}};
   net.restart(kReplica);
-  net.node(kReplica).compare_data({id, ReplOffset{50}}, net.now());
-  EXPECT_TRUE(net.node(kReplica).refuses_replicas());
+  net.node(kReplica).recovery.compare_data({id, ReplOffset{50}}, net.now());
+  EXPECT_TRUE(net.node(kReplica).recovery.refuses_replicas());
   EXPECT_TRUE(net.run_finely(10000ms, [&] { return net.node(kReplica).topology().self().is_replica(); }));
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
 }
@@ -186,7 +186,7 @@ class Siblings : public testing::Test {
   Siblings() : net(5) {
     net.form(3);
     for (const std::size_t i : {kWinner, kSibling}) {
-      EXPECT_TRUE(net.node(i).replicate(net.id(kPredecessor), net.now()));
+      EXPECT_TRUE(net.node(i).commands.replicate(net.id(kPredecessor), net.now()));
       net.host(i).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
       net.host(i).keys.counts[0] = 5;
     }
@@ -201,11 +201,11 @@ class Siblings : public testing::Test {
     net.host(i).data = DataStatus{};
     net.host(i).keys.counts[0] = 0;
     net.restart(i);
-    net.node(i).hold_back_without_data(net.now());
+    net.node(i).recovery.hold_back_without_data(net.now());
     net.pump();
   }
   void expect_the_sibling_to_take_over() {
-    EXPECT_TRUE(net.run_finely(10000ms, [&] { return !net.node(kWinner).is_holding_back(); }));
+    EXPECT_TRUE(net.run_finely(10000ms, [&] { return !net.node(kWinner).recovery.is_holding_back(); }));
     EXPECT_TRUE(net.node(kSibling).topology().self().is_voter());
     EXPECT_TRUE(net.node(kWinner).topology().self().is_replica());
   }
@@ -227,7 +227,7 @@ TEST_F(Siblings, OneThatWasHeardToFollowThePredecessorIsWaitedFor) {
   start_empty(kPredecessor);
   ASSERT_TRUE(net.run_finely(8000ms, [&] { return net.view(kWinner, kPredecessor).is_replica(); }));
   net.run_finely(300ms);
-  ASSERT_TRUE(net.node(kWinner).is_holding_back());
+  ASSERT_TRUE(net.node(kWinner).recovery.is_holding_back());
   net.host(kSibling).is_frozen = false;
   expect_the_sibling_to_take_over();
 }
@@ -239,7 +239,7 @@ TEST_F(Siblings, OneThatFollowsAReplicaInTheFileIsWaitedFor) {
   net.crash(kWinner);
   start_empty(kWinner);
   net.run_finely(4000ms);
-  ASSERT_TRUE(net.node(kWinner).is_holding_back());
+  ASSERT_TRUE(net.node(kWinner).recovery.is_holding_back());
   net.restart(kSibling);
   expect_the_sibling_to_take_over();
 }
@@ -252,10 +252,10 @@ TEST(Predecessors, OneWithoutAnEpochMayHaveTheData) {
   net.give_slots(1, 100, 199);
   net.give_slots(2, 200, kSlotCount - 1);
   for (const std::size_t i : {1, 2, 3})
-    ASSERT_TRUE(net.node(i).set_config_epoch(std::to_string(i), net.now()));
+    ASSERT_TRUE(net.node(i).commands.set_config_epoch(std::to_string(i), net.now()));
   for (const std::size_t i : {1, 2, 3}) net.meet(0, i);
   net.run_for(8000ms);
-  ASSERT_TRUE(net.node(kWinner).replicate(net.id(0), net.now()));
+  ASSERT_TRUE(net.node(kWinner).commands.replicate(net.id(0), net.now()));
   net.host(kWinner).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
   net.run_for(4000ms);
   ASSERT_EQ(net.node(0).topology().self().config_epoch, Epoch{});
@@ -265,25 +265,25 @@ TEST(Predecessors, OneWithoutAnEpochMayHaveTheData) {
       net.run_finely(10000ms, [&] { return winner.topology().self().is_primary() && !winner.is_saving(); }));
   net.crash(kWinner);
   net.restart(kWinner);
-  net.node(kWinner).hold_back_without_data(net.now());
-  EXPECT_TRUE(net.node(kWinner).is_holding_back());
+  net.node(kWinner).recovery.hold_back_without_data(net.now());
+  EXPECT_TRUE(net.node(kWinner).recovery.is_holding_back());
 }
 
 // One that lost its slots long ago is a member that says so: nobody waits for it after that.
 TEST_F(Caution, APrimaryWithoutSlotsIsWaitedForUntilItIsHeard) {
   const std::vector<std::string_view> range{"5461", "10921"};
-  ASSERT_TRUE(net.node(kOther).del_slot_ranges(range, net.now()));
+  ASSERT_TRUE(net.node(kOther).commands.del_slot_ranges(range, net.now()));
   net.run_for(300ms);
-  ASSERT_TRUE(net.node(2).del_slot_ranges(range, net.now()));
-  ASSERT_TRUE(net.node(2).add_slot_ranges(range, net.now()));
-  ASSERT_TRUE(net.node(2).bump_epoch(net.now()));
+  ASSERT_TRUE(net.node(2).commands.del_slot_ranges(range, net.now()));
+  ASSERT_TRUE(net.node(2).commands.add_slot_ranges(range, net.now()));
+  ASSERT_TRUE(net.node(2).commands.bump_epoch(net.now()));
   net.run_for(3000ms);
   ASSERT_EQ(net.view(2, kOther).slot_count, 0);
   net.crash(2);
   net.restart(2);
-  net.node(2).compare_data(data_up_to(50), net.now());
-  EXPECT_TRUE(net.node(2).refuses_replicas());
-  EXPECT_TRUE(net.run_finely(1000ms, [&] { return !net.node(2).refuses_replicas(); }));
+  net.node(2).recovery.compare_data(data_up_to(50), net.now());
+  EXPECT_TRUE(net.node(2).recovery.refuses_replicas());
+  EXPECT_TRUE(net.run_finely(1000ms, [&] { return !net.node(2).recovery.refuses_replicas(); }));
 }
 
 // The replica has all there is, and does not take over: no time makes the primary overwrite that.
@@ -295,12 +295,12 @@ TEST_F(Caution, AReplicaWithDataThatAnswersIsNeverOverwritten) {
   give_data(kReplica, 100);
   start_empty();
   net.run_for(300000ms);
-  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
+  EXPECT_TRUE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_FALSE(net.seen<AskToTakeOver>(kPrimary).empty()) << "it knows no offers by the bus";
   // The cure that log and doctor name.
-  ASSERT_TRUE(net.node(kReplica).reset({}, net.now()));
+  ASSERT_TRUE(net.node(kReplica).commands.reset({}, net.now()));
   net.run_for(2000ms);
-  EXPECT_FALSE(net.node(kPrimary).is_holding_back());
+  EXPECT_FALSE(net.node(kPrimary).recovery.is_holding_back());
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
 }
 
@@ -309,7 +309,7 @@ TEST(LostPlaces, AreOfferedToReplicasWithTheData) {
   Loopback net(5);
   net.form(3);
   for (const std::size_t shard : {0, 1}) {
-    ASSERT_TRUE(net.node(shard + 3).replicate(net.id(shard), net.now()));
+    ASSERT_TRUE(net.node(shard + 3).commands.replicate(net.id(shard), net.now()));
     net.pump();
     net.host(shard + 3).keys.counts[static_cast<std::uint16_t>(shard * 6000)] = 5;
   }
@@ -322,7 +322,7 @@ TEST(LostPlaces, AreOfferedToReplicasWithTheData) {
   net.run_for(5000ms);
   for (const std::size_t shard : {0, 1}) {
     net.restart(shard);
-    net.node(shard).hold_back_without_data(net.now());
+    net.node(shard).recovery.hold_back_without_data(net.now());
   }
   net.run_for(10000ms);
   for (const std::size_t shard : {0, 1}) {
@@ -336,7 +336,8 @@ TEST(LostPlaces, DoNotGoToAnEmptierReplicaThatAsks) {
   for (const std::int64_t offset : {0, 50}) {
     Loopback net(5);
     net.form(3);
-    for (const std::size_t replica : {3, 4}) ASSERT_TRUE(net.node(replica).replicate(net.id(0), net.now()));
+    for (const std::size_t replica : {3, 4})
+      ASSERT_TRUE(net.node(replica).commands.replicate(net.id(0), net.now()));
     net.run_for(4000ms);
     net.host(3).data = DataStatus{.offset = ReplOffset{100}};
     net.host(3).keys.counts[0] = 5;
@@ -346,10 +347,10 @@ TEST(LostPlaces, DoNotGoToAnEmptierReplicaThatAsks) {
     net.run_for(1500ms);
     net.crash(0);
     net.restart(0);
-    net.node(0).hold_back_without_data(net.now());
+    net.node(0).recovery.hold_back_without_data(net.now());
     const auto is_replaced = [&] { return net.node(0).topology().self().is_replica(); };
     for (int asked = 0; asked < 40 && !is_replaced(); ++asked) {
-      (void)net.node(4).failover({}, net.now());  // refused while the primary is called failed
+      (void)net.node(4).commands.failover({}, net.now());  // refused while the primary is called failed
       net.run_finely(500ms, is_replaced);
     }
     EXPECT_TRUE(net.node(3).topology().self().is_voter()) << offset;
@@ -365,9 +366,9 @@ TEST_F(Caution, OffersItsPlaceToAReplicaWithNewerData) {
   net.run_for(200ms);
   net.crash(kPrimary);
   net.restart(kPrimary);
-  net.node(kPrimary).compare_data(data_up_to(50), net.now());
-  EXPECT_TRUE(net.node(kPrimary).refuses_replicas()) << "they have not told yet";
-  EXPECT_EQ(net.node(kPrimary).restart_guard_state(), "comparing");
+  net.node(kPrimary).recovery.compare_data(data_up_to(50), net.now());
+  EXPECT_TRUE(net.node(kPrimary).recovery.refuses_replicas()) << "they have not told yet";
+  EXPECT_EQ(net.node(kPrimary).views.restart_guard_state(), "comparing");
   EXPECT_TRUE(net.run_finely(3000ms, [&] { return net.node(kPrimary).topology().self().is_replica(); }));
   EXPECT_TRUE(net.node(kReplica).topology().self().is_voter());
 }
@@ -380,7 +381,7 @@ TEST_F(Caution, WaitsForALoadingReplicaUntilItStops) {
       DataStatus{.offset = DataStatus::kUnknownOffset, .is_whole = false, .is_loading = true};
   net.restart(kReplica);
   net.restart(kPrimary);
-  net.node(kPrimary).compare_data(data_up_to(50), net.now());
+  net.node(kPrimary).recovery.compare_data(data_up_to(50), net.now());
   const auto serves = [&] { return net.node(kPrimary).state() == ClusterState::kOk; };
   net.run_for(60'000ms);
   EXPECT_FALSE(serves());
@@ -392,9 +393,9 @@ TEST_F(Caution, TakeoverEndsTheWaitForASilentReplica) {
   net.crash(kReplica);
   start_empty();
   net.run_for(4000ms);
-  EXPECT_EQ(net.node(kPrimary).recovery_state(), "waiting-for-node");
-  ASSERT_TRUE(net.node(kPrimary).failover(std::vector<std::string_view>{"takeover"}, net.now()));
-  EXPECT_EQ(net.node(kPrimary).recovery_state(), "none");
+  EXPECT_EQ(net.node(kPrimary).views.recovery_state(), "waiting-for-node");
+  ASSERT_TRUE(net.node(kPrimary).commands.failover(std::vector<std::string_view>{"takeover"}, net.now()));
+  EXPECT_EQ(net.node(kPrimary).views.recovery_state(), "none");
   EXPECT_TRUE(net.run_finely(6000ms, [&] { return net.node(kPrimary).state() == ClusterState::kOk; }));
 }
 
@@ -402,8 +403,8 @@ TEST_F(Caution, TakeoverDoesNotOverwriteAReplicaThatHasTheData) {
   net.host(kReplica).keys.counts[0] = 5;
   start_empty();
   net.run_for(1000ms);
-  EXPECT_FALSE(net.node(kPrimary).failover(std::vector<std::string_view>{"takeover"}, net.now()));
-  EXPECT_TRUE(net.node(kPrimary).is_holding_back());
+  EXPECT_FALSE(net.node(kPrimary).commands.failover(std::vector<std::string_view>{"takeover"}, net.now()));
+  EXPECT_TRUE(net.node(kPrimary).recovery.is_holding_back());
 }
 
 TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
@@ -412,10 +413,10 @@ TEST_F(Caution, StaysWhereNoReplicaHasNewerData) {
   net.run_for(200ms);
   net.crash(kPrimary);
   net.restart(kPrimary);
-  net.node(kPrimary).compare_data(data_up_to(100), net.now());
+  net.node(kPrimary).recovery.compare_data(data_up_to(100), net.now());
   EXPECT_TRUE(net.run_finely(6000ms, [&] { return net.node(kPrimary).state() == ClusterState::kOk; }));
   net.run_for(200ms);
-  EXPECT_FALSE(net.node(kPrimary).refuses_replicas());
+  EXPECT_FALSE(net.node(kPrimary).recovery.refuses_replicas());
   EXPECT_TRUE(net.node(kPrimary).topology().self().is_voter());
 }
 
@@ -429,7 +430,7 @@ TEST_F(Caution, TwoThatAreSilentDoNotWaitForEachOther) {
   net.host(kReplica).data = DataStatus{};
   for (const std::size_t i : {kPrimary, kOther, std::size_t{2}}) {
     net.restart(i);
-    net.node(i).hold_back_without_data(net.now());
+    net.node(i).recovery.hold_back_without_data(net.now());
   }
   net.run_for(6000ms);
   for (const std::size_t i : {kPrimary, kOther, std::size_t{2}})
@@ -439,10 +440,10 @@ TEST_F(Caution, TwoThatAreSilentDoNotWaitForEachOther) {
 TEST_F(Caution, StartsAsEverWithoutReplicasOrSlots) {
   net.crash(kOther);
   net.restart(kOther);
-  net.node(kOther).hold_back_without_data(net.now());
-  EXPECT_FALSE(net.node(kOther).is_holding_back());
-  net.node(kReplica).hold_back_without_data(net.now());
-  EXPECT_FALSE(net.node(kReplica).is_holding_back());
+  net.node(kOther).recovery.hold_back_without_data(net.now());
+  EXPECT_FALSE(net.node(kOther).recovery.is_holding_back());
+  net.node(kReplica).recovery.hold_back_without_data(net.now());
+  EXPECT_FALSE(net.node(kReplica).recovery.is_holding_back());
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ TEST(Failover, ASlotThePrimaryGotJustBeforeIsTakenOverToo) {
   const auto set_slot = [&](std::size_t at, std::string_view slot, std::string_view action,
                             std::string_view other) {
     const std::string_view words[] = {slot, action, other};
-    ASSERT_TRUE(net.node(at).set_slot(words, net.now()));
+    ASSERT_TRUE(net.node(at).commands.set_slot(words, net.now()));
   };
   const auto move = [&](std::string_view slot) {
     const std::string source(net.id(1));
@@ -66,7 +66,7 @@ TEST(Failover, AReplicaThatIsMovedWhileItIsElectedTakesNobodysPlace) {
     ASSERT_TRUE(net.run_finely(10s, [&] { return net.logged(3, "Starting a failover election"); }));
     net.run_finely(moved_after);
     if (net.logged(3, "Failover election won")) break;
-    ASSERT_TRUE(net.node(3).replicate(net.id(1), net.now()));
+    ASSERT_TRUE(net.node(3).commands.replicate(net.id(1), net.now()));
     net.run_finely(2s);
     EXPECT_FALSE(net.logged(3, "Failover election won")) << moved_after.count();
     EXPECT_EQ(net.primary_of(3), 1u);
@@ -241,7 +241,7 @@ TEST(Failover, AnOldCopyIsNoYoungerForAnHeir) {
 TEST(Failover, APrimaryThatHandedOverStandsForItsHeir) {
   Shards net(3, 1);
   net.host(0).reaches_primary = false;
-  ASSERT_TRUE(net.node(3).failover({}, net.now()));
+  ASSERT_TRUE(net.node(3).commands.failover({}, net.now()));
   ASSERT_TRUE(net.run_finely(5s, [&] { return net.serves(3, 0); }));
   ASSERT_EQ(net.primary_of(0), 3u);
   ASSERT_EQ(net.host(0).data->primary_silence, milliseconds::max());
@@ -254,7 +254,7 @@ TEST(Failover, AReplicaOfAnotherShardDoesNotStandBeforeItIsInSync) {
   net.kill(4);
   net.kill(7);
   net.host(6).reaches_primary = false;
-  ASSERT_TRUE(net.node(6).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(6).commands.replicate(net.id(1), net.now()));
   net.run_for(3s);
   net.kill(1);
   EXPECT_FALSE(net.run_finely(6s, [&] { return net.serves(6, 1); }));
@@ -268,7 +268,7 @@ TEST(Failover, WhatComesFromTheFormerPrimaryDoesNotCountForTheNext) {
   net.kill(4);
   net.kill(7);
   net.host(6).saves = false;
-  ASSERT_TRUE(net.node(6).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(6).commands.replicate(net.id(1), net.now()));
   net.run_for(3s);
   net.kill(1);
   EXPECT_FALSE(net.run_finely(6s, [&] { return net.serves(6, 1); }));

@@ -29,16 +29,16 @@ TEST(LeaseOfAMember, IsHeldFromTheMomentTheClusterServes) {
   cluster.give_slots(1, 5001, 10000);
   cluster.give_slots(2, 10001, 16383);
   for (std::size_t i = 0; i < 3; ++i)
-    ASSERT_TRUE(cluster.node(i).set_config_epoch(std::to_string(i + 1), cluster.now()));
-  for (std::size_t i = 1; i < 3; ++i) cluster.meet(0, i);
+    ASSERT_TRUE(cluster.node(i).commands.set_config_epoch(std::to_string(i + 1), cluster.now()));
+  for (std::size_t i = 1; i < 3; ++i) cluster.commands.meet(0, i);
   for (int tick = 0; tick < 80; ++tick) {
     cluster.run_for(kClusterTick);
     for (std::size_t i = 0; i < 3; ++i) {
       EXPECT_TRUE(may_write(cluster, i) || cluster.node(i).state() == ClusterState::kFail) << tick;
     }
   }
-  EXPECT_EQ(cluster.node(0).lease_figures().verdict, LeaseVerdict::kHeld);
-  EXPECT_EQ(cluster.node(0).lease_figures().lapses, 0U);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().verdict, LeaseVerdict::kHeld);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().lapses, 0U);
 }
 
 TEST(LeaseOfAMember, NeverLapsesWhileAllAreThere) {
@@ -55,7 +55,7 @@ TEST(LeaseOfAMember, NeverLapsesWhileAllAreThere) {
       }
     }
     EXPECT_EQ(cluster.node(3).write_lease_end(), MonoTime::max());
-    EXPECT_EQ(cluster.node(0).lease_figures().lapses, 0U);
+    EXPECT_EQ(cluster.node(0).views.lease_figures().lapses, 0U);
   }
 }
 
@@ -115,7 +115,7 @@ TEST(LeaseOfAMember, AStoppedPrimaryWritesNothingBeforeItHasAsked) {
   cluster.host(0).is_frozen = false;
   cluster.run_for(kClusterTick);
   EXPECT_TRUE(may_write(cluster, 0));
-  EXPECT_EQ(cluster.node(0).lease_figures().lapses, 1U);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().lapses, 1U);
 }
 
 // Redis-servers may have called it FAIL when its links were closed, and vote for a replica all the same.
@@ -126,13 +126,13 @@ TEST(LeaseOfAMember, AStoppedPrimaryAmongRedisServersWaitsForAnElectionThatItWas
     cluster.node(i).on_settings(cluster.host(i).settings, cluster.now());
   }
   cluster.form(3);
-  ASSERT_TRUE(cluster.node(3).replicate(cluster.id(0), cluster.now()));
+  ASSERT_TRUE(cluster.node(3).commands.replicate(cluster.id(0), cluster.now()));
   cluster.run_for(kTimeout);
   cluster.host(0).is_frozen = true;
   cluster.run_for(kTimeout + 500ms);
   cluster.host(0).is_frozen = false;
   cluster.run_for(kClusterTick);
-  EXPECT_EQ(cluster.node(0).lease_figures().verdict, LeaseVerdict::kCalledFailed);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().verdict, LeaseVerdict::kCalledFailed);
   cluster.run_for(2 * kTimeout);
   EXPECT_FALSE(may_write(cluster, 0));
   cluster.run_for(called_failed_delay(kTimeout) - 2 * kTimeout);
@@ -148,19 +148,19 @@ TEST(LeaseOfAMember, AShortStopChangesNothing) {
   EXPECT_TRUE(may_write(cluster, 0));
   cluster.run_for(kTimeout);
   EXPECT_TRUE(may_write(cluster, 0));
-  EXPECT_EQ(cluster.node(0).lease_figures().lapses, 0U);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().lapses, 0U);
 }
 
 TEST(LeaseOfAMember, WithAReplicaThatTookOverMeanwhileItBecomesAReplicaWithoutEverWriting) {
   Loopback cluster(4, kTimeout);
   cluster.form(3);
   const std::string primary = cluster.id(0);
-  ASSERT_TRUE(cluster.node(3).replicate(primary, cluster.now()));
+  ASSERT_TRUE(cluster.node(3).commands.replicate(primary, cluster.now()));
   cluster.run_for(kTimeout);
   cluster.host(0).is_frozen = true;
   cluster.run_for(kTimeout + 500ms);
   const std::vector<std::string_view> takeover{"TAKEOVER"};
-  ASSERT_TRUE(cluster.node(3).failover(takeover, cluster.now()));
+  ASSERT_TRUE(cluster.node(3).commands.failover(takeover, cluster.now()));
   cluster.run_for(500ms);
   ASSERT_TRUE(cluster.node(3).topology().self().is_voter());
   EXPECT_TRUE(may_write(cluster, 3));
@@ -178,22 +178,22 @@ TEST(LeaseOfAMember, FirstSlotsNeedALeaseAndTheLastNone) {
   Loopback cluster(4, kTimeout);
   cluster.form(3);
   cluster.run_for(3 * kTimeout);
-  EXPECT_EQ(cluster.node(3).lease_figures().verdict, LeaseVerdict::kNotNeeded);
+  EXPECT_EQ(cluster.node(3).views.lease_figures().verdict, LeaseVerdict::kNotNeeded);
   const std::string id = cluster.id(3);
   const std::string source = cluster.id(0);
   const std::vector<std::string_view> importing{"7", "IMPORTING", source};
   const std::vector<std::string_view> to_it{"7", "NODE", id};
-  ASSERT_TRUE(cluster.node(3).set_slot(importing, cluster.now()));
-  ASSERT_TRUE(cluster.node(3).set_slot(to_it, cluster.now()));
+  ASSERT_TRUE(cluster.node(3).commands.set_slot(importing, cluster.now()));
+  ASSERT_TRUE(cluster.node(3).commands.set_slot(to_it, cluster.now()));
   cluster.pump();
   // The voters answer at once.
-  EXPECT_EQ(cluster.node(3).lease_figures().verdict, LeaseVerdict::kHeld);
+  EXPECT_EQ(cluster.node(3).views.lease_figures().verdict, LeaseVerdict::kHeld);
   EXPECT_TRUE(may_write(cluster, 3));
-  ASSERT_TRUE(cluster.node(0).set_slot(to_it, cluster.now()));
+  ASSERT_TRUE(cluster.node(0).commands.set_slot(to_it, cluster.now()));
   cluster.run_for(kTimeout);
   for (std::size_t i = 0; i < 4; ++i) EXPECT_TRUE(may_write(cluster, i)) << i;
-  EXPECT_EQ(cluster.node(0).lease_figures().voters, 4U);
-  EXPECT_EQ(cluster.node(0).lease_figures().needed, 2U);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().voters, 4U);
+  EXPECT_EQ(cluster.node(0).views.lease_figures().needed, 2U);
 }
 
 TEST(LeaseOfAMember, AnElectionElsewhereIsNoReasonToWaitOnceItsWinnerIsKnown) {
@@ -201,7 +201,7 @@ TEST(LeaseOfAMember, AnElectionElsewhereIsNoReasonToWaitOnceItsWinnerIsKnown) {
   cluster.form(3);
   cluster.cut(0);
   cluster.run_for(2 * kTimeout);
-  ASSERT_TRUE(cluster.node(1).bump_epoch(cluster.now()));
+  ASSERT_TRUE(cluster.node(1).commands.bump_epoch(cluster.now()));
   cluster.pump();
   cluster.join(0);
   cluster.run_for(3 * kTimeout);
@@ -228,7 +228,7 @@ void put_in_doubt(Shards& net) {
   net.host(0).is_frozen = false;
   net.run_finely(kTimeout);
   EXPECT_FALSE(may_write(net, 0));
-  EXPECT_EQ(net.node(0).lease_figures().verdict, LeaseVerdict::kElectionPossible);
+  EXPECT_EQ(net.node(0).views.lease_figures().verdict, LeaseVerdict::kElectionPossible);
 }
 
 TEST(LeaseOfAMember, InDoubtForLongItHasItselfConfirmed) {

@@ -64,7 +64,7 @@ TEST_F(VoteWithoutOutcome, TheWaitIsToldWithItsCure) {
   for (const std::size_t i : {0u, 1u}) {
     EXPECT_EQ(net_.times_logged(i, "votes, and this node does not know the result"), 1u) << i;
     std::string cure;
-    for (const auto& finding : net_.node(i).doctor_report(net_.now()).findings) {
+    for (const auto& finding : net_.node(i).views.doctor_report(net_.now()).findings) {
       if (finding.name == "kNoWriteLease") cure = finding.cure;
     }
     EXPECT_THAT(cure, testing::HasSubstr("CLUSTER FORGET " + heir_)) << i;
@@ -85,7 +85,7 @@ TEST_F(VoteWithoutOutcome, TheOtherVoterEndsTheWaitWhenItAnswers) {
 
 TEST_F(VoteWithoutOutcome, ForgettingTheReplicaEndsTheWait) {
   leave_old_primary_with_one_voter();
-  ASSERT_TRUE(net_.node(0).forget(heir_, net_.now()));
+  ASSERT_TRUE(net_.node(0).commands.forget(heir_, net_.now()));
   EXPECT_TRUE(net_.run_finely(5000ms, [&] { return has_lease(0) && has_lease(1); }));
   EXPECT_TRUE(all_serve_within(10000ms, 5)) << "the two elect a successor of the third";
 }
@@ -103,7 +103,7 @@ TEST(OpenVote, ForgettingASilentReplicaLeavesTheAnswerToTheOthers) {
   net.restart(3);
   const auto has_lease = [&] { return net.node(0).write_lease_end() > net.now().mono; };
   EXPECT_FALSE(net.run_finely(10000ms, has_lease));
-  ASSERT_TRUE(net.node(0).forget(silent, net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(silent, net.now()));
   EXPECT_TRUE(net.run_finely(5000ms, has_lease));
 }
 

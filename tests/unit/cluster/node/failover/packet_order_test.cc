@@ -6,7 +6,7 @@
 namespace skein::packet_order_test {
 
 void fail_over_to(Shards& net, std::size_t replica) {
-  ASSERT_TRUE(net.node(replica).failover({}, net.now()));
+  ASSERT_TRUE(net.node(replica).commands.failover({}, net.now()));
   net.pump();
 }
 

@@ -19,7 +19,7 @@ void set_behind(Shards& net, std::size_t replica, std::int64_t offset) {
 }
 
 Result<void> ask(Shards& net, std::size_t replica, std::vector<std::string_view> option = {}) {
-  auto outcome = net.node(replica).failover(option, net.now());
+  auto outcome = net.node(replica).commands.failover(option, net.now());
   net.pump();
   return outcome;
 }
@@ -89,7 +89,7 @@ TEST(Takeover, GivesUpAfterFiveSeconds) {
 
 TEST(Takeover, APrimaryWithoutSlotsStaysPausedWhileItsReplicaMayBeElected) {
   Shards net(3, 1);
-  ASSERT_TRUE(net.node(0).flush_slots(net.now()));
+  ASSERT_TRUE(net.node(0).commands.flush_slots(net.now()));
   set_behind(net, 3, 10);
   ASSERT_TRUE(ask(net, 3));
   net.run_finely(4900ms);
@@ -145,7 +145,7 @@ TEST(Takeover, WhoNeverHadItsPrimarysDataDropsThatOfOthers) {
   net.host(3).keys.counts[net.slot_of(0).value] = 3;
   net.host(3).keys.counts[net.slot_of(1).value] = 2;
   net.host(3).reaches_primary = false;
-  ASSERT_TRUE(net.node(3).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(1), net.now()));
   net.run_for(1s);
   ASSERT_TRUE(ask(net, 3, {"FORCE"}));
   EXPECT_EQ(net.owner_of(1), 3u);
@@ -165,7 +165,7 @@ TEST(Takeover, WhoHasNothingRefusesWhileAnotherReplicaHasTheData) {
   Shards net(3, 1);
   net.host(3).keys.counts[net.slot_of(0).value] = 3;
   net.host(3).reaches_primary = false;
-  ASSERT_TRUE(net.node(3).replicate(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(3).commands.replicate(net.id(1), net.now()));
   net.run_for(1s);
   for (const std::string_view option : {"FORCE", "TAKEOVER"}) {
     const auto refused = ask(net, 3, {option});
@@ -220,7 +220,7 @@ TEST(Handover, TheMostAdvancedReplicaHasTheSlotsBeforeThePrimaryEnds) {
   net.run_for(2s);
   net.host(0).sent.clear();
   const MonoTime at = net.now().mono;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.pump();
   EXPECT_EQ(net.now().mono, at);
   EXPECT_TRUE(net.serves(6, 0));
@@ -252,7 +252,7 @@ TEST(Handover, TheMostAdvancedReplicaHasTheSlotsBeforeThePrimaryEnds) {
 TEST(Handover, WaitsForTheReplica) {
   Shards net(3, 1);
   net.host(0).written_before_pause = 50;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.run_finely(300ms);
   EXPECT_TRUE(net.seen<HandoverEnded>(0).empty());
   net.host(3).data->offset = {1050};
@@ -264,7 +264,7 @@ TEST(Handover, WaitsForTheReplica) {
 TEST(Handover, EndsInVainWhenTheReplicaDoesNotCatchUp) {
   Shards net(3, 1);
   net.host(0).written_before_pause = 50;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.run_finely(5200ms);
   ASSERT_EQ(net.seen<HandoverEnded>(0).size(), 1u);
   EXPECT_FALSE(net.seen<HandoverEnded>(0)[0].handed_over);
@@ -277,9 +277,9 @@ TEST(Handover, EndsInVainWhenTheReplicaDoesNotCatchUp) {
 TEST(Handover, AbandonedTheReplicaDoesNotStandAnyMore) {
   Shards net(3, 1);
   net.host(0).written_before_pause = 50;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.run_finely(300ms);
-  net.node(0).abandon_handover(net.now());
+  net.node(0).shutdown.abandon_handover(net.now());
   net.pump();
   ASSERT_EQ(net.seen<HandoverEnded>(0).size(), 1u);
   EXPECT_FALSE(net.seen<HandoverEnded>(0)[0].handed_over);
@@ -295,7 +295,7 @@ TEST(Handover, InVainWritersWaitUntilAClaimWouldHaveCome) {
   for (const bool abandons : {false, true}) {
     Shards net(3, 1);
     net.set_lag(10ms, 1ms);
-    net.node(0).begin_handover(net.now());
+    net.node(0).shutdown.begin_handover(net.now());
     const auto has_asked = [&] {
       const auto& sent = net.host(3).sent;
       return std::find(sent.begin(), sent.end(), MessageType::kAuthRequest) != sent.end();
@@ -304,7 +304,7 @@ TEST(Handover, InVainWritersWaitUntilAClaimWouldHaveCome) {
     net.host(3).saves = false;
     if (abandons) {
       net.run_finely(200ms);
-      net.node(0).abandon_handover(net.now());
+      net.node(0).shutdown.abandon_handover(net.now());
     }
     ASSERT_TRUE(net.run_finely(6s, [&] { return !net.seen<ResumeWriters>(0).empty(); }));
     EXPECT_FALSE(net.seen<HandoverEnded>(0)[0].handed_over);
@@ -321,7 +321,7 @@ TEST(Handover, InVainWritersGoOnAtOnce) {
   Shards net(3, 1);
   net.host(1).mute_to = 3;
   net.host(2).mute_to = 3;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   ASSERT_TRUE(net.run_finely(6s, [&] { return !net.seen<ResumeWriters>(0).empty(); }));
   EXPECT_TRUE(net.run_finely(500ms, [&] { return net.serves(0, 0); }));
 }
@@ -359,7 +359,7 @@ class UnheardWinner : public testing::Test {
 };
 
 TEST_F(UnheardWinner, IsNotForgottenByARestartDuringTheHandover) {
-  net_.node(0).begin_handover(net_.now());
+  net_.node(0).shutdown.begin_handover(net_.now());
   wins();
   primary_saves_the_epoch();
   restart_primary();
@@ -378,7 +378,7 @@ TEST_F(UnheardWinner, IsNotForgottenByASecondRestart) {
 
 TEST_F(UnheardWinner, NeedNotHaveBeenHeardAskingForVotes) {
   set_behind(net_, 3, 10);
-  net_.node(0).begin_handover(net_.now());
+  net_.node(0).shutdown.begin_handover(net_.now());
   ASSERT_TRUE(net_.run_finely(1s, [&] { return net_.logged(3, "kOffered"); }));
   net_.host(3).mute_to = 0;
   net_.host(3).data->offset = {1000};
@@ -395,13 +395,13 @@ TEST(Handover, InVainAndUnheardForTheNodeTimeoutItMayHaveBeenCalledFailed) {
   net.restart(1);
   net.run_for(9s);
   net.host(0).is_mute = true;
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.run_finely(5200ms);
   ASSERT_EQ(net.seen<ResumeWriters>(0).size(), 1u);
   net.run_finely(2900ms);
   EXPECT_TRUE(net.logged(0, "Writes are blocked"));
   net.host(0).is_mute = false;
-  const auto verdict = [&] { return net.node(0).lease_figures().verdict; };
+  const auto verdict = [&] { return net.node(0).views.lease_figures().verdict; };
   ASSERT_TRUE(net.run_finely(9s, [&] { return verdict() != LeaseVerdict::kTooFewAnswers; }));
   EXPECT_EQ(verdict(), LeaseVerdict::kCalledFailed);
 }
@@ -409,12 +409,12 @@ TEST(Handover, InVainAndUnheardForTheNodeTimeoutItMayHaveBeenCalledFailed) {
 TEST(Handover, ToNobodyEndsAtOnce) {
   Shards net(3, 1);
   net.kill(3);
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.pump();
   ASSERT_EQ(net.seen<HandoverEnded>(0).size(), 1u);
   EXPECT_FALSE(net.seen<HandoverEnded>(0)[0].handed_over);
   EXPECT_TRUE(net.seen<PauseWriters>(0).empty());
-  net.node(4).begin_handover(net.now());
+  net.node(4).shutdown.begin_handover(net.now());
   net.pump();
   EXPECT_EQ(net.seen<HandoverEnded>(4).size(), 1u) << "a replica";
 }
@@ -425,7 +425,7 @@ TEST(Handover, AReplicaOfRedisIsNamedToBeAsked) {
   net.restart(3);
   net.host(3).data = DataStatus{.offset = {1000}, .primary_silence = 0ms};
   net.run_for(6s);
-  net.node(0).begin_handover(net.now());
+  net.node(0).shutdown.begin_handover(net.now());
   net.pump();
   const auto ended = net.seen<HandoverEnded>(0);
   ASSERT_EQ(ended.size(), 1u);

@@ -17,7 +17,7 @@ class Addresses : public testing::Test {
   Addresses() : net(6) {
     net.form(3);
     for (std::size_t i = 3; i < 6; ++i) {
-      EXPECT_TRUE(net.node(i).replicate(net.id(i - 3), net.now()));
+      EXPECT_TRUE(net.node(i).commands.replicate(net.id(i - 3), net.now()));
       net.host(i).data = DataStatus{.offset = ReplOffset{100}, .primary_silence = 0ms};
     }
     net.run_for(4000ms);
@@ -35,7 +35,7 @@ class Addresses : public testing::Test {
         const Node& node = net.view(of, about);
         if (node.address.port == net.host(about).settings.port && !node.flags.has(NodeFlag::kNoAddress))
           continue;
-        return "node " + std::to_string(of) + " sees:\n" + net.node(of).nodes_text(net.now());
+        return "node " + std::to_string(of) + " sees:\n" + net.node(of).views.nodes_text(net.now());
       }
     }
     return "";
@@ -100,16 +100,16 @@ TEST_F(Addresses, APrimaryWhoseAddressHasANewTenantIsReplaced) {
   net.host(0).node = std::make_unique<ClusterNode>(net.host(0).settings, std::move(*stranger), Random{9},
                                                    net.host(0).keys, net.now());
   net.run_for(1000ms);
-  EXPECT_NE(net.node(1).nodes_text(net.now()).find(before + " :0@0 master,noaddr"), std::string::npos);
+  EXPECT_NE(net.node(1).views.nodes_text(net.now()).find(before + " :0@0 master,noaddr"), std::string::npos);
   // Clients are sent nowhere meanwhile, and the slots are shown by nobody.
-  const auto slots = net.node(1).slots_view();
+  const auto slots = net.node(1).views.slots_view();
   ASSERT_FALSE(slots.empty());
   EXPECT_GT(slots[0].first.value, 0);
-  for (const auto& shard : net.node(1).shards_view()) {
+  for (const auto& shard : net.node(1).views.shards_view()) {
     for (const auto& node : shard.nodes) EXPECT_NE(node.id.view(), before);
   }
   net.run_for(6000ms);
-  EXPECT_TRUE(net.node(3).topology().self().is_primary()) << net.node(3).nodes_text(net.now());
+  EXPECT_TRUE(net.node(3).topology().self().is_primary()) << net.node(3).views.nodes_text(net.now());
   EXPECT_EQ(net.node(1).state(), ClusterState::kOk);
 }
 
@@ -145,8 +145,9 @@ TEST_F(Addresses, ANameIsToldKeptAndDialled) {
   net.run_for(3000ms);
   for (std::size_t of = 0; of < 6; ++of) EXPECT_EQ(net.view(of, 1).address.ip, "redis_1.redis.svc") << of;
   EXPECT_EQ(net.seen<ReplicateFrom>(4).back().ip, "redis_1.redis.svc");
-  EXPECT_EQ(net.node(0).slots_view()[1].nodes[0].endpoint, "redis_1.redis.svc");
-  EXPECT_NE(net.node(0).nodes_text(net.now()).find(" redis_1.redis.svc:7001@17001 "), std::string::npos);
+  EXPECT_EQ(net.node(0).views.slots_view()[1].nodes[0].endpoint, "redis_1.redis.svc");
+  EXPECT_NE(net.node(0).views.nodes_text(net.now()).find(" redis_1.redis.svc:7001@17001 "),
+            std::string::npos);
   // Learnt by one who has only heard of it from others, and read again from the file.
   net.crash(0);
   net.restart(0);
@@ -275,12 +276,12 @@ TEST(ClusterNode, AnotherIdAtAnAddressLeavesTheNodeWithoutOne) {
   net.host(2).node = std::make_unique<ClusterNode>(net.host(2).settings, std::move(*state), Random{9},
                                                    net.host(2).keys, net.now());
   net.run_for(1000ms);
-  EXPECT_NE(net.node(0).nodes_text(net.now()).find(before + " :0@0 master,noaddr"), std::string::npos)
-      << net.node(0).nodes_text(net.now());
+  EXPECT_NE(net.node(0).views.nodes_text(net.now()).find(before + " :0@0 master,noaddr"), std::string::npos)
+      << net.node(0).views.nodes_text(net.now());
   // Nobody hears it either.
   net.run_for(2500ms);
-  EXPECT_NE(net.node(0).nodes_text(net.now()).find(before + " :0@0 master,fail"), std::string::npos)
-      << net.node(0).nodes_text(net.now());
+  EXPECT_NE(net.node(0).views.nodes_text(net.now()).find(before + " :0@0 master,fail"), std::string::npos)
+      << net.node(0).views.nodes_text(net.now());
 }
 
 TEST(ClusterNode, HostNamesAreToldAndWithdrawn) {
@@ -289,7 +290,7 @@ TEST(ClusterNode, HostNamesAreToldAndWithdrawn) {
   net.node(1).on_settings(net.host(1).settings, net.now());
   net.form(1);
   EXPECT_EQ(net.view(0, 1).hostname, "two.example");
-  EXPECT_NE(net.node(0).nodes_text(net.now()).find(":7001@17001,two.example "), std::string::npos);
+  EXPECT_NE(net.node(0).views.nodes_text(net.now()).find(":7001@17001,two.example "), std::string::npos);
   net.host(1).settings.announce_hostname = "";
   net.node(1).on_settings(net.host(1).settings, net.now());
   net.run_for(3000ms);

@@ -11,7 +11,7 @@ namespace {
 TEST(DamagedAnswer, DoesNotTakeTheAddressOfAMember) {
   Loopback net(2);
   net.form(1);
-  const auto before = net.node(0).nodes_text(net.now());
+  const auto before = net.node(0).views.nodes_text(net.now());
   PacketHeader header;
   header.type = MessageType::kPong;
   header.sender = *NodeId::parse(std::string(NodeId::kSize, 'e'));
@@ -21,8 +21,8 @@ TEST(DamagedAnswer, DoesNotTakeTheAddressOfAMember) {
   ASSERT_EQ(net.host(0).outbound.size(), 1u);
   const LinkId link = net.host(0).outbound.begin()->first;
   net.node(0).on_packet({link, "127.0.0.1", "127.0.0.1"}, encode_heartbeat(header, {}, {}, false), net.now());
-  EXPECT_EQ(net.node(0).nodes_text(net.now()), before);
-  EXPECT_EQ(net.node(0).refused_packets(), 1u);
+  EXPECT_EQ(net.node(0).views.nodes_text(net.now()), before);
+  EXPECT_EQ(net.node(0).views.refused_packets(), 1u);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 
 class DeferredForget : public testing::Test {
  protected:
-  void forget_at(std::size_t at) { ASSERT_TRUE(net_.node(at).forget(primary_.view(), net_.now())); }
+  void forget_at(std::size_t at) { ASSERT_TRUE(net_.node(at).commands.forget(primary_.view(), net_.now())); }
   bool is_known_at(std::size_t at) { return !net_.node(at).topology().find(primary_).is_none(); }
 
   Shards net_{3, 1};
@@ -19,7 +19,7 @@ class DeferredForget : public testing::Test {
 TEST_F(DeferredForget, TakesEffectEverywhereAfterTheFailover) {
   net_.kill(0);
   forget_at(1);
-  EXPECT_THAT(net_.node(1).doctor_text(net_.now()), testing::HasSubstr("[kForgetDeferred]"));
+  EXPECT_THAT(net_.node(1).views.doctor_text(net_.now()), testing::HasSubstr("[kForgetDeferred]"));
   net_.run_for(seconds{7});
   EXPECT_TRUE(net_.serves(3, 0));
   for (std::size_t at = 1; at < 6; ++at) EXPECT_FALSE(is_known_at(at)) << at;
@@ -34,7 +34,7 @@ TEST_F(DeferredForget, EndsWhenThePrimaryAnswers) {
 TEST_F(DeferredForget, EndsWhenTheReplicaIsForgottenToo) {
   net_.kill(0);
   forget_at(1);
-  ASSERT_TRUE(net_.node(1).forget(net_.id(3), net_.now()));
+  ASSERT_TRUE(net_.node(1).commands.forget(net_.id(3), net_.now()));
   EXPECT_FALSE(is_known_at(1));
 }
 
@@ -60,9 +60,9 @@ TEST_F(DeferredForget, EndsAtADeadlineThatRepeatingDoesNotExtend) {
 TEST_F(DeferredForget, LetsTheOperatorAssignTheSlots) {
   net_.kill(0);
   const std::string_view slots[] = {"0"};
-  EXPECT_FALSE(net_.node(1).add_slots(slots, net_.now()));
+  EXPECT_FALSE(net_.node(1).commands.add_slots(slots, net_.now()));
   forget_at(1);
-  EXPECT_TRUE(net_.node(1).add_slots(slots, net_.now()));
+  EXPECT_TRUE(net_.node(1).commands.add_slots(slots, net_.now()));
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ TEST(Membership, MeetingMakesOneClusterWithOneView) {
       EXPECT_EQ(net.view(i, j).address.ip, "127.0.0.1");
     }
   }
-  EXPECT_EQ(net.node(0).info().size, 3u);
+  EXPECT_EQ(net.node(0).views.info().size, 3u);
   EXPECT_EQ(net.node(0).current_epoch(), Epoch{6});
 }
 
@@ -30,7 +30,7 @@ TEST(Membership, MeetingMakesOneClusterWithOneView) {
 TEST(Membership, ANodeTimeoutShorterThanASaveKeepsNobodyOut) {
   Loopback net(2, milliseconds{1});
   net.give_slots(0, 0, kSlotCount - 1);
-  ASSERT_TRUE(net.node(0).set_config_epoch("5", net.now()));
+  ASSERT_TRUE(net.node(0).commands.set_config_epoch("5", net.now()));
   net.set_lag(milliseconds{1}, milliseconds{80});
   const auto have_met = [&] {
     return net.node(0).topology().node_count() == 2 && net.node(1).topology().node_count() == 2 &&
@@ -54,7 +54,7 @@ TEST(Membership, ANewcomerKnowsAllMembersAtOnce) {
     net.meet(newcomer, 0);
     net.run_for(2 * kClusterTick);
     EXPECT_EQ(net.node(newcomer).topology().node_count(), newcomer + 1);
-    EXPECT_TRUE(net.node(newcomer).replicate(net.id(kMembers - 1), net.now()));
+    EXPECT_TRUE(net.node(newcomer).commands.replicate(net.id(kMembers - 1), net.now()));
   }
 }
 
@@ -63,11 +63,11 @@ TEST(Membership, ForgottenByOneIsForgottenByAll) {
   net.form(2);
   const auto gone = net.id(3);
   net.crash(3);
-  ASSERT_TRUE(net.node(0).forget(gone, net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(gone, net.now()));
   net.run_for(4000ms);
   for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(net.node(i).topology().node_count(), 3u) << i;
-  EXPECT_TRUE(net.node(1).forget(gone, net.now())) << "a tool that goes round is not refused";
-  const auto refused = net.node(0).forget(std::string(40, 'e'), net.now());
+  EXPECT_TRUE(net.node(1).commands.forget(gone, net.now())) << "a tool that goes round is not refused";
+  const auto refused = net.node(0).commands.forget(std::string(40, 'e'), net.now());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().message(), "ERR Unknown node " + std::string(40, 'e'));
 }
@@ -76,8 +76,8 @@ TEST(Membership, MetAgainAfterForgettingItStays) {
   Loopback net(3);
   net.form(2);
   net.run_for(3000ms);
-  ASSERT_TRUE(net.node(2).reset({}, net.now()));
-  ASSERT_TRUE(net.node(0).forget(net.id(2), net.now()));
+  ASSERT_TRUE(net.node(2).commands.reset({}, net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(net.id(2), net.now()));
   net.run_for(5000ms);
   EXPECT_EQ(net.node(1).topology().node_count(), 2u);
   net.meet(0, 2);

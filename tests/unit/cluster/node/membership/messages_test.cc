@@ -15,7 +15,7 @@ std::vector<std::string> heard(const Loopback& net, std::size_t i) {
 }
 
 void publish(Loopback& net, std::size_t from, std::string_view text) {
-  net.node(from).publish("news", text, Audience::kEverybody);
+  net.node(from).pubsub.publish("news", text, Audience::kEverybody);
   net.pump();
 }
 
@@ -35,7 +35,7 @@ TEST(Messages, WaitForALinkThatIsOpenedAgain) {
   publish(net, 0, "fourth");
   net.run_for(200ms);
   EXPECT_EQ(heard(net, 1), (Texts{"first", "second", "third", "fourth"}));
-  EXPECT_EQ(net.node(0).messages_dropped(), 0u);
+  EXPECT_EQ(net.node(0).pubsub.messages_dropped(), 0u);
 }
 
 TEST(Messages, WaitWithinABound) {
@@ -45,10 +45,10 @@ TEST(Messages, WaitWithinABound) {
   net.drop_links_to(1);
   publish(net, 0, "old");
   net.run_for(3000ms);
-  EXPECT_EQ(net.node(0).messages_dropped(), 1u);
+  EXPECT_EQ(net.node(0).pubsub.messages_dropped(), 1u);
   const std::string large(600 * 1024, 'x');
   for (int i = 0; i < 3; ++i) publish(net, 0, large);
-  EXPECT_EQ(net.node(0).messages_dropped(), 3u);
+  EXPECT_EQ(net.node(0).pubsub.messages_dropped(), 3u);
   net.host(1).is_hidden = false;
   net.run_for(200ms);
   EXPECT_EQ(heard(net, 1), Texts{large});
@@ -60,7 +60,7 @@ TEST(Messages, OfAClusterThatIsJustBeingMadeReachWhoIsKnown) {
     for (std::size_t i = 0; i < 3; ++i) net.give_slots(i, static_cast<int>(i), static_cast<int>(i));
     net.set_lag(milliseconds{step}, 5ms);
     for (std::size_t i = 1; i < 3; ++i) net.meet(0, i);
-    const auto knows = [&](std::size_t i) { return net.node(i).info().known_nodes == 3; };
+    const auto knows = [&](std::size_t i) { return net.node(i).views.info().known_nodes == 3; };
     ASSERT_TRUE(net.run_finely(5000ms, [&] { return knows(1) && knows(2); }));
     publish(net, 1, "x");
     net.run_finely(1500ms);
@@ -72,8 +72,9 @@ TEST(Messages, OfAClusterThatIsJustBeingMadeReachWhoIsKnown) {
 TEST(Messages, TheLinkOfWhoCalledTooEarlyIsTrustedOnceItIsKnown) {
   Loopback net(3);
   for (std::size_t i = 1; i < 3; ++i) net.meet(0, i);
-  net.run_finely(3000ms,
-                 [&] { return net.node(1).info().known_nodes == 3 && net.node(2).info().known_nodes == 3; });
+  net.run_finely(3000ms, [&] {
+    return net.node(1).views.info().known_nodes == 3 && net.node(2).views.info().known_nodes == 3;
+  });
   net.run_for(kClusterTick);
   for (std::size_t i = 0; i < 3; ++i) {
     for (const auto& [link, end] : net.host(i).inbound)

@@ -65,7 +65,7 @@ TEST(SilentLinks, AMemberThatStartsCutOffDoesNotGoOnServing) {
   SilentNetwork net;
   net.run_for(milliseconds{3000});
   EXPECT_EQ(net.node().state(), ClusterState::kFail);
-  EXPECT_EQ(net.node().info().slots_pfail, 10923u);
+  EXPECT_EQ(net.node().views.info().slots_pfail, 10923u);
 }
 
 TEST(SilentLinks, AnAttemptThatHangsIsGivenUpForAnother) {

@@ -48,9 +48,9 @@ TEST(Hearsay, OnePacketOfThousandsOfNamesIsOfLittleConsequence) {
   net.tell(1, 0, encode_heartbeat(net.header_of(1, MessageType::kPing), gossip, {}));
   EXPECT_LE(net.node(0).topology().node_count(), 3u + 64);
   EXPECT_GT(net.node(0).topology().node_count(), 3u) << "they are asked";
-  net.node(0).save_config(net.now());
+  net.node(0).commands.save_config(net.now());
   net.run_for(20s);
-  EXPECT_EQ(net.node(0).doctor_text(net.now()).find("(00000000)"), std::string::npos)
+  EXPECT_EQ(net.node(0).views.doctor_text(net.now()).find("(00000000)"), std::string::npos)
       << "operators have no use for it";
   EXPECT_EQ(net.host(0).saved.find("abc000"), std::string::npos) << "nothing of it is saved";
   EXPECT_EQ(net.node(1).topology().node_count(), 3u) << "nor told on";
@@ -62,8 +62,8 @@ TEST(Hearsay, OnePacketOfThousandsOfNamesIsOfLittleConsequence) {
 TEST(Hearsay, WhoAnswersWhereItIsSaidToBeIsAMember) {
   Loopback net(4);
   net.form(3);
-  ASSERT_TRUE(net.node(3).reset({}, net.now()));
-  for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).forget(net.id(3), net.now()));
+  ASSERT_TRUE(net.node(3).commands.reset({}, net.now()));
+  for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).commands.forget(net.id(3), net.now()));
   net.run_for(70s);  // the ban is over
   ASSERT_EQ(net.node(0).topology().node_count(), 3u);
   const GossipEntry entry = said(net.node(3).id(), 17003);
@@ -108,7 +108,7 @@ TEST(Hearsay, WhoseAddressIsAnothersIsDroppedAtOnce) {
   for (std::uint64_t i = 0; i < 40; ++i) gossip.push_back(said(invented(i), 17002));
   net.tell(1, 0, encode_heartbeat(net.header_of(1, MessageType::kPing), gossip, {}));
   EXPECT_EQ(net.node(0).topology().node_count(), 3u);
-  EXPECT_EQ(net.node(0).nodes_text(net.now()).find("noaddr"), std::string::npos);
+  EXPECT_EQ(net.node(0).views.nodes_text(net.now()).find("noaddr"), std::string::npos);
 }
 
 // The saved state can be read, whatever refers to a node that is only named.
@@ -198,7 +198,7 @@ TEST(HeardForget, OneThatWasForgottenByCommandStaysOut) {
   Loopback net(4);
   net.form(3);
   const auto id = net.id(3);
-  for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).forget(id, net.now())) << i;
+  for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(net.node(i).commands.forget(id, net.now())) << i;
   net.run_for(150s);  // the node pings all the time
   for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(net.node(i).topology().node_count(), 3u) << i;
 }
@@ -207,7 +207,7 @@ TEST(HeardForget, OneThatWasForgottenByCommandStaysOut) {
 TEST(HeardForget, TheCommandTypedAtOneNodeOfALivePrimaryEndsByItself) {
   Loopback net(3);
   net.form(3);
-  ASSERT_TRUE(net.node(0).forget(net.id(2), net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(net.id(2), net.now()));
   net.run_for(10s);
   EXPECT_EQ(net.node(0).topology().node_count(), 2u);
   EXPECT_EQ(net.node(1).topology().node_count(), 3u);
@@ -244,8 +244,8 @@ TEST(Bans, WhoComesBack) {
 TEST(Meets, AFloodOfInventedAddressesLeavesOthersTheirPlaces) {
   Loopback net(3);
   net.form(2);
-  ASSERT_TRUE(net.node(2).reset({}, net.now()));
-  ASSERT_TRUE(net.node(0).forget(net.id(2), net.now()));
+  ASSERT_TRUE(net.node(2).commands.reset({}, net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(net.id(2), net.now()));
   std::uint64_t number = 0;
   const auto flood = [&](int packets) {
     for (int i = 0; i < packets; ++i) {
@@ -286,7 +286,7 @@ TEST(Meets, AreRepeatedOnlyUntilTheReceiverConnectsBack) {
   net.node(1).on_settings(settings, net.now());
   net.run_for(3s);
   ASSERT_TRUE(is_known());
-  ASSERT_TRUE(net.node(0).forget(net.id(1), net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(net.id(1), net.now()));
   net.run_for(10s);
   EXPECT_FALSE(is_known());
 }
@@ -310,9 +310,9 @@ TEST(Drops, AreToldOnceAPeer) {
     net.run_for(100ms);
   }
   EXPECT_EQ(told(0, "was dropped: unknown cluster state"), 1u);
-  EXPECT_THAT(net.node(0).doctor_text(net.now()), testing::HasSubstr("packet from 127.0.0.1:7001 ("));
+  EXPECT_THAT(net.node(0).views.doctor_text(net.now()), testing::HasSubstr("packet from 127.0.0.1:7001 ("));
   // A sender that is no member is heard of once a second, and not by CLUSTER DOCTOR.
-  const auto before = net.node(0).doctor_text(net.now());
+  const auto before = net.node(0).views.doctor_text(net.now());
   for (int i = 0; i < 100; ++i) {
     const auto ip = fmt::format("10.0.0.{}", i);
     malformed.replace(40, 40, invented(static_cast<std::uint64_t>(i)).view());
@@ -320,7 +320,7 @@ TEST(Drops, AreToldOnceAPeer) {
     net.pump();
   }
   EXPECT_EQ(told(0, "packet from an unknown peer"), 1u);
-  EXPECT_EQ(net.node(0).doctor_text(net.now()), before);
+  EXPECT_EQ(net.node(0).views.doctor_text(net.now()), before);
 }
 
 TEST(Drops, ThoseOfMembersStay) {
@@ -359,7 +359,7 @@ TEST(Meets, AMemberStaysKnownWhileASaveIsPending) {
   Loopback net(3);
   net.form(2);
   net.host(0).saves = false;
-  ASSERT_TRUE(net.node(0).forget(net.id(2), net.now()));
+  ASSERT_TRUE(net.node(0).commands.forget(net.id(2), net.now()));
   net.run_for(1s);
   ASSERT_TRUE(net.host(0).open_save);
   const auto is_known = [&](bool from_member) -> std::optional<bool> {

@@ -63,14 +63,14 @@ class LaterMembers : public OpenSlots {
     net_.run_for(5s);
   }
   void tell_by_stream(std::size_t replica, std::initializer_list<std::string_view> words) {
-    net_.node(replica).follow_set_slot({words.begin(), words.size()});
+    net_.node(replica).commands.follow_set_slot({words.begin(), words.size()});
   }
   // Member 4 hears of a step of a move of slot 5, from member 0 to its primary, and holds keys of that slot.
   void tell_move(AtomicMove::Step step) {
     AtomicMove move{step, "job", {}};
     if (step == AtomicMove::Step::kCopying) move.slots.set(Slot{5});
     net_.host(4).keys.counts[5] = 3;
-    net_.node(4).follow_move(move);
+    net_.node(4).commands.follow_move(move);
   }
   std::vector<Slot> dropped_by_heir() {
     EXPECT_TRUE(net_.kill_and_wait(1, 4));
@@ -78,7 +78,7 @@ class LaterMembers : public OpenSlots {
     return lost.empty() ? std::vector<Slot>{} : lost.front().slots;
   }
   std::string answer_to(std::initializer_list<std::string_view> words) {
-    const auto done = net_.node(1).set_slot({words.begin(), words.size()}, net_.now());
+    const auto done = net_.node(1).commands.set_slot({words.begin(), words.size()}, net_.now());
     return done ? "OK" : done.error().message();
   }
 };
@@ -113,24 +113,24 @@ TEST_F(LaterMembers, APrimaryNamesItsShardToThoseWhoNameTheirs) {
 TEST_F(LaterMembers, AnHeirKeepsTheIdOfItsShard) {
   speak_as(1, 4, Kind::kValkey);
   const std::string_view at_once[] = {"TAKEOVER"};
-  ASSERT_TRUE(net_.node(4).failover(at_once, net_.now()));
+  ASSERT_TRUE(net_.node(4).commands.failover(at_once, net_.now()));
   net_.run_for(1s);
   EXPECT_EQ(shard_named_by(4, Kind::kValkey), std::string(40, 'a'));
 }
 
 TEST_F(LaterMembers, SetSlotGoesToReplicasIfOneIsValkeyAndNoneIsRedis) {
-  EXPECT_FALSE(net_.node(0).replicas_want_set_slot());
+  EXPECT_FALSE(net_.node(0).commands.replicas_want_set_slot());
   speak_as(3, 0, Kind::kValkey);
-  EXPECT_TRUE(net_.node(0).replicas_want_set_slot());
+  EXPECT_TRUE(net_.node(0).commands.replicas_want_set_slot());
   speak_as(3, 0, Kind::kRedis8);
-  EXPECT_FALSE(net_.node(0).replicas_want_set_slot());
+  EXPECT_FALSE(net_.node(0).commands.replicas_want_set_slot());
 
-  ASSERT_TRUE(net_.node(4).replicate(net_.id(0), net_.now()));
+  ASSERT_TRUE(net_.node(4).commands.replicate(net_.id(0), net_.now()));
   net_.run_for(3s);
   speak_as(3, 0, Kind::kValkey);
-  EXPECT_TRUE(net_.node(0).replicas_want_set_slot()) << "beside a Skein";
+  EXPECT_TRUE(net_.node(0).commands.replicas_want_set_slot()) << "beside a Skein";
   speak_as(4, 0, Kind::kRedis70);
-  EXPECT_FALSE(net_.node(0).replicas_want_set_slot());
+  EXPECT_FALSE(net_.node(0).commands.replicas_want_set_slot());
 }
 
 TEST_F(LaterMembers, TheHeirOfValkeyGoesOnWithTheSlotsThatItsStreamHasOpened) {
@@ -206,7 +206,7 @@ TEST_F(LaterMembers, KeysThatComeAfterAMoveIsOverAreNoCopies) {
 TEST_F(LaterMembers, NorAreThoseOfAFullSync) {
   become_valkey_to_replica(1);
   tell_move(AtomicMove::Step::kCopying);
-  net_.node(4).forget_followed_moves();
+  net_.node(4).commands.forget_followed_moves();
   EXPECT_TRUE(dropped_by_heir().empty());
 }
 

@@ -21,7 +21,7 @@ class OpenSlots : public testing::Test {
     const std::string number = std::to_string(slot.value);
     const std::string id = net_.id(other);
     const std::string_view words[] = {number, action, id};
-    const bool done = net_.node(at).set_slot(words, net_.now()).has_value();
+    const bool done = net_.node(at).commands.set_slot(words, net_.now()).has_value();
     net_.pump();
     return done;
   }
@@ -70,7 +70,7 @@ class OpenSlots : public testing::Test {
     net_.run_for(1s);
   }
   void take_over(std::size_t replica) {
-    ASSERT_TRUE(net_.node(replica).failover({}, net_.now()));
+    ASSERT_TRUE(net_.node(replica).commands.failover({}, net_.now()));
     net_.pump();
     net_.run_for(1s);
     ASSERT_TRUE(net_.node(replica).topology().self().is_primary());

@@ -41,7 +41,7 @@ TEST_F(OpenSlots, WhatIsClosedIsNotInherited) {
   open();
   open(Slot{8001});
   const std::string_view words[] = {"8000", "stable"};
-  ASSERT_TRUE(net_.node(1).set_slot(words, net_.now()));
+  ASSERT_TRUE(net_.node(1).commands.set_slot(words, net_.now()));
   ASSERT_TRUE(set_slot(0, "node", 0, Slot{8001}));
   net_.pump();
   ASSERT_TRUE(net_.kill_and_wait(1, 4));
@@ -55,9 +55,9 @@ TEST_F(OpenSlots, KeysThatHadNotLeftForTheNewOwnerAreKept) {
   open();
   net_.host(1).keys.counts[kSlot.value] = 2;
   const std::string_view slot[] = {"8000"};
-  ASSERT_TRUE(net_.node(0).del_slots(slot, net_.now()));
-  ASSERT_TRUE(net_.node(0).add_slots(slot, net_.now()));
-  ASSERT_TRUE(net_.node(0).bump_epoch(net_.now()));
+  ASSERT_TRUE(net_.node(0).commands.del_slots(slot, net_.now()));
+  ASSERT_TRUE(net_.node(0).commands.add_slots(slot, net_.now()));
+  ASSERT_TRUE(net_.node(0).commands.bump_epoch(net_.now()));
   net_.pump();
   net_.run_for(3s);
   EXPECT_EQ(owner(1), net_.id(0));
@@ -79,7 +79,8 @@ TEST_F(OpenSlots, MarksDoNotWaitForASave) {
   const std::string target = net_.id(0);
   for (const std::size_t end : {0u, 1u}) net_.kill(end);
   const std::string_view takeover[] = {"takeover"};
-  for (const std::size_t heir : {3u, 4u}) ASSERT_TRUE(net_.node(heir).failover(takeover, net_.now()));
+  for (const std::size_t heir : {3u, 4u})
+    ASSERT_TRUE(net_.node(heir).commands.failover(takeover, net_.now()));
   EXPECT_EQ(arrives_from(3), source);
   EXPECT_EQ(leaves_for(4), target);
   EXPECT_EQ(arrives_from(3, kBefore), source) << "that it has arrived is not saved";
@@ -119,7 +120,7 @@ TEST_F(OpenSlots, AReplicaOfTheSourceKnowsWhoHasWhatItsPrimaryGaveAway) {
 // It was no replica yet when the slot was opened.
 TEST_F(OpenSlots, ANewReplicaIsShownWhatIsOpen) {
   open();
-  ASSERT_TRUE(net_.node(5).replicate(net_.id(1), net_.now()));
+  ASSERT_TRUE(net_.node(5).commands.replicate(net_.id(1), net_.now()));
   net_.pump();
   net_.run_for(200ms);
   net_.host(4).settings.replica_no_failover = true;
@@ -147,8 +148,8 @@ class FirstSlots : public testing::Test {
       net_.host(i).data =
           DataStatus{.offset = {1000}, .primary_link_up = true, .primary_silence = milliseconds{0}};
     }
-    EXPECT_TRUE(net_.node(4).replicate(net_.id(3), net_.now()));
-    EXPECT_TRUE(net_.node(5).replicate(net_.id(0), net_.now()));
+    EXPECT_TRUE(net_.node(4).commands.replicate(net_.id(3), net_.now()));
+    EXPECT_TRUE(net_.node(5).commands.replicate(net_.id(0), net_.now()));
     net_.run_for(3s);
     set_slot(3, "importing", 0);
     set_slot(0, "migrating", 3);
@@ -157,7 +158,7 @@ class FirstSlots : public testing::Test {
   void set_slot(std::size_t at, std::string_view action, std::size_t other) {
     const std::string id = net_.id(other);
     const std::string_view words[] = {"7", action, id};
-    EXPECT_TRUE(net_.node(at).set_slot(words, net_.now()));
+    EXPECT_TRUE(net_.node(at).commands.set_slot(words, net_.now()));
     net_.pump();
   }
   bool is_replica_of(std::size_t replica, std::size_t primary) {
@@ -199,11 +200,11 @@ TEST_F(FirstSlots, OneThatComesBackEmptyFollowsWhoHasTheData) {
   lose_sight_of_three();
   net_.run_for(300ms);
   net_.restart(3);
-  net_.node(3).hold_back_without_data(net_.now());
-  EXPECT_TRUE(net_.node(3).is_holding_back());
+  net_.node(3).recovery.hold_back_without_data(net_.now());
+  EXPECT_TRUE(net_.node(3).recovery.is_holding_back());
   net_.run_for(5s);
   expect_four_in_its_place();
-  EXPECT_FALSE(net_.node(3).is_holding_back());
+  EXPECT_FALSE(net_.node(3).recovery.is_holding_back());
   EXPECT_TRUE(is_replica_of(3, 4));
 }
 
@@ -221,8 +222,8 @@ TEST_F(FirstSlots, OneThatWakesUpFollowsWhoHasReplacedIt) {
 // Its data went with it: whoever was well all the time keeps its place.
 TEST_F(FirstSlots, AReplicaThatIsResetIsNoHeir) {
   const std::string_view soft[] = {"soft"};
-  ASSERT_TRUE(net_.node(4).reset(soft, net_.now()));
-  ASSERT_TRUE(net_.node(4).bump_epoch(net_.now()));
+  ASSERT_TRUE(net_.node(4).commands.reset(soft, net_.now()));
+  ASSERT_TRUE(net_.node(4).commands.bump_epoch(net_.now()));
   net_.pump();
   net_.meet(0, 4);
   net_.run_for(4s);
@@ -232,7 +233,7 @@ TEST_F(FirstSlots, AReplicaThatIsResetIsNoHeir) {
 
 TEST_F(FirstSlots, WithoutArrivingSlotsThereIsNothingToTake) {
   const std::string_view words[] = {"7", "stable"};
-  ASSERT_TRUE(net_.node(3).set_slot(words, net_.now()));
+  ASSERT_TRUE(net_.node(3).commands.set_slot(words, net_.now()));
   net_.run_for(1s);
   net_.crash(3);
   lose_sight_of_three();

@@ -35,7 +35,7 @@ TEST_F(OpenSlots, AnEpochThatNobodyHeardOfIsNoProofThatNobodyWasElected) {
     EXPECT_LE(net_.node(0).write_lease_end(), net_.now().mono);
     return false;
   });
-  EXPECT_EQ(net_.node(0).lease_figures().verdict, LeaseVerdict::kElectionPossible);
+  EXPECT_EQ(net_.node(0).views.lease_figures().verdict, LeaseVerdict::kElectionPossible);
 }
 
 // Nobody has ever heard that it was given the slot: that goes on moving to the heir.
@@ -168,7 +168,7 @@ class TargetThatWakes : public OpenSlots {
     take_slot_unheard();
     net_.host(0).is_frozen = true;
     for (const std::size_t replica : {5u, 2u, 4u}) {  // the first one has the same epoch, for a moment
-      ASSERT_TRUE(net_.node(replica).failover({}, net_.now()));
+      ASSERT_TRUE(net_.node(replica).commands.failover({}, net_.now()));
       ASSERT_TRUE(net_.run_finely(2s, [&] { return net_.node(replica).topology().self().is_primary(); }));
     }
     ASSERT_GT(net_.node(4).topology().self().config_epoch, net_.node(0).topology().self().config_epoch);
@@ -235,7 +235,7 @@ TEST_F(OpenSlots, AVotersWordDoesNotBringBackWhatItsPrimaryHadGivenAway) {
   const SlotBitmap slots = known.slots_of(failed_at);
   ASSERT_TRUE(slots.has(kSlot));
   net_.tell(2, 4, encode_update(header, {failed.id, failed.config_epoch, slots.wire()}, true));
-  ASSERT_TRUE(net_.node(4).failover(takeover, net_.now()));
+  ASSERT_TRUE(net_.node(4).commands.failover(takeover, net_.now()));
   EXPECT_NE(owner(4), net_.id(4));
 }
 
@@ -244,8 +244,8 @@ TEST_F(OpenSlots, AVotersWordDoesNotBringBackWhatItsPrimaryHadGivenAway) {
 TEST_F(OpenSlots, APrimaryThatYieldsAssignsNoSlots) {
   open();
   net_.set_lag(20ms, 20ms);
-  ASSERT_TRUE(net_.node(3).failover({}, net_.now()));
-  const auto may_assign = [&] { return net_.node(0).may_assign_slots(true, net_.now().mono); };
+  ASSERT_TRUE(net_.node(3).commands.failover({}, net_.now()));
+  const auto may_assign = [&] { return net_.node(0).commands.may_assign_slots(true, net_.now().mono); };
   EXPECT_TRUE(may_assign());
   ASSERT_TRUE(net_.run_finely(1s, [&] { return !may_assign(); }));
   EXPECT_TRUE(net_.node(0).topology().self().is_primary());
@@ -284,7 +284,7 @@ TEST_F(OpenSlots, ANewEpochSaysNothingOfSlotsLostBeforeIt) {
   ASSERT_TRUE(set_slot(1, "node", 0));
   net_.run_for(500ms);
   ASSERT_EQ(owner(5), net_.id(1));
-  ASSERT_TRUE(net_.node(1).bump_epoch(net_.now()));
+  ASSERT_TRUE(net_.node(1).commands.bump_epoch(net_.now()));
   net_.tell(1, 5, encode_bare(net_.header_of(1, MessageType::kAuthAck)));
   net_.host(0).mute_to.reset();
   net_.run_for(1s);
@@ -296,7 +296,7 @@ TEST_F(OpenSlots, ANewEpochSaysNothingOfSlotsLostBeforeIt) {
 TEST_F(OpenSlots, SlotsAreNotAssignedByOneThatHasJustStarted) {
   const auto may_assign = [&](std::size_t at) {
     const bool holds = net_.node(at).write_lease_end() > net_.now().mono;
-    return net_.node(at).may_assign_slots(holds, net_.now().mono);
+    return net_.node(at).commands.may_assign_slots(holds, net_.now().mono);
   };
   EXPECT_TRUE(may_assign(0));
   net_.crash(0);
@@ -321,15 +321,15 @@ TEST(LongAway, AMemberDoesNotTellAPrimaryThatItsPredecessorHasItsSlots) {
   const std::string_view takeover[] = {"takeover"};
   Loopback net(4);
   net.form(3);
-  ASSERT_TRUE(net.node(kHeir).replicate(net.id(kMoved), net.now()));
+  ASSERT_TRUE(net.node(kHeir).commands.replicate(net.id(kMoved), net.now()));
   net.run_for(2000ms);
   const std::string away = net.id(kAway);
   net.crash(kAway);
-  ASSERT_TRUE(net.node(kHeir).failover(takeover, net.now()));
+  ASSERT_TRUE(net.node(kHeir).commands.failover(takeover, net.now()));
   net.run_for(2000ms);
   const SlotBitmap inherited = net.node(kHeir).topology().slots_of(kSelf);
-  ASSERT_TRUE(net.node(kMoved).replicate(away, net.now()));
-  ASSERT_TRUE(net.node(kMoved).failover(takeover, net.now()));
+  ASSERT_TRUE(net.node(kMoved).commands.replicate(away, net.now()));
+  ASSERT_TRUE(net.node(kMoved).commands.failover(takeover, net.now()));
   net.run_for(2000ms);
   net.crash(kMoved);
 

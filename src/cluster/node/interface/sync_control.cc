@@ -1,0 +1,52 @@
+#include <skein/cluster/node/interface/sync_control.h>
+
+#include "member.h"
+
+namespace skein {
+
+bool SyncControl::uses_sync_replication() const { return member_->records.is_in_use(); }
+
+CommitState SyncControl::commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
+                                MonoTime now) {
+  return member_->in_sync.commit(links, end, now);
+}
+
+ReadLeaseStatus SyncControl::read_lease() const { return member_->read_lease.status(); }
+
+ReadVerdict SyncControl::admit_command(MonoTime arrived, Now now) {
+  if (member_->in_sync.on_command()) member_->settle_input(now);
+  return member_->read_lease.admit(arrived, now);
+}
+
+bool SyncControl::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }
+
+bool SyncControl::is_cut_off() const { return member_->quorum.is_cut_off(); }
+
+const insync::Record* SyncControl::shard_record() const { return member_->records.newest(); }
+const insync::Record* SyncControl::shard_record(const NodeId& node) const {
+  return member_->records.record_of(node);
+}
+
+insync::Member SyncControl::sync_identity() const { return member_->records.me(); }
+
+void SyncControl::on_seal_loaded(const Result<std::optional<insync::Seal>>& loaded) {
+  member_->seal.on_loaded(loaded);
+}
+
+std::optional<insync::SealWrite> SyncControl::update_seal(const insync::SealStatus& status, MonoTime now) {
+  return member_->seal.next_write(status, now);
+}
+
+void SyncControl::on_seal_written(const Result<void>& outcome, MonoTime now) {
+  member_->seal.on_written(outcome, now);
+}
+
+const insync::SealMachine& SyncControl::seal() const { return member_->seal.machine(); }
+
+std::optional<insync::Seal> SyncControl::final_seal(const DataStamp& data) const {
+  const auto version = insync::version_to_seal(data);
+  if (!version || !member_->records.is_member()) return std::nullopt;
+  return insync::Seal{member_->records.me().incarnation, *version};
+}
+
+}  // namespace skein

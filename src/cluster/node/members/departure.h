@@ -1,0 +1,46 @@
+// Takes this node out of its cluster, for CLUSTER RESET and the dissolution of a replica group.
+#pragma once
+
+#include "elections/roles.h"
+#include "failover/sync_source.h"
+#include "members/forgetting.h"
+#include "members/forming.h"
+#include "slots/owners.h"
+#include "state/decisions.h"
+#include "state/epochs.h"
+#include "state/mark_store.h"
+#include "state/member_part.h"
+#include "state/node_editor.h"
+#include "state/recovery_log.h"
+#include "state/shard_records.h"
+#include "state/versions.h"
+
+namespace skein::member {
+
+class Departure final : public Part {
+ public:
+  struct Uses {
+    Decisions& decisions;
+    Epochs& epochs;
+    SyncSource& following;
+    Forgetting& forgetting;
+    Forming& forming;
+    MarkStore& marks;
+    Owners& owners;
+    ShardRecords& records;
+    RecoveryLog& recovery_log;
+    Roles& roles;
+    NodeEditor& rows;
+    Versions& versions;
+  };
+  Departure(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  enum class Kind : std::uint8_t { kSoftReset, kHardReset, kDissolution };
+  // Forgets all other nodes and slots, and decides what becomes of the node's other stored state.
+  void leave_cluster(Kind kind);
+
+ private:
+  const Uses uses_;
+};
+
+}  // namespace skein::member

@@ -1,0 +1,74 @@
+#include "state/peer_conditions.h"
+
+#include <algorithm>
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+bool PeerConditions::was_heard(NodeIndex node) const {
+  return shared_.health.at(node).data_received > shared_.started;
+}
+
+bool PeerConditions::refuses_connections(NodeIndex node) const {
+  const NodeLinks& link = shared_.links[node.value];
+  return link.in.is_none() && link.refused_at > shared_.health.at(node).data_received;
+}
+
+bool PeerConditions::is_down(const NodeId& node) const {
+  const NodeIndex index = shared_.topology().find(node);
+  return index.is_none() || shared_.topology().node(index).has_failed() || refuses_connections(index);
+}
+
+bool PeerConditions::is_unreachable(const NodeId& node) const {
+  const NodeIndex index = shared_.topology().find(node);
+  return index.is_none() || shared_.topology().node(index).is_flagged() || refuses_connections(index);
+}
+
+bool PeerConditions::is_running(const NodeId& node, MonoTime now) const {
+  const NodeIndex index = shared_.topology().find(node);
+  if (index.is_none() || index == kSelf) return index == kSelf;
+  return was_heard(index) && shared_.health.at(index).was_heard_within(shared_.settings.node_timeout, now) &&
+         !refuses_connections(index);
+}
+
+bool PeerConditions::is_absent(NodeIndex node, bool reaches_quorum, MonoTime now) const {
+  const Node& row = shared_.topology().node(node);
+  return (reaches_quorum ? row.has_failed() : row.is_flagged()) &&
+         !shared_.health.at(node).was_heard_within(shared_.settings.node_timeout, now);
+}
+
+bool PeerConditions::is_out_of_contact(NodeIndex node) const {
+  const Node& row = shared_.topology().node(node);
+  const NodeHealth& heard = shared_.health.at(node);
+  const bool is_back = heard.data_received > heard.failed_at &&
+                       heard.was_heard_within(shared_.settings.node_timeout, shared_.last_tick);
+  return row.is_suspected() || (row.has_failed() && !is_back);
+}
+
+bool PeerConditions::is_gone(NodeIndex node) const {
+  const Node& row = shared_.topology().node(node);
+  const NodeHealth& heard = shared_.health.at(node);
+  const bool is_long_silent =
+      shared_.last_tick - std::max(heard.data_received, heard.added) > 4 * shared_.settings.node_timeout;
+  return !row.is_voter() && (row.has_failed() || (row.is_suspected() && is_long_silent));
+}
+
+bool PeerConditions::is_prompt(NodeIndex node, nanoseconds limit, MonoTime now) const {
+  const NodeHealth& heard = shared_.health.at(node);
+  return shared_.links[node.value].out_is_up && (!heard.ping_pending() || now - heard.ping_sent < limit);
+}
+
+bool PeerConditions::is_reachable_candidate(NodeIndex replica) const {
+  const NodeLinks& link = shared_.links[replica.value];
+  const Topology& topology = shared_.topology();
+  const NodeIndex primary = topology.node(replica).primary;
+  if (!link.sends_inbound() || primary.is_none()) return link.can_send();
+  return std::ranges::none_of(topology.replicas_of(primary), [&](NodeIndex sibling) {
+    const Node& node = topology.node(sibling);
+    return shared_.links[sibling.value].accepts_connections() && !node.is_flagged() &&
+           !node.flags.has(NodeFlag::kNoFailover);
+  });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,57 @@
+#include "state/peer_reports.h"
+
+#include <algorithm>
+
+namespace skein::member {
+
+const PeerReports::Peer& PeerReports::peer(const NodeId& node) const {
+  static const Peer kUnheard;
+  const auto found = peers_.find(node);
+  return found == peers_.end() ? kUnheard : found->second;
+}
+
+bool PeerReports::is_leaving(const insync::Member& member) const {
+  const auto& status = peer(member.node).status;
+  return status && status->incarnation == member.incarnation && status->is_leaving;
+}
+
+std::vector<NodeId> PeerReports::find_older_nodes(const insync::Record& listed) const {
+  std::vector<NodeId> older;
+  const auto check = [&](const NodeId& node) {
+    const Peer& known = peer(node);
+    if ((known.is_unsupported || (known.status && !known.lease)) && std::ranges::count(older, node) == 0)
+      older.push_back(node);
+  };
+  for (const insync::Member& member : listed.members) check(member.node);
+  for (const NodeId& acceptor : listed.acceptors) check(acceptor);
+  return older;
+}
+
+bool PeerReports::has_record(const NodeId& node, const insync::RecordId& record) const {
+  const auto covers = [&](const insync::RecordId& known) {
+    return known.shard == record.shard && known >= record;
+  };
+  const auto& status = peer(node).status;
+  return status && (covers(status->own) || covers(status->yours));
+}
+
+void PeerReports::store(const NodeId& node, const insync::Message& message) {
+  Peer& sender = peer(node);
+  const auto as_acceptor = [](const insync::PeerStatus& one) {
+    return std::tie(one.incarnation, one.yours.shard, one.is_leaving);
+  };
+  if (!sender.status || as_acceptor(*sender.status) != as_acceptor(message.status)) ++revision_;
+  sender.status = message.status;
+  sender.lease = message.lease;
+  sender.vote = message.vote;
+  sender.seal = message.seal;
+  sender.version = message.version;
+  sender.is_unsupported = false;
+  sender.asked_at.reset();
+}
+
+void PeerReports::drop_unknown_nodes() {
+  std::erase_if(peers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });
+}
+
+}  // namespace skein::member

@@ -1,0 +1,61 @@
+// Holds what each peer last reported in the heartbeat extension of synchronous replication, and what this
+// node reports there. SyncMessages reads and writes that extension.
+#pragma once
+
+#include <map>
+
+#include <skein/cluster/node/shard_record/message.h>
+
+#include "state/member_part.h"
+
+namespace skein::member {
+
+class PeerReports final : public Part {
+ public:
+  using Part::Part;
+
+  // ShardRecords clears the request and the candidacy when this node's record changes.
+  struct Own {
+    std::optional<insync::Request> request;  // It is sent in every heartbeat to an acceptor.
+    std::optional<insync::Candidacy> candidacy;
+    insync::VersionReport version;
+  };
+  struct Peer {
+    std::optional<insync::PeerStatus> status;
+    std::optional<insync::Vote> vote;
+    std::optional<insync::Seal> seal;
+    std::optional<insync::VersionReport> version;
+    bool is_unsupported = false;    // The peer is a Redis or an older Skein.
+    bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
+    ClusterQuorum told_quorum{};    // The same for cluster-quorum.
+    // When this node sent the oldest message that the peer has not answered.
+    std::optional<MonoTime> asked_at;
+    MonoTime pinged_at{};
+    std::optional<insync::LeaseMessage> lease;  // From the same message as `status`.
+    insync::LeaseMessage lease_to_send;
+  };
+
+  [[nodiscard]] Own& own() { return own_; }
+  [[nodiscard]] const Own& own() const { return own_; }
+  [[nodiscard]] Peer& peer(const NodeId& node) { return peers_[node]; }
+  [[nodiscard]] const Peer& peer(const NodeId& node) const;
+  // Returns whether the member hands over, or has handed over, in order to shut down.
+  [[nodiscard]] bool is_leaving(const insync::Member& member) const;
+  // Returns the members and acceptors that run a release without read leases and seals.
+  [[nodiscard]] std::vector<NodeId> find_older_nodes(const insync::Record& listed) const;
+  // Returns whether the node has reported that record, or a newer one of the same shard.
+  [[nodiscard]] bool has_record(const NodeId& node, const insync::RecordId& record) const;
+  // Returns a counter that increases when a peer restarts, learns of this shard or begins to shut down.
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
+
+  void store(const NodeId& node, const insync::Message& message);
+  void drop_unknown_nodes();
+  void clear() { peers_.clear(); }
+
+ private:
+  Own own_;
+  std::map<NodeId, Peer> peers_;
+  std::uint64_t revision_ = 0;
+};
+
+}  // namespace skein::member

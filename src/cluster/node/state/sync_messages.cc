@@ -1,0 +1,78 @@
+#include "state/sync_messages.h"
+
+#include <skein/cluster/node/rules/epochs.h>
+
+namespace skein::member {
+
+std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_in_use()) return {};
+  const insync::Record* own = records.newest();
+  const bool leaves = uses_.mf_state.is_handing_over() || !uses_.mf_state.successor().is_none();
+  insync::Message message{{records.me().incarnation, settings_.sync_replication, leaves}};
+  if (own != nullptr) message.status.own = own->id;
+  message.lease.emplace();
+  if (to.is_none()) return encode(message);
+
+  const NodeId& id = topology_.node(to).id;
+  const PeerReports::Own& report = uses_.reports.own();
+  PeerReports::Peer& receiver = uses_.reports.peer(id);
+  message.lease = receiver.lease_to_send;
+  receiver.was_told_enabled = settings_.sync_replication;
+  receiver.told_quorum = settings_.quorum;
+  receiver.asked_at = receiver.asked_at.value_or(now);
+  if (own != nullptr) {
+    if (!uses_.reports.has_record(id, own->id)) message.own_record = *own;
+    if (own->has_acceptor(id)) message.request = report.request;
+  }
+  if (const insync::ShardState* theirs = records.find(records.shard_of(id))) {
+    message.status.yours = theirs->record.id;
+    if (theirs->vote.promised != insync::Ballot{} && uses_.record_votes.is_vote_saved(id))
+      message.vote = theirs->vote;
+    if (&theirs->record != own) {
+      if (!uses_.reports.has_record(id, theirs->record.id)) message.your_record = theirs->record;
+    } else if (report.candidacy) {
+      message.status.candidacy = report.candidacy;
+      message.version = report.version;
+      message.seal = uses_.seal.loaded();
+    }
+  }
+  return encode(message);
+}
+
+void SyncMessages::on_heartbeat(const Arrival& arrival) {
+  conflicting_owner_ = kNoNode;
+  if (arrival.packet.sync.empty() || !arrival.sender_is_settled || !settings_.mark_packets) return;
+  auto message = insync::parse_message(arrival.packet.sync);
+  if (!message || highest_claim_epoch(*message) > Epoch{voter_.current_epoch.value + kMaxEpochLead}) return;
+  if (!uses_.records.is_in_use()) uses_.records.renew_incarnation();
+  const NodeId& id = arrival.packet.sender;
+  const insync::PeerStatus& status = message->status;
+  // Ignore a delayed message from before the sender joined its current shard. Had the sender left that shard
+  // since, it would report a different incarnation than the shard's record lists.
+  if (const insync::Record* known = uses_.records.record_of(id);
+      known != nullptr && known->id.shard != status.own.shard && known->has({id, status.incarnation}))
+    return;
+
+  if (message->your_record) uses_.records.learn(*message->your_record);
+  if (message->own_record) uses_.records.learn(*message->own_record);
+  if (status.own.shard == 0 || uses_.records.find(status.own.shard) != nullptr)
+    uses_.records.learn_shard(arrival, status.own.shard);
+  uses_.reports.store(id, *message);
+  uses_.records.detect_restart({id, status.incarnation});
+  if (message->request) conflicting_owner_ = uses_.record_votes.on_request(id, status.own, *message->request);
+}
+
+// Detects peers that do not support synchronous replication. A peer that does would include the heartbeat
+// extension in its answer to every ping that carried the extension.
+void SyncMessages::on_answer(const Arrival& arrival) {
+  if (!uses_.records.is_in_use() || !arrival.sender_is_settled || !arrival.packet.sync.empty()) return;
+  PeerReports::Peer& sender = uses_.reports.peer(arrival.packet.sender);
+  if (arrival.packet.marked && (!sender.asked_at || lease_.answered(arrival.sender) < *sender.asked_at))
+    return;
+  sender.status.reset();
+  sender.is_unsupported = true;
+  uses_.records.learn_shard(arrival, 0);
+}
+
+}  // namespace skein::member

@@ -1,0 +1,40 @@
+// Writes the heartbeat extension of synchronous replication, and passes the contents of a received one to the
+// classes that store them.
+#pragma once
+
+#include "state/manual_failover_state.h"
+#include "state/member_part.h"
+#include "state/own_seal.h"
+#include "state/peer_reports.h"
+#include "state/record_votes.h"
+#include "state/shard_records.h"
+
+namespace skein::member {
+
+class SyncMessages final : public Part {
+ public:
+  struct Uses {
+    const ManualFailoverState& mf_state;
+    RecordVotes& record_votes;
+    ShardRecords& records;
+    PeerReports& reports;
+    const OwnSeal& seal;
+  };
+  SyncMessages(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+
+  // Returns the synchronous replication extension for a heartbeat to a Skein node, or an empty string. `to`
+  // may be kNoNode.
+  [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now);
+  // Reads the heartbeat's synchronous replication extension. Call this before sending the PONG, so that the
+  // PONG reflects what was received.
+  void on_heartbeat(const Arrival& arrival);
+  void on_answer(const Arrival& arrival);
+  // Returns the primary whose newer claim made this node refuse a promise in the last heartbeat, or kNoNode.
+  [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
+
+ private:
+  const Uses uses_;
+  NodeIndex conflicting_owner_ = kNoNode;
+};
+
+}  // namespace skein::member

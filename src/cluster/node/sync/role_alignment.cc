@@ -1,0 +1,58 @@
+#include "sync/role_alignment.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include <skein/cluster/node/doctor/doctor.h>
+
+namespace skein::member {
+
+namespace {
+
+// If this node's role disagrees with the shard record for this long, update() corrects the mismatch. The
+// slot claims in heartbeats normally do so sooner.
+constexpr milliseconds kAlignmentDelay{2000};
+
+}  // namespace
+
+void RoleAlignment::update(Now now) {
+  ShardRecords& records = uses_.records;
+  const bool claims = records.may_claim_slots();
+  if (std::exchange(was_claiming_, claims) != claims ||
+      (records.is_synchronous() && !claims && uses_.elections.is_asking())) {
+    uses_.elections.end_election();
+    uses_.elections.run_election(now);
+  }
+  // If this primary was replaced, find the successor that it should replicate. Slot claims alone may not
+  // demote this node, because it may own slots that the successor never heard of, or no slots at all.
+  NodeIndex successor = kNoNode;
+  if (records.is_synchronous() && self().is_primary() && (records.is_fenced() || !self().is_voter()) &&
+      !uses_.mf_state.is_yielding()) {
+    each_other([&](NodeIndex index) {
+      const Node& node = topology_.node(index);
+      if (!node.is_primary() || !records.is_in_shard(node.id)) return;
+      const bool leads = node.id == records.record()->primary().node;
+      // If the shard has given all its slots away, only the shard record shows who the primary is.
+      if (self().is_voter() ? leads && node.is_voter() : node.is_voter() || (leads && successor.is_none()))
+        successor = index;
+    });
+  }
+  const bool cannot_serve = records.leads() && self().is_replica() && !uses_.candidates.has_slots_to_claim();
+  if (successor.is_none() && !cannot_serve) return misaligned_since_.reset();
+  misaligned_since_ = misaligned_since_.value_or(now.mono);
+  if (now.mono - *misaligned_since_ <
+      kAlignmentDelay + (cannot_serve ? settings_.node_timeout : milliseconds{0}))
+    return;
+  misaligned_since_.reset();
+  if (cannot_serve) return records.renew_incarnation();
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kSyncReplaced",
+      fmt::format("{} has replaced this node as the shard's primary. This node becomes its replica",
+                  name_node(topology_.node(successor))),
+      now);
+  uses_.owners.move_all_slots(kSelf, kNoNode);
+  uses_.roles.become_replica_of(successor, Successor::kHeir, now.mono);
+}
+
+}  // namespace skein::member
