@@ -65,12 +65,15 @@ computing_steps() {
   step clang-tidy scripts/tidy.sh
 }
 
+# Keeps the output, so that the summary can repeat the failures.
+conformance() { scripts/conformance.sh "$@" 2>&1 | tee -a "$results/conformance.log"; }
+
 waiting_steps() {
   step "end-to-end tests" run_end_to_end "$preset" -L "^$label\$"
   [ "$label" = all ] || return 0
   export SKEIN_SERVER=$PWD/build/$preset/bin/skein-server
-  step "Redis's test suite" scripts/conformance.sh --short
-  step "Redis's test suite over TLS" scripts/conformance.sh --tls unit/tls unit/auth unit/pubsub unit/type/incr
+  step "Redis's test suite" conformance --short
+  step "Redis's test suite over TLS" conformance --tls unit/tls unit/auth unit/pubsub unit/type/incr
 }
 
 ! has_tests --test-dir "build/$preset" -L "^$label\$" -L integration || step "build of the server" build "$preset" integration_programs
@@ -83,6 +86,7 @@ tr , . <"$results/times" | awk '{ wall = $1; cpu = $2 + $3; sub(/^[^ ]+ [^ ]+ [^
 
 duration="$((SECONDS / 60)) min $((SECONDS % 60)) s"
 if [ -e "$results/failed" ]; then
+  ! grep -q "^Redis's test suite" "$results/failed" || grep -v ' failed   0 .*[0-9]$' "$results/conformance.log" | tail -n 12 >&2
   echo "FAILED after $duration: $(paste -s -d , "$results/failed" | sed 's/,/, /g')" >&2
   exit 1
 fi
