@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "state/record_votes.h"
+
 namespace skein::member {
 
 namespace {
@@ -24,8 +26,9 @@ class ShardRecordsTest : public testing::Test, public SlotKeys {
   }
 
   Knowledge knowledge{{}, Random(1), *this, one_primary()};
-  ManualFailoverState failover{knowledge};
-  ShardRecords records{knowledge, {failover}};
+  PeerReports reports{knowledge};
+  DataOrigin origin{knowledge};
+  ShardRecords records{knowledge, {origin, reports}};
 };
 
 TEST_F(ShardRecordsTest, RecordsOfShardsWithoutNodesAreLimited) {
@@ -35,10 +38,10 @@ TEST_F(ShardRecordsTest, RecordsOfShardsWithoutNodesAreLimited) {
 }
 
 TEST_F(ShardRecordsTest, ASoftResetKeepsPromisesAndAHardResetDropsThem) {
-  records.set_request(insync::Request{{5, 1}, std::nullopt, true});
-  records.vote_on_own_request();
+  reports.own().request = insync::Request{{5, 1}, std::nullopt, true};
+  RecordVotes(knowledge, {records, reports}).vote_on_own_request();
   records.on_reset(false);
-  EXPECT_FALSE(records.is_on());
+  EXPECT_FALSE(records.is_synchronous());
   ASSERT_EQ(records.saved().shards.size(), 1U);
   EXPECT_EQ(records.saved().shards.front().vote.promised.round, 5U);
   records.on_reset(true);
