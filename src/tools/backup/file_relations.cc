@@ -40,6 +40,17 @@ std::size_t longest_exclusive_run(const SlotBitmap& slots, const SlotBitmap& oth
   return longest;
 }
 
+// Returns whether each file's keys lie outside the other's slots. A file that does not record its slots may
+// have had all between its first and its last key.
+bool have_separate_slots(const DumpSummary& file, const DumpSummary& other) {
+  const SlotBitmap& ours = file.used_slots;
+  const SlotBitmap& theirs = other.used_slots;
+  if (file.owned) return (file.owned->slots & theirs).empty();
+  if (other.owned) return (other.owned->slots & ours).empty();
+  return longest_exclusive_run(ours, theirs) == ours.count() &&
+         longest_exclusive_run(theirs, ours) == theirs.count();
+}
+
 }  // namespace
 
 FileAge compare_files(const DumpSummary& file, const DumpSummary& other) {
@@ -72,14 +83,10 @@ bool are_of_one_cluster(const DumpSummary& file, const DumpSummary& other) {
 
 bool are_different_shards(const DumpSummary& file, const DumpSummary& other) {
   if (file.owned && other.owned) return are_of_one_cluster(file, other);
-  const SlotBitmap& ours = file.used_slots;
-  const SlotBitmap& theirs = other.used_slots;
   // Unrelated versions name different shards. It remains to rule out an earlier cluster with the same layout.
-  if (file.position.version && other.position.version && (ours & theirs).empty() &&
-      longest_exclusive_run(ours, theirs) == ours.count() &&
-      longest_exclusive_run(theirs, ours) == theirs.count())
-    return true;
-  return has_exclusive_range(ours, theirs) && has_exclusive_range(theirs, ours);
+  if (file.position.version && other.position.version && have_separate_slots(file, other)) return true;
+  return has_exclusive_range(file.used_slots, other.used_slots) &&
+         has_exclusive_range(other.used_slots, file.used_slots);
 }
 
 bool has_exclusive_range(const SlotBitmap& slots, const SlotBitmap& others) {

@@ -277,8 +277,10 @@ class RestorePlanner {
     if (file.source) {
       SlotBitmap only_here = data(i).used_slots;
       for (const Index j : used_) only_here = only_here - covered_slots(j);
-      (is_expected || (may_be_shard && 2 * only_here.count() > data(i).used_slots.count()) ? plan_.losses
-                                                                                           : plan_.warnings)
+      // Unless the used files record their slots, a few extra slots may just be those of deleted keys.
+      const bool is_exact = std::ranges::all_of(used_, [&](Index j) { return data(j).owned.has_value(); });
+      const bool has_other_slots = only_here.count() > (is_exact ? 0 : data(i).used_slots.count() / 2);
+      (is_expected || (may_be_shard && has_other_slots) ? plan_.losses : plan_.warnings)
           .push_back(fmt::format(
               "{} may have writes that the used files lack, but is not provably newer or from another shard. "
               "Name the file that you want, or move the other away. To merge dumps, give them names that end in .rdb",

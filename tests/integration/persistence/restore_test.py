@@ -285,13 +285,41 @@ class Plans(Restores):
         (self.directory / "dump.rdb.bak").rename(self.directory / "other.rdb")
         self.assert_incomplete("nothing proves", self.directory, ["current", "trial"])
 
+    def save_shard(self, name, keys, *ranges):
+        """The keys b, c and a are in slots 3300, 7365 and 15495."""
+        node = self.server(cluster_enabled="yes", cluster_require_full_coverage="no", rdbchecksum="no")
+        node.ask("CLUSTER", "ADDSLOTSRANGE", *ranges)
+        wait_until(lambda: "cluster_state:ok" in node.ask_text("CLUSTER", "INFO"), 30, "the cluster")
+        return self.save(node, name, *(f"SET {key} 1" for key in keys))
+
+    def without_slots(self, dump):
+        """Hides the field that 0.2.0 does not write."""
+        dump.write_bytes(dump.read_bytes().replace(b"skein-slots", b"other-field"))
+        return dump
+
     def test_a_file_that_may_be_the_missing_shard_is_not_just_left_out(self):
-        for name, key, slots in ("dump.rdb", "b", (0, 8000)), ("dump.rdb.1", "a", (8001, 16383)):
-            node = self.server(cluster_enabled="yes", cluster_require_full_coverage="no")
-            node.ask("CLUSTER", "ADDSLOTSRANGE", *slots)
-            wait_until(lambda: "cluster_state:ok" in node.ask_text("CLUSTER", "INFO"), 30, "the cluster")
-            self.save(node, name, f"SET {key} 1")
+        self.save_shard("dump.rdb", "b", 0, 8000)
+        self.save_shard("dump.rdb.1", "a", 8001, 16383)
         self.assert_incomplete("dump.rdb.1 may have writes", self.directory, ["b"])
+        self.without_slots(self.save_shard("dump.rdb.1", "ac", 7000, 16383))
+        self.assert_incomplete("dump.rdb.1 may have writes", self.directory, ["b"])
+
+    def test_interleaved_shards_need_one_record_of_slots_or_a_rename(self):
+        inner = self.save_shard("dump.rdb", "c", 5000, 9999)
+        outer = self.without_slots(self.save_shard("dump.rdb.1", "ab", 0, 4999, 10000, 16383))
+        self.restore(self.directory)
+        self.assertEqual(["a", "b", "c"], self.keys())
+        self.without_slots(inner)
+        self.assert_incomplete("names that end in .rdb", self.directory, ["c"])
+        outer.rename(self.directory / "1.rdb")
+        self.restore(self.directory)
+        self.assertEqual(["a", "b", "c"], self.keys())
+
+    def test_an_earlier_clusters_dump_of_the_same_slots_is_left_out(self):
+        self.save_shard("dump.rdb", "b", 0, 16383)
+        self.without_slots(self.save_shard("dump.rdb.bak", "a", 0, 16383))
+        self.assertIn("dump.rdb.bak may have writes", self.restore(self.directory))
+        self.assertEqual(["b"], self.keys())
 
     def test_a_standalone_history_across_a_restart(self):
         source = self.replicated()

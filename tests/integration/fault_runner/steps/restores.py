@@ -51,6 +51,12 @@ def back_up_and_restore(trial: Trial, target: Target, cuts_power: bool = False) 
             trial.injector.start(*trial.topology.nodes)
 
 
+def are_shards_ambiguous(trial: Trial) -> bool:
+    """Returns whether slots have moved, and two shards' dumps may not record theirs. See docs/internals/restore.md."""
+    unrecorded = {node.shard for node in trial.topology.data_nodes if node.binary != Program.SKEIN.path}
+    return len(unrecorded) > 1 and any(trial.topology.shard_of(tag) != 0 for tag in trial.dataset.moving.tags)
+
+
 def restore_collected_dumps(trial: Trial, target: Target) -> None:
     """Restores the primaries' dumps, perhaps mixed with older ones of the replicas, under names that people give them."""
     topology = trial.topology
@@ -66,7 +72,14 @@ def restore_collected_dumps(trial: Trial, target: Target) -> None:
         for number, node in enumerate(target.rng.sample(nodes, len(nodes))):
             shutil.copy(node.dump, backup / pattern.format(number).removesuffix(".0"))
             log(f"Collected the dump of {node} as {pattern.format(number)}")
-        flush_and_restore(trial, target, backup)
+        try:
+            flush_and_restore(trial, target, backup)
+        except Violation as refusal:
+            if "give them names that end in .rdb" not in str(refusal) or not are_shards_ambiguous(trial):
+                raise
+            for path in list(backup.glob("dump.rdb.*")):
+                path.rename(f"{path}.rdb")
+            run_tool("--restore", target.primary.address, backup)
 
 
 def put_in_place(trial: Trial, node: Node, dump: bytes) -> None:
