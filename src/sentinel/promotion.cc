@@ -142,6 +142,11 @@ std::optional<MonoTime> data_wait_deadline(const Shard& shard, const Periods& pe
   return now < until ? std::optional(until) : std::nullopt;
 }
 
+bool has_answered_selection(const Instance& replica) {
+  return replica.info_at > replica.shard.step_since &&
+         std::ranges::count(replica.link->requests.pending, ReplyUse::kSelection, &PendingReply::use) == 0;
+}
+
 std::shared_ptr<Instance> choose_replica(const Shard& shard, const Periods& periods, MonoTime now) {
   if (auto target = find_manual_primary(shard); target != nullptr) return target;
   auto best = find_successor(shard);

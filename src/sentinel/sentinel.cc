@@ -117,6 +117,7 @@ bool Sentinel::update_tilt() {
   if (!state.in_tilt()) return true;
   if (state.since(*state.tilt_since) < state.periods.tilt) return false;
   state.tilt_since.reset();
+  for (const auto& shard : state.shards) Failovers::on_tilt_end(*shard);
   state.emit_text(Level::kWarning, "-tilt", nullptr, "#tilt mode exited");
   return true;
 }
@@ -201,6 +202,7 @@ void Sentinel::on_answer(const PendingReply& pending, Instance& instance, const 
     case ReplyUse::kExec: return parts_->roles.on_exec(instance, reply);
     case ReplyUse::kPing: return on_ping_answered(instance, reply);
     case ReplyUse::kInfo:
+    case ReplyUse::kSelection:
       if (reply.kind == Reply::Kind::kText) parts_->reports.on_info(instance, reply.text);
       return;
     case ReplyUse::kHello:

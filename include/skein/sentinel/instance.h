@@ -31,6 +31,7 @@ enum class ReplyUse : std::uint8_t {
   kHandover,
   kPause,
   kComparison,
+  kSelection,
   kRole,
   kExec
 };

@@ -44,6 +44,10 @@ enum class Eligibility : std::uint8_t {
 [[nodiscard]] std::optional<MonoTime> data_wait_deadline(const Shard& shard, const Periods& periods,
                                                          MonoTime now);
 
+// Returns whether the replica has answered the INFO that began the current selection. A reply to an earlier
+// request can arrive during the selection too, and show data that the replica no longer has.
+[[nodiscard]] bool has_answered_selection(const Instance& replica);
+
 // Returns the replica to promote, or null. A manually promoted replica comes first, then one that has already
 // swapped roles with the primary. Other eligible replicas are ranked by lowest priority, has_better_data(), a
 // working disk, and lowest run ID. If the only candidates lack the primary's data, the result is null until

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/sentinel/hello.h>
 #include <skein/sentinel/promotion.h>
@@ -42,19 +43,23 @@ Elections::Vote Elections::vote(Shard& shard, Epoch epoch, const std::string& ca
   // be elected. The check is skipped once the primary has been replaced, which clears `shard.vote`.
   if (is_own && !shard.vote.empty() && has_other_leader(shard, candidate))
     return {shard.vote, shard.vote_epoch};
-  if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) {
-    shard.vote = candidate;
-    shard.vote_epoch = state_.current_epoch;
-    state_.save();
-    state_.emit_text(Level::kWarning, "+vote-for-leader", &shard,
-                     fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
-    // Give the other Sentinel time to finish its failover before this one starts an attempt.
-    if (!is_own) {
-      shard.last_attempt = state_.now_with_jitter();
-      shard.voted_at = state_.now.mono;
-    }
-  }
+  if (shard.vote_epoch < epoch && state_.current_epoch <= epoch) grant(shard, candidate, is_own);
   return {shard.vote, shard.vote_epoch};
+}
+
+void Elections::grant(Shard& shard, const std::string& candidate, bool is_own) {
+  SKEIN_ASSERT(shard.vote_epoch < state_.current_epoch);           // Invariant 1: one vote per epoch.
+  SKEIN_ASSERT(is_own || shard.step <= FailoverStep::kWaitStart);  // Invariant 2: a leader elects no other.
+  shard.vote = candidate;
+  shard.vote_epoch = state_.current_epoch;
+  state_.save();
+  state_.emit_text(Level::kWarning, "+vote-for-leader", &shard,
+                   fmt::format("{} {}", shard.vote, shard.vote_epoch.value));
+  // Give the other Sentinel time to finish its failover before this one starts an attempt.
+  if (!is_own) {
+    shard.last_attempt = state_.now_with_jitter();
+    shard.voted_at = state_.now.mono;
+  }
 }
 
 void Elections::expire_vote(Shard& shard) {

@@ -33,6 +33,7 @@ class Elections {
   void expire_vote(Shard& shard);
 
  private:
+  void grant(Shard& shard, const std::string& candidate, bool is_own);
   [[nodiscard]] bool has_other_leader(const Shard& shard, const std::string& candidate) const;
   [[nodiscard]] bool would_lose_data(const Shard& shard) const;
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
 #include <skein/base/text.h>
 #include <skein/sentinel/attempt.h>
 #include <skein/sentinel/conflict.h>
@@ -40,7 +41,8 @@ bool is_reconfiguring(const Instance& replica) {
 }
 
 bool can_be_reconfigured(const Instance& replica) {
-  return replica.link->is_open() && replica.has_info() && !replica.membership.is_excluded();
+  return replica.link->is_open() && replica.has_info() && !replica.membership.is_excluded() &&
+         replica.conflict == Conflict::kNone;
 }
 
 // Returns whether a full sync could discard writes of the replica at any moment. That is the case if it has
@@ -56,8 +58,25 @@ bool may_be_overwritten(const Instance& replica) {
 bool awaits_info(const Shard& shard) {
   return std::ranges::any_of(shard.replicas, [&](const auto& replica) {
     return !replica->is_down && replica->link->is_open() && replica->has_info() && replica->priority != 0 &&
-           replica->info_at <= shard.step_since;
+           !has_answered_selection(*replica);
   });
+}
+
+// Returns whether selecting `replica` would ignore the wait for the primary, or an eligible replica with
+// data.
+bool gives_up_data(const std::shared_ptr<Instance>& replica, const Periods& periods, MonoTime now) {
+  const Shard& shard = replica->shard;
+  if (replica == find_manual_primary(shard) || replica == find_successor(shard)) return false;
+  if (data_wait_deadline(shard, periods, now)) return true;
+  return replica->lacks_data && !replica->has_keys &&
+         std::ranges::any_of(shard.replicas, [&](const auto& other) {
+           return check_replica(*other, periods, now) == Eligibility::kEligible;
+         });
+}
+
+// Returns whether a promotion that rests on votes has yet to be sent.
+bool relies_on_votes(const Shard& shard) {
+  return shard.in_failover() && !shard.is_forced && shard.step <= FailoverStep::kSendPromotion;
 }
 
 }  // namespace
@@ -142,7 +161,7 @@ void Failovers::cancel(Shard& shard, std::string_view event) {
 }
 
 void Failovers::on_tilt(Shard& shard) {
-  if (!shard.in_failover() || shard.is_forced || shard.step > FailoverStep::kSendPromotion) return;
+  if (!relies_on_votes(shard)) return;
   state_.warn(fmt::format(
       "Aborting the failover of '{}' because this Sentinel stalled and its votes expire during TILT. Another "
       "Sentinel can fail over meanwhile; otherwise this one retries when TILT ends",
@@ -150,7 +169,12 @@ void Failovers::on_tilt(Shard& shard) {
   cancel(shard, "-failover-abort-not-elected");
 }
 
+void Failovers::on_tilt_end(const Shard& shard) {
+  SKEIN_ASSERT(!relies_on_votes(shard));  // Invariant 3: no election outlasts a stall.
+}
+
 void Failovers::advance(Shard& shard) {
+  SKEIN_ASSERT(!state_.in_tilt());  // Invariant 3.
   switch (shard.step) {
     case FailoverStep::kNone:
     case FailoverStep::kDemotePrimary:  // ConflictResolver performs this step.
@@ -194,7 +218,7 @@ void Failovers::start_selection(Shard& shard) {
   enter(shard, FailoverStep::kSelectReplica);
   state_.emit(Level::kWarning, "+failover-state-select-slave", *shard.primary);
   for (const auto& replica : shard.replicas) {
-    if (replica->link->is_open()) links_.ask(*replica, ReplyUse::kInfo, {"INFO"});
+    if (replica->link->is_open()) links_.ask(*replica, ReplyUse::kSelection, {"INFO"});
   }
 }
 
@@ -216,7 +240,7 @@ void Failovers::choose(Shard& shard) {
   }
   // Require a fresh INFO reply. Otherwise a replica that became unreachable together with its primary could
   // be promoted needlessly when both return.
-  if (!replica->has_info() || (shard.primary->is_down && replica->info_at <= shard.step_since)) {
+  if (!replica->has_info() || (shard.primary->is_down && !has_answered_selection(*replica))) {
     if (is_late) cancel(shard, "-failover-abort-no-good-slave");
     return;
   }
@@ -229,6 +253,7 @@ void Failovers::choose(Shard& shard) {
     state_.emit(Level::kNotice, "+fix-slave-config", *replica);
     return start_selection(shard);
   }
+  SKEIN_ASSERT(!gives_up_data(replica, state_.periods, state_.now.mono));  // Invariant 4.
   state_.emit(Level::kWarning, "+selected-slave", *replica);
   replica->is_promoted = true;
   shard.promoted = replica;
@@ -398,7 +423,21 @@ void Failovers::end(Shard& shard) {
   members_.switch_primary(shard, to);
 }
 
-void Failovers::send_role(Instance& server, const Address* primary) { roles_.send(server, primary); }
+void Failovers::send_role(Instance& server, const Address* primary) {
+  const Shard& shard = server.shard;
+  if (primary == nullptr) {
+    // Invariant 2: only a leader promotes, and only the replica that it has selected.
+    SKEIN_ASSERT(shard.step >= FailoverStep::kSendPromotion && &server == shard.promoted.get());
+  } else if (&server == shard.primary.get()) {
+    // Invariant 7: the current primary is demoted only once its successor is a primary.
+    SKEIN_ASSERT(shard.step >= FailoverStep::kDemotePrimary);
+  } else {
+    // Invariant 5: a manually promoted replica keeps its writes.
+    SKEIN_ASSERT(server.role != Role::kPrimary || server.conflict == Conflict::kNone);
+  }
+  SKEIN_ASSERT(primary != &server.address);  // Invariant 6.
+  roles_.send(server, primary);
+}
 
 void Failovers::run_reconfig_script(const Shard& shard, std::string_view role, const Address& from,
                                     const Address& to) {

@@ -25,6 +25,7 @@ class Failovers {
   // The Sentinels that voted for this one do not wait until TILT ends, so they may elect another leader,
   // which may promote a different replica.
   void on_tilt(Shard& shard);
+  static void on_tilt_end(const Shard& shard);
   // Called when the FAILOVER command that was sent to the primary is rejected or times out.
   void on_not_handed_over(Shard& shard, std::string_view why);
   // Called when the selected replica reports the primary role.

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
+
 namespace skein::sentinel {
 
 void HelloHandler::on_hello(std::string_view text) {
@@ -68,6 +70,7 @@ Instance* HelloHandler::find_or_add(Shard& shard, const Hello& hello) {
 void HelloHandler::follow(Shard& shard, const Instance& sentinel, const Hello& hello) {
   const auto to = members_.read_address(hello.primary_host, hello.primary_port);
   if (!to) return;
+  SKEIN_ASSERT(shard.config_epoch < hello.config_epoch);  // Invariant 6: the highest epoch wins.
   shard.config_epoch = hello.config_epoch;
   const Address from = shard.current_address();
   if (from.is_same_endpoint(*to)) return;

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/sentinel/promotion.h>
+
 #include "world.h"
 
 namespace skein::sim {
@@ -98,7 +100,7 @@ std::optional<Exemption> FailoverChecker::explain_slow_leader(std::size_t leader
   for (const auto& replica : shard.replicas) {
     const bool is_awaited =
         replica == shard.promoted || (shard.step == FailoverStep::kSelectReplica && !replica->is_down &&
-                                      replica->info_at <= shard.step_since);
+                                      !sentinel::has_answered_selection(*replica));
     if (is_awaited && world_.reachable_since(leader, world_.machine_of(*replica)) >= timeline.elected)
       return sentinel_exception::kReplicaUnreachable;
   }

@@ -20,6 +20,16 @@ SentinelRun heal_and_finish(SentinelWorld& world) {
   return summarize(world, world.run_until_agreed(seconds{120}));
 }
 
+// Server 2 misses the failover to server 1, and requests a sync from server 0, which has restarted empty.
+void follow_empty_former_primary(SentinelWorld& world) {
+  world.run_for(seconds{20});
+  for (const std::size_t server : {0U, 2U}) world.kill(server);
+  await_step(world, FailoverStep::kReconfigureReplicas);
+  world.run_for(seconds{6});
+  world.start(0, Server::Left::kNothing);
+  world.start(2);
+}
+
 constexpr std::size_t kFirstCandidate = 3;
 constexpr std::size_t kSharedVoter = 4;
 constexpr std::size_t kThirdSentinel = 5;
@@ -79,12 +89,7 @@ SentinelRun run_selected_replica_restart(std::uint64_t seed) {
 
 SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed) {
   SentinelWorld world(seed, {.failover_timeout = seconds{60}});
-  world.run_for(seconds{20});
-  for (const std::size_t server : {0U, 2U}) world.kill(server);
-  await_step(world, FailoverStep::kReconfigureReplicas);
-  world.run_for(seconds{6});
-  world.start(0, Server::Left::kNothing);
-  world.start(2);
+  follow_empty_former_primary(world);
   if (!world.run_until([&] { return world.server(2).is_empty(); }, seconds{10}))
     world.fail("the replica kept its data");
   world.kill(1);
@@ -96,12 +101,7 @@ SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed) {
 
 SentinelRun run_empty_sync_after_selection(std::uint64_t seed) {
   SentinelWorld world(seed, {.sentinels = 1, .quorum = 1, .failover_timeout = seconds{60}});
-  world.run_for(seconds{20});
-  for (const std::size_t server : {0U, 2U}) world.kill(server);
-  await_step(world, FailoverStep::kReconfigureReplicas);
-  world.run_for(seconds{6});
-  world.start(0, Server::Left::kNothing);
-  world.start(2);
+  follow_empty_former_primary(world);
   // The full sync arrives after 5 s, while the leader is paused.
   world.run_for(milliseconds{1500});
   world.kill(1);
@@ -109,6 +109,37 @@ SentinelRun run_empty_sync_after_selection(std::uint64_t seed) {
   world.run_for(seconds{10});
   if (world.primary() != 2 || world.server(2).is_empty())
     world.fail("the replica was not promoted with its data");
+  return heal_and_finish(world);
+}
+
+SentinelRun run_empty_sync_during_selection(std::uint64_t seed) {
+  SentinelWorld world(seed, {.sentinels = 1, .quorum = 1, .failover_timeout = seconds{60}});
+  follow_empty_former_primary(world);
+  world.server(2).latency = milliseconds{120};
+  world.run_for(milliseconds(2700 + world.random().below(400)));
+  world.kill(1);
+  world.run_for(seconds{10});
+  world.start(1);
+  return heal_and_finish(world);
+}
+
+SentinelRun run_empty_restart_during_tilt(std::uint64_t seed) {
+  constexpr std::size_t kSentinel = 2;
+  SentinelWorld world(seed, {.servers = 2, .sentinels = 1, .quorum = 1});
+  world.run_for(seconds{20});
+  world.cut(kSentinel, 1, true);
+  world.run_for(seconds{5});
+  world.pause(kSentinel, seconds{3});
+  world.run_for(seconds{4});
+  world.cut(kSentinel, 1, false);
+  world.run_for(seconds{26});
+  world.kill(0);
+  world.start(0, Server::Left::kNothing);
+  if (!world.process(kSentinel).tilt_since()) world.fail("TILT has ended too early");
+  world.run_until([&] { return !world.process(kSentinel).tilt_since(); }, seconds{5});
+  if (!world.shard(kSentinel).primary->is_down) world.fail("the Sentinel has not noticed the loss");
+  world.run_for(seconds{10});
+  if (world.primary() != 1) world.fail("the replica with the data was not promoted");
   return heal_and_finish(world);
 }
 

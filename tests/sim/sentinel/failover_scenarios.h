@@ -23,6 +23,10 @@ void boot_first(SentinelWorld& world, std::size_t server, nanoseconds head_start
 [[nodiscard]] SentinelRun run_sync_from_empty_former_primary(std::uint64_t seed);
 // The sync from the empty former primary is due between the selection and the promotion of that replica.
 [[nodiscard]] SentinelRun run_empty_sync_after_selection(std::uint64_t seed);
+// That sync is due around the selection, and the replica's INFO replies are slow.
+[[nodiscard]] SentinelRun run_empty_sync_during_selection(std::uint64_t seed);
+// A replica that was down returns during TILT, and the primary restarts empty just before TILT ends.
+[[nodiscard]] SentinelRun run_empty_restart_during_tilt(std::uint64_t seed);
 // While a leader waits for its replica, a second candidate asks the leader's voter for a vote.
 [[nodiscard]] SentinelRun run_second_candidate(std::uint64_t seed);
 // As above, but the voter is itself the second candidate.

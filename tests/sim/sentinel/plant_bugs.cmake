@@ -112,5 +112,12 @@ plant(sentinel/parts/failovers.cc
 plant(sentinel/parts/config_codec.cc
   [[shard->voted_at =]]
   [[if (!sim::sentinel_bugs.forget_vote) shard->voted_at =]])
+plant(sentinel/promotion.cc
+  [[bool has_answered_selection(const Instance& replica) {]]
+  [[bool has_answered_selection(const Instance& replica) {
+  if (sim::sentinel_bugs.trust_earlier_info) return replica.info_at > replica.shard.step_since;]])
+plant(sentinel/parts/info_handler.cc
+  [[const bool is_back =]]
+  [[const bool is_back = !sim::sentinel_bugs.ignore_return_in_tilt &&]])
 
 write_planted()

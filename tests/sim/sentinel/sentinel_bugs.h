@@ -36,6 +36,8 @@ struct SentinelBugs {
   bool skip_disconnected = false;          // a long-disconnected replica loses to older data
   bool skip_slow_replica = false;          // the selection does not wait for all INFO replies
   bool forget_vote = false;                // a restarted voter grants another vote at once
+  bool trust_earlier_info = false;         // the selection uses a reply to an earlier INFO
+  bool ignore_return_in_tilt = false;      // a replica that was down before TILT is not compared
 };
 
 inline SentinelBugs sentinel_bugs;

@@ -99,6 +99,12 @@ TEST(Sentinels, KeepTheSelectedReplicaFromSyncingFromAnEmptyServer) {
   expect_scenario_passes(run_empty_sync_after_selection);
 }
 
+TEST(Sentinels, IgnoreAnInfoReplyFromBeforeTheSelection) {
+  expect_scenario_passes(run_empty_sync_during_selection);
+}
+
+TEST(Sentinels, NoticeAnEmptyRestartDuringTilt) { expect_scenario_passes(run_empty_restart_during_tilt); }
+
 TEST(Sentinels, RefuseASecondCandidateAfterVoting) { expect_scenario_passes(run_second_candidate); }
 
 TEST(Sentinels, DoNotVoteForThemselvesAfterVotingForAnother) {
