@@ -473,8 +473,21 @@ plant(cluster/node/rules/recovery_points.cc
   [[idle ? std::optional]]
   [[idle && !sim::planted.rank_idle_generations ? std::optional]])
 plant(cluster/node/state/recovery_log.cc
-  [[source_->has_lost_data = true;]]
-  [[source_->has_lost_data = !sim::planted.trust_restarted_source;]])
+  [[is_proven_}]]
+  [[is_proven_ && !sim::planted.forget_proof}]])
+plant(cluster/node/state/recovery_log.cc
+  [[!may_have_restarted]]
+  [[(!may_have_restarted || sim::planted.trust_restarted_source)]])
+plant(cluster/node/failover/claims.cc
+  [[|| has_taken_slots]]
+  [[|| (has_taken_slots && !sim::planted.follow_stale_role)]])
+plant(cluster/node/restart_guard/replica_reports.cc
+  [[if (!has_left(index))]]
+  [[if (sim::planted.ignore_late_answer && peer.asked_since > begun_at_ + Recovery::kShortWait) continue;
+    if (!has_left(index))]])
+plant(cluster/node/failover/manual_failover.cc
+  [[if (has_no_data && !uses_]]
+  [[if (has_no_data && !sim::planted.accept_any_offer && !uses_]])
 plant(cluster/node/state/guard_state.cc
   [[return data_.awaits_full_sync &&]]
   [[return !sim::planted.hide_pending_sync && data_.awaits_full_sync &&]])
@@ -517,7 +530,7 @@ plant(cluster/node/rules/recovery.cc
   return has_newer_data(]])
 plant(cluster/node/failover/manual_failover.cc
   [[!uses_.datasets.includes(]]
-  [[!sim::planted.accept_earlier_offer && !uses_.datasets.includes(]])
+  [[!sim::planted.accept_earlier_offer && !sim::planted.accept_any_offer && !uses_.datasets.includes(]])
 plant(cluster/node/rules/recovery.cc
   [[copy->is_owner,]]
   [[copy->is_owner != sim::planted.owner_loses_ties,]])

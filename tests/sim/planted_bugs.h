@@ -68,6 +68,10 @@ struct PlantedBugs {
   bool elect_provisional_replica = false;
   bool serve_syncs_while_demoted = false;
   bool trust_restarted_source = false;
+  bool forget_proof = false;
+  bool follow_stale_role = false;
+  bool ignore_late_answer = false;
+  bool accept_any_offer = false;
   bool hide_pending_sync = false;
   bool accept_higher_offset = false;
   bool elect_comparing_primary = false;

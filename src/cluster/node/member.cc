@@ -267,6 +267,7 @@ void Member::settle_service(Now now) {
   following.refresh_replication();
   if (guard_state.gives_data_to_primary() || succession.recovery() != nullptr)
     recovery_log.on_shard_recovers();
+  recovery_log.set_proven(succession.is_proven());
   recovery_log.update(guard.progress());
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
 }

@@ -48,6 +48,19 @@ void sealed_replica_returns_alone(SyncStage& stage) {
   expect_service(stage, stage.replica);
 }
 
+void primary_returns_with_an_uncommitted_write(SyncStage& stage) {
+  seal_each_write(stage);
+  stage.replica.lose_power();
+  stage.write(stage.primary, 100ms);
+  stage.primary.kill();
+  stage.replica.start();
+  expect_service(stage, stage.replica);
+  stage.primary.start();
+  await_in_sync(stage.sim);
+  if (stage.sim.journal().tally().count(EventKind::kKeptCopy) > 0)
+    stage.sim.journal().violation("an uncommitted write counts as a last copy");
+}
+
 // The power fails while a write is on its way to the disk, which must not put the seal ahead of the AOF.
 void power_fails_during_fsync(SyncStage& stage) {
   seal_each_write(stage);
@@ -218,6 +231,7 @@ std::span<const SyncScenario> seal_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"sealed_primary_returns_alone", {}, sealed_primary_returns_alone},
       {"sealed_replica_returns_alone", {}, sealed_replica_returns_alone},
+      {"primary_returns_with_an_uncommitted_write", {}, primary_returns_with_an_uncommitted_write},
       {"power_fails_during_fsync", {}, power_fails_during_fsync},
       {"older_file_is_put_back", {}, older_file_is_put_back},
       {"fsync_always_is_turned_off", {}, fsync_always_is_turned_off},

@@ -111,7 +111,12 @@ void Claims::learn_role_swap(const Arrival& arrival) {
   const Node& sender = topology_.node(arrival.sender);
   if (packet.replica_of.is_none() || !sender.is_voter() || packet.config_epoch <= sender.config_epoch) return;
   const NodeIndex successor = topology_.find(packet.replica_of);
-  if (!successor.is_none() && topology_.node(successor).primary == arrival.sender)
+  if (successor.is_none() || !topology_.node(successor).is_replica()) return;
+  // This node may have missed that the successor moved to the sender's shard. The sender's replicas would
+  // then follow its old role into another shard.
+  const SlotBitmap owned = topology_.slots_of(arrival.sender);
+  const bool has_taken_slots = owned - SlotBitmap::from_wire(packet.slots) != owned;
+  if (topology_.node(successor).primary == arrival.sender || has_taken_slots)
     on_update(arrival, {packet.replica_of, packet.config_epoch, packet.slots});
 }
 

@@ -9,6 +9,13 @@
 
 namespace skein {
 
+namespace {
+
+// This takes the place of the idle offset, where 0.2.0 ignores anything but a number.
+constexpr std::string_view kProvenSuffix = "+proven";
+
+}  // namespace
+
 void RecoveryPoints::add(const Point& point) {
   if (points_.size() == kMaxPoints) points_.erase(points_.begin());
   points_.push_back(point);
@@ -32,7 +39,8 @@ std::string RecoveryPoints::text() const {
   std::string encoded;
   for (const Point& point : points_) {
     encoded += fmt::format("{},{},{}{},", point.id.view(), point.offset.value, point.next.text(),
-                           point.idle_until ? fmt::format("+{}", point.idle_until->value) : "");
+                           point.idle_until ? fmt::format("+{}", point.idle_until->value)
+                                            : std::string(point.is_proven ? kProvenSuffix : ""));
   }
   return encoded;
 }
@@ -52,7 +60,8 @@ RecoveryPoints RecoveryPoints::parse(std::string_view encoded) {
     const auto next = Generation::parse(last.substr(0, plus));
     const auto idle = plus == std::string_view::npos ? std::nullopt : parse_int64(last.substr(plus + 1));
     if (id && offset && next)
-      parsed.add({*id, ReplOffset{*offset}, *next, idle ? std::optional(ReplOffset{*idle}) : std::nullopt});
+      parsed.add({*id, ReplOffset{*offset}, *next, idle ? std::optional(ReplOffset{*idle}) : std::nullopt,
+                  last.ends_with(kProvenSuffix)});
   }
   return parsed;
 }

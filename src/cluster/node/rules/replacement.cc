@@ -1,5 +1,6 @@
 #include <skein/cluster/node/rules/replacement.h>
 
+#include <algorithm>
 #include <optional>
 
 namespace skein {
@@ -41,6 +42,23 @@ std::optional<bool> has_survived_recoveries(const DatasetPosition& data, const R
   return has_survived;
 }
 
+// Returns whether only proven recoveries have cut off writes of `data`, so that no client saw them
+// acknowledged.
+bool has_only_uncommitted_writes(const DatasetPosition& data, const RecoveryPoints& recoveries) {
+  if (!data.version) return false;
+  const auto points = recoveries.all();
+  const auto first = std::ranges::find_if(points, [&](const RecoveryPoints::Point& point) {
+    return data.version->generation < point.next;
+  });
+  const bool may_lack_points = first == points.begin() && points.size() == RecoveryPoints::kMaxPoints;
+  if (first == points.end() || may_lack_points) return false;
+  return compare_with_stream(data, first->id, first->offset) == DatasetOrder::kAhead &&
+         std::all_of(first, points.end(), [&](const RecoveryPoints::Point& point) {
+           return point.is_proven ||
+                  compare_with_stream(data, point.id, point.offset) == DatasetOrder::kDivergedOlder;
+         });
+}
+
 }  // namespace
 
 Replacement decide_replacement(const OutgoingData& outgoing, const IncomingData& incoming) {
@@ -62,6 +80,7 @@ Replacement decide_replacement(const OutgoingData& outgoing, const IncomingData&
     if (is_contained(at_end)) return Replacement::kNoCopy;
     if (at_end == DatasetOrder::kAhead) fork = &ancestor;
   }
+  if (has_only_uncommitted_writes(written, incoming.recoveries)) return Replacement::kTail;
   const std::optional<bool> has_survived = has_survived_recoveries(written, incoming.recoveries);
   if (fork == nullptr) return has_survived.value_or(false) ? Replacement::kNoCopy : Replacement::kLastCopy;
   // Each restart of a shard with versions leaves a recovery point, so any other fork is a failover.

@@ -49,7 +49,7 @@ void RecoveryLog::update(RecoveryProgress progress) {
     return;
   }
   std::optional<RecoveryPoints::Point> point;
-  if (chosen) point = {data_.stamp.id, data_.stamp.offset, *chosen};
+  if (chosen) point = {data_.stamp.id, data_.stamp.offset, *chosen, std::nullopt, is_proven_};
   if (point && progress == RecoveryProgress::kOpen && !data_.has_client_writes)
     point->idle_until = data_.offset;
   if (std::exchange(pending_, point) != point) save_lazily();
@@ -68,29 +68,21 @@ void RecoveryLog::track_source(bool has_synced) {
   const NodeIndex primary = self().primary;
   if (primary.is_none()) return source_.reset();
   const NodeId& id = topology_.node(primary).id;
-  const bool has_advanced = source_ && source_->received.offset < data_.stamp.offset;
-  if (has_new_link || (has_advanced && has_synced && source_->id == id)) {
-    source_ = Source{id, data_.stamp, links(primary).in, links(primary).out};
-  } else if (has_advanced && source_->received.id == data_.stamp.id) {
-    source_->received = data_.stamp;  // The last writes are reported after the link has ended.
-  }
-
-  const NodeIndex source = source_ ? topology_.find(source_->id) : kNoNode;
-  if (source.is_none() || !topology_.node(source).is_primary()) return;
-  // A heartbeat can be older than this replica's data, unless it came on a connection that is newer. Every
-  // restart of the source makes such a connection.
-  const NodeLinks& link = links(source);
-  const bool has_reconnected =
-      (!link.in.is_none() && link.in != source_->in) || (link.out_has_answered && link.out != source_->out);
-  if (has_reconnected && health(source).offset < source_->received.last_write) source_->has_lost_data = true;
+  const bool has_advanced =
+      has_synced && source_ && source_->id == id && source_->received < data_.stamp.offset;
+  if (has_new_link || has_advanced)
+    source_ = Source{id, data_.stamp.offset, links(primary).in, links(primary).out};
 }
 
 bool RecoveryLog::is_data_held_elsewhere() const {
-  if (!source_ || source_->has_lost_data) return false;
-  const NodeIndex source = topology_.find(source_->id);
+  const NodeIndex source = source_ ? topology_.find(source_->id) : kNoNode;
   if (source.is_none() || source == self().primary) return false;
+  // A new connection can mean a restart. The source's offset cannot show that it has kept its data, because
+  // it may have synced or accepted writes since.
+  const NodeLinks& link = links(source);
+  const bool may_have_restarted = link.in != source_->in || link.out != source_->out;
   const Node& node = topology_.node(source);
-  return !node.is_flagged() && links(source).can_send();
+  return !may_have_restarted && !node.has_failed() && !node.is_suspected() && link.can_send();
 }
 
 }  // namespace skein::member

@@ -23,13 +23,15 @@ class RecoveryLog final : public Part {
   void on_shard_recovers();
   // Adopts the points of the dataset that replaces this node's, after a sync or a reset.
   void replace(RecoveryPoints points);
+  // Sets whether this node leads a synchronous shard and is known to have every acknowledged write.
+  void set_proven(bool is_proven) { is_proven_ = is_proven; }
   // Called after each Versions::update().
   void update(RecoveryProgress progress);
   // Records that an open recovery still has no client writes. Call it before a report or a PSYNC is ranked.
   void on_data();
 
   [[nodiscard]] RecoveryPoints points() const;
-  // Returns whether this replica follows another primary now, and the source of its data is still healthy.
+  // Returns whether this replica follows another primary now, and the source of its data has kept running.
   [[nodiscard]] bool is_data_held_elsewhere() const;
 
  private:
@@ -44,14 +46,14 @@ class RecoveryLog final : public Part {
   // Since its restart or the start of its shard's recovery, this node has neither taken a generation nor
   // synced as a replica.
   bool is_recovering_ = false;
+  bool is_proven_ = false;
   bool was_synced_ = false;
   // The primary that this replica has last synced from, as of the last data that arrived from it.
   struct Source {
     NodeId id;
-    DataStamp received;
+    ReplOffset received;
     LinkId in;
     LinkId out;
-    bool has_lost_data = false;
   };
   std::optional<Source> source_;
 };

@@ -171,6 +171,7 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
                (recovery_ && recovery()->wait == RecoveryWait::kNone && recovery()->winner == self().id));
   insync::Record next = *records.record();
   next.term = records.random_number();
+  if (action == Action::kFailOver || (recovery_ && recovery_->decision().has_proof)) proven_term_ = next.term;
   const bool drops_members = action == Action::kRecover && recovery_ && recovery_->decision().drops_members;
   std::erase_if(next.members, [&](const insync::Member& member) {
     return member.node == self().id || drops_members || !uses_.candidates.may_be_intact(member, now.mono);

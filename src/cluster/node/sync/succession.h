@@ -49,6 +49,10 @@ class Succession final : public Part {
   [[nodiscard]] const RecoveryDecision* recovery() const {
     return recovery_ ? &recovery_->decision() : nullptr;
   }
+  // Returns whether this node leads the shard, and had every acknowledged write when it proposed itself.
+  [[nodiscard]] bool is_proven() const {
+    return uses_.records.leads() && uses_.records.record()->term == proven_term_;
+  }
 
  private:
   using Candidate = Candidates::Candidate;
@@ -65,6 +69,7 @@ class Succession final : public Part {
   const Uses uses_;
   insync::RecordId seen_record_;
   std::optional<MonoTime> vacant_since_;
+  std::optional<insync::Term> proven_term_;
   std::optional<Recovery> recovery_;
   std::optional<insync::Member> copy_source_;
 };

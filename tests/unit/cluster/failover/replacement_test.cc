@@ -66,6 +66,27 @@ TEST_F(Replacing, WritesThatARecoveryHasMissedAreALastCopy) {
   EXPECT_EQ(decide(epoch(4), 500), kTail);
 }
 
+TEST_F(Replacing, WritesBeyondAProvenRecoveryAreATail) {
+  receive(epoch(9));
+  incoming_.recoveries.add({.id = epoch(2), .offset = {100}, .next = {4}, .is_proven = true});
+  EXPECT_EQ(RecoveryPoints::parse(incoming_.recoveries.text()), incoming_.recoveries);
+  EXPECT_EQ(decide(epoch(2), 100), kNoCopy);
+  EXPECT_EQ(decide(epoch(2), 101), kTail);
+  // The proof does not cover the writes of another primary.
+  EXPECT_EQ(decide(epoch(1), 101), kLastCopy);
+  EXPECT_EQ(decide(epoch(3), 101), kLastCopy);
+}
+
+TEST_F(Replacing, AProofDoesNotCoverWhatAnotherRecoveryHasLost) {
+  receive(epoch(9));
+  for (const bool is_first_proven : {false, true}) {
+    incoming_.recoveries = {};
+    incoming_.recoveries.add({.id = epoch(2), .offset = {100}, .next = {4}, .is_proven = is_first_proven});
+    incoming_.recoveries.add({.id = epoch(2), .offset = {50}, .next = {5}, .is_proven = !is_first_proven});
+    EXPECT_EQ(decide(epoch(2), 101), kLastCopy);
+  }
+}
+
 TEST_F(Replacing, RecoveryPointsStandInForAMissingAncestry) {
   const ReplicationId winner = unversioned();
   receive(epoch(9));

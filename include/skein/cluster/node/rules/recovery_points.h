@@ -22,6 +22,8 @@ class RecoveryPoints {
     Generation next;  // The generation that the winner took.
     // If the recovery stayed open, `next` has no client writes up to this offset.
     std::optional<ReplOffset> idle_until{};
+    // The winner had every write that its synchronous shard had acknowledged. Such a recovery is never open.
+    bool is_proven = false;
 
     friend bool operator==(const Point&, const Point&) = default;
   };
