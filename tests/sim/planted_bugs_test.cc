@@ -153,6 +153,12 @@ constexpr Regression kRegressions[] = {
     {"replica_missed_its_primarys_epoch", &PlantedBugs::hide_primary_epoch, "belongs to B"},
     {"promotion_drops_a_departed_slot", &PlantedBugs::trust_departed_slots, "erases the last copy"},
     {"moved_replica_has_the_last_copy", &PlantedBugs::trust_restarted_source, "erases the last copy"},
+    {"moved_replica_outlives_a_demoted_source", &PlantedBugs::trust_restarted_source, "erases the last copy"},
+    {"replica_missed_its_successors_move", &PlantedBugs::follow_stale_role, "B is a replica of M"},
+    {"late_answer_before_the_handover", &PlantedBugs::ignore_late_answer, "lost without a documented cause"},
+    {"successor_of_an_empty_primary", &PlantedBugs::skip_wait_without_data, "is emptied by"},
+    {"tail_is_the_newest_copy", &PlantedBugs::skip_wait_without_data, "is emptied by"},
+    {"recovery_winner_restarts_empty", &PlantedBugs::accept_any_offer, "has no data for it"},
     {"validity_factor_0_winner_restarts_empty", &PlantedBugs::ignore_former_siblings, "is emptied by"},
     {"empty_primary_waits_for_a_first_sync", &PlantedBugs::hide_pending_sync, "belongs to B"},
     {"failover_leaves_a_tail", &PlantedBugs::replace_by_key_counts, "erases the last copy"},
@@ -386,6 +392,9 @@ TEST(PlantedRecoveryBug, EachOmittedRuleIsCaught) {
   EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_sealed_incarnation, seal_scenarios(),
                            "downgraded_and_upgraded_again"),
               loses);
+  EXPECT_THAT(run_with_bug(&PlantedBugs::forget_proof, seal_scenarios(),
+                           "primary_returns_with_an_uncommitted_write"),
+              testing::HasSubstr("as a last copy"));
   EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_proof, seal_scenarios(), "sealed_replica_returns_alone"),
               testing::HasSubstr("does not serve"));
 }
@@ -419,6 +428,13 @@ TEST(PlantedSealBug, EachOmittedRuleIsCaught) {
                 testing::ContainsRegex("seal that lacks|lacks protected|does not serve"))
         << name;
   }
+}
+
+// The seal check starts again in a new group, but not in a new generation.
+TEST(PlantedSealBug, TheSealCheckSpansGenerations) {
+  EXPECT_THAT(run_with_bug(&PlantedBugs::seal_covers_any_generation, seal_scenarios(),
+                           "failover_changes_the_generation"),
+              testing::HasSubstr("seal that lacks"));
 }
 
 // Whether a failover ends before the lease depends on the phases of the nodes' ticks, and so on the seed.
@@ -511,6 +527,15 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
     const Planting mistake(bug);
     EXPECT_THAT(scenario->run(1).value_or("not caught"), testing::ContainsRegex(expected)) << name;
   }
+}
+
+// This bug needs a kill during a dissolution, which the seeds delay only until every AOF is complete.
+TEST(PlantedGroupBug, RandomSeedsInterruptADissolution) {
+  const Planting mistake(&PlantedBugs::forget_dissolved_role);
+  std::optional<std::string> violation;
+  for (std::uint64_t seed = 1; seed <= kMostSeeds && !violation; ++seed)
+    violation = run_group_seed(Seed{seed}).broken;
+  EXPECT_THAT(violation.value_or("not caught"), testing::HasSubstr("second primary"));
 }
 
 TEST(PlantedSettingsBug, EachOmittedRuleIsCaught) {

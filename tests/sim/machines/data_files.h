@@ -33,6 +33,7 @@ class DataFiles {
   void save_snapshot(const Dataset& data);
   // The received file becomes the RDB file, and the AOF is out of date until it is rewritten.
   void on_full_sync(const Dataset& data);
+  [[nodiscard]] bool is_rewriting_aof() const { return uses_aof() && aof_state_ == AofState::kReplaced; }
   // The kernel still writes what a killed process has appended to its AOF.
   void on_killed(const Dataset& data);
 

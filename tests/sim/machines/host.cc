@@ -87,6 +87,7 @@ void Host::start() {
   const bool is_empty = loaded.total_keys() == 0;
   had_keys_ = had_keys_ || data_.total_keys() > 0;
   lost_its_data_ = had_keys_ && is_empty;
+  loaded_version_ = version_of(loaded);
   world_.data_witness.writes().on_restart(*this, loaded);
   is_loading_ = !is_empty && load_time_ > nanoseconds{0};
   data_.start(loaded, replication_);

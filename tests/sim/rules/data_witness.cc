@@ -21,6 +21,19 @@ constexpr seconds kMostCaution{10};
 // A replica accepts an offer that is up to 2 s old, and pursues it for 4 s.
 constexpr seconds kOfferHolds{6};
 
+// Returns whether a failover has already given up every write of `data`, and `primary` has loaded a file from
+// after it.
+bool is_only_a_tail(const Dataset& data, const Host& primary, const WriteLedger& ledger) {
+  const auto version = version_of(data);
+  const auto& loaded = primary.loaded_version();
+  if (!version || !loaded || loaded->generation <= version->generation) return false;
+  const WriteLedger::Set held = ledger.held_in(data);
+  for (KeyValue value = 1; value <= ledger.last(); ++value) {
+    if (held[value] && ledger.at(value).exemption != exemption::kNotReplicated) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 DataWitness::DataWitness(const EventQueue& queue, Journal& journal)
@@ -152,6 +165,7 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
 
 void DataWitness::on_full_copy_served(const Host& host) {
   journal_.count(EventKind::kFullCopy);
+  promotions_->on_full_sync_served(host);
   if (host.node().recovery.is_holding_back()) broken(host, "serves a replica while it holds back");
 }
 
@@ -175,6 +189,7 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   if (is_overruled) return journal_.count_exemption(exemption::kEmptiedByOperator);
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
+  if (is_only_a_tail(before, source, writes_->ledger())) return;
   // A successor need not wait again if the node whose empty dataset it has copied has waited.
   const Host* const origin = emptied_by_[&source];
   const Host& waiter = origin != nullptr && origin->started_at() < source.started_at() ? *origin : source;

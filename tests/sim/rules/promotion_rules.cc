@@ -28,14 +28,15 @@ void PromotionRules::observe(const Network& network) {
 
 void PromotionRules::on_started(const Host& host) {
   State& state = states_[&host];
-  state.is_current = false;
+  state.is_current = state.has_served_full_sync = false;
   state.unfit_at = queue_.now();
 }
 
 void PromotionRules::on_synced(const Host& replica, const Host& source) {
   State& state = states_[&replica];
-  // A restarted node that still refuses syncs has sent this one from its earlier process.
-  const bool is_from_earlier_process = source.is_up() && source.node().recovery.refuses_replicas();
+  // A restarted node that has refused all syncs so far has sent this one from its earlier process.
+  const bool is_from_earlier_process =
+      source.is_up() && source.node().recovery.refuses_replicas() && !states_[&source].has_served_full_sync;
   state.source = {&source, source.starts() - (is_from_earlier_process ? 1 : 0)};
   state.is_current = true;
   state.current_at = queue_.now();

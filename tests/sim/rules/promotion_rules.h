@@ -31,6 +31,7 @@ class PromotionRules {
   // Records the present faults. Called several times per simulated second.
   void observe(const Network& network);
   void on_started(const Host& host);
+  void on_full_sync_served(const Host& host) { states_[&host].has_served_full_sync = true; }
   void on_synced(const Host& replica, const Host& source);
   void on_replaced(const Host& primary, const Host& successor, bool has_consented, bool is_recovery);
 
@@ -44,6 +45,7 @@ class PromotionRules {
   struct State {
     std::pair<const Host*, std::uint64_t> source{};  // The host and process that it last synced from.
     bool is_current = false;
+    bool has_served_full_sync = false;  // Since its last start.
     WorldTime current_at{};
     WorldTime primary_up_at{};  // When it last did not regard its primary as failed.
     WorldTime unfit_at{};       // When it last could not have voted or run an election.

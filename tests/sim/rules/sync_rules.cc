@@ -192,7 +192,7 @@ void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
   // Continuing with an intact member's data equals a failover to it, in which non-members are not compared.
   const bool has_members_data = std::ranges::any_of(before.members, [&](const insync::Member& member) {
     const Host* intact = find_running(member);
-    return intact != nullptr && version_of(intact->data().data()) == versions_[&winner];
+    return intact != nullptr && versions_[&winner] && version_of(intact->data().data()) == versions_[&winner];
   });
   for (const auto& [id, host] : cluster_.hosts()) {
     if (seen_[host].shard != before.id.shard) continue;

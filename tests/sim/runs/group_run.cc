@@ -100,7 +100,7 @@ SeedRun run_group_seed(Seed seed) {
   }
   if (!random.one_in(3)) {
     // Until a replica has rewritten its AOF after the first sync, even a kill would destroy data.
-    sim.run_for(1200ms);
+    sim.run_until([&] { return std::ranges::none_of(sim.hosts(), &Host::is_rewriting_aof); }, 2s);
     if (random.one_in(2)) draw_any_host(sim, random).fail_over("");
     sim.run_for(draw_between(random, 0s, 1s));
     stage.dissolve(stage.primary());

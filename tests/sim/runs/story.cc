@@ -433,6 +433,12 @@ const std::vector<Story::Step>& Story::steps() {
          const auto is_so = [&] { return host.is_up() && host.node().state() == ClusterState::kFail; };
          return unless(story.sim_.run_until(is_so, parse_span(words[1])), "it still serves");
        }},
+      {R"(within (\w+) ([A-Z]) serves)",
+       [](Story& story, Words words) -> Outcome {
+         const Host& host = story.named(words[2]);
+         const auto is_so = [&] { return host.is_up() && host.node().state() == ClusterState::kOk; };
+         return unless(story.sim_.run_until(is_so, parse_span(words[1])), "it does not");
+       }},
       {R"(within (\w+) all agree)",
        [](Story& story, Words words) -> Outcome {
          std::optional<std::string> lacking;
