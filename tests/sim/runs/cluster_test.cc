@@ -14,7 +14,7 @@ TEST(Cluster, IsFormedAsRedisCliDoes) {
   Sim sim{Seed{1}};
   const auto cluster = sim.cluster({.primaries = 3, .replicas_each = 1});
   EXPECT_EQ(cluster.primary(Shard{2}), HostId{2});
-  EXPECT_EQ(cluster.views.replicas(Shard{2}), std::vector<HostId>{HostId{5}});
+  EXPECT_EQ(cluster.replicas(Shard{2}), std::vector<HostId>{HostId{5}});
   for (const auto& host : sim.hosts()) EXPECT_EQ(host->node().views.info().slots_ok, kSlotCount);
 }
 
@@ -22,7 +22,7 @@ TEST(Cluster, TensOfNodes) {
   Sim sim{Seed{2}};
   const auto cluster = sim.cluster({.primaries = 15, .replicas_each = 2});
   EXPECT_EQ(cluster.primaries().size(), 15u);
-  EXPECT_EQ(cluster.views.replicas(Shard{7}).size(), 2u);
+  EXPECT_EQ(cluster.replicas(Shard{7}).size(), 2u);
 }
 
 TEST(Failover, ReplicaTakesOverAndTheOldPrimaryFollowsIt) {

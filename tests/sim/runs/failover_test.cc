@@ -105,8 +105,8 @@ TEST(FailoverBounds, APrimaryWithAMinorityFallsSilent) {
     Stage stage(seed, {.primaries = 3 + 2 * static_cast<std::uint32_t>(seed % 2), .node_timeout = timeout});
     Host& victim = stage.sim.host(stage.cluster.primary(Shard{0}));
     std::vector<HostId> minority{victim.id()};
-    if (seed % 3 == 0) minority.push_back(stage.cluster.views.replicas(Shard{0}).front());
-    if (seed % 3 == 1) minority.push_back(stage.cluster.views.replicas(Shard{1}).front());
+    if (seed % 3 == 0) minority.push_back(stage.cluster.replicas(Shard{0}).front());
+    if (seed % 3 == 1) minority.push_back(stage.cluster.replicas(Shard{1}).front());
     const auto began = stage.sim.queue().now();
     stage.sim.cut_apart(minority);
     stage.sim.run_for(4 * timeout + 3s);
@@ -160,7 +160,7 @@ TEST(FailoverBounds, AFailoverByAnOperatorLosesNothing) {
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     Stage stage(seed, {.primaries = 3, .replicas_each = 2, .node_timeout = timeout_of(seed)});
     Host& before = stage.sim.host(stage.cluster.primary(Shard{0}));
-    Host& chosen = stage.sim.host(stage.cluster.views.replicas(Shard{0})[seed % 2]);
+    Host& chosen = stage.sim.host(stage.cluster.replicas(Shard{0})[seed % 2]);
     const auto began = stage.sim.elapsed();
     EXPECT_TRUE(chosen.fail_over("")) << "seed " << seed;
     EXPECT_TRUE(stage.await_writes_elsewhere(0, before, 2s)) << "seed " << seed;
@@ -177,7 +177,7 @@ TEST(FailoverBounds, TheMostAdvancedReplicaWins) {
     const auto timeout = timeout_of(seed);
     Stage stage(seed, {.primaries = 3, .replicas_each = 2, .node_timeout = timeout});
     Host& victim = stage.sim.host(stage.cluster.primary(Shard{0}));
-    const auto replicas = stage.cluster.views.replicas(Shard{0});
+    const auto replicas = stage.cluster.replicas(Shard{0});
     const HostId ahead = replicas[seed % 2];
     const Host& behind = stage.sim.host(replicas[1 - seed % 2]);
     // Which links are hit is up to chance: often enough, all of them.

@@ -58,7 +58,7 @@ void empty_primaries(Sim& sim, const Cluster& cluster, Random& random) {
 void cut_power(Sim& sim, const Cluster& cluster, Random& random) {
   std::vector<std::vector<HostId>> shards;
   for (std::uint32_t shard = 0; shard < cluster.shape().primaries; ++shard) {
-    shards.push_back(cluster.views.replicas(Shard{shard}));
+    shards.push_back(cluster.replicas(Shard{shard}));
     shards.back().push_back(cluster.primary(Shard{shard}));
   }
   for (const auto& host : sim.hosts()) host->lose_power();
@@ -110,7 +110,7 @@ TEST(LostData, AnEmptyPrimaryWaitsForAPredecessorWithEpochZero) {
     for (std::uint32_t shard = 0; shard < stage.cluster.shape().primaries; ++shard) {
       Host& predecessor = stage.sim.host(stage.cluster.primary(Shard{shard}));
       if (predecessor.node().topology().self().config_epoch != Epoch{}) continue;
-      Host& successor = stage.sim.host(stage.cluster.views.replicas(Shard{shard}).front());
+      Host& successor = stage.sim.host(stage.cluster.replicas(Shard{shard}).front());
       ASSERT_TRUE(stage.clients.put_to_rest(kKeysAtRest));
       stage.sim.run_for(kUntilSaved);
       predecessor.shut_down();

@@ -82,7 +82,7 @@ namespace {
 // The primary of shard 0, and others by chance but none of its replicas.
 std::vector<HostId> draw_side(Stage& stage) {
   const ClusterShape& shape = stage.cluster.shape();
-  const auto heirs = stage.cluster.views.replicas(Shard{0});
+  const auto heirs = stage.cluster.replicas(Shard{0});
   std::vector<HostId> side{HostId{0}};
   for (std::uint32_t host = 1; host < shape.nodes(); ++host) {
     if (std::find(heirs.begin(), heirs.end(), HostId{host}) != heirs.end()) continue;
@@ -101,7 +101,7 @@ std::optional<std::string> split_amid_an_election(std::uint64_t seed) {
   Sim& sim = stage.sim;
   Random& random = sim.random();
   const std::vector<HostId> side = draw_side(stage);
-  const HostId first = stage.cluster.views.replicas(Shard{0}).front();
+  const HostId first = stage.cluster.replicas(Shard{0}).front();
   const Epoch before = sim.host(first).node().current_epoch();
   const auto any = [&](auto&& is_so) {
     return std::any_of(sim.hosts().begin(), sim.hosts().end(),

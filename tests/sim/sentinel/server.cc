@@ -137,7 +137,7 @@ void Server::advance_handover() {
 
 std::vector<std::string> Server::listed_replicas() const {
   std::vector<std::string> listed;
-  for (const auto& [connection, replica] : node_->views.replicas()) {
+  for (const auto& [connection, replica] : node_->replicas()) {
     if (replica.stage != ReplicationNode::Replica::Stage::kHandshake)
       listed.push_back(world_.server(world_.machine_at(replica.ip).value()).announced);
   }
