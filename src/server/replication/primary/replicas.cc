@@ -57,7 +57,7 @@ void Replicas::serve(Session& session, const SyncRequest& request) {
   if (admission_of(*session.replica, parts_.node) != SyncAdmission::kWrongNode) {
     if (request.takes_over && !take_over(session, request)) return;
     if (const auto id = ReplicationId::parse(request.id); id && request.next_byte > 0)
-      parts_.node.recovery.on_sync_request(*id, ReplOffset{request.next_byte - 1});
+      parts_.node.on_sync_request(*id, ReplOffset{request.next_byte - 1});
   }
   if (const auto verdict = admission_of(*session.replica, parts_.node); verdict != SyncAdmission::kAdmit) {
     reply.error(describe_sync_refusal(verdict, session.replica->source));
@@ -191,8 +191,7 @@ void Replicas::go_on(Follower& follower, ReplOffset at) {
     follower.head += fmt::format(" {}", parts_.history.id.view());
     if (session.replica->wants_id_offset) {
       const auto& former = parts_.history.former;
-      follower.head +=
-          fmt::format(" {} {}", former ? former->until.value : 0, parts_.node.recovery.recovery_points());
+      follower.head += fmt::format(" {} {}", former ? former->until.value : 0, parts_.node.recovery_points());
       if (former) follower.head += former->id.view();
     }
   }

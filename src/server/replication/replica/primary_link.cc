@@ -371,7 +371,7 @@ void PrimaryLink::forget_history() {
 
 void PrimaryLink::carry_out(const link_effect::Continue& effect) {
   owner_.on_continued(effect);
-  if (!effect.recovery_points.empty()) parts_.node.recovery.follow_recovery_points(effect.recovery_points);
+  if (!effect.recovery_points.empty()) parts_.node.follow_recovery_points(effect.recovery_points);
 }
 
 void PrimaryLink::carry_out(const link_effect::Stream& effect) { stream_.append(effect.bytes); }

@@ -30,7 +30,7 @@ TEST(LeaseOfAMember, IsHeldFromTheMomentTheClusterServes) {
   cluster.give_slots(2, 10001, 16383);
   for (std::size_t i = 0; i < 3; ++i)
     ASSERT_TRUE(cluster.node(i).commands.set_config_epoch(std::to_string(i + 1), cluster.now()));
-  for (std::size_t i = 1; i < 3; ++i) cluster.commands.meet(0, i);
+  for (std::size_t i = 1; i < 3; ++i) cluster.meet(0, i);
   for (int tick = 0; tick < 80; ++tick) {
     cluster.run_for(kClusterTick);
     for (std::size_t i = 0; i < 3; ++i) {
