@@ -271,7 +271,7 @@ plant(cluster/node/packet_handlers.cc
 plant(cluster/node/sync/succession.cc
   [[uses_.seal.machine().may_be_on_disk()]]
   [[uses_.seal.machine().may_be_on_disk() && !sim::planted.recover_before_erasure]])
-plant(cluster/node/interface/sync_control.cc
+plant(cluster/node/sync_control.cc
   [[if (!version || !member_->records.is_member())]]
   [[if (!version || !member_->records.is_member() || sim::planted.no_seal_at_clean_stop)]])
 plant(cluster/node/sync/commit_tracker.cc
@@ -337,7 +337,7 @@ plant(cluster/node/sync/succession.cc
   [=[bool Succession::accepts(const SyncToken& token) const {
   if (sim::planted.accept_any_token) return true;]=])
 # A restarted primary is also fenced, which alone would refuse the sync.
-plant(cluster/node/interface/recovery_control.cc
+plant(cluster/node/recovery_control.cc
   [=[bool RecoveryControl::refuses_replicas() const {]=]
   [=[bool RecoveryControl::refuses_replicas() const {
   if (sim::planted.accept_any_token) return false;]=])
@@ -395,7 +395,7 @@ plant(cluster/node/slots/owners.cc
 plant(cluster/node/migration/slot_transfer.cc
   [[if (!uses_.own_claim.is_recorded()) return false;]]
   [[if (!uses_.own_claim.is_recorded() && !(sim::planted.release_without_record && store.marks().phase == MigrationPhase::kReleased)) return false;]])
-plant(cluster/node/interface/operator_commands.cc
+plant(cluster/node/operator_commands.cc
   [[member_->own_claim.is_recorded() && !is_unsent]]
   [[(member_->own_claim.is_recorded() && !is_unsent) || sim::planted.answer_without_record]])
 plant(cluster/node/migration/slot_transfer.cc

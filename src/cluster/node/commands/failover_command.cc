@@ -4,6 +4,7 @@
 
 #include <skein/base/text.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/topology/slot_ranges.h>
 
 #include "commands/refusals.h"
 
