@@ -11,6 +11,9 @@
 // On x86-64, stacks are switched in assembly, because swapcontext's two signal mask system calls per run
 // would take a fifth of a short script's time. swapcontext is still used on other CPUs, with a hardware
 // shadow stack, and under ThreadSanitizer, which keeps that path tested.
+//
+// Boost.Context 1.74 is no substitute. Its fast backend supports neither sanitizers nor shadow stacks, and
+// its other backend calls swapcontext.
 #if defined(__x86_64__) && !defined(__SANITIZE_THREAD__)
 #define SKEIN_OWN_SWITCH 1
 #endif
