@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include <skein/base/assert.h>
 #include <skein/base/ids.h>
 
 namespace skein::paxos {
@@ -75,6 +76,9 @@ class Proposer {
   // proposed instead of `wanted`, because it may already be chosen. The caller must wait for kPrepared first,
   // unless no lower ballot can exist.
   void propose(const Value& wanted) {
+    // A ballot gets exactly one value, and a prepare phase that has begun must have reached its quorum.
+    SKEIN_ASSERT(value_ == Value{} && wanted != Value{});
+    SKEIN_ASSERT(answered_.empty() || is_quorum_(answered_));
     value_ = latest_.value == Value{} ? wanted : latest_.value;
     answered_.clear();
   }

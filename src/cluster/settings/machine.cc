@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <skein/base/assert.h>
+
 namespace skein::settings_record {
 
 Machine::Machine(const NodeId& self, Random random, ChooseAcceptors choose)
@@ -82,6 +84,10 @@ bool Machine::is_behind() const {
 void Machine::adopt(RecordPtr record, bool is_late, MonoTime now) {
   requests_.on_record(id_of(store_.state().record), *record, now);
   store_.adopt(std::move(record), is_late, now);
+  // The next command must be validated against the new record (rule 2), and the node is not ready until it
+  // has applied that record (rule 7).
+  SKEIN_ASSERT(requests_.current() == nullptr || !requests_.current()->document);
+  SKEIN_ASSERT(is_behind() || !store_.state().record->id.has_newer_document_than(store_.status().applied));
   round_.reset();
   attempts_ = {};
   for (auto& [id, peer] : peers_.all()) peer.owed_vote.reset();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/base/assert.h>
+
 namespace skein::settings_record {
 
 void Peers::set_reach(const NodeId& id, Reach reach, MonoTime now) {
@@ -65,10 +67,17 @@ void Peers::send(const NodeId& to, Message message) {
   if (message.record && (peer.record_serial != 0 || bytes_in_flight() >= kMaxBytesInFlight))
     message = {.kind = Message::Kind::kQuery};
   message.status = store_.status();
+  // A message reports only what is saved (rule 6).
+  const State& saved = store_.saved();
+  SKEIN_ASSERT(message.status.saved == id_of(saved.record));
+  SKEIN_ASSERT(message.kind != Message::Kind::kRecord || message.record == saved.record);
+  SKEIN_ASSERT(message.kind != Message::Kind::kVote ||
+               (message.promised == saved.vote.promised && message.accepted == saved.vote.accepted));
   peer.told_revision = message.status.revision;
   message.serial = ++peer.last_sent;
   message.echo = peer.last_received;
   if (message.record) {
+    SKEIN_ASSERT(peer.record_serial == 0);  // A link carries one record at a time (rule 5).
     peer.record_serial = message.serial;
     peer.record_bytes = message.record->document.size();
   }

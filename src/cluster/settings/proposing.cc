@@ -2,6 +2,7 @@
 // acceptors.
 #include <algorithm>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/settings/machine.h>
 
 namespace skein::settings_record {
@@ -60,6 +61,9 @@ void Machine::take_over(const Request& request, MonoTime now) {
   for (const auto& [id, peer] : peers_.all()) {
     if (peer.saved().replaces(next.id)) next.id.takeovers = peer.saved().takeovers;
   }
+  // Only a forged count can be this high. It would wrap around, and make the new record older than the
+  // current one.
+  if (next.id.takeovers == UINT64_MAX) return requests_.refuse(request.id, Verdict::kNoRecord);
   ++next.id.takeovers;
   next.id.series = request.id;
   store_.resume_voting();
@@ -77,6 +81,9 @@ void Machine::start_request(MonoTime now) {
 
 // A request that has lost before starts with a higher ballot, so that newer requests cannot starve it.
 void Machine::start_round(RecordPtr wanted, const Request* request) {
+  // Only a command changes the document (rule 4).
+  const RecordPtr& base = store_.state().record;
+  SKEIN_ASSERT(request != nullptr || !base || wanted->document == base->document);
   const std::uint64_t seniority = request != nullptr ? request->lost_rounds : 0;
   attempts_.highest_round =
       std::max(attempts_.highest_round, store_.state().vote.promised.round) + 1 + seniority;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/settings/round.h>
 
 namespace skein::settings_record {
@@ -70,6 +71,9 @@ void Requests::advance(MonoTime now) {
   std::erase_if(waiting_, [&](const Request& request) {
     auto outcome = request.chosen.is_none() ? await_choice(request, now) : await_spread(request, now);
     if (!outcome) return false;
+    // A change that an acceptor may hold is never reported as refused (rule 2).
+    SKEIN_ASSERT(!request.is_sent || outcome->verdict == Verdict::kChosen ||
+                 outcome->verdict == Verdict::kUncertain);
     outcomes_.push_back(std::move(*outcome));
     return true;
   });

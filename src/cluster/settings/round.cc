@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/base/assert.h>
+
 namespace skein::settings_record {
 
 Electorate Electorate::of(const Store& store, const Peers& peers) {
@@ -26,7 +28,12 @@ Round::Round(Store& store, Peers& peers, const Ballot& ballot, RecordPtr wanted)
       electorate_(Electorate::of(store, peers)),
       wanted_(std::move(wanted)),
       proposer_(ballot,
-                [needed = electorate_.needed](const auto& agreed) { return agreed.size() >= needed; }) {}
+                [needed = electorate_.needed](const auto& agreed) { return agreed.size() >= needed; }) {
+  SKEIN_ASSERT(store.state().record == store.saved().record && id_of(wanted_).is_successor_of(base_));
+  // The first record needs all nodes, and later ones a strict majority (rule 3).
+  const std::size_t voters = electorate_.nodes.size();
+  SKEIN_ASSERT(base_.is_none() ? electorate_.needed == voters : 2 * electorate_.needed > voters);
+}
 
 void Round::advance(MonoTime now) {
   const NodeId& self = store_.state().node;

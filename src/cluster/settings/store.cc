@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/base/assert.h>
+
 namespace skein::settings_record {
 
 namespace {
@@ -70,6 +72,8 @@ void Store::set_takes_part(bool takes_part) {
 
 void Store::adopt(RecordPtr record, bool is_late, MonoTime now) {
   const RecordId before = id_of(state_.record);
+  // A node never returns to an older record, or takes that of another cluster (rule 9).
+  SKEIN_ASSERT(record->id.replaces(before) && !record->id.is_foreign_to(before));
   if (record->id.has_newer_document_than(before)) {
     if (is_late) late_ = record->id;
     if (is_late || !record->id.is_in_series_of(before)) received_at_.clear();
@@ -77,6 +81,8 @@ void Store::adopt(RecordPtr record, bool is_late, MonoTime now) {
     if (!is_late)
       received_at_.insert(received_at_.begin(), std::min<std::uint64_t>(added, kMaxListItems), now);
     received_at_.resize(std::min(received_at_.size(), kMaxListItems));
+    // A late record is applied as late, and passed on as late (rule 8).
+    SKEIN_ASSERT(!is_late || (late_ == record->id && received_at_.empty()));
   }
   // If this node has accepted the first record since it lost its file, it has lost no vote on this series.
   if (before.is_none() && state_.vote.value && state_.vote.value->id.cluster == record->id.cluster)

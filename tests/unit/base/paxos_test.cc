@@ -46,6 +46,14 @@ TEST_F(PaxosTest, TheLatestAcceptedValueReplacesTheProposersOwn) {
   EXPECT_EQ(proposer_.value(), "latest");
 }
 
+TEST_F(PaxosTest, ProposingWithoutAQuorumOrTwiceAborts) {
+  vote('a', {kOwn, {}, ""});
+  EXPECT_DEATH(proposer_.propose("early"), "is_quorum_");
+  for (const char acceptor : {'b', 'c'}) vote(acceptor, {kOwn, {}, ""});
+  proposer_.propose("own");
+  EXPECT_DEATH(proposer_.propose("second"), "value_");
+}
+
 TEST_F(PaxosTest, OnlyAHigherPromisePreempts) {
   EXPECT_EQ(vote('a', {{4, 2}, {}, ""}), Step::kWait);
   EXPECT_EQ(vote('a', {{5, 2}, {}, ""}), Step::kPreempted);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -413,6 +414,8 @@ void MigrationJobs::continue_export(MigrationJob& job, const MigrationOwnerStatu
 
 void MigrationJobs::continue_import(MigrationJob& job, const MigrationOwnerStatus& status, Now now) {
   SlotTransfer& transfer = uses_.transfer;
+  // An import does not wait for its grant once the source has asked for the outcome (rule 4).
+  SKEIN_ASSERT(job.state == State::kGranting || !uses_.store.reports().is_asked || marks().job != job.id);
   const bool is_fsynced = !status.fsynced || *status.fsynced >= must_be_fsynced_;
   const nanoseconds waited = now.mono - entered_at_;
   // Fail the import if it has waited too long. In state kAccepted the source has had no reply yet, so the
@@ -455,6 +458,10 @@ void MigrationJobs::enter(MigrationJob& job, State state, Now now) {
 }
 
 void MigrationJobs::send(LinkMessage message) {
+  // Writes are paused before the target hears so (rule 1), and the grant follows a barrier (rule 2).
+  SKEIN_ASSERT(message != LinkMessage::kPaused ||
+               (!steps_.empty() && steps_.back().kind == Step::kPauseWrites));
+  SKEIN_ASSERT(message != LinkMessage::kGrant || uses_.transfer.is_durable());
   steps_.push_back({.kind = Step::kSend, .message = message, .shard = marks().shard});
 }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/assert.h>
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -124,6 +125,7 @@ void SlotTransfer::update(const MigrationOwnerStatus& status, bool has_link, Now
 }
 
 void SlotTransfer::change(MigrationMarks marks, MonoTime now) {
+  SKEIN_ASSERT(may_write_);
   uses_.store.set(std::move(marks));
   marks_barrier_ = outbox_.last_barrier();
   marks_offset_.reset();
@@ -165,7 +167,19 @@ SlotBitmap SlotTransfer::unowned_slots() const {
   return uses_.store.marks().slots - topology_.slots_of(kSelf);
 }
 
+// Once the other shard may have heard of the grant or the claim, only that shard's report, its removal or an
+// operator ends the job (rules 5 and 8).
+bool SlotTransfer::may_end() const {
+  const MarkStore& store = uses_.store;
+  if (!store.is_handing_over() || may_undo_ || store.operators_choice() || is_other_shard_gone()) return true;
+  const MarkStore::Reports& reports = store.reports();
+  if (store.marks().phase != MigrationPhase::kTaken) return reports.phase == MigrationPhase::kNone;
+  return store.is_unclaimed() || reports.phase == MigrationPhase::kReleased ||
+         reports.fresh_phase == MigrationPhase::kNone;
+}
+
 void SlotTransfer::end(std::string failure, Now now) {
+  SKEIN_ASSERT(may_end());
   MigrationMarks marks = uses_.store.marks();
   marks.phase = MigrationPhase::kNone;
   marks.leftovers = marks.leftovers | unowned_slots();
@@ -201,6 +215,7 @@ void SlotTransfer::continue_as_source(Now now) {
 }
 
 void SlotTransfer::release(Now now) {
+  SKEIN_ASSERT(!may_undo_ && uses_.store.reports().phase == MigrationPhase::kTaken);  // Rule 6.
   MigrationMarks marks = uses_.store.marks();
   const NodeId taker = uses_.store.reports().sender;
   std::erase(marks.peers, taker);
@@ -209,6 +224,7 @@ void SlotTransfer::release(Now now) {
   marks.leftovers = marks.leftovers | marks.slots;
   change(std::move(marks), now.mono);
   uses_.owners.move_slots(uses_.store.marks().slots, kSelf, uses_.store.other_primary());
+  SKEIN_ASSERT(unowned_slots() == uses_.store.marks().slots);  // Rule 7.
   marks_barrier_ = outbox_.last_barrier();
 }
 
@@ -253,12 +269,16 @@ void SlotTransfer::continue_as_target(Now now) {
 // Takes the slots under a new config epoch and announces them. Returns false, and takes nothing, if more
 // nodes must learn the current epoch first. It also returns false if it has left the claim to a shard record.
 bool SlotTransfer::claim(const SlotBitmap& slots, Now now) {
+  SKEIN_ASSERT(is_durable_ && uses_.store.marks().phase == MigrationPhase::kTaken);  // Rule 3.
   if (!uses_.epochs.prepare_unvoted_epoch()) return false;
   may_undo_ = false;
   uses_.store.set_unclaimed(false);
   uses_.epochs.take_unvoted_epoch();
   slots.for_each([&](Slot slot) { uses_.owners.move_migrated_slot(slot, kSelf); });
   if (uses_.own_claim.needs_record()) return false;
+  // This node has the slots, under the highest epoch that it knows (rules 9 and 10). The epoch that the
+  // source has reported cannot be asserted on, because it may be forged.
+  SKEIN_ASSERT((slots & unowned_slots()).empty() && self().config_epoch == voter_.current_epoch);
   if (!slots.empty()) claim_barrier_ = outbox_.last_barrier();
   uses_.heartbeats.broadcast_pong(now);
   return true;
@@ -302,6 +322,7 @@ void SlotTransfer::publish(std::vector<MigrationStep>& steps, Now now) {
   const MigrationPhase phase = store.marks().phase;
   const bool is_unclaimed = phase == MigrationPhase::kTaken && !unowned_slots().empty();
   const bool is_announced = is_durable_ && !may_undo_ && !is_unclaimed;
+  SKEIN_ASSERT(!is_announced || store.marks().shard.is_none() || outbox_.is_saved(marks_barrier_));
   const bool waits_for_target =
       phase == MigrationPhase::kGranted && now.mono < asks_at_ && unowned_slots().empty();
   const bool asks = self().is_primary() && store.is_handing_over() && !may_undo_ && !waits_for_target;

@@ -77,6 +77,7 @@ class SlotTransfer final : public Part {
   [[nodiscard]] NodeIndex find_unconfirmed_replica() const;
   [[nodiscard]] bool passes_barrier(MonoTime now) const;
   [[nodiscard]] bool is_other_shard_gone() const;
+  [[nodiscard]] bool may_end() const;
   [[nodiscard]] SlotBitmap unowned_slots() const;
   [[nodiscard]] SlotBitmap without_returned_slots(SlotBitmap slots) const;
 

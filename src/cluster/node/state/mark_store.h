@@ -1,5 +1,5 @@
 // Stores this node's slot migration state (its marks), and what heartbeats have reported about the migration
-// state of other nodes. Handover (handover.h) decides how the state changes.
+// state of other nodes. SlotTransfer (slot_transfer.h) decides how the state changes.
 #pragma once
 
 #include <map>

@@ -78,6 +78,18 @@ TEST_F(SettingsMachine, IsUncertainIfItCannotTellWhoWon) {
   EXPECT_EQ(verdict(), Verdict::kUncertain);
 }
 
+TEST_F(SettingsMachine, RefusesATakeoverWhoseCountWouldWrapAround) {
+  Record forged = *record(2);
+  forged.id.takeovers = UINT64_MAX;
+  // The first message only reports the record, and the second delivers it.
+  for (const auto kind : {Message::Kind::kStatus, Message::Kind::kRecord}) {
+    receive(2, {.kind = kind, .record = std::make_shared<const Record>(forged)});
+    machine_.submit(true, now_);
+    machine_.advance(now_ + kSpreadTimeout);
+    EXPECT_EQ(verdict(), Verdict::kNoRecord);
+  }
+}
+
 TEST_F(SettingsMachine, ResumesARetiredRecordWithItsVote) {
   State state{node(1), record(5), {{3, 4}, {3, 4}, record(6)}};
   ASSERT_TRUE(state.retire({}));
