@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/cluster/topology/placement_rule.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein::forming {
@@ -27,52 +28,38 @@ void interleave(std::vector<PlanNode>& nodes, const LocationsById& locations, st
   for (auto& [turn, node] : by_turn) nodes.push_back(std::move(node));
 }
 
-// Scores how many nodes of each shard share a host or a zone. Sharing one with the primary costs more than
-// sharing it with any number of replicas.
-class Colocation {
- public:
-  Colocation(const Plan& plan, const LocationsById& locations, std::string Location::*domain)
-      : locations_(locations), domain_(domain) {
-    for (std::size_t i = 0; i < plan.nodes.size(); ++i)
-      weight(plan.nodes[i], plan.nodes[i].shard) += i < plan.shards ? static_cast<int>(kMostSeeds) : 1;
-  }
-
-  // Returns by how much the score falls if two replicas swap shards.
-  int gain(const PlanNode& a, const PlanNode& b) {
-    if (a.shard == b.shard || domain_of(a) == domain_of(b)) return 0;
-    return weight(a, a.shard) - 1 + weight(b, b.shard) - 1 - weight(a, b.shard) - weight(b, a.shard);
-  }
-  void before_swap(const PlanNode& a, const PlanNode& b) {
-    --weight(a, a.shard);
-    --weight(b, b.shard);
-    ++weight(a, b.shard);
-    ++weight(b, a.shard);
-  }
-
- private:
-  [[nodiscard]] const std::string& domain_of(const PlanNode& node) const {
-    return locations_.at(node.id).*domain_;
-  }
-  int& weight(const PlanNode& node, std::size_t shard) { return weights_[domain_of(node)][shard]; }
-
-  const LocationsById& locations_;
-  std::string Location::*domain_;
-  std::map<std::string, std::map<std::size_t, int>> weights_;
-};
-
-// The loop terminates because every swap lowers the score of the hosts, or keeps it and lowers that of the
-// zones.
+// Swaps replicas between shards while that lowers the cost of all pairs of copies, so the loop terminates.
 void separate_copies(Plan& plan, const LocationsById& locations) {
-  Colocation hosts(plan, locations, &Location::host);
-  Colocation zones(plan, locations, &Location::zone);
-  const std::span replicas = std::span(plan.nodes).subspan(plan.shards);
+  std::vector<PlanNode>& nodes = plan.nodes;
+  std::vector<Location> where;
+  where.reserve(nodes.size());
+  for (const PlanNode& node : nodes) where.push_back(locations.at(node.id));
+  // A shared host outweighs any number of shared zones, and a primary any number of replicas.
+  const auto pair_cost = [&](std::size_t replica, std::size_t other) -> std::int64_t {
+    constexpr std::int64_t kHostCost = std::int64_t{1} << 32;
+    const int risk = placement::risk_of_pair(where[replica], where[other]);
+    if (replica == other || risk == 0) return 0;
+    return (risk == placement::kOneHost ? kHostCost : 1) *
+           (other < plan.shards ? std::int64_t{kMostSeeds} : 1);
+  };
+  // cost[r][s] is the cost of the pairs that replica r forms, or would form, in shard s.
+  std::vector cost(nodes.size(), std::vector<std::int64_t>(plan.shards));
+  const auto count = [&](std::size_t node, int sign) {
+    for (std::size_t replica = plan.shards; replica < nodes.size(); ++replica)
+      cost[replica][nodes[node].shard] += sign * pair_cost(replica, node);
+  };
+  const auto gain = [&](std::size_t replica, std::size_t replaced) {
+    return cost[replica][nodes[replica].shard] - cost[replica][nodes[replaced].shard] +
+           pair_cost(replica, replaced);
+  };
+  for (std::size_t node = 0; node < nodes.size(); ++node) count(node, 1);
   for (bool has_swapped = true; std::exchange(has_swapped, false);) {
-    for (auto a = replicas.begin(); a != replicas.end(); ++a) {
-      for (auto b = a + 1; b != replicas.end(); ++b) {
-        if (std::pair(hosts.gain(*a, *b), zones.gain(*a, *b)) <= std::pair(0, 0)) continue;
-        hosts.before_swap(*a, *b);
-        zones.before_swap(*a, *b);
-        std::swap(a->shard, b->shard);
+    for (std::size_t a = plan.shards; a < nodes.size(); ++a) {
+      for (std::size_t b = a + 1; b < nodes.size(); ++b) {
+        if (nodes[a].shard == nodes[b].shard || gain(a, b) + gain(b, a) <= 0) continue;
+        for (const std::size_t node : {a, b}) count(node, -1);
+        std::swap(nodes[a].shard, nodes[b].shard);
+        for (const std::size_t node : {a, b}) count(node, 1);
         has_swapped = true;
       }
     }
@@ -208,31 +195,29 @@ NodeIndex choose_primary_in_need(const Topology& topology, std::size_t replicas,
   const Location own = location_of(kSelf);
   struct Shard {
     std::size_t replicas = 0;
-    bool is_on_own_host = false;
-    bool is_in_own_zone = false;
+    std::vector<NodeIndex> copies;
   };
   std::map<NodeIndex, Shard> shards;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (!is_up(node) || (node.is_primary() ? !node.is_voter() : node.primary.is_none())) return;
     Shard& shard = shards[node.is_primary() ? index : node.primary];
     shard.replicas += node.is_primary() ? 0 : 1;
-    shard.is_on_own_host = shard.is_on_own_host || location_of(index).host == own.host;
-    shard.is_in_own_zone = shard.is_in_own_zone || location_of(index).zone == own.zone;
+    shard.copies.push_back(index);
   });
   if (self.is_replica() && shards[self.primary].replicas <= replicas) return kNoNode;
 
   // Nodes that join simultaneously cannot see each other's choice. To spread out, each prefers the next host
   // after its own, and uses its own port number to pick a primary there. If all hosts use the same ports, no
   // two nodes pick the same primary.
-  using Rank = std::tuple<std::size_t, bool, bool, bool, std::string>;
+  using Rank = std::tuple<std::size_t, int, bool, std::string>;
   std::map<Rank, std::map<std::uint16_t, NodeIndex>> in_need;
   for (const auto& [index, shard] : shards) {
     const Node& primary = topology.node(index);
     if (!primary.is_voter() || !is_up(primary) || primary.is_suspected() || shard.replicas >= replicas)
       continue;
     const std::string& host = primary.address.ip;
-    in_need[{shard.replicas, shard.is_on_own_host, shard.is_in_own_zone, host <= self.address.ip, host}]
-           [primary.address.port] = index;
+    in_need[{shard.replicas, placement::overlap(own, shard.copies, location_of), host <= self.address.ip,
+             host}][primary.address.port] = index;
   }
   if (in_need.empty()) return kNoNode;
   const auto& by_port = in_need.begin()->second;

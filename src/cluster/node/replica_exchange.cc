@@ -7,6 +7,7 @@
 
 #include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/topology/placement_rule.h>
 
 #include "elections/roles.h"
 #include "links/heartbeats.h"
@@ -360,7 +361,7 @@ void ReplicaExchange::go_back(NodeIndex origin, bool has_synced, Now now) {
       return index != kSelf && is_ready && heard.offset > DataStatus::kUnknownOffset &&
              (record == nullptr || record->find(topology_.node(index).id) != nullptr);
     });
-    if (std::cmp_less(others, std::max<std::size_t>(settings_.min_replicas_for_writes(), 1)) ||
+    if (!placement::has_surplus(static_cast<std::size_t>(others) + 1, settings_.min_replicas_for_writes()) ||
         uses_.records.leads() || uses_.mf_state.has_bid() || !health(primary).released_replica.is_none())
       return;
   }

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <skein/cluster/topology/placement_rule.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein::resize {
@@ -26,8 +28,8 @@ bool is_gone(const NodesLine& line) {
   return line.flags.find("fail") != std::string::npos || line.flags.find("noaddr") != std::string::npos;
 }
 
-std::size_t count_on_host(const NodeList& nodes, const std::string& host) {
-  return static_cast<std::size_t>(std::ranges::count(nodes, host, &ListedNode::host));
+std::pair<int, int> crowding_of(const ListedNode* node, const NodeList& among) {
+  return placement::crowding(node->location, among, &ListedNode::location);
 }
 
 Step wait_because(const std::string& reason) { return {Step::Kind::kWait, "Waiting, because " + reason}; }
@@ -97,7 +99,7 @@ class StepChooser {
     });
     while (primaries_.size() < shards_ && !empty.empty()) {
       const auto best = std::ranges::min_element(empty, {}, [&](const ListedNode* node) {
-        return std::pair(staying_in(node->id()).size() == 1, count_on_host(primaries_, node->host));
+        return std::pair(staying_in(node->id()).size() == 1, crowding_of(node, primaries_));
       });
       primaries_.push_back(*best);
       empty.erase(best);
@@ -112,6 +114,32 @@ class StepChooser {
              (is_chosen_primary(node->self.primary) && staying_in(node->self.primary).size() <= shard_size_);
     });
     return surplus;
+  }
+
+  // Returns by how much the risk of a surplus node's shard rises without it.
+  [[nodiscard]] int loss_without(const ListedNode* node) const {
+    if (!is_chosen_primary(node->self.primary) || shard_size_ == 1) return 0;
+    NodeList shard = staying_in(node->self.primary);
+    const int before = placement::risk_of(shard, &ListedNode::location);
+    std::erase(shard, node);
+    return placement::risk_of(shard, &ListedNode::location) - before;
+  }
+
+  // Among equally safe nodes, this takes one from the zone and host where the surplus and the incomplete
+  // shards have the most nodes, because it would be the hardest to place later.
+  [[nodiscard]] const ListedNode* choose_replica(const NodeList& shard, const NodeList& surplus) const {
+    NodeList unsettled = surplus;
+    for (const ListedNode* primary : primaries_) {
+      const NodeList copies = staying_in(primary->id());
+      if (copies.size() < shard_size_) unsettled.insert(unsettled.end(), copies.begin(), copies.end());
+    }
+    return std::ranges::max(surplus, {}, [&](const ListedNode* node) {
+      NodeList joined = shard;
+      joined.push_back(node);
+      const int risk = placement::risk_of(joined, &ListedNode::location) + loss_without(node);
+      return std::tuple(-risk, -placement::overlap(node->location, shard, &ListedNode::location),
+                        crowding_of(node, unsettled));
+    });
   }
 
   [[nodiscard]] Step with_forget(Step step, const std::string& id) const {
@@ -241,7 +269,9 @@ class StepChooser {
     const NodeList surplus = find_surplus();
     if (primaries_.size() == shards_) return std::nullopt;
     if (surplus.empty()) return wait_because("no node is available for a new shard");
-    return reset(surplus.back(), "use it in a new shard");
+    const auto loss = [&](const ListedNode* node) { return loss_without(node); };
+    return reset(*std::ranges::min_element(surplus.rbegin(), surplus.rend(), {}, loss),
+                 "use it in a new shard");
   }
 
   [[nodiscard]] MaybeStep assign_replica() const {
@@ -250,10 +280,7 @@ class StepChooser {
       const NodeList shard = staying_in(primary->id());
       if (shard.size() >= shard_size_) continue;
       if (surplus.empty()) return wait_because("no node is available as a replica of " + primary->name);
-      // Taking a node from the host that has the most leaves a choice of hosts for the next shard.
-      const ListedNode* const replica = std::ranges::max(surplus, {}, [&](const ListedNode* node) {
-        return std::pair(count_on_host(shard, node->host) == 0, count_on_host(surplus, node->host));
-      });
+      const ListedNode* const replica = choose_replica(shard, surplus);
       return send_to(replica, {"CLUSTER", "REPLICATE", primary->id()},
                      fmt::format("Making {} a replica of {}", replica->name, primary->name));
     }
@@ -265,7 +292,7 @@ class StepChooser {
       if (owner->stays) continue;
       const ListedNode* const replica =
           std::ranges::min(staying_in(owner->id()), {},
-                           [&](const ListedNode* node) { return count_on_host(owners_, node->host); });
+                           [&](const ListedNode* node) { return crowding_of(node, owners_); });
       return send_to(replica, {"CLUSTER", "FAILOVER"},
                      fmt::format("Failing over from {} to {}", owner->name, replica->name));
     }

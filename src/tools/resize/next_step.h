@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <skein/cluster/topology/placement.h>
+
 #include "node_replies.h"
 
 namespace skein::resize {
@@ -16,7 +18,7 @@ struct ListedNode {
   bool stays = true;
   NodesLine self{};
   std::vector<NodesLine> view{};  // Its CLUSTER NODES, without handshakes.
-  std::string host{};
+  Location location{};
   std::string not_ready_reason{};
   std::size_t configured_replicas = 0;
   bool reaches_acceptors = true;

@@ -41,6 +41,21 @@ bool is_permanent(const Error& error) {
                              });
 }
 
+// Turns the configured host names and zones into locations. As in gossip/hosts.h, zones count only if all
+// nodes have one and they differ.
+void complete_locations(std::span<ListedNode> nodes) {
+  std::set<std::string> zones;
+  for (const ListedNode& node : nodes) {
+    if (node.stays) zones.insert(node.location.zone);
+  }
+  for (ListedNode& node : nodes) {
+    auto& [host, zone] = node.location;
+    if (zones.size() < 2 || zones.contains("")) zone.clear();
+    // Nodes in different zones are on different hosts, even if they announce the same address.
+    if (host.empty()) host = fmt::format("{}/{}", zone, node.self.shard.address.host);
+  }
+}
+
 class Resizer {
  public:
   Resizer(Login login, std::size_t shards) : login_(std::move(login)), shards_(shards) {}
@@ -120,8 +135,8 @@ class Resizer {
     if (node.self.shard.address.host.empty())
       node.self.shard.address.host = targets_.at(node.name).address.host;
     node.configured_replicas = parse_uint64(config->field("cluster-replicas")).value_or(0);
-    node.host = config->field("cluster-host-name");
-    if (node.host.empty()) node.host = node.self.shard.address.host;
+    node.location = {std::string(config->field("cluster-host-name")),
+                     value_in_info(info->text, "availability_zone")};
     if (value_in_info(info->text, "ready") != "1")
       node.not_ready_reason = value_in_info(info->text, "not_ready_reason");
     node.is_exchanging = value_in_info(info->text, "cluster_replica_exchange_state") == "in-progress";
@@ -149,6 +164,7 @@ class Resizer {
       nodes_.push_back(std::move(node));
       if (auto step = follow_move(nodes_.back(), *status)) return *step;
     }
+    complete_locations(nodes_);
     return choose_step(nodes_, shards_);
   }
 

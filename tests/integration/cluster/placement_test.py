@@ -5,14 +5,16 @@ import json
 import os
 import signal
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
-from testbed.clusters import own_id  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port  # noqa: E402
+from testbed.migration import MigrationTest  # noqa: E402
 from testbed.servers import reference_binary  # noqa: E402
 from testbed.shards import find_shards, healthy_roles  # noqa: E402
 from testbed.sync import SyncTest, configure, request, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
@@ -76,6 +78,26 @@ class Hosts(PlacementTest):
         self.primary.terminate()
         with self.counting() as counter:
             self.assertGreater(counter.values[0], before)
+
+
+class ReplicaMigration(MigrationTest):
+    def test_a_synchronous_shard_gives_up_a_replica_only_if_its_writes_do_not_need_it(self):
+        self.start(replicas=2, sync_replication="yes", min_sync_replicas=2, **{"cluster-node-timeout": 2000})
+        for shard in find_shards(self.servers):
+            wait_until(lambda: healthy_roles(shard.servers, True), 30, "all replicas to be in sync")
+        orphan, *lost = find_shards(self.servers)[0].servers
+        for server in lost:
+            server.kill()
+        alive = self.cluster.alive()
+        wait_until(lambda: all(sum("fail" in row["flags"] for row in nodes(server).values()) == 2 for server in alive), 30, "the failures")
+
+        def has_migrated():
+            return any(server.info().get("master_port") == str(orphan.port) for server in alive)
+
+        time.sleep(6)  # A migration would be due after five seconds.
+        self.assertFalse(has_migrated())
+        configure(alive, "min-sync-replicas", 1)
+        wait_until(has_migrated, 30, "a replica to migrate")
 
 
 class Interrupted(PlacementTest):

@@ -78,6 +78,21 @@ class Resizing(ResizeTest):
             self.resize(self.servers, 3)
         self.assertNotRegex(self.resize(self.servers, 3), "Rebalancing|Resetting|Making")
 
+    def test_new_replicas_go_to_another_zone(self):
+        self.start(replicas=0)
+        for _ in range(3):
+            self.cluster.launch().wait_ready()
+        servers = self.cluster.servers
+        # Pairing the nodes in the order of their addresses would put each shard into one zone.
+        for group in (servers[:3], servers[3:]):
+            for server, zone in zip(sorted(group, key=lambda each: each.address), "abc"):
+                server.ask("CONFIG", "SET", "availability-zone", zone, "cluster-host-name", server.port)
+        for server in servers[3:]:
+            self.source.ask("CLUSTER", "MEET", server.host, server.port)
+        self.cluster.wait_agreed()
+        self.resize(servers, 3)
+        self.assertEqual([2] * 3, [len({server.info()["availability_zone"] for server in shard.servers}) for shard in find_shards(servers)])
+
 
 class BadInput(ResizeTest):
     def test_gets_a_clear_error(self):

@@ -1,12 +1,14 @@
 #include <skein/cluster/node/migration/rebalance_plan.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/plan.h>
 #include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/topology/placement_rule.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 namespace skein {
@@ -77,12 +79,13 @@ void pair_empty_nodes(const Topology& topology, std::vector<forming::PlanNode> n
   for (const forming::PlanNode& node : nodes) {
     if (!hosts.empty()) hosts_by_id[node.id] = hosts[topology.find(node.id).value];
   }
-  // If some nodes must stay unused, take them from the hosts with the most empty nodes, so that the new
-  // shards can span hosts.
+  // If some nodes must stay unused, take them from the most crowded zones and hosts, so that the new shards
+  // can span the others.
+  const auto location_of = [&](const forming::PlanNode& node) -> const Location& {
+    return hosts_by_id.at(node.id);
+  };
   const auto neighbors = [&](const forming::PlanNode& node) {
-    return hosts.empty() ? 0 : std::ranges::count_if(nodes, [&](const forming::PlanNode& other) {
-      return hosts_by_id.at(other.id).host == hosts_by_id.at(node.id).host;
-    });
+    return hosts.empty() ? std::pair(0, 0) : placement::crowding(location_of(node), nodes, location_of);
   };
   while (nodes.size() > shards * (1 + replicas)) {
     const auto spare = std::ranges::max_element(nodes.rbegin(), nodes.rend(), {}, neighbors);
@@ -108,8 +111,8 @@ void warn_of_shared_hosts(const Topology& topology, std::span<const Location> ho
   for (const Location& location : hosts) distinct.insert(location.host);
   distinct.erase("");
   if (distinct.size() < 2) return;
-  const auto host = [&](const NodeId& id) -> const std::string& {
-    return hosts[topology.find(id).value].host;
+  const auto location_of = [&](const NodeId& id) -> const Location& {
+    return hosts[topology.find(id).value];
   };
   const auto name = [&](const NodeId& id) { return name_node(topology.node(topology.find(id))); };
   std::vector<RebalancePlan::Pairing> pairs = plan.pairings;
@@ -120,14 +123,16 @@ void warn_of_shared_hosts(const Topology& topology, std::span<const Location> ho
   std::set<NodeId> targets;
   for (const RebalancePlan::Move& move : plan.moves) targets.insert(move.target);
   for (const NodeId& target : targets) {
-    const std::string& shared = host(target);
+    std::vector<NodeId> copies{target};
+    for (const RebalancePlan::Pairing& pair : pairs) {
+      if (pair.primary == target) copies.push_back(pair.replica);
+    }
+    if (placement::risk_of(copies, location_of) != placement::kOneHost) continue;
+    const Location& shared = location_of(target);
     const auto own = std::ranges::find(pairs, target, &RebalancePlan::Pairing::primary);
-    const auto is_elsewhere = [&](const auto& pair) {
-      return pair.primary == target && host(pair.replica) != shared;
-    };
-    if (own == pairs.end() || std::ranges::any_of(pairs, is_elsewhere)) continue;
     const auto other = std::ranges::find_if(pairs, [&](const auto& pair) {
-      return host(pair.replica) != shared && host(pair.primary) != shared;
+      return placement::overlap(shared, std::array{pair.primary, pair.replica}, location_of) <
+             placement::kOneHost;
     });
     std::string fix = "Add a replica on another host";
     if (other != pairs.end()) {
@@ -138,7 +143,7 @@ void warn_of_shared_hosts(const Topology& topology, std::span<const Location> ho
     }
     plan.warnings.push_back(fmt::format(
         "{} and all its replicas are on the host {}, so this shard cannot survive the loss of that host. {}",
-        name(target), shared, fix));
+        name(target), shared.host, fix));
   }
 }
 

@@ -3,26 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/cluster/topology/placement_rule.h>
+
 namespace skein::replica_exchange {
 
 namespace {
 
-// The risk of a shard. Each level outweighs the next lower one in two shards.
-constexpr int kOneCopy = 16;
-constexpr int kOneHost = 4;
-constexpr int kOneZone = 1;
+using placement::kOneCopy;
+using placement::kOneHost;
+using placement::kOneZone;
 
 // Returns the risk that the shard would have without the replica `leaving` and with `joining`. Both may be
 // null.
 int risk_of(const ShardCopies& shard, const Copy* leaving = nullptr, const Copy* joining = nullptr) {
   const Location& home = shard.primary.location;
-  const auto risk_with = [&](const Copy& replica) {
-    if (replica.location.host == home.host) return kOneHost;
-    return !home.zone.empty() && replica.location.zone == home.zone ? kOneZone : 0;
-  };
-  int risk = joining != nullptr ? risk_with(*joining) : kOneCopy;
+  int risk = joining != nullptr ? placement::risk_of_pair(home, joining->location) : kOneCopy;
   for (const Copy& replica : shard.replicas) {
-    if (&replica != leaving) risk = std::min(risk, risk_with(replica));
+    if (&replica != leaving) risk = std::min(risk, placement::risk_of_pair(home, replica.location));
   }
   return risk;
 }
@@ -42,7 +39,7 @@ struct Surplus {
 std::vector<Surplus> find_surplus(const Layout& layout) {
   std::vector<Surplus> found;
   for (const ShardCopies& shard : layout.shards) {
-    if (shard.replicas.size() <= std::max<std::size_t>(shard.min_replicas, 1)) continue;
+    if (!placement::has_surplus(shard.replicas.size(), shard.min_replicas)) continue;
     for (const Copy& replica : shard.replicas) {
       if (replica.is_movable) found.push_back({&replica, &shard, risk_of(shard, &replica) - risk_of(shard)});
     }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/cluster/topology/placement_rule.h>
+
 namespace skein {
 
 Orphans::Choice Orphans::judge(const Topology& topology, bool allowed, int barrier, bool cluster_serves,
@@ -34,7 +36,8 @@ Orphans::Choice Orphans::judge(const Topology& topology, bool allowed, int barri
   if (!cluster_serves) return {OrphanVerdict::kClusterDown, orphan};
 
   const int ours = working[self.primary.value];
-  if (ours <= barrier || ours < 2 || topology.node(self.primary).has_failed())
+  if (!placement::has_surplus(static_cast<std::size_t>(ours), static_cast<std::size_t>(barrier)) ||
+      topology.node(self.primary).has_failed())
     return {OrphanVerdict::kPrimaryNeedsUs, orphan};
   if (ours < most) return {OrphanVerdict::kOthersHaveMore, orphan};
   bool is_smallest = true;

@@ -96,6 +96,22 @@ TEST_F(RebalancePlans, ANewPrimaryGetsTheEndOfEachRange) {
   EXPECT_THAT(moves(plan_rebalance(topology_, excluded, 1)), ElementsAre("1>4 2731-5460"));
 }
 
+TEST_F(RebalancePlans, ALeftoverNodeComesFromTheMostCrowdedZone) {
+  give(kSelf, "0-16383");
+  for (const char digit : {'2', '3', '4', '5'}) add(digit);
+  topology_.edit(topology_.find(id_from('2')), [](Node& node) {
+    node.flags = NodeFlag::kReplica;
+    node.primary = kSelf;
+  });
+  for (const char alone : {'3', '4', '5'}) {
+    std::vector<Location> locations;
+    for (const char digit : {'1', '2', '3', '4', '5'})
+      locations.push_back({std::string(1, digit), digit == alone ? "east" : "west"});
+    EXPECT_THAT(plan_rebalance(topology_, {}, 1, locations)->spares,
+                ElementsAre(testing::Ne(id_from(alone))));
+  }
+}
+
 TEST_F(RebalancePlans, ADrainFillsTheSmallestPrimariesFirst) {
   give(kSelf, "0-99");
   add('2', "100-199");
