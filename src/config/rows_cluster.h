@@ -186,6 +186,10 @@ inline constexpr std::array kClusterRows{
     /// With `sync-replication yes`, how many milliseconds a restarted shard waits for a missing member of its
     /// in-sync set before it continues and may lose acknowledged writes; 0 waits forever. Skein only.
     integer<&S::sync_recovery_timeout>("sync-recovery-timeout", "0", 0, kLongMax),
+    /// With `sync-replication yes`, counts a primary as sick, so that a replica replaces it, when a script
+    /// has
+    /// run for this many milliseconds; 0 never does. Skein only.
+    integer<&S::sync_script_timeout>("sync-script-timeout", "0", 0, kLongMax),
     /// With `sync-replication yes` and `appendfsync always`, also fsyncs the seal file before acknowledging
     /// writes, so that a shard can restart after a power loss without all of its nodes. With `no`, only a
     /// clean shutdown writes the seal. Skein only.

@@ -80,6 +80,11 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
     reject(session, &command, error);
     return Passed::kAnswered;
   };
+  if ((shut & gate::kOverLimit) != 0) {
+    reject(session, &command, errors::kTooManyClients);
+    if (session.peer() != nullptr) session.peer()->close(true);
+    return Passed::kAnswered;
+  }
   if ((shut & gate::kDebug) != 0 && !node_->access.allows(session, Guarded::kDebug))
     return refuse(errors::not_allowed("DEBUG", "enable-debug-command"));
   if ((shut & gate::kAuth) != 0) return refuse(errors::kNoAuth);

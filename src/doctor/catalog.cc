@@ -37,6 +37,7 @@ constexpr FindingKind kKinds[] = {
     {"kKeptCopyUnwritten", "A copy of keys cannot be written", kStorage},
     {"kEndRefused", "A shutdown was refused", kStorage},
     {"kSyncSeal", "The seal file has a problem", kStorage},
+    {"kSickNode", "A node answers, but is sick", kStorage, kSilent | kUnsynced | kOutage},
 
     // Nodes that do not answer. A known reason comes before the plain fact.
     {"kShutOut", "Most nodes reject this node's connections", kRejected, kSilent | kNoQuorum | kAbsence},

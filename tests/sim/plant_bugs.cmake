@@ -296,7 +296,7 @@ plant(cluster/node/state/own_seal.cc
 plant(cluster/node/sync/in_sync_set.cc
   [=[return data_.is_stopping &&]=]
   [=[return !sim::planted.remove_members_at_shutdown && data_.is_stopping &&]=])
-plant(cluster/node/state/shard_records.cc
+plant(cluster/node/state/vote_release.cc
   [=[std::vector<NodeId> dependents;]=]
   [=[std::vector<NodeId> dependents;
   if (sim::planted.exit_while_acceptor) return dependents;]=])
@@ -803,5 +803,64 @@ plant(cluster/node/replica_exchange.cc
 plant(cluster/node/replica_exchange.cc
   [[for_backoff = ]]
   [[for_backoff = !sim::has_exchange_bug("no_backoff") && ]])
+
+# Sick hosts.
+plant(cluster/node/sync/sickness_watch.cc
+  [[return disk_proof_ &&]]
+  [[return !sim::has_sick_bug("never_replace") && disk_proof_ &&]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[if (settings_.sync_script]]
+  [[if (!sim::has_sick_bug("no_script_timeout") && settings_.sync_script]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[primary_sick_for_ < patience()]]
+  [[(primary_sick_for_ < patience() && !sim::has_sick_bug("no_patience"))]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[// A cause that this node shares]]
+  [[if (sim::has_sick_bug("ignore_shared_cause")) return stops_writes(sickness);  //]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[outbox_.is_saved(*disk_proof_) && could_replace_primary()]]
+  [[(sim::has_sick_bug("no_disk_proof") || (outbox_.is_saved(*disk_proof_) && could_replace_primary()))]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[return static_cast<std::size_t>(copies)]]
+  [[return sim::has_sick_bug("ignore_minimum") || static_cast<std::size_t>(copies)]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[kTicksPerDiskCheck == 0]]
+  [[kTicksPerDiskCheck == 0 && !sim::has_sick_bug("no_disk_check")]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[may_succeed =]]
+  [[may_succeed = !sim::has_sick_bug("remove_successor") &&]])
+plant(cluster/node/sync/port_check.cc
+  [[report->was_port_open]]
+  [[report->was_port_open && !sim::has_sick_bug("ignore_open_port")]])
+plant(cluster/node/failover/failback.cc
+  [[uses_.reports.is_healthy(self().id)]]
+  [[(sim::has_sick_bug("fail_back_while_sick") || uses_.reports.is_healthy(self().id))]])
+plant(cluster/node/sync/commit_tracker.cc
+  [[if (others &&]]
+  [[if (!sim::has_sick_bug("keep_slow_replica") && others &&]])
+plant(cluster/node/sync/commit_tracker.cc
+  [[since_last > kSlowAfter]]
+  [[since_last > kSlowAfter && !sim::has_sick_bug("slow_forever")]])
+plant(cluster/node/sync/commit_tracker.cc
+  [[replica.last_lag > kDelayedAck]]
+  [[(replica.last_lag > kDelayedAck || sim::has_sick_bug("any_delay_is_slow"))]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[others >= settings_.min_sync_replicas]]
+  [[(sim::has_sick_bug("slow_ignores_minimum") || others >= settings_.min_sync_replicas)]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[return is_covered]]
+  [[return (is_covered || sim::has_sick_bug("slow_ignores_hosts"))]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[minimum = settings_]]
+  [[minimum = (tracker_.committed() || !sim::has_sick_bug("drop_before_commit")) && settings_]])
+plant(cluster/node/sync/role_alignment.cc
+  [[if (self().is_replica())]]
+  [[if (self().is_replica() && !sim::has_sick_bug("ignore_recorded_primary"))]])
+plant(cluster/node/state/vote_release.cc
+  [[if (!answer]]
+  [[if (sim::has_sick_bug("exit_with_vote") || !answer]])
+plant(cluster/node/shard_record/acceptors.cc
+  [[(survived && !survives)]]
+  [[(survived && !survives && !sim::has_sick_bug("retire_despite_hosts"))]])
 
 write_planted()

@@ -22,6 +22,7 @@
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/settings_run.h"
+#include "runs/sick_run.h"
 #include "runs/story.h"
 #include "runs/sync_scenarios.h"
 #include "runs/twice_told.h"
@@ -360,6 +361,38 @@ TEST(PlantedExchangeBug, EachOmittedRuleIsCaught) {
     // Some bugs need the right timing. These seeds all use asynchronous replication.
     std::optional<std::string> violation;
     for (std::uint64_t seed = 1; seed < 60 && !violation; seed += 3) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    planted = {};
+  }
+}
+
+TEST(PlantedSickBug, EachIsCaught) {
+  const std::array<std::string_view, 3> omissions[] = {
+      {"never_replace", "primary_disk_is_full", "not replaced"},
+      {"no_script_timeout", "primary_runs_a_script", "not replaced"},
+      {"no_patience", "fault_is_brief", "needless"},
+      {"ignore_shared_cause", "all_snapshots_fail", "needless"},
+      {"no_disk_proof", "both_disks_are_full", "needless"},
+      {"ignore_minimum", "successor_would_lack_replicas", "needless"},
+      {"no_disk_check", "idle_voter_has_a_full_disk", "not reported"},
+      {"remove_successor", "primary_port_is_blocked", "not replaced"},
+      {"ignore_open_port", "one_path_is_blocked", "not removed"},
+      {"fail_back_while_sick", "blocked_node_would_fail_back", "failed back"},
+      {"keep_slow_replica", "one_replica_is_slow", "stayed"},
+      {"slow_forever", "one_replica_is_slow", "did not return"},
+      {"any_delay_is_slow", "replica_is_far_away", "needed replica"},
+      {"slow_ignores_minimum", "slow_replica_is_needed", "needed replica"},
+      {"slow_ignores_hosts", "slow_replica_is_the_only_remote_one", "needed replica"},
+      {"drop_before_commit", "new_primary_is_lost", "was dropped"},
+      {"ignore_recorded_primary", "primary_is_reverted", "each other"},
+      {"exit_with_vote", "most_acceptors_retire", "votes have left"},
+      {"retire_despite_hosts", "one_of_three_hosts_stops", "most votes"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(sick_scenarios(), name, &SyncScenario::name);
+    ASSERT_NE(scenario, sick_scenarios().end());
+    planted.sick_bug = bug;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
     EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
     planted = {};
   }

@@ -317,6 +317,7 @@ void Sim::heal() {
     network_.weather(host->machine()) = Weather{};
     host->slow_disk(microseconds{50}, milliseconds{3});
     host->fill_disk(false);
+    host->faults() = {};
     host->resume();
     host->start();
   }

@@ -368,6 +368,7 @@ struct ClusterSettings {
   ClusterQuorum cluster_quorum{};
   int min_sync_replicas{};
   milliseconds sync_recovery_timeout{};
+  milliseconds sync_script_timeout{};
   bool sync_seal_writes{};
   bool cluster_replica_no_failover{};
   int cluster_replica_validity_factor{};

@@ -76,6 +76,7 @@ inline constexpr std::string_view kNotLru =
     "policies at runtime LRU and LFU data will take some time to adjust.";
 inline constexpr std::string_view kBadUserName = "ERR Usernames can't contain spaces or null characters";
 inline constexpr std::string_view kDefaultUserStays = "ERR The 'default' user cannot be removed";
+inline constexpr std::string_view kTooManyClients = "ERR max number of clients reached";
 inline constexpr std::string_view kNoAuth = "NOAUTH Authentication required.";
 inline constexpr std::string_view kWrongPass =
     "WRONGPASS invalid username-password pair or user is disabled.";

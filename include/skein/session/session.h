@@ -158,6 +158,10 @@ class Session {
   [[nodiscard]] bool shuts(std::uint32_t which) const { return (gates_ & which) != 0; }
   void shut(std::uint32_t which, bool on) { gates_ = on ? gates_ | which : gates_ & ~which; }
   [[nodiscard]] bool authenticated() const { return !shuts(gate::kAuth); }
+  // Returns whether the connection exceeds maxclients, and has not turned out to be a synchronous replica.
+  [[nodiscard]] bool is_over_limit() const {
+    return shuts(gate::kOverLimit) && (!is_replica() || replica->token.empty());
+  }
   [[nodiscard]] bool is_discovery() const { return shuts(gate::kDiscovery); }
   // Returns whether the client may be anonymous, so that its requests and replies have small limits.
   [[nodiscard]] bool is_untrusted() const { return shuts(gate::kAuth | gate::kDiscovery); }

@@ -102,6 +102,7 @@ void Member::detect_failures(Now now) {
   detector.detect_own_stall(now.mono);
   news.repeat_pfails();
   detector.ping_members(now);
+  if (records.is_in_use()) sickness_watch.on_tick(now);
 }
 
 void Member::find_members(Now now) {
@@ -137,6 +138,8 @@ void Member::do_housekeeping(Now now) {
 
 // This follows settle_record, so that a request that the tick has made obsolete is not repeated.
 void Member::retry_sync_requests(Now now) {
+  in_sync.tell_slow_replicas();
+  vote_release.on_tick();
   proposals.on_tick(now);
   read_lease.on_tick(now);
   if (shared_.ticks % 10 != 0) return;
@@ -241,6 +244,7 @@ void Member::settle_record(Now now) {
 
   // A new primary adds no member until its predecessor's lease is over, and its own lease needs all members.
   lease_grants.update(now.mono);
+  port_check.update(in_sync.has_lost_members(), now);
   in_sync.update(now);
   read_lease.update(now);
   sync_report.log_record(now);

@@ -77,8 +77,11 @@
 #include "state/sync_messages.h"
 #include "state/versions.h"
 #include "state/views.h"
+#include "state/vote_release.h"
 #include "sync/candidates.h"
+#include "sync/port_check.h"
 #include "sync/role_alignment.h"
+#include "sync/sickness_watch.h"
 #include "sync/sync_report.h"
 
 namespace skein::member {
@@ -130,6 +133,7 @@ class Member final : private KnowledgeOwner, public Part {
   RecordVotes record_votes{owned, {records, reports}};
   SyncMessages sync_messages{owned, {mf_state, record_votes, records, reports, seal}};
   NodeQuorum quorum{owned, {records, reports}};
+  VoteRelease vote_release{owned, {records, reports}};
   OwnClaim own_claim{owned, {records}};
   Versions versions{owned, {records}};
   RecoveryLog recovery_log{owned, {versions}};
@@ -144,12 +148,14 @@ class Member final : private KnowledgeOwner, public Part {
   UnverifiedNodes unverified{owned, {bus_links}};
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks,
-                         datasets, sync_messages}};
-  Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports}};
+                         datasets, sync_messages, vote_release}};
+  Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports, vote_release}};
   LeaseGrants lease_grants{owned, {records, record_votes, reports}};
+  PortCheck port_check{owned, {proposals, records, reports}};
+  SicknessWatch sickness_watch{owned, {decisions, port_check, proposals, quorum, records, reports}};
   InSyncSet in_sync{owned,
                     {mf_state, proposals, records, marks, lease_grants, own_claim, quorum, data_origin,
-                     reports, seal}};
+                     reports, seal, sickness_watch}};
   ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records, record_votes, reports}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   SettingsExchange settings_exchange{owned, {heartbeats}};
@@ -175,13 +181,13 @@ class Member final : private KnowledgeOwner, public Part {
   RoleAlignment role_alignment{owned, {candidates, decisions, elections, mf_state, owners, records, roles}};
   Succession succession{owned,
                         {decisions, mf_state, proposals, records, own_claim, quorum, candidates, data_origin,
-                         reports, seal}};
+                         reports, seal, sickness_watch}};
   SyncReport sync_report{owned,
                          {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
-                          reports, seal}};
+                          reports, seal, vote_release}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
-                          service, mf_state, in_sync}};
+                          service, mf_state, records}};
   Claims claims{owned,
                 {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks,
                  records}};
@@ -213,17 +219,17 @@ class Member final : private KnowledgeOwner, public Part {
                            exchange, datasets}};
   NodeFindings findings{owned,
                         {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
-                         settings_exchange, spare_search, sync_report, transfer}};
+                         settings_exchange, spare_search, sync_report, transfer, sickness_watch}};
   ManualFailover manual_failover{owned,
                                  {guard_state, decisions, elections, heartbeats, mf_state, datasets,
                                   bus_links}};
   PrimaryHandover primary_handover{owned,
                                    {datasets, decisions, guard, guard_state, heartbeats, in_sync, mf_state,
-                                    roles, write_lease}};
+                                    roles, write_lease, reports}};
   FailoverCommand failover_command{owned,
                                    {datasets, decisions, elections, epochs, guard, guard_state, in_sync,
                                     manual_failover, mf_state, own_claim, promotion, records}};
-  Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
+  Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Departure departure{owned,
                       {decisions, epochs, following, forgetting, forming, marks, owners, records,
@@ -235,7 +241,7 @@ class Member final : private KnowledgeOwner, public Part {
   GroupMembership membership{owned,
                              {bus_links, decisions, forming, heartbeats, mf_state, records, seeds,
                               departure}};
-  GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records}};
+  GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   FailureDetector detector{owned,
                            {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records,
                             reports}};

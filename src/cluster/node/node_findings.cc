@@ -9,8 +9,8 @@ std::vector<Diagnosis> NodeFindings::collect(MonoTime now) const {
   std::vector<Diagnosis> all = uses_.examination.findings(now);
   for (const auto& more :
        {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
-        uses_.sync_report.findings(now), uses_.transfer.findings(now), uses_.migration_jobs.findings(now),
-        uses_.spare_search.findings(now), uses_.forming.findings()}) {
+        uses_.sickness_watch.findings(), uses_.sync_report.findings(now), uses_.transfer.findings(now),
+        uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings()}) {
     all.insert(all.end(), more.begin(), more.end());
   }
   return all;

@@ -12,6 +12,7 @@
 #include "settings/settings_exchange.h"
 #include "state/decisions.h"
 #include "state/member_part.h"
+#include "sync/sickness_watch.h"
 #include "sync/sync_report.h"
 
 namespace skein::member {
@@ -30,6 +31,7 @@ class NodeFindings final : public Part {
     const SpareSearch& spare_search;
     const SyncReport& sync_report;
     const SlotTransfer& transfer;
+    const SicknessWatch& sickness_watch;
   };
   NodeFindings(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -82,6 +82,7 @@ void Member::register_packet_handlers() {
   packets.on(kVerifiedHeartbeat, guard_state, &GuardState::learn_loss);
   packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, port_check, &PortCheck::on_heartbeat);
   packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);

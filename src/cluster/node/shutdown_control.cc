@@ -32,6 +32,8 @@ void ShutdownControl::abandon_handover(Now now) {
   member_->settle_input(now);
 }
 
-bool ShutdownControl::is_needed_as_acceptor() const { return !member_->records.find_dependents().empty(); }
+bool ShutdownControl::is_needed_as_acceptor() const {
+  return !member_->vote_release.find_dependents().empty();
+}
 
 }  // namespace skein

@@ -20,6 +20,13 @@ ReadVerdict SyncControl::admit_command(MonoTime arrived, Now now) {
 
 bool SyncControl::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }
 
+bool SyncControl::awaits_replica() const { return member_->in_sync.awaits_replica(); }
+
+void SyncControl::on_probed(const ProbedPort& result, Now now) {
+  member_->port_check.on_probed(result, now);
+  member_->settle_input(now);
+}
+
 bool SyncControl::is_cut_off() const { return member_->quorum.is_cut_off(); }
 
 const insync::Record* SyncControl::shard_record() const { return member_->records.newest(); }

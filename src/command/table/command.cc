@@ -81,7 +81,8 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   if (!has(flag::kAllowBusy)) gates |= gate::kBusy;
   if (spec.traits.is_debug) gates |= gate::kDebug;
   if (spec.traits.executes) gates |= gate::kCluster | gate::kFlight | gate::kJudgedByCalls;
-  if ((gates & (gate::kCluster | gate::kReadLease)) != 0 || has(flag::kPubsub)) gates |= gate::kGroup;
+  if ((gates & (gate::kCluster | gate::kReadLease)) != 0 || has(flag::kPubsub))
+    gates |= gate::kGroup | gate::kOverLimit;
   return gates;
 }
 

@@ -63,6 +63,7 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
   to.state("sync_quorum", quorum.uses_nodes ? "nodes" : "primaries", gauge("skein_sync_quorum"));
   to.field("sync_acceptors", quorum.acceptors.size(), gauge("skein_sync_acceptors"));
   to.field("sync_acceptors_reachable", quorum.reachable, gauge("skein_sync_acceptors_reachable"));
+  to.state("sync_health", sync.health, gauge("skein_sync_health"));
   to.state("sync_seal_state", sync.seal_state, gauge("skein_sync_seal_state"));
   for (std::size_t i = 0; i < sync.nodes.size(); ++i) {
     const SyncInfo::Node& node = sync.nodes[i];

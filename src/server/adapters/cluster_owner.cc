@@ -108,6 +108,14 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     facts.is_placed_file = node_->loaded_files.is_placed() && !node_->loaded_files.has_changed();
     facts.yields_to_empty_primary = node_->sync_file.yields_to_empty_primary();
     facts.is_replicating = node_->replication.follows_primary();
+    facts.save_fails = node_->cluster != nullptr && !node_->cluster->save_error().empty();
+    facts.accept_fails = node_->acceptor.is_failing();
+    facts.is_busy = !node_->facts.busy_refusal.empty();
+    if (const RunningScript* script = node_->long_call.work())
+      facts.script_time =
+          std::chrono::duration_cast<milliseconds>(node_->facts.now.mono - script->call.now.mono);
+    facts.has_refused_remote_hosts =
+        node_->acceptor.protected_refusals() > 0 && node_->access.is_protected_mode_active();
     facts.is_failing_over = node_->replication.is_failing_over();
     facts.is_stopping = node_->stopping.ending.is_under_way() || node_->stopping.is_final;
     facts.uses_granted_id = node_->replication.uses_granted_id();

@@ -316,6 +316,7 @@ void ClientTurns::check_limits(MonoTime now) {
     memory_.count_all();
     memory_.enforce();
   }
+  constexpr seconds kReplicaHandshakeTime{5};
   const seconds idle = parts_.settings.timeout;
   for (Session* session : parts_.sessions.all()) {
     if (session->is_primary_link || session->is_replica())
@@ -324,7 +325,10 @@ void ClientTurns::check_limits(MonoTime now) {
     const bool waits = session->suspended != nullptr || session->subscriptions != nullptr ||
                        session->is_monitor || client.holds.is_waiting();
     // The link of a slot migration has repl-timeout instead.
-    if (idle.count() > 0 && !waits && !session->shuts(gate::kImport) && now - session->last_active > idle) {
+    if (session->is_over_limit() && now - session->created > kReplicaHandshakeTime) {
+      clients_.close(client, false);
+    } else if (idle.count() > 0 && !waits && !session->shuts(gate::kImport) &&
+               now - session->last_active > idle) {
       parts_.log("idle clients", LogLevel::kVerbose, "Closing idle client");
       clients_.close(client, false);
     } else {

@@ -12,6 +12,7 @@
 #include <skein/cluster/node/types/slot_changes.h>
 #include <skein/config/shared_document.h>
 #include <skein/net/bus_probe.h>
+#include <skein/net/dialer.h>
 #include <skein/net/loop_stream.h>
 #include <skein/server/process/process.h>
 
@@ -111,6 +112,7 @@ void ClusterRunner::stop() {
   timer_.cancel();
   wake_timer_.cancel();
   lookups_.clear();
+  probes_.clear();
   bus_.stop();
   if (save_ != nullptr) (void)save_at_once();
 }
@@ -352,6 +354,33 @@ void ClusterRunner::carry_out(const ResolveName& effect) {
     carry_out_effects(false);
   };
   lookup->second.start(effect.name, 0, on_done);
+}
+
+struct ClusterRunner::Probe {
+  Probe(const asio::any_io_executor& executor, DialWay way)
+      : dialer(std::make_shared<Dialer>(executor, std::move(way))), timeout(executor) {}
+  ~Probe() { dialer->cancel(); }
+
+  std::shared_ptr<Dialer> dialer;
+  asio::steady_timer timeout;
+};
+
+void ClusterRunner::carry_out(const ProbePort& effect) {
+  const auto probe = probes_[effect.node] =
+      std::make_shared<Probe>(timer_.get_executor(), DialWay{.source = config_->bind_source_addr});
+  const auto finish = [this, running = std::weak_ptr(probe), node = effect.node,
+                       request = effect.request](bool is_open) {
+    const auto finished = running.lock();
+    if (finished == nullptr) return;
+    probes_.erase(node);
+    node_->sync.on_probed({node, request, is_open}, read_clocks());
+    carry_out_effects(false);
+  };
+  probe->timeout.expires_after(effect.limit);
+  probe->timeout.async_wait([finish](const asio::error_code&) { finish(false); });
+  probe->dialer->start(effect.ip, effect.port, [finish](DialEnd end, LoopStream, const std::string&) {
+    finish(end == DialEnd::kConnected);
+  });
 }
 
 void ClusterRunner::carry_out(const CloseLink& effect) { bus_.close(effect.link.value()); }

@@ -67,6 +67,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.quorum = s.cluster_quorum;
   node.min_sync_replicas = static_cast<std::size_t>(s.min_sync_replicas);
   node.sync_recovery_timeout = capped(s.sync_recovery_timeout);
+  node.sync_script_timeout = capped(s.sync_script_timeout);
   node.migration_barrier = s.cluster_migration_barrier;
   node.replica_validity_factor = s.cluster_replica_validity_factor;
   node.replica_ping_period = s.repl_ping_replica_period;

@@ -5,6 +5,7 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/net/tls.h>
+#include <skein/resp/reply_errors.h>
 #include <skein/server/clients/client_room.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -19,7 +20,6 @@ namespace skein {
 
 namespace {
 
-constexpr std::string_view kTooManyClients = "-ERR max number of clients reached\r\n";
 constexpr std::string_view kTooManyWithCluster =
     "-ERR max number of clients + cluster connections reached\r\n";
 constexpr std::string_view kProtectedMode =
@@ -37,6 +37,7 @@ constexpr std::string_view kProtectedMode =
 // Pending TLS handshakes may use the connections that maxclients leaves free, within these bounds.
 constexpr std::size_t kMinHandshakes = 8;
 constexpr std::size_t kMaxHandshakes = 4096;
+constexpr std::size_t kReserveForReplicas = 8;
 
 ClientAuth proof_of(TlsAuthClients setting) {
   return setting == TlsAuthClients::kYes        ? ClientAuth::kRequired
@@ -62,6 +63,7 @@ ClientAcceptor::ClientAcceptor(Parts parts)
       listeners_(
           parts.loop, [this](Accepted accepted) { accept(std::move(accepted)); },
           [this](const std::string& why) {
+            failed_at_ = read_boot_clock();
             parts_.log.rate_limited("failures to accept a connection", LogLevel::kWarning,
                                     fmt::format("Accepting client connection: accept: {}", why));
           }) {}
@@ -106,7 +108,20 @@ Result<void> ClientAcceptor::reopen_ports(const Settings& before) {
   return result;
 }
 
+// The listeners retry while a connection is waiting, so an old failure means that none is.
+bool ClientAcceptor::is_failing() const { return failed_at_ && read_boot_clock() - *failed_at_ < seconds{2}; }
+
+// A replica cannot be told from a client until it has sent PSYNC. Clients cannot hold on to the reserve,
+// because it is cleared whenever it is full.
+bool ClientAcceptor::take_reserve() {
+  if (!parts_.role.is_in_cluster() || !parts_.role.cluster().node().sync.awaits_replica()) return false;
+  if (reserve_used_++ % kReserveForReplicas == 0)
+    parts_.turns.close_clients([](const Session& session) { return session.is_over_limit(); });
+  return true;
+}
+
 void ClientAcceptor::accept(Accepted accepted) {
+  failed_at_.reset();
   const Settings& settings = parts_.config.settings();
   // A connection to a discovery port that has just been closed must not become a client of the data port.
   const bool is_discovery = settings.has_group_name() && !accepted.unix_socket &&
@@ -143,10 +158,12 @@ void ClientAcceptor::admit(Accepted accepted, bool is_discovery,
                            std::span<const std::string> certificate_names) {
   if (is_discovery && parts_.facts.discovery != DiscoveryState::kOpen) return;
   const Settings& settings = parts_.config.settings();
-  if (judge_room(parts_.turns.count(), bus_links(), settings.maxclients, accepted.local) !=
-      RoomVerdict::kRoom) {
+  const bool is_full = judge_room(parts_.turns.count(), bus_links(), settings.maxclients, accepted.local) !=
+                       RoomVerdict::kRoom;
+  if (is_full && (is_discovery || accepted.unix_socket || !take_reserve())) {
     ++connections_rejected_;
-    refuse(accepted, parts_.role.is_in_cluster() ? kTooManyWithCluster : kTooManyClients);
+    refuse(accepted, parts_.role.is_in_cluster() ? std::string(kTooManyWithCluster)
+                                                 : fmt::format("-{}\r\n", errors::kTooManyClients));
     return;
   }
   if (parts_.access.is_protected_mode_active() && !accepted.local) {
@@ -166,6 +183,7 @@ void ClientAcceptor::admit(Accepted accepted, bool is_discovery,
   session.descriptor = client.connection.shown_number();
   session.created = session.last_active = read_boot_clock();
   session.shut(gate::kDiscovery, is_discovery);
+  session.shut(gate::kOverLimit, is_full);
   parts_.access.admit(session);
   if (!certificate_names.empty())
     parts_.access.log_in_by_certificate(session, certificate_names, read_clocks());

@@ -4,7 +4,9 @@
 
 #include <asio/io_context.hpp>
 
+#include <skein/base/time.h>
 #include <skein/net/listeners.h>
+#include <optional>
 #include <span>
 
 namespace skein {
@@ -43,6 +45,8 @@ class ClientAcceptor {
 
   // Returns how many connections protected-mode has refused.
   [[nodiscard]] std::uint64_t protected_refusals() const { return protected_refusals_; }
+  // Returns whether accept() has failed, and has not succeeded since.
+  [[nodiscard]] bool is_failing() const;
   // Returns true if maxclients allows one more client from another host.
   [[nodiscard]] bool has_capacity() const;
   // Fills in the connection and TLS handshake counters of INFO.
@@ -53,12 +57,16 @@ class ClientAcceptor {
   [[nodiscard]] Result<void> listen_as(const Settings& settings);
   void accept(Accepted accepted);
   void admit(Accepted accepted, bool is_discovery, std::span<const std::string> certificate_names = {});
+  // Returns whether a connection beyond maxclients is admitted, because it may be a missing replica.
+  [[nodiscard]] bool take_reserve();
   // Returns the number of cluster bus connections, which also count towards maxclients.
   [[nodiscard]] std::size_t bus_links() const;
 
   Parts parts_;
   Listeners listeners_;
   bool has_stopped_ = false;
+  std::optional<MonoTime> failed_at_;
+  std::size_t reserve_used_ = 0;
   std::uint64_t connections_received_ = 0;
   std::uint64_t connections_rejected_ = 0;
   std::uint64_t protected_refusals_ = 0;  // These are also counted in `connections_rejected_`.

@@ -232,15 +232,26 @@ ReadVerdict Host::admit_command(MonoTime arrived) {
 
 void Host::take_request(WriteRequest request) {
   request.sent = world_.queue.now();
-  world_.queue.after(world_.network.draw_delay(data_.machine()),
-                     [this, request = std::move(request)]() mutable {
-                       if (is_up())
-                         return when_running([this, request = std::move(request)] { data_.write(request); });
-                       if (request.reply) request.reply({WriteAnswer::kRefused, {}});
-                     });
+  world_.queue.after(world_.network.draw_delay(data_.machine()), [this,
+                                                                  request = std::move(request)]() mutable {
+    if (faults_.drops_clients) return;
+    const bool is_refused = faults_.script_since || (faults_.refuses_writes && !request.is_read);
+    if (is_up() && !is_refused)
+      return when_running([this, request = std::move(request)] { data_.write(request); });
+    if (request.reply) request.reply({WriteAnswer::kRefused, {}});
+  });
 }
 
-void Host::give_data_facts() { node_->on_data(data_.facts(), now()); }
+void Host::give_data_facts() {
+  DataStatus facts = data_.facts();
+  facts.disk_fails = faults_.refuses_writes;
+  facts.save_fails = save_ && has_save_failed_;
+  facts.accept_fails = faults_.lacks_descriptors;
+  facts.is_busy = faults_.script_since.has_value();
+  if (facts.is_busy)
+    facts.script_time = std::chrono::duration_cast<milliseconds>(world_.queue.now() - *faults_.script_since);
+  node_->on_data(std::move(facts), now());
+}
 
 void Host::on_sync_request(const DataPosition& position) {
   give_data_facts();
@@ -381,6 +392,11 @@ void Host::install_conf(const std::string& text) {
   disk_.sync_directory();
 }
 
+void Host::revert_conf(const std::string& text) {
+  install_conf(text);
+  world_.witness.on_reverted(*this);
+}
+
 void Host::when_running(std::function<void()> action) {
   if (is_paused_) {
     when_resumed_.push_back(std::move(action));
@@ -491,6 +507,20 @@ void Host::carry_out(const ResolveName& effect) {
   });
 }
 
+void Host::carry_out(const ProbePort& effect) {
+  const nanoseconds round_trip = 2 * world_.network.draw_delay(machine_);
+  const bool is_open =
+      round_trip < effect.limit && world_.network.can_connect(data_.machine(), effect.ip, effect.port);
+  world_.queue.after(is_open ? round_trip : effect.limit,
+                     [this, life = starts_, result = ProbedPort{effect.node, effect.request, is_open}] {
+                       if (life != starts_ || !is_up()) return;
+                       when_running([this, result] {
+                         node_->sync.on_probed(result, now());
+                         settle();
+                       });
+                     });
+}
+
 void Host::carry_out(const CloseLink& effect) {
   targets_.erase(effect.link);
   world_.network.close(machine_, effect.link);
@@ -542,12 +572,18 @@ void Host::carry_out(const SaveTopology& effect) {
 }
 
 void Host::disk_step(void (Host::*next)()) {
+  if (faults_.is_disk_hung) {
+    return world_.queue.after(kSaveRetry, [this, next, life = starts_] {
+      if (life == starts_ && is_up()) disk_step(next);
+    });
+  }
   world_.queue.after(draw_between(random_, least_disk_wait_, most_disk_wait_), [this, next, life = starts_] {
     if (life == starts_ && is_up()) when_running([this, next] { (this->*next)(); });
   });
 }
 
 void Host::write_temporary() {
+  has_save_failed_ = is_disk_full_;
   if (is_disk_full_) {
     world_.queue.after(kSaveRetry, [this, life = starts_] {
       if (life == starts_ && is_up()) when_running([this] { write_temporary(); });

@@ -59,6 +59,15 @@ struct HostClocks {
 inline constexpr double kSlowestClock = 0.955;
 inline constexpr double kFastestClock = 1.05;
 
+// Faults of a host that leave its cluster bus working. runs/sick_run.h combines them with the others.
+struct HostFaults {
+  bool refuses_writes = false;  // The AOF or snapshots cannot be written.
+  bool is_disk_hung = false;
+  bool drops_clients = false;
+  bool lacks_descriptors = false;
+  std::optional<WorldTime> script_since{};
+};
+
 class Host final : public Peer {
  public:
   Host(World world, HostId id, std::string ip, NodeSettings settings, HostClocks clocks, std::uint64_t seed);
@@ -188,8 +197,11 @@ class Host final : public Peer {
 
   // The disk and the clock.
   void slow_disk(nanoseconds least, nanoseconds most);
+  [[nodiscard]] HostFaults& faults() { return faults_; }
   void fill_disk(bool is_full) { is_disk_full_ = is_full; }
-  [[nodiscard]] bool has_disk_fault() const { return is_disk_full_ || most_disk_wait_ > milliseconds{20}; }
+  [[nodiscard]] bool has_disk_fault() const {
+    return is_disk_full_ || faults_.is_disk_hung || most_disk_wait_ > milliseconds{20};
+  }
   [[nodiscard]] bool is_saving() const { return save_.has_value(); }
   void jump_wall_clock(milliseconds by) { clocks_.wall_ahead += by; }
   void set_clock_rate(double rate);
@@ -201,6 +213,8 @@ class Host final : public Peer {
   [[nodiscard]] const std::optional<ConfFacts>& durable() const { return durable_; }
   // Puts a file there while the process is down.
   void install_conf(const std::string& text);
+  // The same for an older file of this host, which cannot keep the promises that the host has made since.
+  void revert_conf(const std::string& text);
 
   void note(const std::string& line);
   // Prints a log line if SKEIN_SIM_TRACE is set.
@@ -249,6 +263,7 @@ class Host final : public Peer {
 
   void carry_out(const OpenLink& effect);
   void carry_out(const ResolveName& effect);
+  void carry_out(const ProbePort& effect);
   void carry_out(const CloseLink& effect);
   void carry_out(const TrustLink&) {}
   void carry_out(const WakeAt& effect);
@@ -320,6 +335,8 @@ class Host final : public Peer {
   nanoseconds least_disk_wait_ = microseconds{50};
   nanoseconds most_disk_wait_ = milliseconds{3};
   bool is_disk_full_ = false;
+  bool has_save_failed_ = false;
+  HostFaults faults_;
   std::function<void()> after_vote_;
 };
 

@@ -380,9 +380,16 @@ bool Network::is_passable(MachineId from, MachineId to) const {
          !is_cut(from, to);
 }
 
+bool Network::can_connect(MachineId from, const std::string& ip, std::uint16_t port) const {
+  const auto to = listener_at(ip, port);
+  return to && at(*to).peer != nullptr && is_passable(from, *to) && is_passable(*to, from) &&
+         !firewall_rule(from, *to);
+}
+
 nanoseconds Network::draw_delay(MachineId from) {
   const Weather& weather = body(from).weather;
   const auto usual = draw_between(random_, weather.least_delay, weather.most_delay);
+  if (!weather.has_outliers) return usual;
   // A long tail: one in fifty takes ten times as long, one in a thousand a hundred times.
   if (random_.one_in(1000)) return usual * 100;
   return random_.one_in(50) ? usual * 10 : usual;

@@ -49,6 +49,7 @@ struct Weather {
   nanoseconds most_delay = milliseconds{2};
   std::uint64_t corrupt_one_in = 0;  // 0: never
   std::uint64_t repeat_one_in = 0;   // of new connections: the last packet of the old one again
+  bool has_outliers = true;
 };
 
 class Network {
@@ -99,6 +100,8 @@ class Network {
   [[nodiscard]] bool is_cut(MachineId from, MachineId to) const { return cuts_.contains({from, to}); }
   // Whether bytes get from one machine to the other now.
   [[nodiscard]] bool is_passable(MachineId from, MachineId to) const;
+  // Returns whether a connection to that address would open now.
+  [[nodiscard]] bool can_connect(MachineId from, const std::string& ip, std::uint16_t port) const;
   // Returns the pairs of machines with a fault between them. A machine whose links are all affected is paired
   // with itself.
   [[nodiscard]] std::vector<std::pair<MachineId, MachineId>> faulty_paths() const;

@@ -51,6 +51,7 @@ class Witness {
   void learn_id(const NodeId& id) { ids_.insert(id); }
 
   void on_started(const Host& host);
+  void on_reverted(const Host& host) { record(host).shown_epoch = {}; }
   // The running process has become a new node, whose epochs start again.
   void on_new_id(const Host& host, const NodeId& former);
   // The host's next process is a new node.

@@ -42,7 +42,7 @@ void Clients::start_readers(std::uint32_t count) {
   for (std::size_t i = keys; i < writers_.size(); ++i) writers_[i]->keys_to_read = keys;
 }
 
-bool Clients::write_to_each_slot() {
+bool Clients::write_to_each_slot(nanoseconds limit) {
   const auto missing = std::make_shared<std::size_t>(slots_.size());
   for (const Slot slot : slots_) {
     const auto count = [missing](const WriteReply& reply) {
@@ -51,7 +51,7 @@ bool Clients::write_to_each_slot() {
     if (const HostId owner = sim_.find_owner(slot); owner != kNobody)
       sim_.host(owner).take_request({slot, 0, false, count});
   }
-  return sim_.run_until([&] { return *missing == 0; }, 1s, 50ms);
+  return sim_.run_until([&] { return *missing == 0; }, limit, 50ms);
 }
 
 void Clients::think(Writer& writer) {

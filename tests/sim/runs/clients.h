@@ -26,8 +26,8 @@ class Clients {
              nanoseconds most_pause = milliseconds{150});
   // Adds clients that read the keys of the writers.
   void start_readers(std::uint32_t count);
-  // Returns whether the owner of each slot acknowledges a write within a second.
-  bool write_to_each_slot();
+  // Returns whether the owner of each slot acknowledges a write within `limit`.
+  bool write_to_each_slot(nanoseconds limit = seconds{1});
   void stop() { is_stopped_ = true; }
   // Writes a key that nobody writes again, to each slot; false when one was not acknowledged.
   bool put_to_rest(KeyNumber keys_each);

@@ -6,6 +6,7 @@
 #include "runs/recovery_scenarios.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_settings.h"
+#include "runs/sick_run.h"
 
 namespace skein::sim {
 
@@ -166,6 +167,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   for (auto rounds = random.one_in(4) ? 1 + random.below(2) : 0; rounds > 0; --rounds)
     quorum == ClusterQuorum::kNodes ? plan_quorum_switch(sim, random, kSyncFaultSpan)
                                     : plan_switching(sim, random);
+  plan_sick_hosts(sim, random, kSyncFaultSpan);
   sim.run_for(kSyncFaultSpan + 1s);
   trouble.end();
   if (!sim.violation()) calm_down(sim, trouble.moves());

@@ -185,8 +185,8 @@ void cluster_splits_in_half(SyncStage& stage) {
 
 }  // namespace
 
-SyncStage::SyncStage(std::uint64_t seed, const ClusterShape& shape)
-    : sim(Seed{seed}),
+SyncStage::SyncStage(std::uint64_t seed, const ClusterShape& shape, Witness::Depth depth)
+    : sim(Seed{seed}, depth),
       cluster(sim.cluster(with_sync_replication(shape))),
       primary(host(0)),
       replica(host(shape.primaries)) {

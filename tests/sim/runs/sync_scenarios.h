@@ -13,7 +13,7 @@ namespace skein::sim {
 
 // A cluster whose shards are in sync. The named hosts are the original members of the first shard.
 struct SyncStage {
-  SyncStage(std::uint64_t seed, const ClusterShape& shape);
+  SyncStage(std::uint64_t seed, const ClusterShape& shape, Witness::Depth depth = Witness::Depth::kFull);
 
   [[nodiscard]] Host& host(std::uint32_t number) { return sim.host(HostId{number}); }
   // Sends a request for the first slot to the host, and returns the answer if it comes within `limit`.

@@ -125,11 +125,14 @@ TEST(SyncReplication, AnAcceptorWithAFullDiskKeepsServing) {
   finish_without_loss(stage);
 }
 
-TEST(SyncReplication, AForcedWinnerWithTooFewReplicasServesReads) {
+TEST(SyncReplication, AWinnerWithTooFewReplicasServesOnceTheMinimumIsLowered) {
   SyncStage stage(13, {.node_timeout = 15s, .min_sync_replicas = 1});
   stage.primary.pause();
   ASSERT_TRUE(stage.replica.fail_over("force"));
   EXPECT_FALSE(stage.await_write(stage.replica, 4s));
+  EXPECT_EQ(stage.members_at(stage.replica), 2U);
+  stage.replica.configure([](NodeSettings& settings) { settings.min_sync_replicas = 0; });
+  EXPECT_TRUE(stage.await_write(stage.replica, 4s));
   EXPECT_EQ(stage.request(stage.replica, true, 100ms).value_or(WriteReply{}).answer,
             WriteAnswer::kAcknowledged);
   finish_without_loss(stage);
@@ -144,8 +147,9 @@ TEST(SyncReplication, TooFewReplicasRefuseWritesButStayEligible) {
   EXPECT_NE(finding_at(stage.primary, "kSyncTooFewReplicas"), "");
   stage.primary.kill();
   stage.sim.run_for(1s);
-  EXPECT_EQ(stage.request(stage.replica, true, 100ms).value_or(WriteReply{}).answer,
-            WriteAnswer::kAcknowledged);
+  EXPECT_NE(finding_at(stage.replica, "kSyncTooFewReplicas"), "");
+  EXPECT_EQ(stage.request(stage.replica, true, 100ms).value_or(WriteReply{WriteAnswer::kAsk}).answer,
+            WriteAnswer::kRefused);
   EXPECT_FALSE(stage.write(stage.replica));
   finish_without_loss(stage);
 }

@@ -20,8 +20,9 @@ enum : std::uint32_t {
   kImport = 1U << 6,          // it is the link of an atomic slot migration
   kRedirect = 1U << 7,        // CLIENT CAPA redirect: a standalone replica sends the client to its primary
   kDiscovery = 1U << 24,      // The client is connected to the discovery port of a replica group.
-  // Shut by the node.
-  kCluster = 1U << 8,  // keys must be routed
+  kOverLimit = 1U << 25,  // The connection exceeds maxclients, and was admitted only in case it is a replica.
+                          // Shut by the node.
+  kCluster = 1U << 8,     // keys must be routed
   kPauseWrite = 1U << 9,
   kPauseAll = 1U << 10,
   kMemory = 1U << 11,    // maxmemory reached

@@ -141,6 +141,7 @@ class ClusterRunner final : public ClusterActions,
 
  private:
   struct Save;
+  struct Probe;
 
   ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace, JobThread& jobs,
                 ClusterOwner& owner, NodesFile::Loaded loaded, std::vector<std::string> secrets);
@@ -167,6 +168,7 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] Result<void> note_state();
   void carry_out(const OpenLink& effect);
   void carry_out(const ResolveName& effect);
+  void carry_out(const ProbePort& effect);
   void carry_out(const CloseLink& effect);
   void carry_out(const TrustLink& effect);
   void carry_out(const SendPacket& effect);
@@ -206,6 +208,7 @@ class ClusterRunner final : public ClusterActions,
   asio::steady_timer timer_;  // of ticks
   asio::steady_timer wake_timer_;
   std::map<std::string, NameLookup> lookups_;  // pending, by name
+  std::map<NodeId, std::shared_ptr<Probe>> probes_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<Save> save_;  // the one under way, or failed and waiting to be tried again
   std::string save_error_;

@@ -115,7 +115,7 @@ FailbackMode Failback::applicable_mode() const {
 
 bool Failback::is_in_sync() const {
   return data_.primary_link_up && data_.is_whole && !data_.awaits_full_sync && !data_.disk_fails &&
-         !data_.lacks_writes;
+         !data_.lacks_writes && uses_.reports.is_healthy(self().id);
 }
 
 // Returns whether the topology is unchanged since the last call, all primaries are reachable and no slot is

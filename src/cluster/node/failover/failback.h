@@ -12,6 +12,7 @@
 #include <skein/cluster/node/types/saved_state.h>
 
 #include "state/member_part.h"
+#include "state/peer_reports.h"
 
 namespace skein::member {
 
@@ -29,6 +30,7 @@ class Failback final : public Part {
     const ManualFailoverState& mf_state;
     ManualFailover& manual_failover;
     const ShardRecords& records;
+    const PeerReports& reports;
   };
   Failback(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -64,7 +64,7 @@ NodeIndex GroupDiscovery::choose_replica() const {
   const insync::Record* const record = uses_.records.record_of(topology_.node(group_primary()).id);
   if (record == nullptr) return kNoNode;
   for (const insync::Member& candidate : record->members) {
-    if (conditions_.is_unreachable(candidate.node)) continue;
+    if (conditions_.is_unreachable(candidate.node) || !uses_.reports.is_healthy(candidate.node)) continue;
     const NodeIndex index = topology_.find(candidate.node);
     const Node& node = topology_.node(index);
     const bool is_usable =

@@ -5,6 +5,7 @@
 #include <skein/base/group_view.h>
 
 #include "state/member_part.h"
+#include "state/peer_reports.h"
 
 namespace skein::member {
 
@@ -22,6 +23,7 @@ class GroupDiscovery final : public Part {
     ManualFailoverState& mf_state;
     ManualFailover& manual_failover;
     const ShardRecords& records;
+    const PeerReports& reports;
   };
   GroupDiscovery(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

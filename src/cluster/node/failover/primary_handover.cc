@@ -102,7 +102,7 @@ void PrimaryHandover::choose_handover_target(Now now) {
       if (!by_link.fallback || !has_newer_data(rank, by_link)) rank = by_link;
     }
     replicas.push_back({index, conditions_.is_reachable_candidate(index), health(index).marks_packets, rank,
-                        health(index).disk_fails});
+                        health(index).disk_fails || !uses_.reports.is_healthy(topology_.node(index).id)});
   }
   const auto choice = choose_successor(topology_, replicas);
   if (choice.replica.is_none() && now.mono < deadline && may_get_eligible_replica(acknowledged)) {

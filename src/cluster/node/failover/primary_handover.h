@@ -11,6 +11,7 @@
 #include "state/guard_state.h"
 #include "state/manual_failover_state.h"
 #include "state/member_part.h"
+#include "state/peer_reports.h"
 #include "sync/in_sync_set.h"
 
 namespace skein::member {
@@ -27,6 +28,7 @@ class PrimaryHandover final : public Part {
     ManualFailoverState& mf_state;
     Roles& roles;
     WriteLease& write_lease;
+    const PeerReports& reports;
   };
   PrimaryHandover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

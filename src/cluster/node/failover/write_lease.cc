@@ -13,7 +13,6 @@
 #include "state/guard_state.h"
 #include "state/manual_failover_state.h"
 #include "state_tracker.h"
-#include "sync/in_sync_set.h"
 
 namespace skein::member {
 
@@ -191,12 +190,10 @@ void WriteLease::ping_without_gossip(NodeIndex index, Now now) {
   uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now);
 }
 
-MonoTime WriteLease::write_lease_end() const {
-  return uses_.in_sync.blocks_writes() ? MonoTime{} : lease_.end();
-}
+MonoTime WriteLease::write_lease_end() const { return uses_.records.is_fenced() ? MonoTime{} : lease_.end(); }
 
 bool WriteLease::may_assign_slots(bool holds_lease, MonoTime now) const {
-  if (uses_.mf_state.is_yielding() || uses_.in_sync.blocks_writes()) return false;
+  if (uses_.mf_state.is_yielding() || uses_.records.is_fenced()) return false;
   if (holds_lease) return true;
   return shared_.state == ClusterState::kFail && !uses_.service.is_starting(now) &&
          !uses_.guard_state.is_active();

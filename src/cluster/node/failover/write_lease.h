@@ -3,6 +3,7 @@
 #pragma once
 
 #include "state/member_part.h"
+#include "state/shard_records.h"
 
 namespace skein::member {
 
@@ -15,7 +16,6 @@ class RoleChecker;
 class Links;
 class StateTracker;
 class ManualFailoverState;
-class InSyncSet;
 
 class WriteLease final : public Part {
  public:
@@ -29,7 +29,7 @@ class WriteLease final : public Part {
     RoleChecker& role_checker;
     const StateTracker& service;
     const ManualFailoverState& mf_state;
-    const InSyncSet& in_sync;
+    const ShardRecords& records;
   };
   WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

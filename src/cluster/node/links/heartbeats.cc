@@ -228,7 +228,7 @@ void Heartbeats::send_at_once(LinkId link, MessageType type, PacketBytes bytes) 
 
 bool Heartbeats::may_send_on(LinkId link) const {
   return !link.is_none() && !uses_.guard_state.is_silent() &&
-         (uses_.mf_state.successor().is_none() || !uses_.records.find_dependents().empty());
+         (uses_.mf_state.successor().is_none() || !uses_.vote_release.find_dependents().empty());
 }
 
 void Heartbeats::send_bare(const PacketHeader& header, NodeIndex to, MonoTime deadline) {

@@ -4,6 +4,7 @@
 #include "state/bans.h"
 #include "state/member_part.h"
 #include "state/sync_messages.h"
+#include "state/vote_release.h"
 
 namespace skein::member {
 
@@ -40,6 +41,7 @@ class Heartbeats final : public Part {
     const MarkStore& marks;
     const Datasets& datasets;
     SyncMessages& sync_messages;
+    const VoteRelease& vote_release;
   };
   Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -1,13 +1,29 @@
 #include <skein/cluster/node/shard_record/acceptors.h>
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 #include <skein/cluster/node/shard_record/record.h>
 
 namespace skein::insync {
 
-std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates) {
+namespace {
+
+using AcceptorDomain = std::string_view AcceptorCandidate::*;
+
+// Returns the most acceptors that one host or zone has, and whether a majority is left without them.
+std::pair<std::size_t, bool> measure_spread(std::span<const AcceptorCandidate> candidates,
+                                            const std::vector<NodeId>& acceptors, AcceptorDomain domain) {
+  std::map<std::string_view, std::size_t> votes;
+  std::size_t most = 0;
+  for (const AcceptorCandidate& node : candidates) {
+    if (std::ranges::binary_search(acceptors, node.id)) most = std::max(most, ++votes[node.*domain]);
+  }
+  return {most, 2 * most < acceptors.size()};
+}
+
+std::vector<NodeId> choose_among(std::span<const AcceptorCandidate> candidates) {
   const auto reachable = std::ranges::count_if(candidates, &AcceptorCandidate::is_reachable);
   const auto current = std::ranges::count_if(candidates, &AcceptorCandidate::is_current);
   std::size_t count = std::min(static_cast<std::size_t>(std::max(reachable, current)), kMaxAcceptors);
@@ -16,6 +32,25 @@ std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> can
   std::ranges::copy_if(candidates.subspan(1), std::back_inserter(eligible),
                        [](const AcceptorCandidate& node) { return node.is_reachable || node.is_current; });
   return spread_acceptors(eligible, count);
+}
+
+}  // namespace
+
+std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates) {
+  std::vector<NodeId> all = choose_among(candidates);
+  if (std::ranges::none_of(candidates, &AcceptorCandidate::is_stopping) || candidates.front().is_stopping)
+    return all;
+  std::vector<AcceptorCandidate> staying;
+  std::ranges::copy_if(candidates, std::back_inserter(staying),
+                       [](const AcceptorCandidate& node) { return !node.is_stopping; });
+  std::vector<NodeId> fewer = choose_among(staying);
+  if (fewer.size() < kMinAcceptors) return all;
+  for (const AcceptorDomain domain : {&AcceptorCandidate::host, &AcceptorCandidate::zone}) {
+    const auto [most_before, survived] = measure_spread(candidates, all, domain);
+    const auto [most, survives] = measure_spread(candidates, fewer, domain);
+    if (most > most_before || (survived && !survives)) return all;
+  }
+  return fewer;
 }
 
 std::vector<NodeId> spread_acceptors(std::span<const AcceptorCandidate> candidates, std::size_t count) {

@@ -36,6 +36,9 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, LeaseRequest>) return std::tie(s.term, s.sent, s.gives_up);
   if constexpr (std::is_same_v<T, LeaseAnswer>) return std::tie(s.request, s.is_granted, s.is_confirmed);
   if constexpr (std::is_same_v<T, LeaseMessage>) return std::tie(s.request, s.answer);
+  if constexpr (std::is_same_v<T, HealthReport>)
+    return std::tie(s.sickness, s.is_stopping, s.asks_probe, s.probed, s.was_port_open, s.finds_slow,
+                    s.keeps_vote);
   if constexpr (std::is_same_v<T, PeerStatus>)
     return std::tie(s.incarnation, s.is_enabled, s.is_leaving, s.own, s.yours, s.candidacy);
   if constexpr (std::is_same_v<T, Message>)
@@ -44,7 +47,9 @@ auto fields_of(Struct& s) {
 }
 
 // Returns the fields that follow those of fields_of(). A message from an older release ends before them.
-auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version, message.lease); }
+auto appended_fields_of(auto& message) {
+  return std::tie(message.seal, message.version, message.lease, message.health);
+}
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
@@ -65,7 +70,7 @@ bool has_claims(const Message& message) { return highest_claim_epoch(message).ha
 // An optional and a container are written as a count followed by the elements.
 template <typename T>
 void write_field(FieldWriter& text, const T& value) {
-  if constexpr (std::is_integral_v<T>) {
+  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     char digits[16];
     text.append(digits, std::to_chars(digits, std::end(digits), static_cast<std::uint64_t>(value), 16).ptr);
     text += ',';
@@ -125,7 +130,7 @@ std::string_view take_field(std::string_view& text) {
 template <typename T>
 bool read_field(FieldReader& text, T& value) {
   std::uint64_t number = 0;
-  if constexpr (std::is_integral_v<T>) {
+  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     const std::string_view field = take_field(text);
     const auto [end, error] = std::from_chars(field.data(), field.data() + field.size(), number, 16);
     value = static_cast<T>(number);
@@ -156,8 +161,10 @@ bool read_field(FieldReader& text, T& value) {
   } else {
     bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
     if constexpr (std::is_same_v<T, Message>) {
-      const auto read_all = [&](auto&... field) { return (read_field(text, field) && ...); };
-      ok = ok && (text.empty() || std::apply(read_all, appended_fields_of(value)));
+      const auto read_rest = [&](auto&... field) {
+        return ((text.empty() || read_field(text, field)) && ...);
+      };
+      ok = ok && std::apply(read_rest, appended_fields_of(value));
     }
     if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);

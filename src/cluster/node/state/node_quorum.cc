@@ -189,7 +189,8 @@ bool NodeQuorum::can_vote(NodeIndex index) const {
   if (health_.at(index).lacks_node_quorum || conditions_.is_unreachable(id)) return false;
   const auto& status = uses_.reports.peer(id).status;
   if (!status) return records.record()->has_acceptor(id);
-  return status->yours.shard == records.record()->id.shard && !status->is_leaving;
+  return status->yours.shard == records.record()->id.shard && !status->is_leaving &&
+         !uses_.reports.is_stopping(id);
 }
 
 std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
@@ -202,7 +203,8 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
                           .is_reachable = index == kSelf || can_vote(index),
                           .is_primary = node.is_voter(),
                           .is_current = uses_.records.record()->has_acceptor(node.id),
-                          .zone = hosts.zone_of(index)});
+                          .zone = hosts.zone_of(index),
+                          .is_stopping = uses_.reports.is_stopping(node.id)});
   });
   insync::Record next{.members = {uses_.records.me()},
                       .acceptors = insync::choose_node_acceptors(candidates)};

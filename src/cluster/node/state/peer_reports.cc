@@ -35,13 +35,31 @@ bool PeerReports::has_record(const NodeId& node, const insync::RecordId& record)
   return status && (covers(status->own) || covers(status->yours));
 }
 
+insync::Sickness PeerReports::sickness_of(const NodeId& node) const {
+  return node == self().id ? own_.sickness : peer(node).health.value_or(insync::HealthReport{}).sickness;
+}
+
+bool PeerReports::is_stopping(const NodeId& node) const {
+  return node == self().id ? data_.is_stopping
+                           : peer(node).health.value_or(insync::HealthReport{}).is_stopping;
+}
+
+insync::HealthReport PeerReports::health_for(const Peer& receiver) const {
+  insync::HealthReport report = receiver.health_to_send;
+  report.sickness = own_.sickness;
+  report.is_stopping = data_.is_stopping;
+  return report;
+}
+
 void PeerReports::store(const NodeId& node, const insync::Message& message) {
   Peer& sender = peer(node);
   const auto as_acceptor = [](const insync::PeerStatus& one) {
     return std::tie(one.incarnation, one.yours.shard, one.is_leaving);
   };
   if (!sender.status || as_acceptor(*sender.status) != as_acceptor(message.status)) ++revision_;
+  if (message.health && message.health->is_stopping != is_stopping(node)) ++revision_;
   sender.status = message.status;
+  sender.health = message.health;
   sender.lease = message.lease;
   sender.vote = message.vote;
   sender.seal = message.seal;

@@ -19,6 +19,7 @@ class PeerReports final : public Part {
     std::optional<insync::Request> request;  // It is sent in every heartbeat to an acceptor.
     std::optional<insync::Candidacy> candidacy;
     insync::VersionReport version;
+    insync::Sickness sickness = insync::Sickness::kNone;
   };
   struct Peer {
     std::optional<insync::PeerStatus> status;
@@ -33,6 +34,11 @@ class PeerReports final : public Part {
     MonoTime pinged_at{};
     std::optional<insync::LeaseMessage> lease;  // From the same message as `status`.
     insync::LeaseMessage lease_to_send;
+    std::optional<insync::HealthReport> health;  // Unset for releases before 0.3.0.
+    insync::HealthReport health_to_send;         // Only the fields that concern the peer.
+    insync::HealthReport told_health;
+    std::uint64_t started_probe = 0;
+    MonoTime probed_at{};
   };
 
   [[nodiscard]] Own& own() { return own_; }
@@ -47,6 +53,14 @@ class PeerReports final : public Part {
   [[nodiscard]] bool has_record(const NodeId& node, const insync::RecordId& record) const;
   // Returns a counter that increases when a peer restarts, learns of this shard or begins to shut down.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
+
+  // Returns what the node, which may be this one, last reported. An older release counts as healthy.
+  [[nodiscard]] insync::Sickness sickness_of(const NodeId& node) const;
+  [[nodiscard]] bool is_healthy(const NodeId& node) const {
+    return sickness_of(node) == insync::Sickness::kNone;
+  }
+  [[nodiscard]] bool is_stopping(const NodeId& node) const;
+  [[nodiscard]] insync::HealthReport health_for(const Peer& receiver) const;
 
   void store(const NodeId& node, const insync::Message& message);
   void drop_unknown_nodes();

@@ -79,27 +79,6 @@ void ShardRecords::detect_restart(const insync::Member& reported) {
     restarted_.push_back(*listed);
 }
 
-std::vector<NodeId> ShardRecords::find_dependents() const {
-  std::vector<NodeId> dependents;
-  if (saved_.shards.empty() || self().is_voter() || leads()) return dependents;
-  const auto is_up = [&](const NodeId& id) { return !conditions_.is_unreachable(id); };
-  // If most primaries are down, as when the whole cluster stops, no shard can choose new acceptors.
-  std::size_t voters_up = 0;
-  topology_.for_each_node(
-      [&](NodeIndex, const Node& node) { voters_up += node.is_voter() && is_up(node.id) ? 1 : 0; });
-  if (2 * voters_up <= topology_.voter_count()) return dependents;
-  for (const insync::ShardState& state : saved_.shards) {
-    const insync::Record& record = state.record;
-    if (&state == own_ || failover_mode(&record) != FailoverMode::kRecordThenElection ||
-        !record.has_acceptor(self().id) || !record.is_quorum(is_up))
-      continue;
-    for (const insync::Member& member : record.members) {
-      if (shard_of(member.node) == record.id.shard && is_up(member.node)) dependents.push_back(member.node);
-    }
-  }
-  return dependents;
-}
-
 // Records the sender's shard. If the sender is this node's primary, this node joins that shard too. Changing
 // shards takes a replica out of the in-sync set, so an outdated heartbeat must not cause the change.
 void ShardRecords::learn_shard(const Arrival& arrival, insync::ShardId shard) {

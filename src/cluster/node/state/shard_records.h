@@ -78,9 +78,6 @@ class ShardRecords final : public Part {
   // Returns whether a member of this shard's in-sync set is known to have restarted or discarded its data
   // since it was added.
   [[nodiscard]] bool has_restarted(const insync::Member& member) const;
-  // Returns the reachable members of the shards that still list this former primary as an acceptor, and that
-  // can be expected to replace it. Such a shard could lose its quorum if this node stopped.
-  [[nodiscard]] std::vector<NodeId> find_dependents() const;
 
   // Returns the token that identifies a replication link to `source` in the shard's current term. The caller
   // must check is_synchronous() first.

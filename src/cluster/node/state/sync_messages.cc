@@ -12,12 +12,14 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
   insync::Message message{{records.me().incarnation, settings_.sync_replication, leaves}};
   if (own != nullptr) message.status.own = own->id;
   message.lease.emplace();
+  message.health = uses_.reports.health_for({});
   if (to.is_none()) return encode(message);
 
   const NodeId& id = topology_.node(to).id;
   const PeerReports::Own& report = uses_.reports.own();
   PeerReports::Peer& receiver = uses_.reports.peer(id);
   message.lease = receiver.lease_to_send;
+  message.health = receiver.told_health = uses_.reports.health_for(receiver);
   receiver.was_told_enabled = settings_.sync_replication;
   receiver.told_quorum = settings_.quorum;
   receiver.asked_at = receiver.asked_at.value_or(now);
@@ -71,6 +73,7 @@ void SyncMessages::on_answer(const Arrival& arrival) {
   if (arrival.packet.marked && (!sender.asked_at || lease_.answered(arrival.sender) < *sender.asked_at))
     return;
   sender.status.reset();
+  sender.health.reset();
   sender.is_unsupported = true;
   uses_.records.learn_shard(arrival, 0);
 }

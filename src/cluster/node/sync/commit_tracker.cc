@@ -13,6 +13,15 @@ constexpr milliseconds kReconnectGrace{200};
 // update() is called at every tick, so a gap longer than this means that the primary itself was stalled. The
 // excess time is not counted as replica lag.
 constexpr milliseconds kOwnStall{500};
+// A replica sends an acknowledgement at least once a second.
+constexpr milliseconds kAckSilence{1400};
+// An acknowledgement is delayed if it takes this long, and this many times as long as another replica's.
+constexpr milliseconds kDelayedAck{150};
+constexpr int kDelayFactor = 3;
+// A replica is slow once its delays add up to this, and until it has had none for as long. Delays that take
+// less than one part in kToleratedShare of the time, such as those of a fork, do not add up.
+constexpr milliseconds kSlowAfter{5000};
+constexpr int kToleratedShare = 8;
 
 }  // namespace
 
@@ -41,18 +50,27 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
     if (link.token.source != source_ || !link.offset) continue;
     Replica& replica = find_or_add(link.token.replica, now);
     replica.is_connected = true;
+    replica.heard = std::max(replica.heard, link.heard);
     replica.acknowledged = std::max(replica.acknowledged, std::optional(std::min(*link.offset, end)));
   }
   std::erase_if(replicas_,
                 [](const Replica& replica) { return !replica.is_awaited && !replica.is_connected; });
 
+  std::optional<ReplOffset> furthest;
+  for (const Replica& replica : replicas_) {
+    if (replica.is_awaited) furthest = std::max(furthest, replica.acknowledged);
+  }
   std::optional<ReplOffset> common = end;
   for (Replica& replica : replicas_) {
     if (replica.is_awaited) common = std::min(common, replica.acknowledged);
     replica.goal_since = std::min(now, replica.goal_since + stall);
-    if (replica.acknowledged < replica.goal) continue;
+    if (replica.acknowledged < replica.goal) {
+      if (!replica.others_lag && furthest >= replica.goal) replica.others_lag = now - replica.goal_since;
+      continue;
+    }
     replica.last_lag = now - std::exchange(replica.goal_since, now);
     replica.goal = end;
+    note_delay(replica);
   }
   common = std::min(common, std::optional(sealed));
   if (common < inherited_ || common <= committed_) return;
@@ -60,6 +78,32 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
   // Rules 1 and 2: every awaited replica has the committed and the inherited writes.
   for (const Replica& replica : replicas_)
     SKEIN_ASSERT(!replica.is_awaited || has_committed_data(replica.incarnation));
+}
+
+void CommitTracker::note_delay(Replica& replica) const {
+  const auto others = std::exchange(replica.others_lag, std::nullopt);
+  const nanoseconds since_last = updated_ - replica.delayed_at;
+  if (others && replica.last_lag > kDelayedAck && replica.last_lag > kDelayFactor * *others) {
+    // One long wait, as for a full sync, is not persistent.
+    replica.delays = std::max(replica.delays - since_last / kToleratedShare, nanoseconds{0}) +
+                     std::min<nanoseconds>(replica.last_lag, kSlowAfter / 3);
+    replica.delayed_at = updated_;
+    replica.is_slow = replica.is_slow || replica.delays >= kSlowAfter;
+  } else if (since_last > kSlowAfter) {
+    replica.delays = {};
+    replica.is_slow = false;
+  }
+}
+
+bool CommitTracker::is_slow(Incarnation replica) const {
+  const Replica* found = find(replica);
+  return found != nullptr && found->is_slow;
+}
+
+bool CommitTracker::is_unheard(Incarnation replica, nanoseconds limit) const {
+  const Replica* found = find(replica);
+  return is_overdue(replica, limit) || (found != nullptr && found->acknowledged &&
+                                        (!found->is_connected || found->heard < updated_ - kAckSilence));
 }
 
 bool CommitTracker::is_connected(Incarnation replica) const {

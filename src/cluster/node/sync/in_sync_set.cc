@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
+#include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/topology/placement_rule.h>
 #include "state/mark_store.h"
 
 namespace skein::member {
@@ -29,10 +31,7 @@ CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<R
                               MonoTime now) {
   if (!self().is_primary()) return {};
   const bool lacks = lacks_replicas();
-  if (is_serving() && end) {
-    tracker_.update(links, *end, uses_.seal.machine().limit(), now);
-    has_admitted_writes_ = has_admitted_writes_ || (!lacks && tracker_.committed());
-  }
+  if (is_serving() && end) tracker_.update(links, *end, uses_.seal.machine().limit(), now);
   const insync::Record* newest = uses_.records.newest();
   return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};
 }
@@ -55,17 +54,72 @@ bool InSyncSet::is_connected(const NodeId& replica) const {
 // replica is allowed, because it will join the in-sync set while writes are paused.
 bool InSyncSet::may_hand_over_to(const NodeId& replica) const {
   if (!uses_.records.is_synchronous()) return true;
-  if (!is_serving() || !is_connected(replica) || uses_.quorum.is_cut_off()) return false;
+  if (!is_serving() || !is_connected(replica) || uses_.reports.is_stopping(replica) ||
+      uses_.quorum.is_cut_off())
+    return false;
   const insync::Member* member = uses_.records.record()->find(replica);
   return (member != nullptr && problem_of(*member) == Problem::kNone) || count_replicas_in_sync() == 0;
 }
 
 InSyncSet::Problem InSyncSet::problem_of(const insync::Member& member) const {
+  const Problem failure = failure_of(member);
+  return failure == Problem::kNone && tracker_.is_slow(member.incarnation) && is_serving() &&
+                 can_do_without(member)
+             ? Problem::kSlow
+             : failure;
+}
+
+// Rule H4: enough fast replicas must remain, and one of them must be as far from this node as the slow one.
+bool InSyncSet::can_do_without(const insync::Member& slow) const {
+  const std::vector<Location> locations = HostNames(topology_, health_).locations();
+  const auto risk_with = [&](const insync::Member& member) {
+    return placement::risk_of_pair(locations[kSelf.value], locations[topology_.find(member.node).value]);
+  };
+  std::size_t others = 0;
+  bool is_covered = false;
+  for (const insync::Member& other : std::span(uses_.records.record()->members).subspan(1)) {
+    if (tracker_.is_slow(other.incarnation) || failure_of(other) != Problem::kNone) continue;
+    ++others;
+    // A member that may not be promoted does not replace one that may.
+    const auto may_lead = [&](const insync::Member& one) {
+      return !topology_.node(topology_.find(one.node)).flags.has(NodeFlag::kNoFailover);
+    };
+    is_covered = is_covered || (risk_with(other) <= risk_with(slow) && (may_lead(other) || !may_lead(slow)));
+  }
+  return is_covered && others >= settings_.min_sync_replicas;
+}
+
+void InSyncSet::tell_slow_replicas() {
+  for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    PeerReports::Peer& replica = uses_.reports.peer(topology_.node(index).id);
+    replica.health_to_send.finds_slow = replica.status && tracker_.is_slow(replica.status->incarnation);
+  }
+}
+
+bool InSyncSet::has_lost_members() const {
+  if (!is_serving() || tracked_term_ != uses_.records.record()->term) return false;
+  const auto replicas = std::span(uses_.records.record()->members).subspan(1);
+  return !replicas.empty() && std::ranges::all_of(replicas, [&](const insync::Member& member) {
+    return tracker_.is_unheard(member.incarnation, lag_limit() / 4);
+  });
+}
+
+bool InSyncSet::awaits_replica() const {
+  return is_serving() && std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex index) {
+           const NodeId& id = topology_.node(index).id;
+           return uses_.records.is_supported(id) && !is_connected(id) && !conditions_.is_unreachable(id);
+         });
+}
+
+InSyncSet::Problem InSyncSet::failure_of(const insync::Member& member) const {
   const NodeIndex index = topology_.find(member.node);
   if (index.is_none()) return Problem::kForgotten;
   if (uses_.records.has_restarted(member)) return Problem::kRestarted;
   const bool has_link = tracker_.is_connected(member.incarnation);
   if (!has_link && uses_.records.leads() && uses_.reports.is_leaving(member)) return Problem::kDown;
+  // A replaced primary with such a fault cannot start to replicate.
+  if (!has_link && is_serving() && stops_replication(uses_.reports.sickness_of(member.node)))
+    return Problem::kDown;
   if (has_link ? topology_.node(index).has_failed() : conditions_.is_unreachable(member.node))
     return Problem::kDown;
   if (!is_serving() || !tracker_.is_overdue(member.incarnation, lag_limit())) return Problem::kNone;
@@ -176,6 +230,14 @@ void InSyncSet::choose_acceptors() {
                         tracker_.committed() && lease_.is_good(shared_.last_tick) &&
                         !uses_.mf_state.is_yielding();
   if (!switches || !choose(!uses_nodes)) choose(uses_nodes);
+  // A stopping acceptor waits until it is off the list, or is told that it stays. If this node is stopping
+  // too, its successor decides.
+  for (const NodeId& id : uses_.records.record()->acceptors) {
+    if (id == self().id) continue;
+    const bool stays = !acceptors_ || std::ranges::count(*acceptors_, id) > 0;
+    uses_.reports.peer(id).health_to_send.keeps_vote =
+        stays && uses_.reports.is_stopping(id) && !data_.is_stopping;
+  }
 }
 
 void InSyncSet::follow_record(MonoTime now) {
@@ -192,7 +254,7 @@ void InSyncSet::follow_record(MonoTime now) {
   tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);
   joining_.clear();
   penalties_.clear();
-  has_admitted_writes_ = has_commands_ = false;
+  has_commands_ = false;
   uses_.data_origin.set_loaded_position(std::nullopt);
 }
 
@@ -232,7 +294,7 @@ void InSyncSet::find_joiners(MonoTime now) {
 // Extends the backoff before a lagging replica may rejoin the in-sync set, because writes stall each time
 // that the replica falls behind.
 void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
-  if (problem_of(member) != Problem::kLagging) return;
+  if (problem_of(member) < Problem::kLagging) return;
   Penalty& penalty = penalties_[member.node];
   penalty.incarnation = member.incarnation;
   if (now >= penalty.backoff.retry_at()) penalty.backoff.on_failure(now);
@@ -255,6 +317,24 @@ bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
   return !is_serving() || (!has_commands_ && shared_.last_tick - shared_.promoted < lag_limit());
 }
 
+// Removes unhealthy replicas, those that are least likely to return first. min-sync-replicas of them stay
+// (rule H5): nothing can commit without them, so they remain eligible if this node fails too.
+void InSyncSet::remove_members(insync::Record& next) const {
+  std::vector<std::pair<Problem, insync::Member>> unhealthy;
+  for (std::size_t i = next.members.size() - 1; i > 0; --i) {
+    if (const Problem problem = problem_of(next.members[i]); problem != Problem::kNone)
+      unhealthy.emplace_back(problem, next.members[i]);
+  }
+  std::ranges::stable_sort(unhealthy, {}, &std::pair<Problem, insync::Member>::first);
+  const std::size_t minimum = settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  for (const auto& [problem, member] : unhealthy) {
+    const bool may_succeed = problem > Problem::kDown && uses_.sickness_watch.may_be_replaced_by(member.node);
+    const bool stays = next.members.size() - 1 <= minimum || may_succeed || keeps_members_at_shutdown() ||
+                       keeps_predecessor(member);
+    if (problem == Problem::kForgotten || !stays) std::erase(next.members, member);
+  }
+}
+
 insync::Record InSyncSet::choose_next_record() const {
   insync::Record next = *uses_.records.record();
   // Even if sync-replication was turned off, keep it on until this node owns the slots and has committed the
@@ -269,18 +349,7 @@ insync::Record InSyncSet::choose_next_record() const {
     std::erase_if(next.members, [&](const insync::Member& old) { return old.node == member.node; });
     next.members.push_back(member);
   }
-  // Remove unhealthy replicas, but keep at least min-sync-replicas once writes have been accepted, because
-  // those writes must not commit with fewer copies. Commits still wait for an unhealthy replica that is kept,
-  // so promoting it remains safe.
-  const std::size_t minimum =
-      has_admitted_writes_ && settings_.sync_replication ? settings_.min_sync_replicas : 0;
-  for (std::size_t i = next.members.size() - 1; i > 0; --i) {
-    const Problem problem = problem_of(next.members[i]);
-    if (problem == Problem::kForgotten ||
-        (problem != Problem::kNone && next.members.size() - 1 > minimum && !keeps_members_at_shutdown() &&
-         !keeps_predecessor(next.members[i])))
-      next.members.erase(next.members.begin() + static_cast<std::ptrdiff_t>(i));
-  }
+  remove_members(next);
   next.claim = lists_nodes_ && next.is_on ? uses_.own_claim.next_claim() : std::nullopt;
   if (next.members.size() == 1 && !next.claim) {
     next.acceptors = {self().id};

@@ -14,6 +14,7 @@
 #include "state/own_claim.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "sync/sickness_watch.h"
 
 namespace skein::member {
 
@@ -30,11 +31,12 @@ class InSyncSet final : public Part {
     OwnClaim& own_claim;
     const NodeQuorum& quorum;
     DataOrigin& data_origin;
-    const PeerReports& reports;
+    PeerReports& reports;
     const OwnSeal& seal;
+    const SicknessWatch& sickness_watch;
   };
-  // Why a replica is, or should be, outside the in-sync set.
-  enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging };
+  // Why a replica is, or should be, outside the in-sync set. The more serious problems come first.
+  enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging, kSlow };
 
   InSyncSet(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -55,14 +57,6 @@ class InSyncSet final : public Part {
     return refuses_clients(now) || uses_.proposals.is_stalled(now) ||
            (uses_.records.mode() == FailoverMode::kRecord && uses_.quorum.is_cut_off());
   }
-  // Returns whether writes must wait, which has two causes. Either the shard record does not name this node
-  // as the primary, or min-sync-replicas is set and this new primary has not yet committed its existing data.
-  // As long as a new primary has accepted no write, it may remove a dead replica from the in-sync set and
-  // then serve reads.
-  [[nodiscard]] bool blocks_writes() const {
-    return uses_.records.is_synchronous() && self().is_primary() &&
-           (!uses_.records.leads() || (settings_.min_sync_replicas > 0 && !tracker_.committed()));
-  }
   [[nodiscard]] bool has_committed(ReplOffset offset) const {
     return is_serving() && !uses_.grants.awaits_predecessor() && tracker_.committed() >= offset;
   }
@@ -82,6 +76,11 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool is_connected(const NodeId& replica) const;
   [[nodiscard]] std::size_t count_replicas_in_sync() const;
   [[nodiscard]] bool lacks_replicas() const;
+  // Returns whether this primary has members, and hears none of them on a replication link.
+  [[nodiscard]] bool has_lost_members() const;
+  [[nodiscard]] bool awaits_replica() const;
+  // Lets each slow replica know, so that it reports that to all nodes. Called each tick.
+  void tell_slow_replicas();
   // Returns a live node that prevents turning synchronous replication on, because it is not known to support
   // the feature. Only voters and this node's replicas are considered. Returns kNoNode if there is no such
   // node.
@@ -103,6 +102,9 @@ class InSyncSet final : public Part {
     return settings_.sync_replication || uses_.records.mode() == FailoverMode::kRecord ||
            uses_.quorum.is_wanted();
   }
+  [[nodiscard]] Problem failure_of(const insync::Member& member) const;
+  [[nodiscard]] bool can_do_without(const insync::Member& slow) const;
+  void remove_members(insync::Record& next) const;
   void choose_acceptors();
   void follow_record(MonoTime now);
   void find_joiners(MonoTime now);
@@ -140,7 +142,6 @@ class InSyncSet final : public Part {
   std::uint64_t acceptors_stamp_ = 0;
   MonoTime served_at_{};
   bool has_commands_ = false;
-  bool has_admitted_writes_ = false;  // Whether this primary has allowed writes during `tracked_term_`.
 };
 
 }  // namespace skein::member

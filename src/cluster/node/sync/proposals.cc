@@ -142,6 +142,7 @@ bool Proposals::needs_ping(NodeIndex index) const {
   if (index == self().primary && records.is_synchronous() && !records.is_in_shard(id)) return true;
   if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
   if (peer.is_unsupported) return false;
+  if (peer.health && peer.told_health != uses_.reports.health_for(peer)) return true;
   return !peer.status || peer.was_told_enabled != settings_.sync_replication ||
          peer.told_quorum != settings_.quorum || needs_record(index);
 }
@@ -151,7 +152,7 @@ void Proposals::on_tick(Now now) {
   for (const NodeIndex acceptor : uses_.quorum.choose_pings()) ping_if_due(acceptor, now);
   // A stopping node waits for the next records of these shards, which come with the answers.
   if (data_.is_stopping) {
-    for (const NodeId& dependent : uses_.records.find_dependents())
+    for (const NodeId& dependent : uses_.vote_release.find_dependents())
       ping_if_due(topology_.find(dependent), now);
   }
   each_other([&](NodeIndex index) {

@@ -7,6 +7,7 @@
 #include "state/peer_reports.h"
 #include "state/record_votes.h"
 #include "state/shard_records.h"
+#include "state/vote_release.h"
 
 namespace skein::member {
 
@@ -18,6 +19,7 @@ class Proposals final : public Part {
     const NodeQuorum& quorum;
     RecordVotes& record_votes;
     PeerReports& reports;
+    const VoteRelease& vote_release;
   };
   Proposals(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -42,7 +42,8 @@ void SyncReport::check_cut_off(Findings& found) const {
 
 void SyncReport::check_acceptor_count(Findings& found) const {
   const insync::Record* record = uses_.quorum.record();
-  if (record == nullptr || record->acceptors.size() >= 3 || topology_.node_count() == 1) return;
+  if (record == nullptr || record->acceptors.size() >= insync::kMinAcceptors || topology_.node_count() == 1)
+    return;
   found.push_back(
       {"kTooFewAcceptors", Severity::kWarning,
        fmt::format(

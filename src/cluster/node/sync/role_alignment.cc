@@ -16,6 +16,19 @@ constexpr milliseconds kAlignmentDelay{2000};
 
 }  // namespace
 
+// Returns the record's primary if this replica follows another replica of its shard instead (rule H6). Claims
+// cannot correct that if the two follow each other.
+NodeIndex RoleAlignment::find_recorded_primary() const {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_synchronous() || !records.follows_own_shard() ||
+      topology_.node(self().primary).is_primary())
+    return kNoNode;
+  const NodeId& id = records.record()->primary().node;
+  const NodeIndex primary = topology_.find(id);
+  return !primary.is_none() && topology_.node(primary).is_voter() && records.is_in_shard(id) ? primary
+                                                                                             : kNoNode;
+}
+
 void RoleAlignment::update(Now now) {
   ShardRecords& records = uses_.records;
   const bool claims = records.may_claim_slots();
@@ -38,6 +51,7 @@ void RoleAlignment::update(Now now) {
         successor = index;
     });
   }
+  if (self().is_replica()) successor = find_recorded_primary();
   const bool cannot_serve = records.leads() && self().is_replica() && !uses_.candidates.has_slots_to_claim();
   if (successor.is_none() && !cannot_serve) return misaligned_since_.reset();
   misaligned_since_ = misaligned_since_.value_or(now.mono);
@@ -46,11 +60,10 @@ void RoleAlignment::update(Now now) {
     return;
   misaligned_since_.reset();
   if (cannot_serve) return records.renew_incarnation();
-  uses_.decisions.decide(
-      EventLevel::kWarning, "kSyncReplaced",
-      fmt::format("{} has replaced this node as the shard's primary. This node becomes its replica",
-                  name_node(topology_.node(successor))),
-      now);
+  uses_.decisions.decide(EventLevel::kWarning, "kSyncReplaced",
+                         fmt::format("{} is the shard's primary now. This node becomes its replica",
+                                     name_node(topology_.node(successor))),
+                         now);
   uses_.owners.move_all_slots(kSelf, kNoNode);
   uses_.roles.become_replica_of(successor, Successor::kHeir, now.mono);
 }

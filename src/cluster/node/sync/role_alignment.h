@@ -30,6 +30,7 @@ class RoleAlignment final : public Part {
   void update(Now now);
 
  private:
+  [[nodiscard]] NodeIndex find_recorded_primary() const;
   const Uses uses_;
   std::optional<MonoTime> misaligned_since_;
   bool was_claiming_ = false;

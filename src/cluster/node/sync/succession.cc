@@ -42,7 +42,8 @@ void Succession::update(Now now) {
   ShardRecords& records = uses_.records;
   const insync::Record* record = records.record();
   const bool has_restarted = record != nullptr && records.has_restarted(record->primary());
-  const bool is_vacant = has_restarted || (record != nullptr && seems_down(*record));
+  const bool is_sick = uses_.sickness_watch.should_replace_primary();
+  const bool is_vacant = has_restarted || is_sick || (record != nullptr && seems_down(*record));
   if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
     vacant_since_.reset();
     recovery_.reset();
@@ -60,7 +61,7 @@ void Succession::update(Now now) {
   if (!records.is_member() && uses_.seal.machine().may_be_on_disk()) action = Action::kWait;
   // A node that is about to exit could not serve.
   if (data_.is_stopping && !self().is_voter()) action = Action::kWait;
-  const bool is_forced = is_requested || has_restarted;
+  const bool is_forced = is_requested || has_restarted || is_sick;
   if (action == Action::kWait || is_forced != uses_.proposals.is_forced()) uses_.proposals.withdraw();
   // An acceptor may have answered with an UPDATE instead of its promise.
   if (const auto& claim = uses_.proposals.wanted().claim;
@@ -103,6 +104,8 @@ Succession::Action Succession::choose_among_members(Now now) {
   const auto is_ready = [](const Candidate& one) { return one.data.can_be_elected && !one.data.is_loading; };
   const auto is_better = [&](const Candidate& one, const Candidate& other) {
     if (is_ready(one) != is_ready(other)) return is_ready(one);
+    const bool is_healthy = uses_.reports.is_healthy(one.member.node);
+    if (is_ready(one) && is_healthy != uses_.reports.is_healthy(other.member.node)) return is_healthy;
     const auto order = compare_candidates(rank(one), rank(other));
     return std::is_eq(order) ? one.member.node > other.member.node : std::is_gt(order);
   };

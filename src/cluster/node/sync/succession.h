@@ -12,6 +12,7 @@
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
 #include "sync/candidates.h"
+#include "sync/sickness_watch.h"
 
 namespace skein::member {
 
@@ -28,6 +29,7 @@ class Succession final : public Part {
     const DataOrigin& data_origin;
     const PeerReports& reports;
     const OwnSeal& seal;
+    const SicknessWatch& sickness_watch;
   };
   Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -36,6 +36,7 @@ std::string_view problem_name(InSyncSet::Problem problem) {
     case InSyncSet::Problem::kDown: return "down";
     case InSyncSet::Problem::kDisconnected: return "disconnected";
     case InSyncSet::Problem::kLagging: return "lagging";
+    case InSyncSet::Problem::kSlow: return "slow";
   }
   return "";
 }
@@ -74,6 +75,7 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   if (conditions_.is_unreachable(replica)) return "down";
   if (uses_.reports.peer(replica).is_unsupported) return "unsupported";
   if (replica == self().id && data_.has_diverged) return "diverged";
+  if (uses_.reports.sickness_of(replica) == insync::Sickness::kSlow) return "slow";
   if (!records.leads()) return "out-of-sync";
   return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
 }
@@ -106,6 +108,7 @@ SyncInfo SyncReport::info() const {
   const insync::Record* record = records.record();
   if (record == nullptr && !settings_.sync_replication) return {};
   SyncInfo info{.state = SyncInfo::State::kPending, .unready_nodes = find_unready_nodes().size()};
+  info.health = describe(uses_.reports.own().sickness).name;
   if (record == nullptr) return info;
   if (record->id.number > 0)
     info.state = info.unready_nodes > 0 ? SyncInfo::State::kPartial : SyncInfo::State::kOn;
@@ -179,6 +182,13 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
                     name(recovery->winner)),
         fmt::format("Make sure that it can reach the shard's other nodes and {}. {}", describe_majority(),
                     kSyncOverride));
+  } else if (!up.empty() && std::ranges::all_of(up, [&](const NodeId& id) {
+               return topology_.node(topology_.find(id)).flags.has(NodeFlag::kNoFailover);
+             })) {
+    add(fmt::format("{} has every acknowledged write, but {} forbids its promotion", name(up.front()),
+                    settings_.is_group() ? "replica-priority 0" : "cluster-replica-no-failover"),
+        fmt::format("Run CLUSTER FAILOVER FORCE on {}, which loses no write, or bring back another member",
+                    name(up.front())));
   } else if (!up.empty()) {
     add(fmt::format("{} has every acknowledged write, but has not been promoted yet", name(up.front())),
         fmt::format(
@@ -298,6 +308,14 @@ void SyncReport::check_lease_support(Findings& found) const {
        "Upgrade these nodes. The lease then starts by itself"});
 }
 
+// Returns the fix if this primary itself keeps its running replicas from connecting.
+std::optional<std::string> SyncReport::find_link_fault() const {
+  if (const insync::Sickness own = uses_.reports.own().sickness; stops_writes(own))
+    return fmt::format("This primary is sick: {}. See kSickNode", describe(own).cause);
+  if (!data_.has_refused_remote_hosts || !uses_.in_sync.awaits_replica()) return std::nullopt;
+  return "Protected mode refuses the replicas' connections. Set requirepass and masterauth on every node, or protected-mode no on a trusted network";
+}
+
 void SyncReport::check_replicas(Findings& found) const {
   const std::size_t in_sync = uses_.in_sync.count_replicas_in_sync();
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) {
@@ -306,8 +324,9 @@ void SyncReport::check_replicas(Findings& found) const {
          fmt::format(
              "Writes are refused with NOREPLICAS: min-sync-replicas is {}, but the number of replicas in sync is {}",
              settings_.min_sync_replicas, in_sync),
-         fmt::format("Start or add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {}",
-                     in_sync)});
+         find_link_fault().value_or(fmt::format(
+             "Start or add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {}",
+             in_sync))});
   }
   if (!uses_.records.is_synchronous() || uses_.succession.vacant_since()) return;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
@@ -327,6 +346,8 @@ void SyncReport::check_replicas(Findings& found) const {
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
              : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
     found.back().nodes = {node.id};
+    if (index != kSelf && !conditions_.is_unreachable(node.id))
+      found.back().cure = find_link_fault().value_or(found.back().cure);
   });
 }
 
@@ -378,12 +399,12 @@ void SyncReport::check_seal(Findings& found) const {
 }
 
 void SyncReport::check_dependents(Findings& found) const {
-  const auto dependents = data_.is_stopping ? uses_.records.find_dependents() : std::vector<NodeId>{};
+  const auto dependents = data_.is_stopping ? uses_.vote_release.find_dependents() : std::vector<NodeId>{};
   if (dependents.empty()) return;
   found.push_back(
       {"kSyncStillAcceptor", Severity::kNotice,
        fmt::format(
-           "This former primary delays its shutdown until 'shutdown-timeout', because these nodes still need its vote to change their in-sync set: {}",
+           "This node delays its shutdown until 'shutdown-timeout', because these nodes still need its vote to change their in-sync set: {}",
            names(dependents)),
        "Check that these nodes respond. SHUTDOWN NOW ends the wait, but their shards may then need this node back"});
 }

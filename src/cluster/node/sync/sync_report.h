@@ -8,6 +8,7 @@
 #include "state/node_quorum.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "state/vote_release.h"
 #include "succession.h"
 #include "sync/candidates.h"
 
@@ -26,6 +27,7 @@ class SyncReport final : public Part {
     const Candidates& candidates;
     const PeerReports& reports;
     const OwnSeal& seal;
+    const VoteRelease& vote_release;
   };
   SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -56,6 +58,7 @@ class SyncReport final : public Part {
   void check_quorum(Findings& found, MonoTime now) const;
   void check_read_lease(Findings& found) const;
   void check_lease_support(Findings& found) const;
+  [[nodiscard]] std::optional<std::string> find_link_fault() const;
   void check_replicas(Findings& found) const;
   void check_activation(Findings& found) const;
   void check_seal(Findings& found) const;

@@ -9,6 +9,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/node/shard_record/seal_machine.h>
 #include <skein/cluster/node/sync/commit.h>
+#include <skein/cluster/node/types/inputs.h>
 
 namespace skein {
 
@@ -35,6 +36,9 @@ class SyncControl {
   [[nodiscard]] ReadVerdict admit_command(MonoTime arrived, Now now);
   // Returns whether a replica with this non-empty token may sync from this node now.
   [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
+  // Returns whether a running replica of this synchronous primary has no replication link.
+  [[nodiscard]] bool awaits_replica() const;
+  void on_probed(const ProbedPort& result, Now now);
   // Returns whether `cluster-quorum nodes` is in effect, and no quorum of this node's acceptors has answered
   // within the node timeout. state() is then kFail.
   [[nodiscard]] bool is_cut_off() const;

@@ -16,6 +16,7 @@ struct AcceptorCandidate {
   bool is_primary = false;  // The node owns slots.
   bool is_current = false;  // The node is an acceptor now.
   std::string_view zone{};
+  bool is_stopping = false;
 };
 
 // Returns `count` of the candidates, sorted, which always include the first. The choice prefers reachable
@@ -26,7 +27,8 @@ struct AcceptorCandidate {
 
 // Returns the acceptors for `cluster-quorum nodes`. Forgotten nodes must not be passed. The list is as long
 // as the number of reachable candidates, or of current acceptors if that is larger, rounded down to an odd
-// number and at most kMaxAcceptors. Two nodes are both listed.
+// number and at most kMaxAcceptors. Two nodes are both listed. Stopping nodes do not count if three acceptors
+// remain that are spread no worse (rule H7).
 [[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
 
 }  // namespace skein::insync

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/shard_record/health_report.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/shard_record/seal.h>
 
@@ -100,6 +101,7 @@ struct Message {
   std::optional<VersionReport> version{};
   std::optional<LeaseMessage> lease{};  // Always set by a node that supports read leases.
 
+  std::optional<HealthReport> health{};  // Always set since 0.3.0.
   friend bool operator==(const Message&, const Message&) = default;
 };
 

@@ -24,6 +24,7 @@ using ShardId = std::uint64_t;
 using Term = std::uint64_t;
 using Incarnation = std::uint64_t;
 
+inline constexpr std::size_t kMinAcceptors = 3;  // With fewer, there is no automatic failover.
 inline constexpr std::size_t kMaxAcceptors = 9;
 inline constexpr std::size_t kMaxMembers = 64;
 

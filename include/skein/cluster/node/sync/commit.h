@@ -19,6 +19,7 @@ struct ReplicaAck {
   SyncToken token;
   // The last offset acknowledged on this link. It is unset until the replica has finished its sync.
   std::optional<ReplOffset> offset;
+  MonoTime heard = MonoTime::max();  // When the replica last sent an acknowledgement.
 };
 
 struct CommitState {
@@ -87,6 +88,7 @@ struct SyncInfo {
   std::vector<Node> nodes;
   std::string_view seal_state = "shutdown";  // When this node writes its seal, or what is wrong with it.
   std::string_view read_lease = "not-needed";
+  std::string_view health = "ok";
 };
 
 [[nodiscard]] std::string_view name_of(SyncInfo::State state);

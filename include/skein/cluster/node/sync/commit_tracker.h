@@ -35,6 +35,10 @@ class CommitTracker {
   // Returns whether the replica has left a write unacknowledged for longer than `limit`. A shorter limit
   // applies if the replica's link has closed.
   [[nodiscard]] bool is_overdue(Incarnation replica, nanoseconds limit) const;
+  // Returns whether the replica's link has closed or is silent, or it is overdue by `limit`.
+  [[nodiscard]] bool is_unheard(Incarnation replica, nanoseconds limit) const;
+  // Returns whether the replica has been much slower than another for some time (rule H4).
+  [[nodiscard]] bool is_slow(Incarnation replica) const;
   // Returns whether the replica currently acknowledges writes within `limit`.
   [[nodiscard]] bool keeps_up(Incarnation replica, nanoseconds limit) const;
   // Returns whether the replica has all committed writes, and all the data that this node had when it became
@@ -51,8 +55,14 @@ class CommitTracker {
     std::optional<ReplOffset> acknowledged{};
     bool is_awaited = false;
     bool is_connected = false;
+    MonoTime heard{};
+    std::optional<nanoseconds> others_lag{};  // How long the first awaited replica took to reach `goal`.
+    nanoseconds delays{0};                    // The recent waits for this replica alone.
+    MonoTime delayed_at{};
+    bool is_slow = false;
   };
 
+  void note_delay(Replica& replica) const;
   Replica& find_or_add(Incarnation incarnation, MonoTime now);
   [[nodiscard]] const Replica* find(Incarnation incarnation) const;
 

@@ -164,6 +164,16 @@ struct MessageHeard {
   bool to_shard = false;
 };
 
+// Opens a TCP connection to a node's client port, closes it, and reports the result within `limit`. It
+// cancels an earlier probe of the same node.
+struct ProbePort {
+  NodeId node;
+  std::uint64_t request = 0;
+  std::string ip;
+  std::uint16_t port = 0;
+  milliseconds limit{0};
+};
+
 enum class ClusterState : std::uint8_t { kOk, kFail };
 
 // Whether the cluster serves has changed, as cluster_state shows.
@@ -182,7 +192,7 @@ struct LogEvent {
 using Effect =
     std::variant<OpenLink, ResolveName, CloseLink, TrustLink, SendPacket, SaveTopology, SlotsLost,
                  ReplicateFrom, StopReplicating, ClosePrimaryLink, EmptyDataset, PauseWriters, ResumeWriters,
-                 HandoverEnded, AskToTakeOver, WakeAt, MessageHeard, StateChanged, LogEvent>;
+                 HandoverEnded, AskToTakeOver, WakeAt, MessageHeard, StateChanged, LogEvent, ProbePort>;
 using Effects = std::vector<Effect>;
 
 }  // namespace skein

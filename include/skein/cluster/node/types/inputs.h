@@ -46,6 +46,13 @@ struct ResolvedName {
   friend bool operator==(const ResolvedName&, const ResolvedName&) = default;
 };
 
+// The result of a ProbePort effect.
+struct ProbedPort {
+  NodeId node;
+  std::uint64_t request = 0;
+  bool is_open = false;
+};
+
 // The status of this node's dataset and replication, as reported by the server.
 struct DataStatus {
   // The offset that a replica reports if it has data without a known replication offset, or is still loading.
@@ -88,6 +95,12 @@ struct DataStatus {
   bool is_failing_over = false;  // The FAILOVER command is in progress.
   // The data is, or is being, loaded from a file that an operator has put in place.
   bool is_placed_file = false;
+  // These make a synchronous node report itself as sick.
+  bool save_fails = false;                // The last save of nodes.conf has failed.
+  bool accept_fails = false;              // accept() on the client port has just failed.
+  bool is_busy = false;                   // Clients get BUSY errors.
+  milliseconds script_time{0};            // For how long the current script has run.
+  bool has_refused_remote_hosts = false;  // Protected mode is active, and has refused a connection.
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

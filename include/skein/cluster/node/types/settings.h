@@ -49,6 +49,7 @@ struct NodeSettings {
   ClusterQuorum quorum = ClusterQuorum::kPrimaries;
   std::size_t min_sync_replicas = 0;
   milliseconds sync_recovery_timeout{0};
+  milliseconds sync_script_timeout{0};
   int migration_barrier = 1;         // replicas a primary keeps before one may migrate away
   int replica_validity_factor = 10;  // of the node timeout; 0: data of any age may be promoted
   seconds replica_ping_period{10};   // repl-ping-replica-period

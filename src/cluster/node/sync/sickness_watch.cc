@@ -1,0 +1,135 @@
+#include "sync/sickness_watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "doctor/doctor_parts.h"
+
+namespace skein::member {
+
+namespace {
+
+constexpr std::uint64_t kTicksPerDiskCheck = 100;
+constexpr milliseconds kHungSave{10'000};
+constexpr milliseconds kMinSickTime{1000};
+// If no member has taken over this long after it could have, the primary goes on without them.
+constexpr milliseconds kTimeToTakeOver{5000};
+
+}  // namespace
+
+milliseconds SicknessWatch::patience() const { return std::max(settings_.node_timeout, kMinSickTime); }
+
+void SicknessWatch::on_tick(Now now) {
+  const bool applies = uses_.records.is_synchronous() || uses_.quorum.record() != nullptr;
+  if (applies) watch_disk();
+  report(applies ? find_own_sickness() : insync::Sickness::kNone, now);
+  watch_primary(now);
+}
+
+// A node may otherwise write nothing until its vote is needed, so it saves nodes.conf regularly.
+void SicknessWatch::watch_disk() {
+  if (shared_.ticks % kTicksPerDiskCheck == 0) save_lazily();
+  const bool is_same_save = std::exchange(next_save_, outbox_.next_save()) == outbox_.next_save();
+  saving_for_ = is_same_save && !outbox_.is_all_saved() ? saving_for_ + kClusterTick : milliseconds{0};
+}
+
+insync::Sickness SicknessWatch::find_own_sickness() const {
+  using enum insync::Sickness;
+  if (settings_.sync_script_timeout.count() > 0 && data_.script_time > settings_.sync_script_timeout)
+    return kScript;
+  if (data_.accept_fails) return kNoDescriptors;
+  if (data_.disk_fails) return kDiskError;
+  if (uses_.port_check.is_blocked()) return kClientPort;
+  if (outbox_.has_barrier() &&
+      (data_.save_fails || saving_for_ > std::max(settings_.node_timeout / 2, kMinSickTime)))
+    return kBlockedBySave;
+  if (data_.save_fails || saving_for_ > kHungSave) return kCannotSave;
+  if (data_.is_busy) return kBusy;
+  if (self().primary.is_none()) return kNone;
+  const auto& primary = uses_.reports.peer(topology_.node(self().primary).id).health;
+  return primary && primary->finds_slow ? kSlow : kNone;
+}
+
+void SicknessWatch::report(insync::Sickness sickness, Now now) {
+  own_sick_for_ = stops_writes(sickness) ? own_sick_for_ + kClusterTick : milliseconds{0};
+  if (std::exchange(uses_.reports.own().sickness, sickness) == sickness) return;
+  log(EventLevel::kNotice,
+      sickness == insync::Sickness::kNone
+          ? "This node reports itself as healthy again"
+          : fmt::format("This node reports itself as sick, because {}", describe(sickness).cause));
+  // Proposals tells all nodes, but not during a save. Heartbeats to replicas do not wait for that.
+  for (const NodeIndex replica : topology_.replicas_of(kSelf)) uses_.proposals.ping(replica, now);
+}
+
+bool SicknessWatch::could_replace_primary() const {
+  const ShardRecords& records = uses_.records;
+  if (!records.is_member() || records.leads() || settings_.replica_no_failover) return false;
+  const insync::Record& record = *records.record();
+  const insync::Sickness sickness = uses_.reports.sickness_of(record.primary().node);
+  // A cause that this node shares would stop it too.
+  if (!stops_writes(sickness) || uses_.reports.own().sickness > insync::Sickness::kSlow) return false;
+  // So would a lack of replicas.
+  const auto copies = std::ranges::count_if(record.members, [&](const insync::Member& member) {
+    return !conditions_.is_unreachable(member.node) &&
+           !stops_replication(uses_.reports.sickness_of(member.node));
+  });
+  return static_cast<std::size_t>(copies) > settings_.min_sync_replicas;
+}
+
+void SicknessWatch::watch_primary(Now now) {
+  if (!could_replace_primary() ||
+      std::exchange(watched_term_, uses_.records.record()->term) != uses_.records.record()->term) {
+    primary_sick_for_ = {};
+    disk_proof_.reset();
+    return;
+  }
+  // The answers show at once if the primary recovers.
+  uses_.proposals.ping_shard(now);
+  primary_sick_for_ += kClusterTick;
+  if (primary_sick_for_ < patience() || disk_proof_) return;
+  save_lazily();
+  disk_proof_ = outbox_.next_save();
+  const NodeId& primary = uses_.records.record()->primary().node;
+  uses_.decisions.decide(EventLevel::kWarning, "kSickPrimary",
+                         fmt::format("The primary {} should be replaced, because {}", primary.view(),
+                                     describe(uses_.reports.sickness_of(primary)).cause),
+                         now);
+}
+
+bool SicknessWatch::should_replace_primary() const {
+  return disk_proof_ && outbox_.is_saved(*disk_proof_) && could_replace_primary() &&
+         watched_term_ == uses_.records.record()->term;
+}
+
+bool SicknessWatch::may_be_replaced_by(const NodeId& member) const {
+  const bool is_sick = uses_.port_check.is_blocked() || stops_writes(uses_.reports.own().sickness);
+  if (!uses_.port_check.is_undecided() && (!is_sick || own_sick_for_ > patience() + kTimeToTakeOver))
+    return false;
+  return uses_.reports.peer(member).health && uses_.reports.is_healthy(member) &&
+         !conditions_.is_unreachable(member) &&
+         !topology_.node(topology_.find(member)).flags.has(NodeFlag::kNoFailover);
+}
+
+// A node that cannot save falls silent and is marked FAIL, so its last report counts while it accepts
+// connections.
+std::vector<Diagnosis> SicknessWatch::findings() const {
+  std::vector<Diagnosis> found;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const insync::Sickness sickness = uses_.reports.sickness_of(node.id);
+    if (sickness == insync::Sickness::kNone || (index != kSelf && !links(index).can_send()) ||
+        found.size() == doctor::kNamed)
+      return;
+    const insync::SicknessText text = describe(sickness);
+    found.push_back(
+        {"kSickNode",
+         sickness == insync::Sickness::kSlow ? Severity::kNotice : Severity::kWarning,
+         fmt::format("{} {} is sick: {}", node.is_voter() ? "Primary" : "Node", name_node(node), text.cause),
+         std::string(text.fix),
+         {node.id}});
+  });
+  return found;
+}
+
+}  // namespace skein::member
