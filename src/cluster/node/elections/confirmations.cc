@@ -39,10 +39,14 @@ bool Confirmations::can_be_confirmed() {
 void Confirmations::ask_to_be_confirmed(Now now) {
   if (!lease_.wants_votes(now.mono) || uses_.mf_state.is_yielding() || uses_.guard_state.is_silent())
     return confirmation_.stop();
+  // A round lasts from when its requests can leave, or a slow disk would let every round expire first.
+  if (confirmation_.round() && !outbox_.is_saved(round_barrier_))
+    return confirmation_.begin_round(*confirmation_.round(), settings_.node_timeout, now.mono);
   const bool goes_on =
       confirmation_.round() && now.mono - confirmation_.round_begun() < vote_lifetime(settings_.node_timeout);
   if (!goes_on) {
     uses_.epochs.begin_confirmation(place_among_voters(), now.mono);
+    round_barrier_ = outbox_.last_barrier();
     confirmation_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
     uses_.decisions.decide(
         EventLevel::kNotice, "kAskToStay",

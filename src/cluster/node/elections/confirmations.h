@@ -40,6 +40,7 @@ class Confirmations final : public Part {
 
   const Uses uses_;
   Election confirmation_;
+  std::uint64_t round_barrier_ = 0;
 };
 
 }  // namespace skein::member
