@@ -32,6 +32,12 @@ target_link_libraries(ssl INTERFACE crypto)
 # The static libstdc++ also defines operator new, so the linker must find the archive with Skein's definition before it.
 list(PREPEND JEMALLOC_LIBRARY $<TARGET_FILE:$<IF:$<TARGET_EXISTS:skein_units>,skein_units,skein_base>>)
 
+# The replacements are linked as an object, because the compiler adds libgcc after all archives.
+add_library(older_glibc OBJECT ${CMAKE_CURRENT_LIST_DIR}/older_glibc.c)
+set_target_properties(older_glibc PROPERTIES UNITY_BUILD OFF)
+target_link_options(older_glibc INTERFACE LINKER:--wrap=_dl_find_object,--wrap=arc4random)
+cmake_language(DEFER CALL target_link_libraries skein-server PRIVATE older_glibc)
+
 # Debian has no static version of the remaining libraries.
 set(SKEIN_LIBRARY_SOURCES ${CMAKE_BINARY_DIR}/library-sources)
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/get-library-sources.sh ${SKEIN_LIBRARY_SOURCES}

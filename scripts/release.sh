@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds and checks the release files. It needs Debian 12, whose glibc is the oldest that the server will run with.
+# Builds and checks the release files. It needs Debian 12, because newer systems would link newer glibc symbols.
 #
 #   scripts/release.sh                    builds a hardened, portable server, and writes the files to build/dist
 #   scripts/release.sh BUILD DIRECTORY    packs an existing build that was configured with SKEIN_PORTABLE
@@ -9,7 +9,7 @@ set -euo pipefail
 export LC_ALL=C
 umask 022
 root=$(cd "$(dirname "$0")/.." && pwd)
-oldest_glibc=2.36
+oldest_glibc=2.34
 
 fail() { echo "$*" >&2; exit 1; }
 cached() { sed -n "s/^$1:[A-Z]*=//p" "$build/CMakeCache.txt"; }
