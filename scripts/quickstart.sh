@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Starts a cluster from a checkout or the release tarball: three primaries and their replicas on
-# 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses synchronous replication
+# 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses conf/production-cluster.conf
 # and replies as Redis 7.4 does, with JSON and Bloom filters enabled.
+# If this directory is read-only, the files are in skein-quickstart-<user ID> under $TMPDIR or /tmp.
 # Each node serves the dashboard and its metrics on its port + 20000.
 #
 #   scripts/quickstart.sh              builds the server if needed, and starts the nodes that are not running
@@ -12,14 +13,24 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$root/quickstart
+if [ ! -w "$root" ] && [ ! -w "$folder" ]; then
+  folder=$(realpath "${TMPDIR:-/tmp}")/skein-quickstart-$UID
+  if [ -L "$folder" ] || { [ -e "$folder" ] && [ ! -O "$folder" ]; }; then
+    echo "$folder is a link or belongs to another user. Set TMPDIR to a directory of your own." >&2
+    exit 1
+  fi
+  [ -d "$folder" ] || needs_private_folder=yes
+fi
 # These files record the settings with which the cluster was created. A cluster that an earlier
 # version of this script created may lack them, and then keeps the server's defaults.
-sync_marker=$folder/sync-replication
-quorum_file=$folder/cluster-quorum
+settings_file=$folder/production.conf
 version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
 secret_file=$folder/cluster-secret
 group_marker=$folder/group
+# Versions up to 0.2.0 wrote these two instead of production.conf.
+sync_marker=$folder/sync-replication
+quorum_file=$folder/cluster-quorum
 server=$root/build/release/bin/skein-server
 prebuilt_server=$root/bin/skein-server
 host=127.0.0.1
@@ -126,7 +137,9 @@ start_one() {
   local port=$1 options=()
   pid_of "$port" >/dev/null && return
   mkdir -p "$folder/$port"
-  [ ! -e "$sync_marker" ] || options=(--sync-replication yes)
+  # The nodes listen on loopback without a password, so their bus needs no secret either.
+  [ ! -e "$settings_file" ] || options=(--include "$settings_file" --cluster-bus-port-protected-mode no)
+  [ ! -e "$sync_marker" ] || options+=(--sync-replication yes)
   [ ! -s "$quorum_file" ] || options+=(--cluster-quorum "$(cat "$quorum_file")")
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
   [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
@@ -275,10 +288,9 @@ done
 if [ -e "$prebuilt_server" ] && [ ! -e "$root/CMakeLists.txt" ]; then server=$prebuilt_server; else build_server; fi
 
 if [ "$existing_nodes" = 0 ]; then
-  mkdir -p "$folder"
-  touch "$sync_marker"
+  [ -z "${needs_private_folder:-}" ] || mkdir -m 700 "$folder"
+  install -D -m 644 "$root/conf/production-$kind.conf" "$settings_file"
   [ "$kind" = cluster ] || touch "$group_marker"
-  echo nodes >"$quorum_file"
   echo 7.4 >"$version_file"
   echo json bloom >"$modules_file"
   [ -z "$shares_settings" ] || (umask 077 && od -An -N32 -vtx1 /dev/urandom | tr -d ' \n' >"$secret_file")
@@ -293,5 +305,6 @@ await "${kind}_is_ready" || {
   exit 1
 }
 "show_$kind"
+[ "$folder" = "$root/quickstart" ] || printf '\nThe data and logs are in %s, because %s is read-only.\n' "$folder" "$root"
 command -v redis-cli >/dev/null ||
   printf '\nredis-cli is not installed. Debian has it in the package redis-tools, and other Redis clients work too.\n'

@@ -13,6 +13,7 @@ RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-
     rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/usr/local/bin /usr/local/bin
 COPY packaging/container/docker-entrypoint.sh packaging/container/skein-healthcheck /usr/local/bin/
+COPY conf/production-cluster.conf conf/production-group.conf /usr/share/skein/
 COPY LICENSE packaging/THIRD-PARTY-LICENSES /usr/local/share/doc/skein/
 RUN ln -s skein-server /usr/local/bin/redis-server && ln -s skein-server /usr/local/bin/redis-sentinel && \
     install -d -o skein -g skein /data

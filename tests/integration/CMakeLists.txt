@@ -132,6 +132,7 @@ integration_test(hostile/stranger_test 120 SERIAL)
 
 integration_test(manual/guide_test 600)
 integration_test(manual/links_test 30 QUICK)
+integration_test(manual/production_test 180)
 
 integration_test(modules/bloom_test 60 AREA commands)
 integration_test(modules/foreign_aof_test 60 AREA commands)

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Runs the `sh` blocks of each guide page as one script in a separate network namespace.
 
-packaging/system_test.py covers install.md. start.md runs here without its build step, which scripts/test-deep.sh covers in a
-fresh Debian. This file also checks the reference's lists of commands and INFO fields against the server.
+packaging/system_test.py covers install.md, and production_test.py covers production.md. start.md runs here without its build step,
+which scripts/test-deep.sh covers in a fresh Debian.
+This file also checks the reference's lists of commands and INFO fields against the server.
 """
 
 import os
@@ -19,11 +20,12 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Server, reference_binary, server_binary  # noqa: E402
 from testbed.manual import DOCS, script_of  # noqa: E402
 from testbed.mounts import is_permitted  # noqa: E402
+from testbed.production import safety_settings  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 UNSHARE_FLAGS = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
-TESTED_SEPARATELY = {"start", "install"}
+TESTED_SEPARATELY = {"start", "install", "production"}
 
 
 def prepare_quickstart(folder):
@@ -33,6 +35,12 @@ def prepare_quickstart(folder):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).symlink_to(target)
     shutil.copy(DOCS.parent / "scripts/quickstart.sh", folder / "work/scripts")
+    shutil.copytree(DOCS.parent / "conf", folder / "work/conf")
+
+
+def production_checks(kind, port):
+    """Returns a script that fails unless the node has the production settings."""
+    return "".join(f"redis-cli -p {port} config get {name} | grep -x {value}\n" for name, value in safety_settings(kind).items())
 
 
 @unittest.skipUnless(is_permitted(*UNSHARE_FLAGS), "namespaces are not permitted here")
@@ -81,21 +89,49 @@ class Guide(unittest.TestCase):
             tail --pid $pid -f /dev/null
             scripts/quickstart.sh | grep 'Three nodes are up'
             redis-cli -p "$(redis-cli -p 7303 sentinel get-master-addr-by-name mymaster | tail -n 1)" -n 3 mset a 1 b 2 | grep -x OK
-        """)
+        """ + production_checks("group", 7300))
 
     def test_quickstart_waits_for_synchronous_replicas_and_keeps_its_settings(self):
         self.run_script("""
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
+            echo appendonly no >>conf/production-cluster.conf
             pid=$(cat quickstart/7003/server.pid)
             kill -9 $pid
             tail --pid $pid -f /dev/null
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
-            redis-cli -p 7003 config get sync-replication | grep -x yes
             redis-cli -p 7003 info cluster | grep ^sync_quorum:nodes
             redis-cli -p 7003 config get builtin-modules | grep -x 'json bloom'
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
+        """ + production_checks("cluster", 7003))
+
+    def test_quickstart_in_a_read_only_directory(self):
+        self.run_script("""
+            mv build/release/bin bin
+            mount --bind -o ro . .
+            cd "$PWD"
+            export TMPDIR=${PWD%/*}
+            data=$TMPDIR/skein-quickstart-$UID
+            ln -s bin "$data"
+            scripts/quickstart.sh stop 2>&1 | grep 'is a link'
+            rm "$data"
+            scripts/quickstart.sh group | grep "logs are in $data"
+            stat -c %a "$data" | grep -x 700
+            scripts/quickstart.sh | grep 'Three nodes are up'
+            for port in {7000..7002}; do redis-cli -p $port config set shutdown-timeout 0; done
+            scripts/quickstart.sh stop
+            test ! -e "$data"
+        """)
+
+    def test_quickstart_keeps_the_settings_of_0_2_0(self):
+        self.run_script("""
+            mkdir -p quickstart/{7000..7005}
+            touch quickstart/sync-replication
+            echo nodes >quickstart/cluster-quorum
+            scripts/quickstart.sh
+            redis-cli -p 7000 info cluster | grep ^sync_quorum:nodes
+            redis-cli -p 7000 config get appendonly | grep -x no
         """)
 
     def test_quickstart_in_the_tarball_needs_no_build_and_no_redis_cli(self):

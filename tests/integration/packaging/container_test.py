@@ -65,9 +65,11 @@ def build(stage, afterwards, built=None):
 
 
 def check_contents(image, kind):
-    """Fails unless the image has the license texts and, if the Dockerfile compiled it, a hardened server."""
+    """Fails unless the image has the license texts, the production files and, if the Dockerfile compiled it, a hardened server."""
     for source in (REPOSITORY / "LICENSE", REPOSITORY / "packaging/THIRD-PARTY-LICENSES"):
         assert (image / "usr/local/share/doc/skein" / source.name).read_bytes() == source.read_bytes(), source
+    for source in REPOSITORY.glob("conf/production-*.conf"):
+        assert (image / "usr/share/skein" / source.name).read_bytes() == source.read_bytes(), source
     if kind == "build":
         missing = missing_hardening(image / "usr/local/bin/skein-server")
         assert not missing, f"the image's server lacks: {missing}"

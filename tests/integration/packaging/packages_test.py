@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, server_binary  # noqa: E402
 from testbed.debian import make_packages, run  # noqa: E402
+from testbed.manual import script_of  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
@@ -32,6 +33,10 @@ class Packages(unittest.TestCase):
     def test_lintian_has_no_error_and_no_warning(self):
         self.assertEqual(["skein-as-redis", "skein-sentinel", "skein-server", "skein-tools"], [each.stem for each in self.packages])
         run("lintian", "--allow-root", "--fail-on", "error,warning", *self.packages)
+
+    def test_no_package_brings_in_a_mail_server_through_cron(self):
+        for package in self.packages:
+            self.assertNotRegex(run("dpkg-deb", "--field", package, "Depends", "Recommends"), "logrotate|cron")
 
     def test_the_version_increases_with_each_build(self):
         linked = time.strftime("%Y%m%d.%H%M%S", time.gmtime(os.stat(server_binary()).st_mtime))
@@ -70,6 +75,10 @@ class Packages(unittest.TestCase):
             file.write_text(re.sub(r"/var/(lib|log)/skein", str(self.folder), (self.root / "etc/skein" / file.name).read_text()))
             with Server(self.root / "usr/bin/skein-server", arguments=[file, *words]) as server:
                 self.assertEqual(b"PONG", server.ask("PING"))
+
+    def test_the_files_that_the_production_guide_includes_are_installed(self):
+        included = re.findall(r"^include /(.*)", script_of("production"), re.MULTILINE)
+        self.assertEqual([True, True], [(self.root / name).is_file() for name in included])
 
     def test_the_man_page_has_every_option(self):
         page = run("zcat", self.root / "usr/share/man/man1/skein-server.1.gz").replace("\\", "")

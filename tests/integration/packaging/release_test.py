@@ -63,7 +63,8 @@ class Files(unittest.TestCase):
             run("tar", "-xf", only(DIST, "*.tar.gz"), "-C", directory)
             tree = only(pathlib.Path(directory), "*")
             self.assertEqual([], missing_hardening(tree / "bin/skein-server"))
-            for name in ("LICENSE", "THIRD-PARTY-LICENSES", "conf/skein.conf", "bin/skein-sentinel", "bin/skein-check-aof"):
+            for name in ("LICENSE", "THIRD-PARTY-LICENSES", "conf/skein.conf", "conf/production-cluster.conf", "conf/production-group.conf",
+                         "bin/skein-sentinel", "bin/skein-check-aof"):
                 self.assertTrue((tree / name).exists(), name)
             self.assertRegex((tree / "LIBRARIES.txt").read_text(), r"\nOpenSSL +libssl-dev +3\.\S+ +Apache-2.0\n")
             targets = {page.parent / link for page in tree.rglob("*.md") for link in re.findall(r"\]\(([\w./-]+)[)#]", page.read_text())}
@@ -77,6 +78,20 @@ class Files(unittest.TestCase):
 
     def test_lintian_accepts_the_packages(self):
         run("lintian", "--allow-root", "--fail-on", "error,warning", *DIST.glob("*.deb"))
+
+
+class OldestGlibc(unittest.TestCase):
+    @unittest.skipUnless(shutil.which("micromamba"), "micromamba provides glibc 2.34")
+    def test_the_tarball_runs_with_glibc_2_34(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run("micromamba", "create", "-y", "-p", folder / "glibc", "-c", "conda-forge", "sysroot_linux-64=2.34")
+        libraries = folder / "glibc/x86_64-conda-linux-gnu/sysroot/lib64"
+        run("tar", "-xf", only(DIST, "*-x86_64.tar.gz"), "--strip-components=1", "-C", folder)
+        for program in (folder / "bin").iterdir():
+            (folder / program.name).write_text(f'#!/bin/sh\nexec {libraries}/ld-linux-x86-64.so.2 --library-path {libraries} {program} "$@"\n')
+            (folder / program.name).chmod(0o755)
+        run("unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-exc", "ip link set lo up" + USE_LIBRARIES,
+            env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": str(folder)}, timeout=120)
 
 
 class FreshSystem(unittest.TestCase):
@@ -147,4 +162,4 @@ class Arm64(FreshSystem):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, defaultTest=["Files", "Debian12", "Debian13"])
+    unittest.main(verbosity=2, defaultTest=["Files", "OldestGlibc", "Debian12", "Debian13"])

@@ -41,7 +41,7 @@ class UnderSystemd(unittest.TestCase):
         make_packages(cls.prepared.path / "skein/build/later", "+1")
         # Download the packages now, because the booted system has no network.
         cls.prepared.run("""apt-get -qq update; apt-get -qq -y --no-install-recommends install systemd-sysv
-                            apt-get -qq -y --download-only install /skein/build/packages/skein-{server,tools}.deb redis-server""")
+                            apt-get -qq -y --download-only install /skein/build/packages/skein-{server,tools}.deb logrotate redis-server""")
 
     def setUp(self):
         self.root = Root(copy_of=self.prepared.path)

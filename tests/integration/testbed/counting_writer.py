@@ -1,13 +1,14 @@
-"""A client that reaches a deployment through its Service, and a writer that remembers which of its writes were acknowledged."""
+"""A client that reaches a deployment through one address, and a writer that remembers which of its writes were acknowledged."""
 
 import collections
 import itertools
 import threading
 import time
 
-from testbed import Connection, parse_reply, wait_until
-from testbed.resp import Closed, texts
+from .resp import Closed, Connection, parse_reply, texts
+from .waiting import wait_until
 
+DISCOVERY_PORT = 26379
 KEYS = [f"counter:{number}" for number in range(64)]
 
 
@@ -18,16 +19,16 @@ class Refused(OSError):
 class Endpoint:
     """The settings that an application is given. A test changes `passwords` while clients run, and they try each one."""
 
-    def __init__(self, host, passwords, tls=None, group=None):
-        self.host, self.passwords, self.tls, self.group = host, passwords, tls, group
+    def __init__(self, host, passwords, tls=None, group=None, timeout=3):
+        self.host, self.passwords, self.tls, self.group, self.timeout = host, passwords, tls, group, timeout
 
     def connect(self, host=None, port=6379):
         """With TLS, it verifies that the certificate has the name of the host."""
-        connection = Connection(port, host or self.host, timeout=3)
+        connection = Connection(port, host or self.host, timeout=self.timeout)
         try:
             if self.tls:
                 connection.socket = self.tls.wrap_socket(connection.socket, server_hostname=host or self.host)
-            if port == 6379 and not any(connection.request("AUTH", each) == b"+OK\r\n" for each in self.passwords):
+            if port != DISCOVERY_PORT and not any(connection.request("AUTH", each) == b"+OK\r\n" for each in self.passwords):
                 raise Refused("WRONGPASS")
         except (OSError, Closed):
             connection.close()
@@ -37,7 +38,7 @@ class Endpoint:
     def first_host(self):
         if not self.group:
             return self.host
-        with self.connect(port=26379) as discovery:
+        with self.connect(port=DISCOVERY_PORT) as discovery:
             kind, address = parse_reply(discovery.request("SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.group))
         if kind != "*" or not address:
             raise Refused("NOPRIMARY")
@@ -52,15 +53,16 @@ class Client:
         """Follows MOVED, and raises OSError for any other failure. It never repeats a command that may have been executed."""
         try:
             for _ in range(5):
-                host = self._owners.get(key)
-                if host not in self._connections:
-                    self._connections[host] = self._endpoint.connect(host or self._endpoint.first_host())
-                kind, payload = parse_reply(self._connections[host].request(command, key, *arguments))
+                owner = self._owners.get(key)
+                if owner not in self._connections:
+                    self._connections[owner] = self._endpoint.connect(*(owner or [self._endpoint.first_host()]))
+                kind, payload = parse_reply(self._connections[owner].request(command, key, *arguments))
                 if kind != "-":
                     return payload
                 if not payload.startswith(b"MOVED"):
                     break
-                self._owners[key] = payload.decode().split()[2].rpartition(":")[0]
+                host, _, port = payload.decode().split()[2].rpartition(":")
+                self._owners[key] = host, int(port)
             raise Refused(payload.decode().split()[0])
         except (OSError, Closed) as error:
             self.close()
@@ -84,16 +86,16 @@ def missing_writes(endpoint, numbers):
 class CountingWriter(threading.Thread):
     """Appends 0, 1, 2 and so on to the keys in turn, so that no later write can hide a lost one."""
 
-    def __init__(self, endpoint):
+    def __init__(self, endpoint, interval=0.03):
         super().__init__(daemon=True)
-        self._client, self._stopping = Client(endpoint), threading.Event()
+        self._client, self._interval, self._stopping = Client(endpoint), interval, threading.Event()
         self.acknowledged, self.errors = [], collections.Counter()
-        self.longest_outage = 0  # The seconds from a key's failed write to its next successful one. It is only reported.
+        self.longest_outage = 0  # The seconds from a key's failed write to its next successful one.
 
     def run(self):
         failing_since = {}
         for number, key in enumerate(itertools.cycle(KEYS)):
-            if self._stopping.wait(0.03):
+            if self._stopping.wait(self._interval):
                 break
             begun = time.monotonic()
             try:
