@@ -9,6 +9,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
+      # Service discovery drops a deleted pod, so SkeinDown does not fire for it.
+      - alert: SkeinNoNodeUp
+        expr: absent(up{job="skein"} == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No Skein node is up, or Prometheus finds none to scrape."
       # Every node reports these two, and none does during a routine failover. A replica group counts as one shard.
       - alert: SkeinShardDown
         expr: max without (instance) (redis_cluster_shards_down) > 0

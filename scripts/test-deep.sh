@@ -295,6 +295,8 @@ deep_kubernetes() {
   local tools=$root/build/kubernetes tests=tests/integration/kubernetes
   build release skein-server
   build_release d17807b4
+  build_release 55edf33c
+  export SKEIN_RELEASED=$root/build/releases/55edf33c/skein-server
   export PATH=$tools/bin:$PATH SKEIN_SERVER=$root/build/release/bin/skein-server SKEIN_PREVIOUS=$root/build/releases/d17807b4/skein-server
   if ! hash etcd kube-apiserver kube-scheduler kube-controller-manager kubectl helm; then
     command -v micromamba >/dev/null || { echo "Put those programs or micromamba on the PATH."; return 1; }

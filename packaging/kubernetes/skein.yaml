@@ -109,6 +109,7 @@ spec:
             --cluster-enabled, "yes",
             --cluster-failback, "yes",
             --cluster-host-name, "$(NODE_NAME)",
+            --cluster-node-timeout, "5000",
             --cluster-replica-exchange, "yes",
             --cluster-replicas, "1",
             --cluster-seeds, "skein.$(POD_NAMESPACE).svc.cluster.local:6379",

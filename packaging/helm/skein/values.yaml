@@ -24,6 +24,9 @@ image:
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+global:
+  # The registry for an image.repository that names none.
+  imageRegistry: ""
 
 auth:
   # With false, clients need no password.
@@ -34,8 +37,13 @@ auth:
   additionalPassword: ""
   # A Secret with the key `password` and optionally `additional-password`, in place of the two values above.
   existingSecret: ""
+  # The key of existingSecret that has the password.
+  existingSecretPasswordKey: password
   # A Secret with the keys `node-password`, `cluster-secret`, `metrics-user` and `metrics-password`, in place of the generated one.
   internalSecret: ""
+# `helm template` and Argo CD cannot read the Secrets that the chart has generated before, so it refuses to generate any for them.
+# Set this for a preview, or if you apply only one rendering. Applying a second one locks restarted pods out.
+allowRandomSecrets: false
 
 tls:
   # Encrypts client connections, replication, the cluster bus and the metrics port. Fixed.
@@ -46,12 +54,15 @@ tls:
   authClients: false
 
 # Directives, with their values as in a configuration file. A list repeats the directive, and null removes it.
+# A cluster or group also has the settings in files/production-*.conf. Directives with passwords are stored in a Secret.
 config:
   maxmemory: 1gb
   appendonly: "yes"
   redis-compat-version: "7.4"
 # A Secret whose keys are further configuration files named *.conf, for example with ACL users.
 configSecret: ""
+# More environment variables for the servers, as in a container's `env`. Except in passwords, `config` can refer to one as $(NAME).
+extraEnv: []
 
 # Fixed.
 persistence:
@@ -108,8 +119,20 @@ tolerations: []
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
+# For the pods of the resize and backup jobs, for example to keep a sidecar out of them.
+jobAnnotations: {}
+jobLabels: {}
+# For all objects and pods, except for volume claims.
+commonLabels: {}
+# The pods need no permissions, and mount no token. The resize job does not use an account that the chart creates, because it can run earlier.
+serviceAccount:
+  create: false
+  # The default is the StatefulSet's name with `create`, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
 # A primary may use four fifths of this time to hand over to a replica, and then saves.
 terminationGracePeriodSeconds: 300
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 999
@@ -123,8 +146,12 @@ securityContext:
   capabilities: {drop: [ALL]}
 
 clusterDomain: cluster.local
+# How long cluster DNS and your clients together cache an address. With TLS, a new pod stays unready for this long. 0 turns that off.
+dnsCacheSeconds: 30
 # The name of the StatefulSet, and the prefix of all other names. Do not change it, because that creates new, empty pods.
 fullnameOverride: ""
+# Replaces "skein" in the default name, <release>-skein. Do not change it either.
+nameOverride: ""
 
 # This value is only for scripts/generate-manifest.sh. It omits everything that needs Helm, or that Skein 0.1.0 could not roll back from.
 plainManifest: false

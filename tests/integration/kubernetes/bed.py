@@ -6,7 +6,8 @@
 DIRECTORY must not exist. It gets the kubeconfig and the volumes, and keeps the logs afterwards. Without a command, the bed creates three
 workers and runs until it is interrupted; use it with `DIRECTORY/enter kubectl get pods`.
 
-The image `skein` has the server under test, also with the chart's tag, and `skein:previous` has SKEIN_PREVIOUS if that is set.
+The image `skein` has the server under test, also with the chart's tag. `skein:previous` has SKEIN_PREVIOUS (0.1.0) and
+`skein:released` has SKEIN_RELEASED (0.2.0), if those are set.
 """
 
 import contextlib
@@ -51,8 +52,9 @@ def add_images(folder):
     images.add_image(folder, "skein", server_binary())
     for chart in REPOSITORY.glob("packaging/helm/*/Chart.yaml"):
         images.image_path(folder, f"skein:{yaml.safe_load(chart.read_text())['appVersion']}").symlink_to("skein:latest")
-    if previous := os.environ.get("SKEIN_PREVIOUS"):
-        images.add_image(folder, "skein:previous", previous)
+    for tag in ("previous", "released"):
+        if server := os.environ.get(f"SKEIN_{tag.upper()}"):
+            images.add_image(folder, f"skein:{tag}", server)
 
 
 def stop_command(process):

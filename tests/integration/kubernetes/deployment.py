@@ -12,14 +12,16 @@ import unittest
 
 from api import Api
 from control_plane import add_namespace, add_workers
+from testbed.charts import CHART
+from testbed.counting_writer import CountingWriter, Endpoint, missing_writes
 from testbed.debian import run
 from testbed.resp import Closed
-from testbed.servers import REPOSITORY
 from testbed.waiting import patience
-from writer import CountingWriter, Endpoint, missing_writes
 
-CHART = REPOSITORY / "packaging/helm/skein"
-TIMEOUT = f"--timeout={patience(300):.0f}s"
+# The longest time in seconds for which a key may refuse writes. The writer visits a key every 2 s, and waits 3 s for a deleted pod.
+HANDOVER_PAUSE = 10
+RESTART_PAUSE = 60  # If all pods of a shard stop, they must start again, and find each other through cached DNS.
+TIMEOUT = f"--timeout={patience(600):.0f}s"
 
 
 def eventually(check, timeout=300):
@@ -41,6 +43,7 @@ def is_ready(pod):
 
 class DeploymentTest(unittest.TestCase):
     WORKERS, ZONES = 3, 0
+    PAUSE = HANDOVER_PAUSE
 
     def setUp(self):
         self.assertIn("SKEIN_KUBERNETES_BED", list(os.environ), "run this test through bed.py")
@@ -67,8 +70,8 @@ class DeploymentTest(unittest.TestCase):
         (self.folder / "applied.yaml").write_text(manifest)
         self.kubectl("apply", "--filename", self.folder / "applied.yaml")
 
-    def install(self, *values, release="skein"):
-        self.helm("install", release, CHART, "--wait", TIMEOUT, *(f"--set={each}" for each in values))
+    def install(self, *values, release="skein", chart=CHART):
+        self.helm("install", release, chart, "--wait", TIMEOUT, *(f"--set={each}" for each in values))
 
     def upgrade(self, *values, options=("--wait", TIMEOUT)):
         self.helm("upgrade", "skein", CHART, "--reuse-values", *options, *(f"--set={each}" for each in values))
@@ -136,8 +139,8 @@ class DeploymentTest(unittest.TestCase):
             findings = json.loads(self.ask(pod, "CLUSTER", "DOCTOR", "JSON"))["findings"]
             self.assertFalse([each for each in findings if each["severity"] != "notice"], name)
 
-    def verify(self, step):
-        """Waits for the rollout. Checks that no container has crashed, that all keys accept writes, and that no write is lost."""
+    def verify(self, step, pause=None):
+        """Waits for the rollout. Checks that no container has crashed, that no key was unwritable for long, and that no write is lost."""
         eventually(self.assert_rolled_out)
         self.assertEqual([], [name for name, pod in self.pods().items() if pod["status"]["containerStatuses"][0]["restartCount"]], step)
         self.writer.wait_for_all_keys()
@@ -145,5 +148,6 @@ class DeploymentTest(unittest.TestCase):
         missing = missing_writes(self.endpoint, numbers)
         self.assertFalse(missing[:20], f"{step}: {len(missing)} of {len(numbers)} acknowledged writes are lost or duplicated")
         print(f"{time.strftime('%T')} {self.namespace}, {step}: 0 of {len(numbers)} writes lost, "
-              f"longest outage {self.writer.longest_outage:.0f} s, errors so far {dict(self.writer.errors)}", flush=True)
+              f"longest outage {self.writer.longest_outage:.1f} s, errors so far {dict(self.writer.errors)}", flush=True)
+        self.assertLess(self.writer.longest_outage, pause or self.PAUSE, step)
         self.writer.longest_outage = 0

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import ssl
 import sys
 import unittest
@@ -11,11 +12,12 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from deployment import TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
+from deployment import RESTART_PAUSE, TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
 from testbed import wait_until  # noqa: E402
+from testbed.charts import CHART, released_chart  # noqa: E402
+from testbed.counting_writer import Endpoint, Refused, missing_writes  # noqa: E402
 from testbed.debian import run  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
-from writer import Endpoint, Refused, missing_writes  # noqa: E402
 
 MANIFEST = "packaging/kubernetes/skein.yaml"
 
@@ -35,7 +37,7 @@ class Operations(DeploymentTest):
         """Undoes the current rollout while its third pod is being replaced. The controller may then stop a second pod."""
         wait_until(lambda: not (pod := self.api.find("pods", self.namespace, "skein-3")) or not is_ready(pod), 300, "the third pod to stop")
         self.kubectl("rollout", "undo", "statefulset/skein")
-        self.verify("undo during a rollout")
+        self.verify("undo during a rollout", RESTART_PAUSE)
 
     def drain_each_worker(self):
         for worker in self.workers:
@@ -199,6 +201,8 @@ class Group(Operations):
 
 
 class Single(Operations):
+    PAUSE = RESTART_PAUSE
+
     def test_upgrade_drains_and_reinstallation(self):
         self.deploy("mode=single")
         self.change_a_directive()
@@ -213,6 +217,47 @@ class Single(Operations):
         self.install("mode=single")
         self.endpoint.passwords = self.endpoint_of().passwords
         self.verify("reinstallation")
+
+
+class Values(Operations):
+    def test_a_group_with_its_own_account_user_and_secrets(self):
+        self.kubectl("create", "secret", "generic", "mine", "--from-literal=redis.password=secret", "--from-literal=a.conf=hz 17")
+        values = "mode=group", "auth.existingSecret=mine", "auth.existingSecretPasswordKey=redis.password"
+        self.helm("install", "other", CHART, "--namespace=absent", "--create-namespace", "--dry-run=server")
+        self.deploy(*values, "configSecret=mine", "serviceAccount.create=true", "commonLabels.team=a",
+                    "extraEnv[0].name=POLICY,extraEnv[0].value=volatile-ttl", "config.maxmemory-policy=$(POLICY)",
+                    "podSecurityContext.runAsUser=1000660000,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=1000660000",
+                    password="secret", group="mymaster")
+        self.assertEqual([{"17"}, {"volatile-ttl"}], [self.setting("hz"), self.setting("maxmemory-policy")])
+        notes = self.helm("get", "notes", "skein")
+        for text in notes, self.kubectl("logs", "skein-0"):
+            self.assertEqual(["redis.password"], re.findall(r"The key (\S+) of configSecret", text))
+        self.assertEqual("secret", run("sh", "-c", re.search(r"kubectl .* get secret .*", notes)[0]))
+        primaries = eventually(lambda: [Endpoint(host, [], group="mymaster").first_host() for host in re.findall(r"(\S+):26379", notes)])
+        self.assertEqual([self.endpoint.first_host()] * 4, primaries)
+
+
+class ReleasedChart(Operations):
+    def test_upgrade_from_0_2_0_and_rollback(self):
+        def lasting_state():
+            return ([self.api.find("secrets", self.namespace, f"skein-{name}")["data"] for name in ("auth", "internal")],
+                    {each["metadata"]["uid"] for kind in ("services", "statefulsets", "persistentvolumeclaims") for each in self.api.list(kind, self.namespace)},
+                    [self.setting(name) for name in ("min-sync-replicas", "appendfsync", "maxmemory")],
+                    {name: (self.ask(pod, "CLUSTER", "MYID"), self.ask(pod, "AUTH", "app", "hidden$1")) for name, pod in self.pods().items()})
+
+        self.assertIn("SKEIN_RELEASED", list(os.environ), "bed.py needs the server of release 0.2.0")
+        self.install("image.tag=released", "config.maxmemory=500mb", "config.user=app on >hidden$$1", chart=released_chart(self.folder))
+        self.start_writer(self.endpoint_of())
+        self.verify("install of 0.2.0")
+        before = lasting_state()
+        self.upgrade("image.tag=latest", "serviceAccount.create=true")
+        self.verify("upgrade")
+        self.assertEqual(before, lasting_state())
+        self.assertNotIn("hidden", json.dumps(self.pods()))
+        eventually(self.assert_no_warnings)
+        self.helm("rollback", "skein", "--wait", TIMEOUT)
+        self.verify("rollback to 0.2.0")
+        self.assertEqual(before, lasting_state())
 
 
 class PlainManifest(Operations):

@@ -34,6 +34,7 @@ VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|l
 # For each alert, the series that trigger it with their values, and a change that must not trigger it.
 ALERTS = {
     "SkeinDown": ({'up{job="skein"}': "0x90"}, "1x90"),
+    "SkeinNoNodeUp": ({'up{job="skein"}': "1 stale"}, "1x90"),
     "SkeinShardDown": ({"redis_cluster_shards_down{}": "1x90"}, "1 0x90"),
     "SkeinShardWithoutQuorum": ({"redis_cluster_shards_without_quorum{}": "1x90"}, "1 0x90"),
     "SkeinCriticalFinding": ({'skein_doctor_finding{name="kStateFail",severity="critical"}': "1x90"}, "1 stale"),

@@ -2,8 +2,10 @@
 """Renders the Helm chart, and checks the objects and the errors for bad values. Needs helm on PATH."""
 
 import base64
+import itertools
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,10 +15,11 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import server_binary  # noqa: E402
+from testbed import Server, server_binary  # noqa: E402
+from testbed.charts import CHART, released_chart  # noqa: E402
+from testbed.production import safety_settings  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
-CHART = REPOSITORY / "packaging/helm/skein"
 EVERYTHING = "tls.enabled=true,backup.enabled=true,backup.claimName=b,alerts.enabled=true,serviceMonitor.enabled=true,networkPolicy.enabled=true"
 
 
@@ -24,13 +27,13 @@ def run(*words, **options):
     return subprocess.run(words, capture_output=True, text=True, timeout=120, **options)
 
 
-def template(settings, values=""):
-    return run("helm", "template", "cart", CHART, "--namespace", "shop", "--set", settings, "--values", "-", input=values)
+def template(settings, values="", chart=CHART):
+    return run("helm", "template", "cart", chart, "--namespace", "shop", "--set=allowRandomSecrets=true", "--set", settings, "--values", "-", input=values)
 
 
-def render(settings="", values=""):
+def render(settings="", values="", chart=CHART):
     """Returns the objects by their kind and the suffix of their name, such as Service-client."""
-    done = template(settings, values)
+    done = template(settings, values, chart)
     assert done.returncode == 0, done.stderr
     return {each["kind"] + each["metadata"]["name"].removeprefix("cart-skein"): each for each in yaml.safe_load_all(done.stdout) if each}
 
@@ -41,6 +44,11 @@ def pod(objects, kind="StatefulSet"):
 
 def container(objects, kind="StatefulSet"):
     return pod(objects, kind)["spec"]["containers"][0]
+
+
+def directives(objects):
+    words = container(objects)["args"][2:]
+    return {name.removeprefix("--"): value for name, value in zip(words[::2], words[1::2], strict=True)}
 
 
 class Chart(unittest.TestCase):
@@ -67,10 +75,86 @@ class Chart(unittest.TestCase):
                             file.write(base64.b64decode(data))
                     line = "\n".join(container(objects)["args"][2:])
                     for variable in container(objects)["env"]:
-                        line = line.replace(f"$({variable['name']})", "" if variable["name"] == "ZONE" else "3")
+                        line = line.replace(f"$({variable['name']})", {"ZONE": "", "POD_IP": "127.0.0.1"}.get(variable["name"], "3"))
                     self.assertNotRegex(line, r"\$|redis-compat-version|240")
                     self.assertIn("--maxmemory\n2000000000\n--save 900 1\n--save 60 100\n", line)
                     self.assert_succeeds(server_binary(), "--check-config", *re.sub(r"/etc/skein/\w+", folder, line).split("\n"), cwd=folder)
+
+    def test_has_the_production_settings(self):
+        for mode in "cluster", "group":
+            self.assertLessEqual(safety_settings(mode).items(), directives(render(f"mode={mode}")).items())
+        self.assertNotIn("appendonly", directives(render("config.appendonly=null")))
+
+    def test_a_new_pod_waits_for_dns_caches_only_if_clients_are_given_names(self):
+        for settings, expected in {
+            "": (32, "no"), "dnsCacheSeconds=60": (62, "no"), "dnsCacheSeconds=0": (None, "yes"),
+            "mode=group": (32, None), "mode=single": (None, None), "config.cluster-quorum=primaries": (32, "yes"),
+            "config.cluster-preferred-endpoint-type=ip": (None, "yes"), "tls.enabled=false,tls.existingSecret=": (None, "yes"),
+        }.items():
+            objects = render(f"tls.enabled=true,tls.existingSecret=a,{settings}")
+            delay = container(objects)["readinessProbe"].get("initialDelaySeconds")
+            self.assertEqual(expected, (delay, directives(objects).get("cluster-failback")), settings)
+
+    def test_two_renderings_without_lookup_are_equal(self):
+        settings = f"{EVERYTHING},allowRandomSecrets=false,auth.existingSecret=a,auth.internalSecret=b,tls.existingSecret=c"
+        objects = render(settings)
+        self.assertEqual(objects, render(settings))
+        for job, hooks in ("Job-presync", "pre-upgrade,pre-rollback"), ("Job-resize", "post-upgrade,post-rollback"):
+            self.assertEqual(hooks, objects[job]["metadata"]["annotations"]["helm.sh/hook"])
+            self.assertEqual(job == "Job-presync", {"name": "PRESYNC", "value": "yes"} in container(objects, job)["env"])
+
+    def test_an_upgrade_from_0_2_0_keeps_names_and_selectors_and_may_reuse_its_values(self):
+        with tempfile.TemporaryDirectory() as folder:
+            old, reusing = released_chart(folder), shutil.copytree(CHART, f"{folder}/reusing")
+            shutil.copy(old / "values.yaml", reusing)
+            (old / "values.schema.json").unlink()  # It does not know allowRandomSecrets.
+            for mode in "cluster", "group", "single":
+                settings = f"mode={mode},{EVERYTHING},auth.password=a,auth.internalSecret=b,tls.existingSecret=c"
+                before, after = render(settings, chart=old), render(settings)
+                self.assertEqual(after, render(settings, chart=reusing))
+                for name, each in before.items():
+                    self.assertEqual(each["metadata"]["labels"].keys(), after[name]["metadata"]["labels"].keys())
+                    for field in {"selector", "serviceName", "volumeClaimTemplates"} & each.get("spec", {}).keys():
+                        self.assertEqual(each["spec"][field], after[name]["spec"][field])
+                for name in "min-sync-replicas", "appendfsync":
+                    self.assertEqual(directives(before).get(name), directives(after).get(name))
+
+    def test_passwords_in_config_appear_only_in_a_secret(self):
+        values = r"config: {user: ['a on >hidden$$1', 'b on >hidden2'], tls-key-file-pass: '#hidden\', tls-client-key-file-pass: 12345678}"
+        objects = render("auth.password=hidden,auth.internalSecret=b", values)
+        self.assertNotRegex(str(objects), "hidden|12345678")
+        self.assertNotIn("hidden", str(render("mode=group,config.group-discovery-pass=hidden")))
+        self.assertNotEqual(pod(objects), pod(render("auth.password=hidden,auth.internalSecret=b", values.replace("hidden2", "new"))))
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write(base64.b64decode(objects["Secret-config-passwords"]["data"]["passwords.conf"]))
+            with Server(include=file.name) as server:
+                for name, value in ("tls-key-file-pass", b"#hidden\\"), ("tls-client-key-file-pass", b"12345678"):
+                    self.assertEqual(value, server.ask("CONFIG", "GET", name)[1][1])
+                self.assertEqual([b"OK", b"OK"], [server.ask("AUTH", "a", "hidden$1"), server.ask("AUTH", "b", "hidden2")])
+
+    def test_labels_annotations_and_service_accounts(self):
+        objects = render(f"{EVERYTHING},commonLabels.team=a,alerts.labels.team=b,jobLabels.mesh=off,jobAnnotations.note=c,"
+                         "serviceAccount.create=true,serviceAccount.annotations.role=d")
+        self.assertEqual(["PrometheusRule"], [name for name, each in objects.items() if each["metadata"]["labels"]["team"] != "a"])
+        self.assertEqual({"role": "d"}, objects["ServiceAccount"]["metadata"]["annotations"])
+        pods = pod(objects), pod(objects, "Job-resize"), pod(objects["CronJob-backup"]["spec"], "jobTemplate")
+        self.assertEqual([("a", None, None, "cart-skein"), ("a", "off", "c", None), ("a", "off", "c", "cart-skein")],
+                         [(*map(each["metadata"]["labels"].get, ("team", "mesh")), each["metadata"]["annotations"].get("note"),
+                           each["spec"].get("serviceAccountName")) for each in pods])
+        objects = render("serviceAccount.name=mine")
+        self.assertNotIn("ServiceAccount", objects)
+        self.assertEqual("mine", pod(objects, "Job-resize")["spec"]["serviceAccountName"])
+
+    def test_name_override(self):
+        self.assertIn("StatefulSetcart-queue", render("nameOverride=queue"))
+
+    def test_the_global_registry_applies_only_to_a_repository_without_one(self):
+        for name, prefix in {"skein": "m.test/", "team/skein.x": "m.test/", "r.test/skein": "", "r:5000/skein": "", "localhost/skein": ""}.items():
+            self.assertEqual(f"{prefix}{name}:v", container(render(f"global.imageRegistry=m.test,image.repository={name},image.tag=v"))["image"])
+
+    def test_openshift_can_assign_the_user(self):
+        objects = render("", "podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}")
+        self.assertNotRegex(str(objects), r"runAsUser|runAsGroup|fsGroup\b")
 
     def test_a_new_password_restarts_the_pods_but_a_new_shard_does_not(self):
         first, larger, changed = (pod(render(f"auth.internalSecret=own,auth.password={rest}")) for rest in ("a", "a,cluster.shards=5", "b"))
@@ -93,8 +177,11 @@ class Chart(unittest.TestCase):
                 with open(f"{folder}/{name}", "w") as file:
                     file.write(f"#!/bin/sh\n{body}\n")
                 os.chmod(file.name, 0o755)
-            for applied, running, wanted in (6, 6, 6), (6, 6, 10), (10, 10, 6), (6, 10, 6), (6, 10, 8), (6, 10, 10):
-                variables = (f"NAME=skein DOMAIN=test NODE_PASSWORD=a STALL_SECONDS=1 APPLIED_REVISION=1 REVISION=2 RUNNING={running} "
+            sizes = (6, 6, 6), (6, 6, 10), (10, 10, 6), (6, 10, 6), (6, 10, 8), (6, 10, 10)
+            upgrades = itertools.product(["REVISION=2", "REVISION=2 PRESYNC=yes"], sizes)
+            repairs = [("REVISION=1 PRESYNC=yes", (6, running, 6)) for running in (0, 2, 6, 10)]
+            for job, (applied, running, wanted) in (*upgrades, *repairs):
+                variables = (f"NAME=skein DOMAIN=test NODE_PASSWORD=a STALL_SECONDS=1 APPLIED_REVISION=1 {job} RUNNING={running} "
                              f"APPLIED_PODS={applied} APPLIED_SHARDS={applied // 2} PODS={wanted} SHARDS={wanted // 2}")
                 done = run("env", f"PATH={folder}:/usr/bin", *variables.split(), "sh", CHART / "files/resize.sh")
                 self.assertEqual((int(wanted < running), ""), (done.returncode, done.stderr), variables)
@@ -123,6 +210,10 @@ class Chart(unittest.TestCase):
             "config.requirepass=a": "config.requirepass is not allowed", "config.cluster-shards=5": "config.cluster-shards is not allowed",
             "config.sync-replication=no": "cluster-quorum=primaries", "service.type=NodePort": "must be ClusterIP",
             "config.bind=127.0.0.1": "config.bind is not allowed", "config.replicaof=other 6379": "needs mode=single",
+            "auth.existingSecretPasswordKey=a": "needs auth.existingSecret", "extraEnv[0].name=POD_IP": "cannot set POD_IP",
+            "extraEnv[0].name=A,config.user=app on >$(A)": "would not be expanded", r"commonLabels.app\.kubernetes\.io/name=a": "selects the pods",
+            "allowRandomSecrets=false,auth.existingSecret=a": "Set auth.internalSecret;",
+            "allowRandomSecrets=false,auth.internalSecret=a,tls.enabled=true": "Set auth.existingSecret and tls.existingSecret;",
             "fullnameOverride=" + "x" * 46: "at most 45",
         }.items():
             with self.subTest(settings):

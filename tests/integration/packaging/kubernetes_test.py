@@ -178,11 +178,11 @@ class WithoutVolumes(Kubernetes):
 class ChartStartScript(Kubernetes):
     """Runs the script with which the Helm chart starts a server. The tests that need helm are in chart_checks.py."""
 
-    def start(self, password):
+    def start(self, password, more_files=()):
         secrets = {"auth/password": password, "auth/additional-password": "next\n", "internal/node-password": 'n"ew old',
                    "internal/cluster-secret": f"{'a' * 16} {'b' * 16}", "internal/metrics-user": "metrics", "internal/metrics-password": "scrape"}
         mounted = self.folder / "secret"
-        for name, value in secrets.items():
+        for name, value in (*secrets.items(), *more_files):
             (mounted / name).parent.mkdir(exist_ok=True)
             (mounted / name).write_text(value)
         shutil.copy(REPOSITORY / "packaging/helm/skein/files/start.sh", mounted)
@@ -202,6 +202,15 @@ class ChartStartScript(Kubernetes):
             self.assertEqual(b'n"ew', client.ask("CONFIG", "GET", "masterauth")[1][1])
             client.ask("AUTH", "metrics", "scrape")
             self.assertRegex(client.request("DBSIZE"), b"NOPERM")
+
+    def test_warns_of_an_unused_key_and_of_a_single_server_on_a_cluster_volume(self):
+        files = ("config/users.acl", ""), ("config/used.conf", ""), ("config/..data", ""), ("chart/mode", "single")
+        for starts in 1, 2:  # The first start leaves a nodes.conf.
+            log = self.start("secret", files)
+            wait_until(lambda: log.read_text().count("Ready to accept") == starts, 30, "the server to start")
+            self.assertEqual(["users.acl"] * starts, re.findall(r"The key (\S+) of configSecret", log.read_text()))
+            self.assertEqual(starts - 1, log.read_text().count("only one shard's keys"))
+            self.pods.pop(0).stop()
 
     def test_an_empty_password_is_an_error(self):
         log = self.start("\n")

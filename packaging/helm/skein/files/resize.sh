@@ -25,5 +25,8 @@ elif [ "$APPLIED_REVISION" != "$REVISION" ] && ! has_extra_pods; then
   skein-server --resize "skein-node@$(pods 0 "$APPLIED_PODS")" "$APPLIED_SHARDS" --stall-timeout 15 "$@" ||
     echo "Continuing, because this revision removes no pods"
   exit 0
+elif [ -n "${PRESYNC:-}" ] && [ "$APPLIED_REVISION" = "$REVISION" ] && ! has_extra_pods; then
+  echo "Nothing to do before this sync, which removes no pods and may bring missing ones back"
+  exit 0
 fi
 exec skein-server --resize "skein-node@$(pods 0 "$PODS")" "$SHARDS" --stall-timeout "$STALL_SECONDS" "$@"

@@ -12,7 +12,7 @@ hashes() { for each; do printf ' #%.64s' "$(printf %s "$each" | sha256sum)"; don
 quoted() { printf '"%s"' "$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | sed 's/ /\\x/g')"; }
 
 if [ -d auth ]; then
-  password=$(read_key auth/password)
+  password=$(read_key "auth/${PASSWORD_KEY:-password}")
   additional=$(cat auth/additional-password 2>/dev/null || true)
   add "user default on$(hashes "$password" ${additional:+"$additional"}) ~* &* +@all"
 fi
@@ -29,6 +29,13 @@ add "cluster-secret $(quoted "$cluster_secrets")"
 metrics_user=$(read_key internal/metrics-user)
 metrics_password=$(read_key internal/metrics-password)
 add "user $(quoted "$metrics_user") on$(hashes "$metrics_password") +info"
+
+[ ! -d config ] || find config -mindepth 1 -maxdepth 1 ! -name '..*' ! -name '[!.]*.conf' \
+  -printf 'WARNING: The key %f of configSecret is not read as configuration, because its name does not match *.conf\n' >&2
+if grep -qsx single chart/mode && [ -e /data/nodes.conf ]; then
+  echo "WARNING: mode is single, but this volume has a nodes.conf. If it comes from a cluster, this server has only one shard's keys." \
+    "Install the release with its former mode, or delete /data/nodes.conf to silence this warning" >&2
+fi
 
 export SKEIN_DEFAULTS
 cd /data

@@ -26,6 +26,23 @@ include: /etc/skein/config/*.conf
 {{- end }}
 {{- end }}
 
+{{/* The directives of this mode's production file, except for those that `group`, `auth` and `config` in values.yaml cover. */}}
+{{- define "skein.productionDirectives" }}
+{{- $file := printf "files/production-%s.conf" .Values.mode }}
+{{- $directives := regexReplaceAll "(?m)^([-a-z]+) (.*)$" (.Files.Get $file) "${1}: '${2}'" | fromYaml }}
+{{- $_ := required (print $file " has no directives. Copy the chart with cp -rL") $directives.appendonly }}
+{{- if .Values.plainManifest }}{{ $_ = unset $directives "cluster-quorum" }}{{ end }}
+{{- omit $directives "cluster-enabled" "group-name" "group-discovery-port" "protected-mode" "cluster-bus-port-protected-mode" "appendonly" | toYaml }}
+{{- end }}
+
+{{/* The seconds for which clients may still be sent to a new pod's old address. It is empty unless they are given DNS names. */}}
+{{- define "skein.staleNameSeconds" }}
+{{- $type := dig "cluster-preferred-endpoint-type" (ternary "hostname" "ip" .Values.tls.enabled) (.Values.config | default dict) }}
+{{- if and (ne .Values.mode "single") (eq (toString $type) "hostname") }}
+{{- ternary .Values.dnsCacheSeconds 30 (hasKey .Values "dnsCacheSeconds") | default "" }}
+{{- end }}
+{{- end }}
+
 {{/* The directives that `config` may override. */}}
 {{- define "skein.defaultDirectives" }}
 metrics-bind: "* -::*"
@@ -37,20 +54,43 @@ metrics-hosts: {{ include "skein.serviceNames" . }}
 {{- end }}
 {{- if ne .Values.mode "single" }}
 cluster-host-name: $(NODE_NAME)
+{{- if not .Values.plainManifest }}
+{{- /* Behind a sidecar proxy, a connection's source address is not that of the peer. */}}
+cluster-announce-ip: $(POD_IP)
+{{- end }}
 {{- if .Values.tls.enabled }}
 cluster-preferred-endpoint-type: hostname
 {{- end }}
+{{- $production := include "skein.productionDirectives" . | fromYaml }}
+{{- /* A failback would promote a new pod before clients can resolve it. If replicas vote, it only spreads the load. */}}
+{{- $quorum := dig "cluster-quorum" (get $production "cluster-quorum") (.Values.config | default dict) }}
+{{- if and (include "skein.staleNameSeconds" .) (eq (toString $quorum) "nodes") }}
+{{- $_ := set $production "cluster-failback" "no" }}
 {{- end }}
-{{- if eq .Values.mode "cluster" }}
-sync-replication: "yes"
-cluster-failback: "yes"
-cluster-replica-exchange: "yes"
-{{- if not .Values.plainManifest }}
-cluster-quorum: nodes
+{{ toYaml $production }}
 {{- end }}
-{{- else if eq .Values.mode "group" }}
-min-sync-replicas: 1
 {{- end }}
+
+{{- define "skein.passwordDirectives" -}}
+user group-discovery-pass tls-key-file-pass tls-client-key-file-pass
+{{- end }}
+
+{{/* The entries of `config` that can contain a password, as a configuration file. They go into a Secret instead of the arguments. */}}
+{{- define "skein.passwordLines" }}
+{{- range $name := include "skein.passwordDirectives" . | splitList " " }}
+{{- $values := dig $name nil ($.Values.config | default dict) }}
+{{- range $value := ternary $values (list $values) (kindIs "slice" $values) }}
+{{- if not (kindIs "invalid" $value) }}
+{{- /* Kubernetes reduces $$ to $ in arguments, where the chart of 0.2.0 put these passwords. */}}
+{{- $text := include "skein.directiveValue" $value | replace "$$" "$" }}
+{{ $name }} {{ ternary $text (quote $text) (regexMatch "[ \"']" $text) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "skein.directiveValue" }}
+{{- if kindIs "bool" . }}{{ ternary "yes" "no" . }}{{ else if kindIs "string" . }}{{ . }}{{ else }}{{ int64 . }}{{ end }}
 {{- end }}
 
 {{/* The server's options, as the items of a YAML flow sequence. */}}
@@ -63,17 +103,16 @@ min-sync-replicas: 1
 {{- end }}
 {{- range $name, $values := $config }}
 {{- range $value := ternary $values (list $values) (kindIs "slice" $values) }}
-{{- if kindIs "bool" $value }}
---{{ $name }}, {{ ternary "yes" "no" $value | quote }},
-{{- else if kindIs "invalid" $value }}
-{{- else if not (kindIs "string" $value) }}
---{{ $name }}, {{ int64 $value | quote }},
-{{- else if regexMatch "[ \"']" $value }}
+{{- if or (kindIs "invalid" $value) (has $name (include "skein.passwordDirectives" $ | splitList " ")) }}
+{{- else if regexMatch "[ \"']" (toString $value) }}
 {{- /* The server parses a single argument with spaces as a line of its configuration. */}}
 {{ printf "--%s %s" $name $value | quote }},
 {{- else }}
---{{ $name }}, {{ quote $value }},
+--{{ $name }}, {{ include "skein.directiveValue" $value | quote }},
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if include "skein.passwordLines" . }}
+--include, /etc/skein/passwords/passwords.conf,
 {{- end }}
 {{- end }}

@@ -1,5 +1,33 @@
+{{/* `helm upgrade --reuse-values` keeps the defaults of the old chart, so any value that 0.2.0 lacks may be missing. */}}
+
 {{- define "skein.name" -}}
-{{ .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-skein") (contains "skein" .Release.Name)) }}
+{{- $base := .Values.nameOverride | default "skein" -}}
+{{ .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $base) (contains $base .Release.Name)) }}
+{{- end }}
+
+{{/*
+It is empty if the chart is rendered without a connection to Kubernetes, as by `helm template` and Argo CD.
+Every namespace has that ConfigMap. If the namespace is still to be created, Kubernetes returns a list without items.
+*/}}
+{{- define "skein.canLookUp" }}
+{{- if or (lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt") (lookup "v1" "Secret" .Release.Namespace "") }}true{{ end }}
+{{- end }}
+
+{{- define "skein.serviceAccount" }}
+{{- with .Values.serviceAccount }}{{ .name | default (ternary (include "skein.name" $) "" (.create | default false)) }}{{ end }}
+{{- end }}
+
+{{/* Unless Helm also owns the deprecated field, a rollback leaves it behind, and new pods then need the deleted account. */}}
+{{- define "skein.accountFields" -}}
+serviceAccountName: {{ quote . }}
+serviceAccount: {{ quote . }}
+{{- end }}
+
+{{/* Takes a list of label maps, and merges them. The last one takes precedence. */}}
+{{- define "skein.labels" }}
+{{- $labels := dict }}
+{{- range . }}{{ range $key, $value := . }}{{ $_ := set $labels $key $value }}{{ end }}{{ end }}
+{{- toYaml $labels }}
 {{- end }}
 
 {{/* The DNS name of the headless Service. The plain manifest does not know its namespace. */}}
@@ -30,20 +58,20 @@ app.kubernetes.io/name: {{ include "skein.name" . }}
 {{ include "skein.selector" . }}-job
 {{- end }}
 
-{{/* The name, namespace and labels of an object. Takes the root context and the suffix of the name. */}}
+{{/* The name, namespace and labels of an object. Takes the root context, the suffix of the name and optionally more labels. */}}
 {{- define "skein.metadata" }}
 {{- $root := first . }}
-  name: {{ include "skein.name" $root }}{{ last . }}
+  name: {{ include "skein.name" $root }}{{ index . 1 }}
   {{- if not $root.Values.plainManifest }}
   namespace: {{ quote $root.Release.Namespace }}
   {{- end }}
-  labels:
-    {{ include "skein.selector" $root }}
-    {{- if not $root.Values.plainManifest }}
-    app.kubernetes.io/instance: {{ quote $root.Release.Name }}
-    app.kubernetes.io/version: {{ quote $root.Chart.AppVersion }}
-    app.kubernetes.io/managed-by: {{ $root.Release.Service }}
-    {{- end }}
+  {{- $own := include "skein.selector" $root | fromYaml }}
+  {{- if not $root.Values.plainManifest }}
+    {{- $_ := set $own "app.kubernetes.io/instance" $root.Release.Name }}
+    {{- $_ := set $own "app.kubernetes.io/version" $root.Chart.AppVersion }}
+    {{- $_ := set $own "app.kubernetes.io/managed-by" $root.Release.Service }}
+  {{- end }}
+  labels: {{- include "skein.labels" (concat (list $root.Values.commonLabels $own) (slice . 2)) | nindent 4 }}
 {{- end }}
 
 {{/* The fields that the pods of servers and jobs have in common. */}}
@@ -59,7 +87,12 @@ securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- end }}
 
 {{- define "skein.container" -}}
-image: {{ print .Values.image.repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $repository := .Values.image.repository }}
+{{- /* As in Docker, the first component is a registry if it has a dot or a port, or is localhost. */}}
+{{- if and (.Values.global).imageRegistry (not (regexMatch "^([^/]*[.:][^/]*|localhost)/" $repository)) }}
+  {{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) "/" $repository }}
+{{- end -}}
+image: {{ print $repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
@@ -74,13 +107,16 @@ tls-ca-cert-file: /etc/skein/tls/ca.crt
 tls-replication: "yes"
 {{- end }}
 
-{{/* The pod of a job. Takes `root`, the `name` of a script in files/, its `env` as YAML, and optionally a `claim` for /backups. */}}
+{{/* The pod of a job. Takes `root`, the `name` of a script in files/, its `env` as YAML, a service `account`, and optionally a `claim` for /backups. */}}
 {{- define "skein.jobPod" -}}
 {{- $root := .root -}}
 metadata:
-  labels:
-    {{ include "skein.jobSelector" $root }}
+  labels: {{- include "skein.labels" (list $root.Values.commonLabels $root.Values.jobLabels (include "skein.jobSelector" $root | fromYaml)) | nindent 4 }}
+  {{- with $root.Values.jobAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with .account }}{{ include "skein.accountFields" . | nindent 2 }}{{ end }}
   {{- include "skein.pod" $root | nindent 2 }}
   restartPolicy: Never
   # Both jobs can be interrupted at any point.

@@ -10,8 +10,12 @@
 {{ .Values.tls.existingSecret | default (print (include "skein.name" .) "-tls") }}
 {{- end }}
 
+{{- define "skein.passwordKey" -}}
+{{ .Values.auth.existingSecretPasswordKey | default "password" }}
+{{- end }}
+
 {{/*
-The data of the Secrets that a pod reads at startup, as JSON with the keys auth, internal and config.
+The data of the Secrets that a pod reads at startup, as JSON with the keys auth, internal, config and passwords.
 It is cached in the release object, because all templates must see the same random values.
 */}}
 {{- define "skein.credentials" }}
@@ -19,14 +23,15 @@ It is cached in the release object, because all templates must see the same rand
 {{- if not (hasKey .Release $cacheKey) }}
   {{- $all := dict }}
   {{- if .Values.auth.enabled }}
+    {{- $key := include "skein.passwordKey" . }}
     {{- $auth := (lookup "v1" "Secret" .Release.Namespace (include "skein.authSecret" .)).data | default dict }}
     {{- if not .Values.auth.existingSecret }}
       {{- $auth = dict "password" (coalesce (b64enc .Values.auth.password) $auth.password (randAlphaNum 32 | b64enc)) }}
       {{- $_ := set $auth "additional-password" (b64enc .Values.auth.additionalPassword) }}
-    {{- else if and $auth (not $auth.password) }}
-      {{- fail (printf "The Secret %s in auth.existingSecret needs the key `password`" .Values.auth.existingSecret) }}
+    {{- else if and $auth (not (get $auth $key)) }}
+      {{- fail (printf "The Secret %s in auth.existingSecret needs the key `%s`" .Values.auth.existingSecret $key) }}
     {{- end }}
-    {{- $_ := set $all "auth" (pick $auth "password" "additional-password") }}
+    {{- $_ := set $all "auth" (pick $auth $key "additional-password") }}
   {{- end }}
 
   {{- $internal := (lookup "v1" "Secret" .Release.Namespace (include "skein.internalSecret" .)).data }}
@@ -43,6 +48,9 @@ It is cached in the release object, because all templates must see the same rand
 
   {{- with .Values.configSecret }}
     {{- $_ := set $all "config" (lookup "v1" "Secret" $.Release.Namespace .).data }}
+  {{- end }}
+  {{- with include "skein.passwordLines" . }}
+    {{- $_ := set $all "passwords" (dict "passwords.conf" (b64enc .)) }}
   {{- end }}
   {{- $_ := set .Release $cacheKey $all }}
 {{- end }}

@@ -17,5 +17,5 @@ spec:
       backoffLimit: 6
       activeDeadlineSeconds: {{ int .Values.backup.timeoutSeconds }}
       template:
-        {{- include "skein.jobPod" (dict "root" . "name" "backup" "env" (include "skein.backupEnv" .) "claim" .Values.backup.claimName) | nindent 8 }}
+        {{- include "skein.jobPod" (dict "root" . "name" "backup" "env" (include "skein.backupEnv" .) "account" (include "skein.serviceAccount" .) "claim" .Values.backup.claimName) | nindent 8 }}
 {{- end }}

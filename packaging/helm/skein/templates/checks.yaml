@@ -27,6 +27,9 @@
   {{- if and .existingSecret (or .password .additionalPassword) }}
     {{- fail "auth.existingSecret cannot be combined with auth.password or auth.additionalPassword" }}
   {{- end }}
+  {{- if and (not .existingSecret) (ne (include "skein.passwordKey" $) "password") }}
+    {{- fail "auth.existingSecretPasswordKey needs auth.existingSecret" }}
+  {{- end }}
   {{- if and (not .enabled) (or .existingSecret .password .additionalPassword) }}
     {{- fail "A password is given, but auth.enabled is false" }}
   {{- end }}
@@ -37,14 +40,31 @@
 {{- if and .Values.backup.enabled (not .Values.backup.claimName) }}
   {{- fail "backup.enabled needs backup.claimName, the name of an existing PersistentVolumeClaim" }}
 {{- end }}
-{{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
-  {{- fail "podLabels cannot set app.kubernetes.io/name, which selects the pods" }}
+{{- range $value, $labels := pick .Values "podLabels" "jobLabels" "commonLabels" }}
+  {{- if hasKey ($labels | default dict) "app.kubernetes.io/name" }}
+    {{- fail (print $value " cannot set app.kubernetes.io/name, which selects the pods") }}
+  {{- end }}
+{{- end }}
+{{- range .Values.extraEnv }}
+  {{- if has .name (splitList " " "POD_NAME POD_NAMESPACE POD_IP NODE_NAME ZONE SHARDS PASSWORD_KEY SKEIN_PASSWORD SKEIN_PASSWORD_FILE") }}
+    {{- fail (printf "extraEnv cannot set %s, because the chart manages it" .name) }}
+  {{- else if contains (printf "$(%s)" .name) (include "skein.passwordLines" $) }}
+    {{- fail (printf "$(%s) would not be expanded in a password in config. Put that directive into configSecret" .name) }}
+  {{- end }}
 {{- end }}
 {{- $reserved := splitList " " "bind port tls-port cluster-port dir daemonize cluster-enabled group-name aclfile requirepass masteruser masterauth primaryuser primaryauth cluster-secret cluster-secret-file" }}
 {{- range concat $reserved (include "skein.requiredDirectives" . | fromYaml | keys) }}
   {{- if hasKey $config . }}
     {{- fail (printf "config.%s is not allowed, because the chart manages it. See mode, cluster, group, auth, tls and configSecret in values.yaml" .) }}
   {{- end }}
+{{- end }}
+
+{{- $missing := list }}
+{{- if and .Values.auth.enabled (not (or .Values.auth.existingSecret .Values.auth.password)) }}{{ $missing = append $missing "auth.existingSecret" }}{{ end }}
+{{- if not .Values.auth.internalSecret }}{{ $missing = append $missing "auth.internalSecret" }}{{ end }}
+{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}{{ $missing = append $missing "tls.existingSecret" }}{{ end }}
+{{- if and $missing (not (or .Values.plainManifest .Values.allowRandomSecrets (include "skein.canLookUp" .))) }}
+  {{- fail (printf "Without a connection to Kubernetes, as with helm template or Argo CD, each rendering would generate new Secrets and lock restarted pods out. Set %s; see docs/guide/kubernetes.md. For a preview, use --dry-run=server or set allowRandomSecrets=true" (join " and " $missing)) }}
 {{- end }}
 
 {{- range $suffix, $replacement := dict "auth" .Values.auth.existingSecret "internal" .Values.auth.internalSecret "tls" .Values.tls.existingSecret }}

@@ -3,8 +3,7 @@
 # Only the headless Service has the metrics port. Its name becomes the job label.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "skein.metadata" (list . "") }}
-    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "skein.metadata" (list . "" .Values.serviceMonitor.labels) }}
 spec:
   selector:
     matchLabels:
@@ -38,7 +37,6 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: {{- include "skein.metadata" (list . "") }}
-    {{- with .Values.alerts.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "skein.metadata" (list . "" .Values.alerts.labels) }}
 spec: {{- toYaml $rules | nindent 2 }}
 {{- end }}

@@ -14,6 +14,13 @@ kind: Secret
 metadata: {{- include "skein.metadata" (list . "-internal") }}
 data: {{- toYaml $credentials.internal | nindent 2 }}
 {{- end }}
+{{- with $credentials.passwords }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "skein.metadata" (list $ "-config-passwords") }}
+data: {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 ---
 apiVersion: v1

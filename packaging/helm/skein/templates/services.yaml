@@ -9,6 +9,9 @@ spec:
     {{ include "skein.selector" . }}
   ports:
     - {name: redis, port: 6379}
+    {{- if eq .Values.mode "group" }}
+    - {name: discovery, port: 26379}
+    {{- end }}
     - {name: metrics, port: 9121}
 ---
 # The address for clients, which leads only to ready pods.

@@ -4,6 +4,7 @@
 {{- $secrets := dict "internal" (include "skein.internalSecret" .) }}
 {{- if .Values.auth.enabled }}{{ $_ := set $secrets "auth" (include "skein.authSecret" .) }}{{ end }}
 {{- if .Values.tls.enabled }}{{ $_ := set $secrets "tls" (include "skein.tlsSecret" .) }}{{ end }}
+{{- if include "skein.passwordLines" . }}{{ $_ := set $secrets "passwords" (print $name "-config-passwords") }}{{ end }}
 {{- if .Values.configSecret }}{{ $_ := set $secrets "config" .Values.configSecret }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -23,9 +24,7 @@ spec:
       {{ include "skein.selector" . }}
   template:
     metadata:
-      labels:
-        {{ include "skein.selector" . }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      labels: {{- include "skein.labels" (list .Values.commonLabels .Values.podLabels (include "skein.selector" . | fromYaml)) | nindent 8 }}
       {{- if not $plain }}
       annotations:
         checksum/credentials: {{ include "skein.credentials" . | sha256sum | quote }}
@@ -35,6 +34,7 @@ spec:
       # A primary has up to --shutdown-timeout to hand over to a replica, and then saves.
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- include "skein.pod" . | nindent 6 }}
+      {{- with include "skein.serviceAccount" . }}{{ include "skein.accountFields" . | nindent 6 }}{{ end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -71,11 +71,14 @@ spec:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             {{- if not $plain }}
+            - {name: PASSWORD_KEY, value: {{ include "skein.passwordKey" . | quote }}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             {{- if eq .Values.mode "cluster" }}
             - {name: SHARDS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: shards}}}
             {{- end }}
             {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: redis, containerPort: 6379}
             {{- if ne .Values.mode "single" }}
@@ -87,6 +90,10 @@ spec:
             - {name: metrics, containerPort: 9121}
           readinessProbe:
             httpGet: {path: /readyz, port: metrics, scheme: {{ $scheme }}}
+            {{- with include "skein.staleNameSeconds" . }}
+            # A rollout or drain must not make this pod a primary while DNS caches have its old address.
+            initialDelaySeconds: {{ add . 2 }}
+            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 2
           # This probe passes during loading and long scripts, so no startup probe is needed.
