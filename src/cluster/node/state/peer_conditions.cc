@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "state/member_part.h"
-
 namespace skein::member {
 
 bool PeerConditions::was_heard(NodeIndex node) const {

@@ -15,13 +15,9 @@
 // T is the node timeout. The two flags alone are Node::is_flagged(), which code without links uses.
 #pragma once
 
-#include <skein/base/ids.h>
-#include <skein/base/time.h>
-#include <skein/cluster/topology/topology.h>
+#include "knowledge.h"
 
 namespace skein::member {
-
-struct Knowledge;
 
 class PeerConditions {
  public:
