@@ -818,8 +818,8 @@ plant(cluster/node/sync/sickness_watch.cc
   [[// A cause that this node shares]]
   [[if (sim::has_sick_bug("ignore_shared_cause")) return stops_writes(sickness);  //]])
 plant(cluster/node/sync/sickness_watch.cc
-  [[outbox_.is_saved(*disk_proof_) && could_replace_primary()]]
-  [[(sim::has_sick_bug("no_disk_proof") || (outbox_.is_saved(*disk_proof_) && could_replace_primary()))]])
+  [[outbox_.is_saved(*disk_proof_)]]
+  [[(sim::has_sick_bug("no_disk_proof") || outbox_.is_saved(*disk_proof_))]])
 plant(cluster/node/sync/sickness_watch.cc
   [[return static_cast<std::size_t>(copies)]]
   [[return sim::has_sick_bug("ignore_minimum") || static_cast<std::size_t>(copies)]])

@@ -372,7 +372,7 @@ TEST(PlantedSickBug, EachIsCaught) {
       {"no_script_timeout", "primary_runs_a_script", "not replaced"},
       {"no_patience", "fault_is_brief", "needless"},
       {"ignore_shared_cause", "all_snapshots_fail", "needless"},
-      {"no_disk_proof", "both_disks_are_full", "needless"},
+      {"no_disk_proof", "both_disks_fail", "needless"},
       {"ignore_minimum", "successor_would_lack_replicas", "needless"},
       {"no_disk_check", "idle_voter_has_a_full_disk", "not reported"},
       {"remove_successor", "primary_port_is_blocked", "not replaced"},

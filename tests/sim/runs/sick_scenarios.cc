@@ -55,15 +55,13 @@ void all_snapshots_fail(SyncStage& stage) {
   require(stage, !stage.sim.run_until([&] { return !keeps_primary(stage); }, 12s), "a needless failover");
 }
 
-// The replica has had nothing to write since its disk filled up.
-void both_disks_are_full(SyncStage& stage) {
-  stage.sim.run_for(1s);
-  stage.sim.run_until([&] { return stage.replica.is_saving(); }, 11s, 100us);
-  stage.sim.run_for(1s);
-  stage.replica.fill_disk(true);
-  make_sick(stage.sim, stage.primary, kUnwritableDisk, 6s);
-  stage.sim.run_for(7s);
-  require(stage, stage.write(stage.primary, 1s), "a needless failover");
+// The replica has had nothing to write since its disk stopped answering.
+void both_disks_fail(SyncStage& stage) {
+  stage.sim.run_for(2s);
+  make_sick(stage.sim, stage.replica, kHungDisk, 6s);
+  make_sick(stage.sim, stage.primary, kFailingSnapshots, 5s);
+  stage.sim.run_for(8s);
+  require(stage, keeps_primary(stage), "a needless failover");
 }
 
 void successor_would_lack_replicas(SyncStage& stage) {
@@ -195,7 +193,7 @@ std::span<const SyncScenario> sick_scenarios() {
       {"primary_runs_a_script", one_shard(0), primary_is_sick<kEndlessScript>},
       {"fault_is_brief", one_shard(1), fault_is_brief},
       {"all_snapshots_fail", one_shard(0), all_snapshots_fail},
-      {"both_disks_are_full", kSixNodes, both_disks_are_full},
+      {"both_disks_fail", kSixNodes, both_disks_fail},
       {"successor_would_lack_replicas", kNeedsReplica, successor_would_lack_replicas},
       {"one_path_is_blocked", kSixNodes, one_path_is_blocked},
       {"blocked_node_would_fail_back",

@@ -47,9 +47,7 @@ auto fields_of(Struct& s) {
 }
 
 // Returns the fields that follow those of fields_of(). A message from an older release ends before them.
-auto appended_fields_of(auto& message) {
-  return std::tie(message.seal, message.version, message.lease, message.health);
-}
+auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version, message.lease); }
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
@@ -88,6 +86,7 @@ void write_field(FieldWriter& text, const T& value) {
     std::apply([&](const auto&... field) { (write_field(text, field), ...); }, fields_of(value));
     if constexpr (std::is_same_v<T, Message>)
       std::apply([&](const auto&... field) { (write_field(text, field), ...); }, appended_fields_of(value));
+    if constexpr (std::is_same_v<T, Message>) write_field(text, value.health);
     if constexpr (requires { value.claim; }) {
       if (text.has_claims) write_field(text, value.claim);
     }
@@ -161,10 +160,9 @@ bool read_field(FieldReader& text, T& value) {
   } else {
     bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
     if constexpr (std::is_same_v<T, Message>) {
-      const auto read_rest = [&](auto&... field) {
-        return ((text.empty() || read_field(text, field)) && ...);
-      };
-      ok = ok && std::apply(read_rest, appended_fields_of(value));
+      // A message of 0.1.0 ends before the seal, and one of 0.2.0 before the health report.
+      const auto read_rest = [&](auto&... field) { return text.empty() || (read_field(text, field) && ...); };
+      ok = ok && std::apply(read_rest, appended_fields_of(value)) && read_rest(value.health);
     }
     if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);

@@ -42,10 +42,8 @@ insync::Sickness SicknessWatch::find_own_sickness() const {
   if (data_.accept_fails) return kNoDescriptors;
   if (data_.disk_fails) return kDiskError;
   if (uses_.port_check.is_blocked()) return kClientPort;
-  if (outbox_.has_barrier() &&
-      (data_.save_fails || saving_for_ > std::max(settings_.node_timeout / 2, kMinSickTime)))
-    return kBlockedBySave;
-  if (data_.save_fails || saving_for_ > kHungSave) return kCannotSave;
+  if (data_.save_fails || saving_for_ > kHungSave)
+    return outbox_.has_barrier() ? kBlockedBySave : kCannotSave;
   if (data_.is_busy) return kBusy;
   if (self().primary.is_none()) return kNone;
   const auto& primary = uses_.reports.peer(topology_.node(self().primary).id).health;

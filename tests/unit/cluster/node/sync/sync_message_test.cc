@@ -27,7 +27,8 @@ Message sample_message() {
           Vote{{2, 9}, {1, 8}, sample_record(5)},
           Seal{0xf0, {{3, 1, 0xf1, 2}, {77}}},
           {},
-          LeaseMessage{LeaseRequest{0x7e, 900, true}, LeaseAnswer{{0x7f, 800, false}, true, false}}};
+          LeaseMessage{LeaseRequest{0x7e, 900, true}, LeaseAnswer{{0x7f, 800, false}, true, false}},
+          HealthReport{Sickness::kDiskError, true, 0xaa, 0xbb, true, false, true}};
 }
 
 TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
@@ -40,7 +41,9 @@ TEST(SyncMessage, ATruncationIsRejectedUnlessItIsTheMessageOfAnOlderRelease) {
   const std::size_t older_size = text.find("1,f0,3,1,f1,2,4d,");
   ASSERT_NE(older_size, std::string::npos);
   for (std::size_t size = 0; size < text.size(); ++size)
-    EXPECT_EQ(parse_message(text.substr(0, size)).has_value(), size == older_size) << size;
+    EXPECT_EQ(parse_message(text.substr(0, size)).has_value(),
+              size == older_size || size == text.find("1,6,1,aa,bb,"))
+        << size;
 }
 
 TEST(SyncMessage, ARecordOutsideTheLimitsIsRejected) {
