@@ -158,7 +158,7 @@ constexpr Regression kRegressions[] = {
     {"replica_missed_its_successors_move", &PlantedBugs::follow_stale_role, "B is a replica of M"},
     {"late_answer_before_the_handover", &PlantedBugs::ignore_late_answer, "lost without a documented cause"},
     {"successor_of_an_empty_primary", &PlantedBugs::skip_wait_without_data, "is emptied by"},
-    {"tail_is_the_newest_copy", &PlantedBugs::skip_wait_without_data, "is emptied by"},
+    {"tail_is_the_newest_copy", &PlantedBugs::empty_primary_serves, "is emptied by"},
     {"recovery_winner_restarts_empty", &PlantedBugs::accept_any_offer, "has no data for it"},
     {"validity_factor_0_winner_restarts_empty", &PlantedBugs::ignore_former_siblings, "is emptied by"},
     {"empty_primary_waits_for_a_first_sync", &PlantedBugs::hide_pending_sync, "belongs to B"},
@@ -567,7 +567,7 @@ TEST(PlantedGroupBug, RandomSeedsInterruptADissolution) {
   const Planting mistake(&PlantedBugs::forget_dissolved_role);
   std::optional<std::string> violation;
   for (std::uint64_t seed = 1; seed <= kMostSeeds && !violation; ++seed)
-    violation = run_group_seed(Seed{seed}).broken;
+    violation = run_group_seed(Seed{seed}, false).broken;
   EXPECT_THAT(violation.value_or("not caught"), testing::HasSubstr("second primary"));
 }
 

@@ -60,14 +60,14 @@ void replace_random_node(GroupStage& stage, Random& random) {
   stage.await_group();
 }
 
-SeedRun summarize_run(Sim& sim) {
+SeedRun summarize_run(Sim& sim, bool fails_test = true) {
   return {static_cast<std::uint32_t>(sim.hosts().size()), sim.elapsed(), sim.journal().tally(),
-          sim.violation(), sim.journal().fingerprint()};
+          fails_test ? sim.violation() : sim.take_violation(), sim.journal().fingerprint()};
 }
 
 }  // namespace
 
-SeedRun run_group_seed(Seed seed) {
+SeedRun run_group_seed(Seed seed, bool fails_test) {
   Random random((seed.value * 2) + 1);
   constexpr std::pair<std::uint32_t, std::uint32_t> kSizes[] = {{3, 0}, {3, 0}, {2, 1}, {2, 1},
                                                                 {3, 2}, {4, 0}, {2, 3}};
@@ -110,7 +110,7 @@ SeedRun run_group_seed(Seed seed) {
   }
   if (random.one_in(3) && !sim.violation()) replace_random_node(stage, random);
   stage.check_data();
-  return summarize_run(sim);
+  return summarize_run(sim, fails_test);
 }
 
 // A cluster with one replica for each shard and one or two witnesses forms from its seeds.

@@ -13,7 +13,7 @@ constexpr std::uint64_t kGroupSeedsInCi = 40;
 #endif
 
 TEST(GroupSeeds, FormingAdoptingAndDissolvingLoseNothing) {
-  const auto sum = run_seeds(kGroupSeedsInCi, run_group_seed);
+  const auto sum = run_seeds(kGroupSeedsInCi, [](Seed seed) { return run_group_seed(seed); });
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kWrite), sum->seeds * 50);
 }

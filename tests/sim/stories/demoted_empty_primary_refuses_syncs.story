@@ -16,8 +16,8 @@ until then C keeps asking A for a sync.
     start C
     1s passes
     an operator turns on sync-replication
-    the disk of A needs 700ms for each step
-    the disk of C needs 1500ms for each step
+    the disk of A needs 300ms for each step
+    the disk of C needs 1000ms for each step
     start A without its data
     within 40s A is a replica of B
     within 60s all agree
