@@ -149,6 +149,7 @@ void Recovery::exclude_stall(MonoTime now) {
   if (stall <= nanoseconds{0}) return;
   begun_ += stall;
   held_at_ += stall;
+  if (data_seen_at_ != MonoTime{}) data_seen_at_ += stall;
   for (auto& [node, presence] : presence_) presence.until += stall;
   stall_ends_ = now + milliseconds{500};
 }
@@ -181,6 +182,10 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
   if (!situation.is_synchronous && (!situation.has_majority || !survey.winner->is_owner))
     held_at_ = situation.now;
   if (!situation.has_majority || survey.winner->is_owner) outdated_since_ = situation.now;
+  // A copy that has reported data and then fallen silent gets the whole wait again, and this node may be the
+  // one that is partitioned.
+  if (holds_data(*survey.winner) || (data_seen_at_ != MonoTime{} && !situation.has_majority))
+    data_seen_at_ = situation.now;
   decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof, .owner_is_slow = owner_is_slow};
   for (const ShardCopy& copy : copies) {
     if (copy.is_member) note_presence(copy);
@@ -249,7 +254,7 @@ bool Recovery::await_silent_node(const Survey& survey, const ShardCopy& copy) {
   };
   if (situation.is_synchronous) {
     if (survey.has_proof) return wait(begun_, copy.is_member ? situation.node_timeout : kShortWait);
-    if (!holds_data(winner)) return wait(held_at_, longest);
+    if (!holds_data(winner)) return wait(std::max(held_at_, data_seen_at_), longest);
     return wait(held_at_, copy.is_failed ? kShortWait : std::max(situation.node_timeout, kShortWait));
   }
   // A short wait is enough for an owner that has no reason to doubt its data, because recovery stays open.

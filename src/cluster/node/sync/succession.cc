@@ -138,6 +138,7 @@ Succession::Action Succession::recover(Now now) {
   const RecoveryDecision& decision = recovery_->update({.now = now.mono,
                                                         .node_timeout = settings_.node_timeout,
                                                         .is_synchronous = true,
+                                                        .has_majority = uses_.quorum.reaches_quorum(),
                                                         .member_timeout = settings_.sync_recovery_timeout},
                                                        copies);
   const auto winner = uses_.candidates.candidate(decision.winner);

@@ -68,6 +68,22 @@ struct RecoveryTest : testing::Test {
   Recovery recovery{kBegin};
 };
 
+TEST_F(RecoveryTest, AnEmptyNodeWaitsAgainWhenTheOnlyCopyFallsSilent) {
+  situation.is_synchronous = true;
+  situation.now = kBegin;
+  const auto run_for = [&](milliseconds span, const ShardCopy& other) {
+    for (const MonoTime end = situation.now + span; situation.now < end; situation.now += 500ms)
+      recovery.update(situation, std::vector{listed(blank('a')), other});
+    return recovery.decision().wait;
+  };
+  EXPECT_EQ(run_for(kForever, loaded('b', 1, 100)), RecoveryWait::kNone);
+  situation.has_majority = false;
+  EXPECT_EQ(run_for(kForever, absent('b')), RecoveryWait::kSilentNode);
+  situation.has_majority = true;
+  EXPECT_EQ(run_for(kLongWait - 1s, absent('b')), RecoveryWait::kSilentNode);
+  EXPECT_EQ(run_for(2s, absent('b')), RecoveryWait::kNone);
+}
+
 TEST_F(RecoveryTest, TheHighestVersionWinsAndTheOwnerWinsTies) {
   for (const bool is_synchronous : {false, true}) {
     situation.is_synchronous = is_synchronous;

@@ -85,7 +85,7 @@ class Recovery {
     MonoTime now{};
     milliseconds node_timeout{0};
     bool is_synchronous = false;
-    bool has_majority = true;        // An asynchronous primary can reach most voters.
+    bool has_majority = true;        // This node can reach most voters.
     milliseconds member_timeout{0};  // sync-recovery-timeout
     bool is_owner_loading = false;   // An asynchronous primary is still loading its RDB file.
   };
@@ -121,6 +121,7 @@ class Recovery {
   // When something other than a silent non-member last kept the shard from serving.
   MonoTime held_at_;
   MonoTime outdated_since_;  // Since when an asynchronous owner has reached a majority and a better replica.
+  MonoTime data_seen_at_{};
   MonoTime updated_at_;
   MonoTime stall_ends_{};
   std::optional<MonoTime> unreported_since_;
