@@ -122,8 +122,17 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     // choose.
     const auto offer = offers_.find({former, host.machine()});
     const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
-    if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place))
-      broken(host, "takes a place and has no data for it");
+    if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place)) {
+      // R5 lets a dataset win that writes have emptied. It can be the newest after the election of an empty
+      // replica.
+      const Dataset& own = host.data().data();
+      const bool may_win =
+          host.settings().replica_validity_factor == 0 && own.stamp().last_write != ReplOffset{};
+      for (const auto& [id, other] : hosts_) {
+        if (may_win && version_of(other->data().data()) < version_of(own)) overruled.insert(id);
+      }
+      if (!overruled.contains(former)) broken(host, "takes a place and has no data for it");
+    }
     // SyncRules checks the data of a primary that a shard record has chosen.
     const bool is_chosen = host.node().sync.shard_record(host.node_id()) != nullptr;
     if (!is_chosen && (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) &&
