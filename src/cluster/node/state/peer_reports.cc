@@ -58,6 +58,10 @@ void PeerReports::store(const NodeId& node, const insync::Message& message) {
   };
   if (!sender.status || as_acceptor(*sender.status) != as_acceptor(message.status)) ++revision_;
   if (message.health && message.health->is_stopping != is_stopping(node)) ++revision_;
+  // The sender may share this node's disk. This node must find that out before the sender's failover needs a
+  // save, during which it can report nothing.
+  if (message.health && message.health->sickness >= insync::Sickness::kCannotSave && is_healthy(node))
+    save_lazily();
   sender.status = message.status;
   sender.health = message.health;
   sender.lease = message.lease;
