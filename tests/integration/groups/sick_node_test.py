@@ -11,7 +11,7 @@ from testbed import free_port, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.resp import Closed, request_bytes  # noqa: E402
-from testbed.sync import configure, pause, wait_finding, wait_info  # noqa: E402
+from testbed.sync import configure, pause, wait_finding, wait_info, wait_log  # noqa: E402
 
 
 class SickNode(unittest.TestCase):
@@ -39,6 +39,8 @@ class SickNode(unittest.TestCase):
         os.mkdir(obstacle)
         self.old.ask("BGSAVE")
         new = self.wait_replaced("disk")
+        wait_log(self.old, "in memory only")
+        wait_info(new, sync_replicas_in_sync=1)
         os.rmdir(obstacle)
         self.old.ask("BGSAVE")
         self.wait_recovered(new)

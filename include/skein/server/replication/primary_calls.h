@@ -42,7 +42,8 @@ class PrimaryCalls final : public Peer {
     ReplicationLog& log;
     NodeFacts& facts;
     Log& logger;
-    std::function<bool()> copies_fill_disk;  // See ReplicationOwner.
+    std::function<bool()>
+        survives_disk_errors;  // Returns true if the replica must not exit for a disk error.
   };
   // `closed`: a command (CLIENT KILL) has closed the session outside its own turn.
   PrimaryCalls(Parts parts, std::function<void()> closed);

@@ -319,8 +319,7 @@ void PrimaryCalls::judge_unkept() {
   if (!writes) return;
   const std::string why =
       parts_.facts.file_trouble.empty() ? "the last snapshot has failed" : parts_.facts.file_trouble;
-  // Redis keeps no copies, so it would have had the space.
-  if (!parts_.settings.replica_ignore_disk_write_errors && !parts_.copies_fill_disk()) {
+  if (!parts_.settings.replica_ignore_disk_write_errors && !parts_.survives_disk_errors()) {
     parts_.logger.warning(
         fmt::format("This replica cannot persist its primary's writes: {}. Exiting because "
                     "'replica-ignore-disk-write-errors' is no.",

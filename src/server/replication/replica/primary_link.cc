@@ -39,7 +39,9 @@ PrimaryLink::PrimaryLink(Parts parts, Owner& owner)
                .log = parts.log,
                .facts = parts.facts,
                .logger = parts.logger,
-               .copies_fill_disk = [&node = parts.node] { return node.copies_fill_disk(); }},
+               // A synchronous replica keeps its vote, and stops acknowledging instead. If kept copies fill
+               // the disk, Redis would have had the space.
+               .survives_disk_errors = [this] { return !token().empty() || parts_.node.copies_fill_disk(); }},
               [this] { close_later(); }) {}
 
 PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
@@ -137,6 +139,9 @@ void PrimaryLink::select_db(int db) {
 // has synced, so that the write also survives a crash of every member.
 std::optional<ReplOffset> PrimaryLink::safe_offset() const {
   if (token().empty() || has_diverged()) return std::nullopt;
+  if ((parts_.facts.gates & gate::kDisk) != 0 && !parts_.config->replica_ignore_disk_write_errors &&
+      !parts_.node.copies_fill_disk())
+    return std::nullopt;
   const ReplOffset end = std::min(parts_.log.end(), parts_.node.seal_limit(token()));
   if (!parts_.config->appendonly || parts_.config->appendfsync != AppendFsync::kAlways) return end;
   return file_kept_ == kNothingKept ? std::nullopt : std::min(file_kept_, std::optional(end));
