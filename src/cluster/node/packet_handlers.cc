@@ -196,6 +196,7 @@ void Member::on_gossip(const Arrival& arrival) {
       if (has_capacity) has_capacity = discovery.on_gossip_about_unknown(arrival, entry);
     } else {
       detector.on_gossip(arrival, entry, index);
+      claims.update_own_replica(arrival, entry, index);
       // If the sender can reach a node that is failing or has no address here, adopt the address that it
       // reports.
       addresses.learn_address_from(entry, index, arrival.now.mono);

@@ -173,6 +173,17 @@ void Claims::update_replaced_primary(const Arrival& ping) {
     uses_.heartbeats.send_update(ping.origin.link, newer, ping.now.mono);
 }
 
+// A replica inherits its primary's vote, so it must know the winners that its primary knows, even those that
+// it cannot reach. It could otherwise confirm a replaced primary.
+void Claims::update_own_replica(const Arrival& arrival, const GossipEntry& entry, NodeIndex index) {
+  const bool has_missed_promotion = entry.flags.has(NodeFlag::kReplica) &&
+                                    entry.flags.has_any(NodeFlag::kPfail | NodeFlag::kFail) &&
+                                    index != kSelf && topology_.node(index).is_voter();
+  if (has_missed_promotion && arrival.packet.marked && self().is_voter() &&
+      topology_.node(arrival.sender).primary == kSelf)
+    uses_.heartbeats.send_update(arrival.sender, index, arrival.now.mono);
+}
+
 NodeIndex Claims::find_newer_owner(const Arrival& arrival) const {
   const NodeIndex own_primary = topology_.node(arrival.sender).primary;
   const SlotRuns claimed(arrival.packet.slots);

@@ -47,6 +47,9 @@ class Claims final : public Part {
   // Handles a possible failover from `former` to `successor`. Called after the latter's claim is applied.
   void note_successor(NodeIndex former, NodeIndex successor, MonoTime now);
 
+  // Handles a gossip entry about the known node `index`.
+  void update_own_replica(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);
+
  private:
   void take_claim(const Claim& claim, std::string_view slots);
   void drop_old_claim(const Arrival& arrival);
