@@ -47,6 +47,8 @@ void PromotionRules::on_replaced(const Host& primary, const Host& successor, boo
   states_[&successor].is_current = false;
   states_[&successor].unfit_at = queue_.now();
   states_[&primary].is_current = has_consented && !is_recovery;
+  // A primary that has never synced from any node holds the data of this shard too.
+  if (states_[&primary].source.first == nullptr) states_[&primary].source = {&successor, 0};
   for (auto& [host, state] : states_) {
     if (is_recovery && state.source == std::pair(&primary, primary.starts())) state.is_current = false;
   }
