@@ -78,6 +78,7 @@ void Claims::learn_claim(const Arrival& arrival, NodeIndex former) {
     uses_.heartbeats.send_update(arrival.sender, newer, arrival.now.mono);
     // Do not cache a stale claim, so that the UPDATE is repeated until the sender corrects it.
     cached.claim_stamp = 0;
+    if (newer == kSelf && packet.replica_of.is_none()) cached.outranked_at = arrival.now.mono;
     return;
   }
   if (cached.claim_epoch != packet.config_epoch || !cached.claim.equals(packet.slots)) {

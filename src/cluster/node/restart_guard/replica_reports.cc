@@ -141,6 +141,10 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
   // A node counts as silent until it replicates from this one, because only then does it report. An earlier
   // report still shows whether it is worth waiting for.
   const bool follows = node.primary == kSelf;
+  // A replaced primary that answers is about to follow, but may still be saving its new role.
+  const MonoTime outranked_at = links(index).outranked_at;
+  if (!follows && outranked_at != MonoTime{} && now - outranked_at <= settings_.node_timeout)
+    copy.state = State::kUnreported;
   if (!conditions_.was_heard(index) || (!follows && !peer.held)) return copy;
 
   if (peer.held) {

@@ -56,11 +56,12 @@ struct NodeLinks {
   // The claim that changed nothing when it was last compared, with what it was compared to.
   SlotRuns claim;
   Epoch claim_epoch;
-  std::uint64_t claim_stamp = 0;      // 0: compare again
-  MonoTime claim_since{};             // when it first said so
-  Epoch told_epoch;                   // the newest config epoch in its own headers
-  MonoTime assigned{};                // when SETSLOT last gave it a slot here
-  MonoTime out_lost{};                // when `out`, having been up, last broke
+  std::uint64_t claim_stamp = 0;  // 0: compare again
+  MonoTime claim_since{};         // when it first said so
+  MonoTime outranked_at{};        // When it last claimed, as a primary, slots that this node has taken over.
+  Epoch told_epoch;               // the newest config epoch in its own headers
+  MonoTime assigned{};            // when SETSLOT last gave it a slot here
+  MonoTime out_lost{};            // when `out`, having been up, last broke
   std::vector<ShownSlot> open_slots;  // on their way, as it shows everybody
   MonoTime open_since{};              // when that last changed
   // Set while the member answers pings on the inbound link only: when `out` stopped delivering them.
