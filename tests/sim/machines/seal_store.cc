@@ -20,7 +20,9 @@ void SealStore::on_start() {
   is_fsyncing_data_ = false;
   proven_.reset();
   if (is_downgraded_) return;
-  const auto loaded = insync::parse_seal_file(host_.disk_.read(kSealFileName).value_or(""));
+  const auto file = host_.disk_.read(kSealFileName);
+  was_torn_ = file && file->size() < insync::encode_seal_file(std::nullopt).size();
+  const auto loaded = insync::parse_seal_file(file.value_or(""));
   host_.node_->sync.on_seal_loaded(loaded);
   const std::optional<insync::Seal> seal = loaded ? *loaded : std::nullopt;
   if (seal && insync::version_to_seal(host_.data().stamp()) >= seal->version) proven_ = seal->incarnation;

@@ -28,6 +28,9 @@ class SealStore {
   // Returns whether the host has started with a seal of this incarnation, and with data that reaches it.
   [[nodiscard]] bool has_provable_files(insync::Incarnation listed) const { return proven_ == listed; }
 
+  // Returns whether a power cut during a write had left only a part of the file at the last start.
+  [[nodiscard]] bool was_torn() const { return was_torn_; }
+
   void on_start();
   void update();
   void on_clean_stop();
@@ -42,6 +45,7 @@ class SealStore {
   void check() const;
 
   Host& host_;
+  bool was_torn_ = false;
   bool is_fsync_always_ = false;
   bool starts_downgraded_ = false;
   bool is_downgraded_ = false;

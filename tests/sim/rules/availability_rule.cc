@@ -199,7 +199,8 @@ Exemption AvailabilityRule::explain_by_record(Shard shard) const {
     ++present;
     if (host.node().sync.sync_identity() == member) ++intact;
     const auto files = complete_files_.find(&host);
-    if (files != complete_files_.end() && files->second.contains(member.incarnation))
+    if (files != complete_files_.end() && files->second.contains(member.incarnation) &&
+        !host.seal().was_torn())
       has_complete_files = true;
   }
   const bool has_quorum =
