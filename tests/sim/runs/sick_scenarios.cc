@@ -44,6 +44,15 @@ void primary_is_sick(SyncStage& stage) {
     require(stage, !reports(*host, "kSickNode"), "it is still named");
 }
 
+// The full disk makes the node drop heartbeats, after which it cannot tell which ping a pong answers.
+void primary_is_sick_twice(SyncStage& stage) {
+  make_sick(stage.sim, stage.primary, kUnwritableDisk, 6s);
+  stage.sim.run_for(6500ms);
+  stage.primary.fail_over("");
+  require(stage, stage.await_write(stage.primary, 2s), "the manual failover failed");
+  primary_is_sick<kClientPortDrops>(stage);
+}
+
 void fault_is_brief(SyncStage& stage) {
   make_sick(stage.sim, stage.primary, kUnwritableDisk, 1500ms);
   stage.sim.run_for(5s);
@@ -191,6 +200,7 @@ std::span<const SyncScenario> sick_scenarios() {
       {"primary_disk_is_full", one_shard(1), primary_is_sick<kUnwritableDisk>},
       {"primary_port_is_blocked", kSixNodes, primary_is_sick<kClientPortRejects>},
       {"primary_runs_a_script", one_shard(0), primary_is_sick<kEndlessScript>},
+      {"primary_is_sick_twice", one_shard(1), primary_is_sick_twice},
       {"fault_is_brief", one_shard(1), fault_is_brief},
       {"all_snapshots_fail", one_shard(0), all_snapshots_fail},
       {"both_disks_fail", kSixNodes, both_disks_fail},

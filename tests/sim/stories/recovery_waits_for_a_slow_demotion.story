@@ -14,7 +14,7 @@ B restarts from an old file. A has the newer data, but cannot report it before i
     within 15s slot 0 belongs to B
     2s pass
     kill B
-    the disk of A needs 700ms for each step
+    the disk of A needs 330ms for each step
     start B from its backup
     start A
     clients write to slot 0

@@ -368,7 +368,7 @@ void InSyncSet::probe_acceptors(Now now) {
   };
   const auto has_answered = [&](const NodeId& id) {
     const NodeIndex index = topology_.find(id);
-    return index == kSelf || (!index.is_none() && lease_.answered(index) >= probed_at_);
+    return index == kSelf || (!index.is_none() && health(index).pong_received >= probed_at_);
   };
   if (std::ranges::none_of(record.members, lags)) {
     probed_at_.reset();

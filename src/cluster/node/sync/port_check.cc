@@ -37,7 +37,7 @@ bool PortCheck::has_running_member(Now now) {
   }
   return std::ranges::any_of(members, [&](const insync::Member& member) {
     const NodeIndex index = topology_.find(member.node);
-    return !index.is_none() && index != kSelf && lease_.answered(index) >= *lost_since_ &&
+    return !index.is_none() && index != kSelf && health(index).pong_received >= *lost_since_ &&
            !uses_.records.has_restarted(member) && !uses_.reports.is_stopping(member.node);
   });
 }
