@@ -16,6 +16,7 @@ ACTIONS = {
     "add-then-remove-node": Step(membership.add_then_remove, [ONE_KEYSPACE]),
     "add-used-node": Step(membership.add_used_node, [CLUSTER, SHARED_SETTINGS, CURRENT]),
     "replace-node": Step(membership.replace),
+    "move-node": Step(membership.move_to_another_host),
     "swap-replicas": Step(membership.swap_replicas, [CLUSTER], spreads_primaries=True),
     "lose-nodes-conf": Step(membership.lose_identity, [BUS]),
     "add-then-remove-shard": Step(membership.add_then_remove_shard, [CLUSTER, CURRENT], moves_slots=True, spreads_primaries=True),
@@ -31,13 +32,15 @@ ACTIONS = {
 
     "apply": Step(settings.apply_changes, [SHARED_SETTINGS]),
     "toggle-shared-settings": Step(settings.toggle_shared_settings, [SHARED_SETTINGS, CURRENT]),
-    "toggle-persistence": Step(settings.toggle_persistence, [FILES]),
+    "toggle-persistence": Step(settings.toggle_persistence),
     "abandon-aof": Step(settings.abandon_aof, [AOF, CURRENT]),
     "toggle-sync": Step(settings.toggle_sync, [CLUSTER, SKEIN]),
     "toggle-quorum": Step(settings.toggle_quorum, [SYNC_CLUSTER]),
     "toggle-feature": Step(settings.toggle_feature, [SKEIN]),
+    "toggle-startup-feature": Step(settings.toggle_startup_feature, [BUS, SKEIN]),  # Sentinel's CONFIG REWRITE would undo the change.
+    "toggle-secret": Step(settings.toggle_secret, [BUS, SKEIN]),
 
-    "advice-after-crashes": Step(advice.after_crashes, [BUS, ONE_KEYSPACE, SKEIN]),
+    "advice-after-crashes": Step(advice.after_crashes, [ONE_KEYSPACE, SKEIN]),
     "advice-after-lost-nodes-conf": Step(advice.after_lost_identity, [BUS, CURRENT]),
     "advice-after-abandoned-reshard": Step(advice.after_abandoned_reshard, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
 }

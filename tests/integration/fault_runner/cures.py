@@ -6,7 +6,7 @@ from collections.abc import Sequence
 ADDRESS = r"\d[\d.]+:\d+"
 # The instructions that need no further knowledge.
 INSTRUCTION = re.compile("|".join((
-    r"[Bb]ring back|\b[Ss]tart (?:it again|them|those)",
+    r"[Bb]ring back|\b[Ss]tart (?:it again|them|those|the others|the primary|the replicas)",
     r"start it in an empty one",
     rf"redis-cli --cluster fix {ADDRESS}(?: --[a-z-]+)*",
     rf"redis-cli (?:--cluster call {ADDRESS}|-h \S+ -p \d+) CLUSTER(?: [A-Z]+\b| [0-9a-f]{{40}})+",

@@ -49,7 +49,8 @@ class Deployment(NamedTuple):
 
 SYNC: Options = {"sync-replication": "yes"}
 NODES_VOTE: Options = {**SYNC, "cluster-quorum": "nodes"}
-SHARED: Options = {"cluster-settings": "yes", "cluster-secret": "0123456789abcdef" * 4}
+SECRET = "0123456789abcdef" * 4
+SHARED: Options = {"cluster-settings": "yes", "cluster-secret": SECRET}
 MIXED = (Program.PREVIOUS, Program.SKEIN)
 REDIS = (Program.REDIS,)
 
@@ -68,6 +69,8 @@ DEPLOYMENTS = {
     "mixed-cluster": Deployment(Shape.CLUSTER, programs=MIXED),
     "mixed-sync": Deployment(Shape.CLUSTER, {**NODES_VOTE, **SHARED}, programs=MIXED),
     "mixed-group": Deployment(Shape.GROUP, SHARED, shards=1, copies=3, programs=MIXED),
+    "mixed-witness": Deployment(Shape.GROUP, SHARED, shards=1, witnesses=1, programs=MIXED),
+    "mixed-sentinel": Deployment(Shape.SENTINEL, shards=1, copies=3, programs=MIXED),
     "redis": Deployment(Shape.CLUSTER, programs=REDIS),
     "redis-six-hosts": Deployment(Shape.CLUSTER, hosts=6, programs=REDIS),
     "redis-sentinel": Deployment(Shape.SENTINEL, {"min-replicas-to-write": 1, "min-replicas-max-lag": 2, "repl-diskless-sync-delay": 0},

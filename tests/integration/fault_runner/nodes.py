@@ -83,7 +83,8 @@ class Node(Server):
     def findings(self) -> list[Finding]:
         if self.kind is Kind.SENTINEL:  # Its report has no JSON form.
             report = self.ask_text("SENTINEL", "DOCTOR")
-            return [Finding(name, severity, text, "") for severity, text, name in re.findall(r"(?m)^\d+\. (\w+): (.*) \[(k\w+)\]", report)]
+            return [Finding(name, severity, text, cure)
+                    for severity, text, name, cure in re.findall(r"(?m)^\d+\. (\w+): (.*) \[(k\w+)\]\n +cure: (.*)", report)]
         found = json.loads(self.ask("CLUSTER", "DOCTOR", "JSON"))["findings"]
         return [Finding(*(each[field] for field in Finding._fields)) for each in found]
 

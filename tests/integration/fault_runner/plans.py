@@ -29,7 +29,7 @@ class Plan(NamedTuple):
 
 EVERYSEC = [Persistence.EVERYSEC]
 PLANS = {
-    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1400, rate=3, jobs=6),
+    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1600, rate=3, jobs=6),
     "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
                       length=50, node_timeout=1.5, rate=30),
     "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],

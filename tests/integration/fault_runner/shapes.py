@@ -12,6 +12,7 @@ from testbed.shards import have_node_quorum
 from testbed.slots import slot_of
 
 from .deployments import Shape
+from .hosts import Host
 from .nodes import Kind, Node, Options
 from .topology import DISCOVERY_PORT, REQUEST_ERRORS, Topology, log
 
@@ -99,6 +100,11 @@ class Groups(Topology):
         node.shard = shard
         self.wait(lambda: node.info()["ready"] == "1", f"{node} to join through its seeds")
 
+    def move(self, node: Node, host: Host) -> None:
+        super().move(node, host)
+        node.configure({"group-discovery-port": DISCOVERY_PORT - 1 - node.number})  # The usual port may be taken there.
+        self._update_seeds()
+
     def forget_former_nodes(self) -> None:
         super().forget_former_nodes()
         self._update_seeds()
@@ -134,6 +140,13 @@ class Sentinels(Topology):
     def join(self, node: Node, shard: int) -> None:
         node.shard = shard  # Its configuration file names the primary.
 
+    def move(self, node: Node, host: Host) -> None:
+        """The Sentinels know a server only by its address, so it must return as a replica."""
+        super().move(node, host)
+        others = [each for each in self.data_nodes if each is not node]
+        primary = self.wait(lambda: next((each for each in others if each.is_primary() and self.directs_clients_to(each)), None), "a primary")
+        node.configure({"replicaof": f"{primary.host} {primary.port}"})
+
     def promote(self, node: Node) -> None:
         """The Sentinels may choose another replica."""
         def has_failed_over() -> bool:
@@ -147,8 +160,10 @@ class Sentinels(Topology):
         """All hosts are alike."""
 
     def forget_former_nodes(self) -> None:
+        current = {node.address for node in self.data_nodes}
         for sentinel in self._sentinels:
-            if len(self.insist(sentinel, "SENTINEL", "REPLICAS", NAME)) >= len(self.data_nodes):
+            self.wait(lambda: named(texts(sentinel.ask("SENTINEL", "MASTER", NAME)))["flags"] == "master", "the failover to end")
+            if any(named(each)["name"] not in current for each in texts(self.insist(sentinel, "SENTINEL", "REPLICAS", NAME))):
                 self.insist(sentinel, "SENTINEL", "RESET", NAME)
 
     def directs_clients_to(self, node: Node) -> bool:

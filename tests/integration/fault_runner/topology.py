@@ -129,6 +129,11 @@ class Topology(abc.ABC):
         node.configure({**self._options_for(node), **({} if kind is Kind.SENTINEL else self.options)})
         return node
 
+    def move(self, node: Node, host: Host) -> None:
+        """Requires that the node is stopped."""
+        node.machine, node.host, node.prefix = host, host.address, host.prefix
+        node.configure({"bind": node.host})
+
     def launch(self, nodes: Sequence[Node]) -> None:
         """Returns when the nodes answer. They may still be loading."""
         for node in nodes:

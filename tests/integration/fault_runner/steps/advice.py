@@ -10,7 +10,7 @@ from testbed.migration import own_slots
 
 from ..cures import find_instructions
 from ..dataset import MOVING_SLOTS
-from ..nodes import Node
+from ..nodes import Kind, Node
 from ..topology import REQUEST_ERRORS, Violation, log
 from ..trial import Target, Trial
 from .membership import rejoin_empty, replace, restart_without_identity
@@ -35,20 +35,23 @@ def carry_out(trial: Trial, target: Target, node: Node, instruction: str) -> Non
 
 
 def follow_advice(trial: Trial, target: Target) -> None:
-    """Asks each running node once, in random order, and follows the fix of its first finding."""
+    """Asks each running node once, in random order, and follows the fix of its first finding. A Sentinel's first refers to the others."""
     topology = trial.topology
     time.sleep(1.6 * topology.timeout)  # The operator arrives after failures have been detected.
     for node in target.rng.sample(topology.nodes, len(topology.nodes)):
-        for finding in topology.wait(lambda: [node.findings()], "DOCTOR's report")[0][:1] if node.must_run else ():
+        for finding in topology.wait(lambda: [node.findings()], "DOCTOR's report")[0] if node.must_run else ():
             instructions = find_instructions(finding.cure, FACTS)
             log(f"{node} reports {finding.name}: {finding.cure}\n  Following {instructions}")
             for instruction in instructions:
                 carry_out(trial, target, node, instruction)
+            if node.kind is not Kind.SENTINEL:
+                break
 
 
 def after_crashes(trial: Trial, target: Target) -> None:
     topology = trial.topology
-    trial.injector.crash(*target.rng.sample(topology.nodes, len(topology.nodes) // 2 + target.rng.randrange(2)))
+    adviser = next((node for node in topology.nodes if node.kind is Kind.SENTINEL), None)  # Servers do not report stopped Sentinels.
+    trial.injector.crash(*target.rng.sample([node for node in topology.nodes if node is not adviser], len(topology.nodes) // 2 + target.rng.randrange(2)))
 
     def are_running() -> bool:
         follow_advice(trial, target)

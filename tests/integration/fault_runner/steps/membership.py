@@ -3,6 +3,7 @@
 from testbed import run_redis_cli
 from testbed.migration import rebalance_status
 
+from ..hosts import Host
 from ..nodes import Node, remove
 from ..topology import Violation, log
 from ..trial import Target, Trial
@@ -79,6 +80,23 @@ def lose_identity(trial: Trial, target: Target) -> None:
     restart_without_identity(trial, target)
     trial.observer.observe("without nodes.conf")
     replace(trial, target)
+
+
+def move_to_another_host(trial: Trial, target: Target) -> None:
+    """Restarts a node with its disk at another IP address, and later moves it back."""
+    topology, node, home = trial.topology, target.node, target.node.machine
+
+    def move(host: Host) -> None:
+        trial.injector.crash_or_shut_down(node, target.rng)
+        log(f"Moving {node} to {host.address}")
+        topology.move(node, host)
+        trial.injector.start(node)
+        trial.observer.wait_for_writes()
+        topology.forget_former_nodes()
+
+    move(target.rng.choice([host for host in topology.hosts if host is not home]))
+    disturb(trial, target)
+    move(home)
 
 
 def swap_replicas(trial: Trial, target: Target) -> None:

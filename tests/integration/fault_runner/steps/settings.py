@@ -1,27 +1,62 @@
 """CLUSTER APPLY, and turning persistence and features off and on. Each action ends with the original settings."""
 
+from ..deployments import PERSISTENCE_OPTIONS, SECRET
 from ..nodes import Options
 from ..topology import Topology, log
 from ..trial import Target, Trial
 from ..verdicts import Persistence
-from .restarts import disturb, stop_and_start_all
+from .restarts import disturb, restart_each, stop_and_start_all
 
-# Features without a procedure of their own, each with its value when it is on and by default.
+# Features without a procedure of their own, each with its changed and its default value.
 FEATURES = {"cluster-failback": ("yes", "restart"), "cluster-replica-exchange": ("yes", "no"), "min-sync-replicas": ("1", "0"),
-            "sync-seal-writes": ("no", "yes"), "activedefrag": ("yes", "no"), "repl-diskless-load": ("swapdb", "disabled")}
+            "sync-seal-writes": ("no", "yes"), "activedefrag": ("yes", "no"), "repl-diskless-load": ("swapdb", "disabled"),
+            "cluster-handover-on-shutdown": ("no", "yes"), "sentinel-handover-on-shutdown": ("no", "yes"),
+            "sync-recovery-timeout": ("60000", "0"), "builtin-modules": ("json bloom", ""), "notify-cluster-wide": ("yes", "no"),
+            "cluster-slot-stats-enabled": ("yes", "no"), "acl-filter-keys": ("yes", "no"), "rdb-format": ("valkey", "redis"),
+            "oldest-peer": ("6.2", "none")}
+# These need a restart.
+STARTUP_FEATURES = {"io-threads": ("2", "1"), "redis-compat-version": ("7.4", "7.0")}
 
 
 def toggle_feature(trial: Trial, target: Target) -> None:
-    name, (changed, default) = target.rng.choice(list(FEATURES.items()))
-    original = trial.topology.options.get(name, default)
-    trial.topology.set_options({name: changed})
+    chosen = target.rng.sample(list(FEATURES.items()), 3)
+    original = {name: trial.topology.options.get(name, default) for name, (_, default) in chosen}
+    trial.topology.set_options({name: changed for name, (changed, _) in chosen})
     disturb(trial, target)
-    trial.topology.set_options({name: original})
+    trial.topology.set_options(original)
+
+
+def toggle_startup_feature(trial: Trial, target: Target) -> None:
+    name, values = target.rng.choice(list(STARTUP_FEATURES.items()))
+    for value in values:
+        log(f"Configuring {name} {value}")
+        for node in trial.topology.data_nodes:
+            node.configure({name: value})
+        target.rng.choice((restart_each, stop_and_start_all))(trial, target)
+        trial.repair(f"with {name} {value}")
+
+
+def toggle_secret(trial: Trial, target: Target) -> None:
+    """Enables and removes the secret, or rotates it and back, as in docs/guide/security.md. One of the stages is disturbed."""
+    other = SECRET[::-1]
+    if trial.topology.options.get("cluster-secret"):
+        stages = [("require", secret) for old, new in ((SECRET, other), (other, SECRET)) for secret in (f"{old} {new}", f"{new} {old}", new)]
+    else:
+        stages = [("accept", SECRET), ("require", SECRET), ("accept", SECRET), ("accept", "")]
+    disturbed = target.rng.randrange(len(stages))
+    for number, (mode, secret) in enumerate(stages):
+        trial.topology.set_options({"cluster-secret-mode": mode, "cluster-secret": secret})
+        trial.observer.wait_for_writes()
+        if number == disturbed:
+            disturb(trial, target)
 
 
 def toggle_persistence(trial: Trial, target: Target) -> None:
+    """Changes between an AOF, snapshots and no files. The files of the other setting stay in the directory."""
     topology, original = trial.topology, trial.topology.persistence
-    topology.set_persistence(Persistence.SNAPSHOTS if topology.options["appendonly"] == "yes" else Persistence.EVERYSEC)
+    others = [each for each in (Persistence.EVERYSEC, Persistence.SNAPSHOTS, Persistence.NONE)
+              if any(PERSISTENCE_OPTIONS[each][name] != topology.options[name] for name in ("save", "appendonly"))]
+    topology.set_persistence(target.rng.choice(others))
     disturb(trial, target)
     topology.set_persistence(original)
 
