@@ -164,9 +164,10 @@ deep_trials() {
 # 300 kills, pauses, partitions and full disks for each synchronous layout, which must lose no acknowledged write,
 # and random faults and operator actions on all deployments.
 deep_faults() {
-  build release skein-server
+  build release integration_programs
   SKEIN_ALL_CRASHES=1 /usr/bin/python3 tests/integration/sync/quorum_failures_test.py -k two_crashes
   run_unskipped fault_runner/run.py guarantee
+  run_unskipped fault_runner/run.py sick
   build_release 55edf33c
   SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py random
 }

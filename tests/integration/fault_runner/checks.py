@@ -106,6 +106,11 @@ def check_outages_reported(trial: Trial) -> Iterator[str]:
                 yield f"while shard {shard} was down, DOCTOR on {node} reported only {[each.name for each in findings]}"
 
 
+def check_sick_host(trial: Trial) -> Iterator[str]:
+    """While one host was sick, every shard resumed in time, and DOCTOR on the other hosts named the sick nodes."""
+    yield from trial.sickness_violations
+
+
 def expects_copy(trial: Trial, node: Node, finding: Finding) -> bool:
     """Returns whether docs/reference/kept-copies.md lets the node warn about a copy in this step."""
     observations = [seen for stage in trial.observer.stages for seen in stage.shards if node.number in seen.nodes]
@@ -153,5 +158,6 @@ CHECKS: dict[str, Callable[[Trial], Iterator[str]]] = {
     "copies": check_copies,
     "users": check_users,
     "outages reported": check_outages_reported,
+    "sick host": check_sick_host,
     "no false warnings": check_no_false_warnings,
 }

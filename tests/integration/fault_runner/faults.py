@@ -2,8 +2,8 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, FILES, SKEIN
-from .steps import failovers, hosts, migrations, network, nodes, restarts, shards
+from .requirements import AOF, BUS, CLUSTER, FILES, SICK_HOST_RULE, SKEIN
+from .steps import failovers, hosts, migrations, network, nodes, restarts, shards, sickness
 from .trial import Step
 
 # With an AOF, a synchronous shard must lose nothing in any of these.
@@ -46,6 +46,27 @@ ORDINARY_FAILURES = {
     "shard-crash-slow-load": Step(shards.crash_then_load_slowly, adds_keys=True),
 }
 
+# The report lists these single failures separately from the other ordinary failures.
+ONE_HOST_STAYS_DOWN = ("reboot", "host-lost", "blank-disk")
+ONE_NODE_RETURNS = ("crash", "crash-no-data", "slow-command", "slow-load")
+
+# The other hosts must have a quorum, so these spread the primaries first.
+SICK_HOSTS = {f"sick-{name}": step._replace(needs=[SICK_HOST_RULE, *step.needs], spreads_primaries=True) for name, step in {
+    "full-disk": Step(sickness.fill_disks),
+    "failing-disk": Step(sickness.fail_disks, impairs_disks=True),
+    "read-only-disk": Step(sickness.make_disks_read_only, impairs_disks=True),
+    "hung-disk": Step(sickness.hang_disks, impairs_disks=True),
+    "slow-disk": Step(sickness.slow_disks, impairs_disks=True),
+    "snapshots": Step(sickness.fail_snapshots, [FILES]),
+    "client-port": Step(sickness.block_client_ports),
+    "bus-port": Step(sickness.block_bus_ports),
+    "connections": Step(sickness.use_up_connections),
+    "descriptors": Step(sickness.use_up_descriptors),
+    "packet-loss": Step(sickness.lose_packets),
+    "cpu": Step(sickness.starve_cpu),
+    "script": Step(sickness.run_endless_script),
+}.items()}
+
 FAILOVERS = {
     "kill-until-replaced": Step(failovers.kill),
     "kill-two-until-replaced": Step(failovers.kill_with_another_replica, [CLUSTER], spreads_primaries=True),
@@ -57,7 +78,7 @@ FAILOVERS = {
 INTERRUPTED_RESHARDS = {f"reshard-{fault}": Step(partial(migrations.interrupt_reshard, fault), [CLUSTER], moves_slots=True, spreads_primaries=True)
                         for fault in ("kill", "freeze", "failover")}
 
-FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | {
+FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | SICK_HOSTS | {
     "kill-all": Step(restarts.kill_and_start_all),
     "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "migrate-then-blackout": Step(migrations.migrate_then_blackout, [CLUSTER, SKEIN], cuts_power=True, moves_slots=True, spreads_primaries=True),

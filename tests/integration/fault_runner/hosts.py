@@ -11,8 +11,10 @@ import uuid
 from collections.abc import Iterator, Sequence
 
 from testbed.namespaces import Namespaces
+from testbed.servers import REPOSITORY
 
 DISK_SIZE = "16M"
+RECORDER = os.path.abspath(os.environ.get("SKEIN_DISK_RECORDER") or REPOSITORY / "build/release/tests/integration/libdisk_recorder.so")
 # A command with this prefix cannot reach the machine's network, and leaves no process, mount or namespace behind.
 ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--kill-child", "--mount-proc"]
 
@@ -53,19 +55,26 @@ class Host:
     @contextlib.contextmanager
     def firewall(self, peers: Sequence["Host"], inbound: str | None, outbound: str | None) -> Iterator[None]:
         """Applies iptables targets to the traffic with `peers`. Clients are not affected."""
-        def install(rules: list[str]) -> None:
-            text = "\n".join(["*filter", *rules, "COMMIT\n"])
-            subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)
-
         addresses = ",".join(peer.address for peer in peers)
         rules = [f"-A {match} {addresses} -p tcp -j {action}"
                  for match, action in (("INPUT -s", inbound), ("OUTPUT -d", outbound)) if action]
         if inbound and inbound.startswith("REJECT"):
             # The resets that REJECT generates must not be filtered themselves.
             rules = [f"-A {chain} -p tcp --tcp-flags RST RST -j ACCEPT" for chain in ("INPUT", "OUTPUT")] + rules
-        install(rules)
+        self._install(rules)
         yield
-        install([])
+        self._install([])
+
+    @contextlib.contextmanager
+    def blocking(self, ports: Sequence[int], action: str) -> Iterator[None]:
+        """Applies an iptables target to all traffic to these ports, including that of clients."""
+        self._install([f"-A INPUT -p tcp --dport {port} -j {action}" for port in ports])
+        yield
+        self._install([])
+
+    def _install(self, rules: list[str]) -> None:
+        text = "\n".join(["*filter", *rules, "COMMIT\n"])
+        subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)
 
 
 def create_hosts(count: int, folder: pathlib.Path) -> list[Host]:
@@ -86,9 +95,11 @@ class Disk:
     Unlike power/disk_recorder.cc, this also works for Redis, which writes its snapshots through stdio.
     """
 
-    def __init__(self, path: pathlib.Path, can_lose_power: bool) -> None:
+    def __init__(self, path: pathlib.Path, can_lose_power: bool, can_fail: bool = False) -> None:
         self.path = path
         self.filler = path / "filler"
+        self.fault = path.with_suffix(".fault")  # This link affects only the commands that have the prefix.
+        self.prefix = ["env", f"LD_PRELOAD={RECORDER}", f"DISK_ROOT={path}", f"DISK_RECORD={os.devnull}", f"DISK_SICK={self.fault}"] * can_fail
         self._image = path.with_suffix(".image")
         path.mkdir()
         if can_lose_power:

@@ -127,6 +127,21 @@ class Injector:
         with self.unreachable("partition", *self._topology.nodes_on(host)), host.firewall(peers, inbound, outbound):
             yield
 
+    @contextlib.contextmanager
+    def tolerating_exits(self, *nodes: Node) -> Iterator[None]:
+        """A replica that cannot write its files exits by design, and may do so until it has retried the write."""
+        topology, started = self._topology, time.monotonic()
+        for node in nodes:
+            node.must_run = False
+        yield
+        for node in nodes:
+            topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again")
+            node.must_run = True
+            if not node.running():
+                if node.wait() < 0 and not topology.deployment.is_reference:  # Redis and Valkey abort instead of exiting.
+                    raise Violation(f"{node} crashed with signal {-node.wait()} when it could not write")
+                self.record_stop([node], Cause.CRASH, started)
+
     def record_stop(self, nodes: Sequence[Node], cause: Cause, started: float) -> None:
         log(f"{cause.name} of {list(nodes)}, {time.monotonic() - started:.3f} s ago")
         persistence = self._topology.persistence

@@ -38,7 +38,7 @@ class Node(Server):
 
     def __init__(self, binary: str, number: int, kind: Kind, machine: Host, port: int, disk: Disk, folder: pathlib.Path) -> None:
         self._config = folder / "server.conf"
-        super().__init__(binary, port=port, host=machine.address, folder=folder, prefix=machine.prefix,
+        super().__init__(binary, port=port, host=machine.address, folder=folder, prefix=machine.prefix + disk.prefix,
                          arguments=[self._config, *["--sentinel"] * (kind is Kind.SENTINEL)])
         self.options: dict[str, object] = {}
         self.number = number

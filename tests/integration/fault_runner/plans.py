@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from .actions import ACTIONS
 from .deployments import DEPLOYMENTS
-from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, SURVIVABLE_FAULTS
+from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, SICK_HOSTS, SURVIVABLE_FAULTS
 from .verdicts import NODE_TIMEOUT, Persistence
 
 STEPS = FAULTS | ACTIONS
@@ -34,6 +34,8 @@ PLANS = {
                       length=50, node_timeout=1.5, rate=30),
     "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
                          list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
+    "sick": Plan(["group", "group-min-replicas", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
+                 [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 780, length=len(SICK_HOSTS), rate=4, jobs=6),
     "queues": Plan(["group-min-replicas", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
                    runs_job_queues=True),
     # CI runs the following plans.
@@ -48,6 +50,10 @@ class Schedule(NamedTuple):
     deployment: str
     persistence: Persistence
     steps: Sequence[tuple[str, int]]  # Each has its own seed, so a replay can leave out any of them.
+
+    @property
+    def impairs_disks(self) -> bool:
+        return any(STEPS[kind].impairs_disks for kind, _ in self.steps)
 
     def __str__(self) -> str:
         return " ".join([f"{self.deployment}/{self.persistence}", *(f"{kind}:{seed}" for kind, seed in self.steps)])

@@ -3,11 +3,12 @@
 import collections
 from collections.abc import Mapping, Sequence
 
+from .faults import ONE_HOST_STAYS_DOWN, ONE_NODE_RETURNS
 from .plans import Plan
-from .verdicts import Reason, allowed_uses, check_schedule
+from .verdicts import Persistence, Reason, allowed_uses, check_schedule
 from .worker import Result
 
-COLUMNS = ("steps", "seconds", "failovers", "outages", "acknowledged", "reads", "transactions", "lost", "reads undone")
+COLUMNS = ("steps", "seconds", "failovers", "outages", "ms down", "over the limit", "acknowledged", "reads", "transactions", "lost", "reads undone")
 
 
 def print_table(title: str, columns: Sequence[str], rows: Mapping[str, Mapping[str, float]]) -> None:
@@ -15,6 +16,11 @@ def print_table(title: str, columns: Sequence[str], rows: Mapping[str, Mapping[s
     print(f"\n| {title:30} | {' | '.join(f'{column:>6}' for column in columns)} |\n|{'---|' * (len(columns) + 1)}")
     for name, row in [*sorted(rows.items()), ("total", total)]:
         print(f"| {name:30} |", *(f"{round(row[column]):{max(6, len(column))},} |" for column in columns))
+
+
+def comparison_row(kind: str, persistence: Persistence) -> str:
+    failure = "One host stays down" if kind in ONE_HOST_STAYS_DOWN else "One node returns" if kind in ONE_NODE_RETURNS else "Several failures"
+    return f"{failure}, {'AOF' if persistence in (Persistence.ALWAYS, Persistence.EVERYSEC) else 'no AOF'}"
 
 
 class Report:
@@ -42,8 +48,9 @@ class Report:
         return passed
 
     def _compare(self, result: Result, results: Sequence[Result]) -> list[str]:
-        name, row = result.schedule.deployment, self._comparison[result.schedule.persistence]
+        name, persistence, steps = result.schedule
         for stage in result.stages[:min(len(each.stages) for each in results)]:
+            row = self._comparison[comparison_row(steps[stage.event][0], persistence)]
             row[f"Seconds down: {name}"] += sum(seen.seconds_down for seen in stage.shards)
             row[f"Writes lost: {name}"] += sum(len(seen.lost) for seen in stage.shards)
         if result is results[0]:
@@ -62,7 +69,7 @@ class Report:
         print_table("Step", COLUMNS, by_kind)
         print_table("Deployment", COLUMNS, by_deployment)
         if self._plan.reference:
-            print_table("Persistence", [f"{measure}: {name}" for measure in ("Seconds down", "Writes lost") for name in by_deployment], self._comparison)
+            print_table("Failure", [f"{measure}: {name}" for measure in ("Seconds down", "Writes lost") for name in by_deployment], self._comparison)
             print("\nThese steps needed a documented reason:")
         for (name, reason), uses in sorted(self._uses.items()):
             limit = allowed_uses(reason, by_deployment[name]["steps"])

@@ -14,6 +14,9 @@ SKEIN: Requirement = lambda deployment, _: not deployment.is_reference
 MIXED: Requirement = lambda deployment, _: Program.PREVIOUS in deployment.programs
 # The previous release is known to fail the step.
 CURRENT: Requirement = lambda deployment, _: deployment.programs == (Program.SKEIN,)
+# Only synchronous shards promise to serve despite a sick host. A reference is only measured.
+SICK_HOST_RULE: Requirement = lambda deployment, files: deployment.is_reference or CURRENT(deployment, files) and (
+    deployment.shape is Shape.GROUP or SYNC_CLUSTER(deployment, files))
 
 AOF: Requirement = lambda _, persistence: PERSISTENCE_OPTIONS[persistence]["appendonly"] == "yes"
 FILES: Requirement = lambda _, persistence: persistence not in (Persistence.NONE, Persistence.CACHE)

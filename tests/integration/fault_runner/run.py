@@ -22,6 +22,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
 from fault_runner.deployments import DEPLOYMENTS  # noqa: E402
+from fault_runner.hosts import RECORDER  # noqa: E402
 from fault_runner.job_queues import install_packages  # noqa: E402
 from fault_runner.plans import PLANS, STEPS, Plan, Schedule, draw_schedules, parse_schedule  # noqa: E402
 from fault_runner.report import Report  # noqa: E402
@@ -94,6 +95,8 @@ def main() -> int:
         for program in DEPLOYMENTS[name].programs:
             if not shutil.which(program.path):
                 parser.error(f"cannot find a server for the deployment {name}: set {program.value}")
+    if any(schedule.impairs_disks for schedule in schedules) and not os.path.exists(RECORDER):
+        parser.error(f"cannot find {RECORDER}: build the target disk_recorder, or set SKEIN_DISK_RECORDER")
     if not is_permitted("--net", "--mount", "--pid", "--fork", "--mount-proc"):
         report_skip("the fault runner", "it needs root, for namespaces and mounts")
         return 0

@@ -46,7 +46,8 @@ def log(text: str) -> None:
 
 
 class Topology(abc.ABC):
-    def __init__(self, deployment: Deployment, persistence: Persistence, timeout: float, folder: pathlib.Path, can_lose_power: bool) -> None:
+    def __init__(self, deployment: Deployment, persistence: Persistence, timeout: float, folder: pathlib.Path,
+                 can_lose_power: bool, disks_can_fail: bool) -> None:
         self.deployment = deployment
         self.persistence = persistence
         self.timeout = timeout  # The node timeout, in seconds.
@@ -58,6 +59,7 @@ class Topology(abc.ABC):
         self._numbers = itertools.count()
         self._disks = folder / "disks"
         self._can_lose_power = can_lose_power
+        self._disks_can_fail = disks_can_fail
         self._last_error = ""
         mount_tmpfs(self._disks)
         self.hosts = create_hosts(deployment.hosts, self._disks)
@@ -121,7 +123,7 @@ class Topology(abc.ABC):
         """Does not start the node."""
         number, programs = next(self._numbers), self.deployment.programs
         port = DISCOVERY_PORT if kind is Kind.SENTINEL else FIRST_PORT + number
-        disk = Disk(self._disks / f"node{number}", self._can_lose_power)
+        disk = Disk(self._disks / f"node{number}", self._can_lose_power, self._disks_can_fail)
         node = Node(programs[number % len(programs)].path, number, kind, host, port, disk, self.folder / f"node{number}")
         node.shard = shard
         node.database = STANDALONE_DATABASE if kind is Kind.DATA and not self.is_cluster else 0
@@ -131,7 +133,7 @@ class Topology(abc.ABC):
 
     def move(self, node: Node, host: Host) -> None:
         """Requires that the node is stopped."""
-        node.machine, node.host, node.prefix = host, host.address, host.prefix
+        node.machine, node.host, node.prefix = host, host.address, host.prefix + node.disk.prefix
         node.configure({"bind": node.host})
 
     def launch(self, nodes: Sequence[Node]) -> None:

@@ -49,6 +49,7 @@ class Step(NamedTuple):
     run: Callable[["Trial", Target], None]
     needs: Sequence[Requirement] = ()
     cuts_power: bool = False
+    impairs_disks: bool = False
     moves_slots: bool = False
     adds_keys: bool = False
     spreads_primaries: bool = False  # It must begin with at most one primary on each host.
@@ -62,6 +63,7 @@ class Trial:
         self.counts: collections.Counter[str] = collections.Counter()  # Of this step, by column of the report.
         self.transactions: dict[str, ShardHistory] = {}  # Of this step, by hash tag.
         self.has_placed_files = False  # In this step.
+        self.sickness_violations: list[str] = []  # In this step.
         self._interval = 1 / rate
 
     def run_step(self, number: int, name: str, step: Step, seed: int) -> None:
@@ -73,7 +75,7 @@ class Trial:
         self.wait_replicated()
         for node in topology.nodes if topology.deployment.is_reference else ():
             node.disk.flush()  # Redis does not fsync nodes.conf after CLUSTER REPLICATE.
-        self.counts, self.has_placed_files = collections.Counter(steps=1), False
+        self.counts, self.has_placed_files, self.sickness_violations = collections.Counter(steps=1), False, []
         self._seed, self._shard = seed, rng.choice(topology.shards)
         self.observer = Observer(topology, self.injector, self.dataset, number, name)
         for appends in self.dataset.home:

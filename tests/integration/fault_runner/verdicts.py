@@ -152,6 +152,16 @@ def seconds_down(acknowledgements: Sequence[float], start: float, end: float, ig
                for earlier, later in zip(times, times[1:]) if later - earlier > SHORTEST_OUTAGE)
 
 
+def longest_outage(acknowledgements: Sequence[float], start: float, end: float) -> float:
+    times = [start, *sorted(each for each in acknowledgements if start < each < end), end]
+    return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+def sick_host_limit(node_timeout: float) -> float:
+    """Returns how long one sick host may stop the writes of a synchronous shard."""
+    return 2 * node_timeout + 2
+
+
 def durable_until(persistence: Persistence, cause: Cause, stopped: float, last_snapshot: float) -> float:
     """Implements the table "What one server keeps" of data-safety.md."""
     if persistence in (Persistence.NONE, Persistence.CACHE):
@@ -205,11 +215,9 @@ def is_guaranteed(seen: Observation) -> bool:
 
 def may_discard_data(seen: Observation) -> bool:
     """Returns whether a node can have had writes, acknowledged or not, that are more than a tail and that the shard gave up."""
-    # A synchronous shard can restart without its primary, whose files may have writes that it could not commit.
-    has_recovered = seen.synchronous and all(map(seen.has_restarted, seen.nodes))
     # A replica that the Sentinels have not reconfigured yet resyncs from a primary that has restarted with less data.
     may_resync = seen.uses_sentinel and seen.keeps_until(seen.primary) < math.inf
-    return bool(seen.lost) or has_recovered or may_resync or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
+    return bool(seen.lost) or may_resync or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
 
 
 def explain_loss(seen: Observation, write: Write) -> Reason | None:

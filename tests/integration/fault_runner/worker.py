@@ -57,6 +57,7 @@ def run_steps(plan: Plan, trial: Trial, result: Result) -> None:
         if queues:
             queues.end_step(kind)
         trial.counts["seconds"] = round(time.monotonic() - started)
+        trial.counts["ms down"] = round(1000 * sum(seen.seconds_down for stage in trial.observer.stages for seen in stage.shards))
         result.counts.append(trial.counts)
         result.stages += trial.observer.stages if plan.reference else []
     if queues and queues.finish(result.notes) and not topology.deployment.is_reference:
@@ -72,7 +73,7 @@ def run_here(plan: Plan, result: Result) -> None:
     if plan.reference and deployment.shape is Shape.CLUSTER:  # One shard's outage must not count for the others.
         deployment = deployment._replace(options={**deployment.options, "cluster-require-full-coverage": "no"})
     cuts_power = any(STEPS[kind].cuts_power for kind, _ in schedule.steps)
-    topology = TOPOLOGIES[deployment.shape](deployment, schedule.persistence, plan.node_timeout, result.folder, cuts_power)
+    topology = TOPOLOGIES[deployment.shape](deployment, schedule.persistence, plan.node_timeout, result.folder, cuts_power, schedule.impairs_disks)
     try:
         log(str(schedule))
         run_steps(plan, Trial(topology, len(schedule.steps), plan.rate), result)

@@ -27,7 +27,7 @@ STANDBY_SECONDS = 2.0
 MAX_CLIENTS = 256
 # Any other error fails the run, because it could mean that one kind of request is never tested.
 EXPECTED_ERRORS = (b"MOVED", b"ASK", b"CLUSTERDOWN", b"TRYAGAIN", b"LOADING", b"MASTERDOWN", b"READONLY", b"NOREPLICAS", b"MISCONF",
-                   b"EXECABORT", b"UNBLOCKED", b"WAIT cannot be used with replica")
+                   b"EXECABORT", b"UNBLOCKED", b"BUSY", b"max number of clients", b"WAIT cannot be used with replica")
 
 # Sends one request, and returns whether the node served it.
 Operation = Callable[[Node, Connection, random.Random], bool]
@@ -48,6 +48,15 @@ def receive(connection: Connection) -> bytes:
     if reply.startswith(b"-") and not any(error in reply for error in EXPECTED_ERRORS):
         raise Violation(f"a client got an unexpected error: {reply!r}")
     return reply
+
+
+def connect(node: Node) -> Connection:
+    try:
+        return node.connect(CONNECT_TIMEOUT)
+    except AssertionError as refusal:  # SELECT has failed.
+        if any(error.decode() in str(refusal) for error in EXPECTED_ERRORS):
+            raise ConnectionRefusedError from refusal
+        raise
 
 
 class Workload:
@@ -88,7 +97,7 @@ class Workload:
             self._stop.wait(client.interval * (1 if client.is_probe else rng.uniform(0, 2)))
 
         while not self._stop.is_set():
-            with contextlib.suppress(OSError, Closed), client.node.connect(CONNECT_TIMEOUT) as connection:
+            with contextlib.suppress(OSError, Closed), connect(client.node) as connection:
                 self._connections[threading.get_ident()] = connection
                 connection.socket.settimeout(PROBE_TIMEOUT if client.is_probe else None)
                 # The kernel must not retransmit an abandoned request during a later step.

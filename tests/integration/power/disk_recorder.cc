@@ -12,6 +12,9 @@
 // fdatasync takes, $DISK_RENAME_MICROS each rename; with $DISK_WRITES_WAIT what is written during a sync
 // waits for it. While the file $DISK_FAULT is there, sync_file_range meets an error that no fsync tells
 // again, as the kernel does it. While the file $DISK_HANG exists, each fdatasync of that file hangs.
+//
+// While $DISK_SICK is a symbolic link, its text is a fault of all changes below $DISK_ROOT: "error <errno>",
+// "delay <milliseconds>" or "hang". With the prefix "sync-", it affects only fsync and fdatasync.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -30,6 +33,7 @@
 #include <mutex>
 #include <shared_mutex>
 #include <string>
+#include <string_view>
 
 namespace {
 
@@ -92,8 +96,30 @@ bool is_watched(int descriptor) {
   return descriptor >= 0 && static_cast<std::size_t>(descriptor) < kDescriptors && watched[descriptor];
 }
 
+// Applies $DISK_SICK. Returns true, and sets errno, if the call must fail.
+bool sick_disk_fails(bool is_sync = false) {
+  static const char* const link = std::getenv("DISK_SICK");
+  while (link != nullptr) {
+    std::array<char, 64> text{};
+    if (::readlink(link, text.data(), text.size() - 1) < 0) break;
+    std::string_view fault = text.data();
+    if (is_sync && fault.starts_with("sync-")) fault.remove_prefix(5);
+    const char* const space = std::strchr(text.data(), ' ');
+    const int number = space == nullptr ? 0 : std::atoi(space);
+    if (fault.starts_with("error")) {
+      errno = number;
+      return true;
+    }
+    if (fault.starts_with("delay")) ::usleep(static_cast<useconds_t>(number) * 1000);
+    if (fault != "hang") break;
+    ::usleep(50'000);
+  }
+  return false;
+}
+
 template <typename Open>
 int open_file(const std::string& path, int flags, Open&& open) {
+  if (is_ours(path) && (flags & O_ACCMODE) != O_RDONLY && sick_disk_fails()) return -1;
   const bool is_new = (flags & O_CREAT) != 0 && ::access(path.c_str(), F_OK) != 0;
   const int descriptor = open();
   if (descriptor < 0 || static_cast<std::size_t>(descriptor) >= kDescriptors) return descriptor;
@@ -131,6 +157,7 @@ void take_time_to_sync() {
 template <typename Sync>
 int sync_file(int descriptor, Sync&& sync) {
   if (!is_watched(descriptor)) return sync();
+  if (sick_disk_fails(true)) return -1;
   const long until = recorded();
   const int failed = sync();
   if (failed == 0) put("S " + by(descriptor) + std::to_string(until));
@@ -138,6 +165,7 @@ int sync_file(int descriptor, Sync&& sync) {
 }
 
 int cut(int descriptor, off_t size, const char* name) {
+  if (is_watched(descriptor) && sick_disk_fails()) return -1;
   const int failed = next<int (*)(int, off_t)>(name)(descriptor, size);
   if (failed == 0 && is_watched(descriptor)) put("T " + by(descriptor) + std::to_string(size));
   return failed;
@@ -202,6 +230,7 @@ int close(int descriptor) {
 }
 
 ssize_t write(int descriptor, const void* bytes, size_t size) {
+  if (is_watched(descriptor) && sick_disk_fails()) return -1;
   static const auto real = next<ssize_t (*)(int, const void*, size_t)>("write");
   const ssize_t done = real(descriptor, bytes, size);
   if (!is_watched(descriptor)) return done;
@@ -209,6 +238,7 @@ ssize_t write(int descriptor, const void* bytes, size_t size) {
   return wrote(descriptor, done, ::lseek(descriptor, 0, SEEK_CUR) - done, &part, 1);
 }
 ssize_t pwrite(int descriptor, const void* bytes, size_t size, off_t at) {
+  if (is_watched(descriptor) && sick_disk_fails()) return -1;
   const iovec part{const_cast<void*>(bytes), size};
   return wrote(descriptor,
                next<ssize_t (*)(int, const void*, size_t, off_t)>("pwrite")(descriptor, bytes, size, at), at,
@@ -219,6 +249,7 @@ ssize_t pwrite64(int descriptor, const void* bytes, size_t size, off_t at) {
 }
 ssize_t pwritev(int descriptor, const iovec* parts, int count, off_t at) {
   wait_for_sync();
+  if (is_watched(descriptor) && sick_disk_fails()) return -1;
   return wrote(descriptor,
                next<ssize_t (*)(int, const iovec*, int, off_t)>("pwritev")(descriptor, parts, count, at), at,
                parts, count);
@@ -254,6 +285,7 @@ int sync_file_range(int descriptor, off64_t from, off64_t size, unsigned flags) 
 
 int rename(const char* from, const char* to) {
   take_time("DISK_RENAME_MICROS");
+  if (is_ours(absolute(from)) && sick_disk_fails()) return -1;
   return tell(next<int (*)(const char*, const char*)>("rename")(from, to), "R ",
               absolute(from) + "\t" + absolute(to));
 }

@@ -10,9 +10,7 @@ from collections.abc import Callable, Iterator
 from testbed import request_bytes
 
 from ..hosts import execute
-from ..topology import Violation
 from ..trial import Target, Trial
-from ..verdicts import Cause
 
 IDLE_PRIMARY_SHARE = 1 / 3
 
@@ -103,7 +101,7 @@ def run_slow_command(trial: Trial, target: Target) -> None:
 
 
 def fill_disk(trial: Trial, target: Target) -> None:
-    node, topology, started = target.node, trial.topology, time.monotonic()
+    node = target.node
     log_length = len(node.log())
 
     def has_failed_to_write() -> bool:
@@ -111,14 +109,7 @@ def fill_disk(trial: Trial, target: Target) -> None:
         logged = node.log()[log_length:]
         return os.strerror(errno.ENOSPC) in logged or "Short write" in logged
 
-    node.must_run = False  # A replica that cannot write its AOF exits by design, and may do so until it has retried the write.
-    with trial.injector.unreachable("full disk", node):
-        topology.wait(has_failed_to_write, f"{node} to notice that its disk is full")
+    with trial.injector.unreachable("full disk", node), trial.injector.tolerating_exits(node):
+        trial.topology.wait(has_failed_to_write, f"{node} to notice that its disk is full")
         time.sleep(target.seconds)
         node.disk.filler.unlink()
-        topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again")
-    node.must_run = True
-    if not node.running():
-        if node.wait() < 0 and not topology.deployment.is_reference:  # Redis and Valkey abort instead of exiting.
-            raise Violation(f"{node} crashed with signal {-node.wait()} on a full disk")
-        trial.injector.record_stop([node], Cause.CRASH, started)
