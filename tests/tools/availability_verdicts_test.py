@@ -175,7 +175,7 @@ class Losses(unittest.TestCase):
         def may_discard(*downtimes, **fields):
             return verdicts.may_discard_data(dataclasses.replace(HEALTHY, downtimes=list(downtimes), **fields))
 
-        self.assertTrue(may_discard(restarted(PRIMARY), restarted(REPLICA)))
+        self.assertFalse(may_discard(restarted(PRIMARY), restarted(REPLICA)))
         self.assertFalse(may_discard(restarted(PRIMARY, 80)))
         self.assertTrue(may_discard(restarted(PRIMARY, 80), synchronous=False, uses_sentinel=True))
         self.assertFalse(may_discard(restarted(PRIMARY), restarted(REPLICA), synchronous=False, uses_sentinel=True))

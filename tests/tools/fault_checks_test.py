@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from fault_runner.checks import check_last_copies, check_outages_reported  # noqa: E402
 from fault_runner.dataset import Loss  # noqa: E402
 from fault_runner.nodes import Finding  # noqa: E402
-from fault_runner.verdicts import Cause, Downtime, Observation, Persistence, Write  # noqa: E402
+from fault_runner.verdicts import RESYNCED, Cause, Downtime, Observation, Persistence, Write, explain_loss, longest_outage  # noqa: E402
 
 
 class Checks(unittest.TestCase):
@@ -23,6 +23,15 @@ class Checks(unittest.TestCase):
         for contents, violations in (b"REDIS w6\nw7\n", 0), (b"REDIS w6\nw77\n", 1):
             copy.read_bytes.return_value = contents
             self.assertEqual(len(list(check_last_copies(trial))), violations)
+
+    def test_replicas_may_resync_from_a_stale_primary_only_if_most_sentinels_had_stopped(self):
+        for stopped, keeps_until, writer, reason in (True, 80, 0, RESYNCED), (False, 80, 0, None), (True, 95, 0, None), (True, 80, 1, None):
+            seen = Observation(False, Persistence.SNAPSHOTS, 0, 1, [Downtime(0, Cause.CRASH, 100, 105, keeps_until)], [Write(writer, 110, 110)],
+                               uses_sentinel=True, most_sentinels_stopped=stopped)
+            self.assertEqual(explain_loss(seen, Write(0, 90, 90)), reason)
+
+    def test_an_outage_counts_even_if_it_has_not_ended(self):
+        self.assertEqual([longest_outage(times, 10, 20) for times in ([1, 11, 12], [17, 19], [])], [8, 7, 10])
 
     def test_every_node_must_report_an_outage_as_critical(self):
         trial = MagicMock()

@@ -16,7 +16,7 @@ from .nodes import Finding, Kind, Node
 from .order import Status
 from .topology import log
 from .trial import Trial
-from .verdicts import NEEDS_KEPT_COPY, Persistence, explain_loss, is_guaranteed, may_discard_data
+from .verdicts import NEEDS_KEPT_COPY, RESYNCED, Persistence, explain_loss, is_guaranteed, may_discard_data
 
 
 def has_guarantee(trial: Trial, tag: str) -> bool:
@@ -36,7 +36,9 @@ def check_losses(trial: Trial) -> Iterator[str]:
 
 def check_last_copies(trial: Trial) -> Iterator[str]:
     """A write that the shard gave up while a node still had it is in a kept copy."""
-    needed = {loss.token for seen, loss in trial.observer.losses if loss.token and explain_loss(seen, loss.write) in NEEDS_KEPT_COPY}
+    # A replica of the previous release keeps no copy when it resyncs from a stale primary.
+    reasons = set(NEEDS_KEPT_COPY) - ({RESYNCED} if Program.PREVIOUS in trial.topology.deployment.programs else set())
+    needed = {loss.token for seen, loss in trial.observer.losses if loss.token and explain_loss(seen, loss.write) in reasons}
     for node in trial.topology.data_nodes if needed else ():
         for path in node.kept_copies():
             needed -= set(TOKEN.findall(path.read_bytes()))

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from testbed import reference_binary, server_binary
 from testbed.families import release
+from testbed.production import safety_settings
 
 from .nodes import Options
 from .verdicts import Persistence
@@ -47,6 +48,11 @@ class Deployment(NamedTuple):
         return Program.SKEIN not in self.programs
 
 
+def production(kind: str) -> Options:
+    """Returns the recommended settings, without those that a plan chooses."""
+    return {name: value for name, value in safety_settings(kind).items() if name not in ("appendonly", "cluster-node-timeout")}
+
+
 SYNC: Options = {"sync-replication": "yes"}
 NODES_VOTE: Options = {**SYNC, "cluster-quorum": "nodes"}
 SECRET = "0123456789abcdef" * 4
@@ -61,8 +67,9 @@ DEPLOYMENTS = {
     "sync": Deployment(Shape.CLUSTER, SYNC),
     "sync-six-hosts": Deployment(Shape.CLUSTER, SYNC, hosts=6),
     "sync-nodes": Deployment(Shape.CLUSTER, {**NODES_VOTE, **SHARED}),
+    "production-cluster": Deployment(Shape.CLUSTER, production("cluster")),
     "group": Deployment(Shape.GROUP, SHARED, shards=1, copies=3),
-    "group-min-replicas": Deployment(Shape.GROUP, {"min-sync-replicas": 1}, shards=1, copies=3),
+    "production-group": Deployment(Shape.GROUP, production("group"), shards=1, copies=3),
     "group-witness": Deployment(Shape.GROUP, SHARED, shards=1, witnesses=1),
     "three-groups": Deployment(Shape.GROUP, witnesses=1),
     "sentinel": Deployment(Shape.SENTINEL, shards=1, copies=3),

@@ -8,6 +8,7 @@ import signal
 import time
 from collections.abc import Callable, Iterator, Sequence
 
+from .deployments import Program
 from .hosts import Host
 from .nodes import Node, remove
 from .topology import REPAIR_SECONDS, REQUEST_ERRORS, Topology, Violation, log
@@ -129,10 +130,10 @@ class Injector:
 
     @contextlib.contextmanager
     def tolerating_exits(self, *nodes: Node) -> Iterator[None]:
-        """A replica that cannot write its files exits by design, and may do so until it has retried the write."""
+        """An asynchronous or older replica that cannot write its files exits by design, and may do so until it has retried the write."""
         topology, started = self._topology, time.monotonic()
         for node in nodes:
-            node.must_run = False
+            node.must_run = topology.is_synchronous and topology.deployment.programs == (Program.SKEIN,)
         yield
         for node in nodes:
             topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again")

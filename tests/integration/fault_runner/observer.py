@@ -9,9 +9,9 @@ from testbed.clusters import nodes
 from .dataset import Dataset, Loss
 from .deployments import Shape
 from .injector import Injector
-from .nodes import Finding, Node
+from .nodes import Finding, Kind, Node
 from .topology import Topology, log
-from .verdicts import Observation, Stage, seconds_down
+from .verdicts import Cause, Observation, Stage, seconds_down
 
 # DOCTOR reports an outage about five seconds after the failure has been detected.
 REPORT_SECONDS = 8
@@ -101,6 +101,8 @@ class Observer:
         # No stage lacks a majority of all nodes, so absent primaries explain no outage if all nodes vote.
         owners = self._find_owners() if stopped and topology.is_cluster and not topology.all_nodes_vote else {}
         loading = [node.number for node in topology.nodes if node.options.get("key-load-delay") and node.info("persistence")["loading"] == "1"]
+        sentinels = {node.number for node in topology.nodes if node.kind is Kind.SENTINEL}
+        stopped_sentinels = sentinels & {each.node for each in self._injector.downtimes if each.cause is not Cause.UNREACHABLE}
         shards = []
         for shard, members in enumerate(self._members):
             writes = [write for write in self._dataset.home[shard].writes if write.acknowledged > self._in_sync_at]
@@ -109,6 +111,7 @@ class Observer:
                 [copy.copy(each) for each in self._injector.downtimes if each.node in members], writes,
                 seconds_down([write.acknowledged for write in writes], self._stage_start, now, self._injector.overheads),
                 more_replicas=members[2:], replicated_until=self._began, uses_sentinel=topology.deployment.shape is Shape.SENTINEL,
+                most_sentinels_stopped=2 * len(stopped_sentinels) > len(sentinels),
                 serves=serving[shard], owner=owners.get(shard), loading=loading, failback_was_due=self.failback_is_due,
                 members=self._find_in_sync_set(shard) if topology.is_synchronous and not serving[shard] else (),
                 absent_primaries=sum(owner in stopped for owner in owners.values())))

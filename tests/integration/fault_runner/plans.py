@@ -29,14 +29,14 @@ class Plan(NamedTuple):
 
 EVERYSEC = [Persistence.EVERYSEC]
 PLANS = {
-    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1600, rate=3, jobs=6),
+    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1700, rate=3, jobs=6),
     "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
                       length=50, node_timeout=1.5, rate=30),
     "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
                          list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
-    "sick": Plan(["group", "group-min-replicas", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
+    "sick": Plan(["group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
                  [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 780, length=len(SICK_HOSTS), rate=4, jobs=6),
-    "queues": Plan(["group-min-replicas", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
+    "queues": Plan(["production-group", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
                    runs_job_queues=True),
     # CI runs the following plans.
     "failover": Plan(["cluster"], [Persistence.CACHE], [*FAILOVERS, "restart"], 5),
@@ -78,10 +78,14 @@ def parse_schedule(words: Sequence[str]) -> Schedule:
 def draw_schedules(plan: Plan, seed: int) -> Iterator[Schedule]:
     """The pairs of a deployment and a persistence take turns. Each gets every kind of step once before any repeats."""
     rng = random.Random(seed)
+    drawn: set[str] = set()
 
     def rounds(kinds: Sequence[str]) -> Iterator[tuple[str, int]]:
         while True:
-            yield from ((kind, rng.randrange(10_000)) for kind in rng.sample(kinds, len(kinds)))
+            # The kinds that no schedule has yet come first, because some can run on only a few deployments.
+            for kind in sorted(rng.sample(kinds, len(kinds)), key=lambda each: each in drawn):
+                drawn.add(kind)
+                yield kind, rng.randrange(10_000)
 
     pairs = list(itertools.product([plan.reference] if plan.reference else plan.deployments, plan.persistence))
     sources = [(pair, rounds(kinds)) for pair in rng.sample(pairs, len(pairs)) if (kinds := [each for each in plan.kinds if can_run(each, *pair)])]

@@ -58,8 +58,9 @@ NO_COPY = Reason("No node kept the write", 30)
 COPY_ABSENT = Reason("Only an absent node kept the write", 8)
 NOT_REPLICATED = Reason("The replica had not received the write", 8)
 REPLACED = Reason("The Sentinels had replaced the primary", 8)
+RESYNCED = Reason("Too few Sentinels saw the primary restart, so its replicas resynced from it", 8)
 # With these reasons, docs/reference/kept-copies.md promises a copy.
-NEEDS_KEPT_COPY = (COPY_ABSENT,)
+NEEDS_KEPT_COPY = (COPY_ABSENT, RESYNCED)
 
 
 class Write(NamedTuple):
@@ -97,6 +98,7 @@ class Observation:
     more_replicas: Sequence[int] = ()
     replicated_until: float = -math.inf  # All nodes were seen to have the writes up to this time.
     uses_sentinel: bool = False
+    most_sentinels_stopped: bool = False
     # The state at the end of the stage.
     serves: bool = True
     owner: int | None = None
@@ -256,6 +258,8 @@ def explain_loss(seen: Observation, write: Write) -> Reason | None:
 
         if all(map(was_given_up, keepers)):
             return COPY_ABSENT
+    if seen.most_sentinels_stopped and erasures(seen.primary) and all(each.node == seen.primary for each in seen.writes):
+        return RESYNCED
     return None
 
 
