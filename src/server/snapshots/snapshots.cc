@@ -312,8 +312,14 @@ void Snapshots::on_cron(MonoTime now) {
   if (const SavePoint* due = due_point(now)) {
     log_.notice(fmt::format("{} changes in {} seconds. Saving...", due->changes, due->within.count()));
     (void)save_in_background();
-  } else if (scheduled_ && save_in_background()) {
-    scheduled_ = false;
+  } else if (scheduled_) {
+    scheduled_ = !save_in_background();
+  } else if (!last_ok_ && config_->sync_replication && config_->stop_writes_on_bgsave_error &&
+             !config_->save.empty()) {
+    // The node stays out of the in-sync set until a save succeeds, and the next save point may be an hour
+    // away.
+    log_.notice("Retrying the failed save, because synchronous replication is waiting for it");
+    (void)save_in_background();
   }
 }
 
