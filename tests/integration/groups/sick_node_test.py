@@ -42,7 +42,6 @@ class SickNode(unittest.TestCase):
         wait_log(self.old, "in memory only")
         wait_info(new, sync_replicas_in_sync=1)
         os.rmdir(obstacle)
-        self.old.ask("BGSAVE")
         self.wait_recovered(new)
 
     def test_a_primary_whose_port_is_unreachable_is_replaced(self):
@@ -63,6 +62,8 @@ class SickNode(unittest.TestCase):
         configure([self.old], "sync-script-timeout", 200)
         client.send(request_bytes("EVAL", "redis.call('SET', 'half', 1) while true do end", 0))
         self.assertIsNone(self.wait_replaced("sync-script-timeout").ask("GET", "half"))
+        wait_finding(self.old, "kStateFail")
+        self.assertNotIn("kCutOff", findings(self.old))
 
     def test_only_replicas_can_use_connections_beyond_maxclients(self):
         self.start(cluster_node_timeout=600_000)

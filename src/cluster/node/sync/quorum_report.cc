@@ -25,9 +25,13 @@ std::string_view SyncReport::describe_majority() const {
                                                        : "a majority of the primaries";
 }
 
+bool SyncReport::is_silenced() const {
+  return outbox_.has_barrier() && uses_.reports.own().sickness > insync::Sickness::kSlow;
+}
+
 void SyncReport::check_cut_off(Findings& found) const {
   const insync::Record* record = uses_.quorum.record();
-  if (record == nullptr || !uses_.quorum.is_cut_off()) return;
+  if (record == nullptr || !uses_.quorum.is_cut_off() || is_silenced()) return;
   std::vector<NodeId> missing = record->acceptors;
   std::erase_if(missing, [&](const NodeId& id) { return uses_.quorum.is_answering(id); });
   found.push_back(

@@ -135,7 +135,7 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   Findings found;
   if (!uses_.records.is_in_use()) return found;
   check_cut_off(found);
-  check_own_primary(found, now);
+  if (!is_silenced()) check_own_primary(found, now);
   check_other_shards(found);
   check_quorum(found, now);
   check_read_lease(found);
@@ -185,8 +185,9 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
   } else if (!up.empty() && std::ranges::all_of(up, [&](const NodeId& id) {
                return topology_.node(topology_.find(id)).flags.has(NodeFlag::kNoFailover);
              })) {
-    add(fmt::format("{} has every acknowledged write, but {} forbids its promotion", name(up.front()),
-                    settings_.is_group() ? "replica-priority 0" : "cluster-replica-no-failover"),
+    add(fmt::format(
+            "{} has every acknowledged write, but {} forbids its promotion. CLUSTER FAILOVER FORCE on it loses no write",
+            name(up.front()), settings_.is_group() ? "replica-priority 0" : "cluster-replica-no-failover"),
         fmt::format("Run CLUSTER FAILOVER FORCE on {}, which loses no write, or bring back another member",
                     name(up.front())));
   } else if (!up.empty()) {
@@ -255,7 +256,7 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
   return {
       "kSyncNoQuorum", Severity::kCritical,
       fmt::format("The shard of {} cannot change its primary or in-sync set, because too few of these nodes "
-                  "answer: {}. It can neither fail over nor continue without a failed replica",
+                  "vote: {}. It can neither fail over nor continue without a failed replica",
                   name(primary.node), names(record.acceptors)),
       missing.empty()
           ? "Check the network between these nodes, and that they can write their cluster-config-file"

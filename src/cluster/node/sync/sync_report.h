@@ -65,6 +65,8 @@ class SyncReport final : public Part {
   void check_dependents(Findings& found) const;
   // These are in quorum_report.cc.
   [[nodiscard]] std::string_view describe_majority() const;
+  // Returns whether this node sends nothing because it is sick. The other nodes then only seem to be absent.
+  [[nodiscard]] bool is_silenced() const;
   void check_cut_off(Findings& found) const;
   void check_acceptor_count(Findings& found) const;
   void check_quorum_setting(Findings& found) const;
