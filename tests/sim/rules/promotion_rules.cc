@@ -99,6 +99,8 @@ bool PromotionRules::could_have_won(const Host& other, const Host& winner) const
   if (!other.is_running() || other.followed() != winner.followed() || other.settings().replica_no_failover ||
       states_.at(&other).changed_at > begun + milliseconds{750})
     return false;
+  // `changed_at` does not show a change since the last observation.
+  if (states_.at(&other).seen.first != other.data().data().offset()) return false;
   // A replica that has not synced is not allowed to take over during a slot migration.
   const bool may_be_migrating =
       cluster_.migrations().is_in_use() || !topology.migrating().empty() || !topology.importing().empty();
