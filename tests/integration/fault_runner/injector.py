@@ -14,6 +14,8 @@ from .nodes import Node, remove
 from .topology import REPAIR_SECONDS, REQUEST_ERRORS, Topology, Violation, log
 from .verdicts import Cause, Downtime, Persistence, durable_until
 
+AOF_RETRY_SECONDS = 60  # The server may wait this long before it retries the rewrite that repairs its AOF.
+
 
 class Injector:
     def __init__(self, topology: Topology, snapshot_time: Callable[[bytes], float]) -> None:
@@ -136,7 +138,8 @@ class Injector:
             node.must_run = topology.is_synchronous and topology.deployment.programs == (Program.SKEIN,)
         yield
         for node in nodes:
-            topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again")
+            topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again",
+                          AOF_RETRY_SECONDS + REPAIR_SECONDS)
             node.must_run = True
             if not node.running():
                 if node.wait() < 0 and not topology.deployment.is_reference:  # Redis and Valkey abort instead of exiting.

@@ -219,8 +219,8 @@ class Topology(abc.ABC):
         """Repeats a command until it succeeds, and returns the reply."""
         return self.wait(lambda: [node.ask(*words)], f"{node} to accept {words[:2]}")[0]
 
-    def wait(self, condition: Callable[[], T | None], what: str) -> T:
-        if result := self.poll(condition, patience(REPAIR_SECONDS)):
+    def wait(self, condition: Callable[[], T | None], what: str, seconds: float = REPAIR_SECONDS) -> T:
+        if result := self.poll(condition, patience(seconds)):
             return result
         raise Violation(f"timed out waiting for {what}{self._last_error}")
 
