@@ -26,7 +26,8 @@ std::string_view SyncReport::describe_majority() const {
 }
 
 bool SyncReport::is_silenced() const {
-  return outbox_.has_barrier() && uses_.reports.own().sickness > insync::Sickness::kSlow;
+  const insync::Sickness sickness = uses_.reports.own().sickness;
+  return sickness == insync::Sickness::kScript || (stops_writes(sickness) && outbox_.has_barrier());
 }
 
 void SyncReport::check_cut_off(Findings& found) const {
