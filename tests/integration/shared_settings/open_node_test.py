@@ -190,9 +190,10 @@ class FirstPassword(OpenNodeTest):
                 self.assert_restricted(client)
             client.ask(*FIRST_PASSWORD)
             server.password = "pw"
-        client.ask("CONFIG", "REWRITE")
+        # Each node must first hear that the others have the same password.
+        wait_until(lambda: client.request("CONFIG", "REWRITE") == b"+OK\r\n")
         for server in self.servers:
-            self.assertTrue(request(server, "CLUSTER", "APPLY", *GUEST).startswith(b"*"))
+            wait_until(lambda server=server: request(server, "CLUSTER", "APPLY", *GUEST).startswith(b"*"))
 
 
 if __name__ == "__main__":
