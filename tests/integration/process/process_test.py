@@ -123,6 +123,10 @@ class Configuration(ProcessTest):
                 self.port = free_port()
                 path = shutil.copy(path, self.folder)  # a Sentinel writes into its own
                 mode = ["--sentinel"] if path.endswith("sentinel.conf") else []
+                if "/production-" in path:  # These files leave the secret to the user.
+                    mode = ["--cluster-secret", "a-secret-for-the-cluster-bus", "--cluster-port", free_port()]
+                if path.endswith("production-group.conf"):
+                    mode += ["--group-discovery-port", free_port()]
                 process = self.ready(self.spawn(path, "--port", self.port, "--dir", self.folder, *mode))
                 if "redis-server" not in server_binary():
                     self.assertNotRegex(self.output(), r"\.conf:\d+: ")
