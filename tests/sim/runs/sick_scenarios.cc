@@ -69,7 +69,9 @@ void both_disks_fail(SyncStage& stage) {
   stage.sim.run_for(2s);
   make_sick(stage.sim, stage.replica, kHungDisk, 6s);
   make_sick(stage.sim, stage.primary, kFailingSnapshots, 5s);
-  stage.sim.run_for(8s);
+  stage.sim.run_for(4s);
+  require(stage, !reports(stage.replica, "kSyncFailover"), "a needless proposal");
+  stage.sim.run_for(4s);
   require(stage, keeps_primary(stage), "a needless failover");
 }
 
