@@ -17,7 +17,10 @@ TEST(Configurations, AreUnderstood) {
   for (const auto& entry : std::filesystem::directory_iterator(std::string(kSourceRoot) + "/conf")) {
     if (entry.path().extension() != ".conf") continue;
     std::ifstream file(entry.path());
-    const std::string text{std::istreambuf_iterator<char>(file), {}};
+    std::string text{std::istreambuf_iterator<char>(file), {}};
+    // The production files leave the secret to the user.
+    if (entry.path().stem().string().starts_with("production-"))
+      text += "cluster-secret a-secret-for-the-cluster-bus\n";
     FakeFiles files;
     CommandLine command_line;
     command_line.config_file = entry.path();
