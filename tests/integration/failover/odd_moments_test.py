@@ -70,7 +70,7 @@ class RollbackToRedis(ClusterTest):
         primary, *_, replica = self.make([OURS] * 3, [STOCK]).servers
         primary.terminate()
         self.assertTrue(has_slots(replica))
-        self.assertNotIn("hands over to nobody", primary.log())
+        self.assertNotIn("this node keeps its role", primary.log())
 
     def test_packets_of_a_node_restarted_as_redis_server_are_accepted_at_once(self):
         cluster = self.make([OURS] * 3, [OURS])

@@ -116,9 +116,10 @@ void PrimaryHandover::choose_handover_target(Now now) {
   }
   pending_handover_.reset();
   const auto end = [&](std::string why) {
-    uses_.decisions.decide(
-        EventLevel::kNotice, name_of(choice.verdict),
-        fmt::format("No failover before shutdown: this node hands over to nobody because {}", why), now);
+    uses_.decisions.decide(EventLevel::kNotice, name_of(choice.verdict),
+                           fmt::format("No failover before shutdown: this node keeps its role because {}",
+                                       why),
+                           now);
     outbox_.push(HandoverEnded{false, std::move(why), {}});
   };
   switch (choice.verdict) {

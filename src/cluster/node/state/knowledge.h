@@ -119,7 +119,7 @@ struct Claim {
   bool wins_tie = false;    // A voter reports that it elected the claimant to replace `former`.
 };
 
-// An heir has the place, and so the data, of this node's former primary, or of this node.
+// kHeir means that the new primary has replaced this node or its primary, and so has the same shard's data.
 enum class Successor : std::uint8_t { kHeir, kStranger };
 
 struct Knowledge {

@@ -29,7 +29,7 @@ class ShutdownControl {
   // the shutdown handover, it would still be a replica.
   [[nodiscard]] bool has_just_replaced_stopped_primary() const;
   // This node is about to end: its most advanced replica is to take over first. Ends with
-  // HandoverEnded, at once when there is nobody to hand over to.
+  // HandoverEnded, immediately if no replica can take over.
   void begin_handover(Now now, std::span<const AcknowledgedOffset> replicas = {});
   void abandon_handover(Now now);
   // Returns whether this former primary should delay its exit, because another shard's record still lists it.

@@ -1,4 +1,4 @@
-// What a node of a synchronous cluster tells its peers about faults that leave the cluster bus working. Rules
+// A synchronous node uses this report to tell its peers about its own faults, such as a full disk. Rules
 // H1 to H7 are in docs/internals/sick-hosts.md.
 #pragma once
 
