@@ -113,7 +113,7 @@ class Outages(unittest.TestCase):
         self.expect(FAILS, absent(REPLICA), restarted(PRIMARY, 90, at=110), seconds_down=13, **fields)
 
     def test_the_guide_lists_exactly_these_reasons(self):
-        table = (ROOT / "docs" / "guide" / "availability.md").read_text().split("\n| Reason |")[1].split("\n\n")[0]
+        table = (ROOT / "docs" / "guide" / "guarantees.md").read_text().split("\n| Reason |")[1].split("\n\n")[0]
         self.assertEqual([row.split("|")[1].strip() for row in table.splitlines()[2:]],
                          [reason.name for reason in verdicts.OUTAGE_REASONS])
 

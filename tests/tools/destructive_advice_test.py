@@ -55,7 +55,8 @@ def all_texts():
         name = str(path.relative_to(ROOT))
         if not name.startswith(REFERENCE):
             yield from ((name, text) for text in messages_in(path.read_text()))
-    for name, separator in ("docs/reference/doctor.md", r"\n#"), ("docs/guide/troubleshooting.md", r"\n[\n|]"):
+    for name, separator in (("docs/reference/doctor.md", r"\n#"), ("docs/reference/errors.md", r"\n[\n|]"),
+                            ("docs/guide/troubleshooting.md", r"\n[\n|]")):
         yield from ((name, " ".join(entry.split())) for entry in re.split(separator, (ROOT / name).read_text()))
 
 

@@ -43,7 +43,7 @@ class Reason(NamedTuple):
     limit: int  # The percentage of one server's events that may need this reason.
 
 
-# The rows of docs/guide/availability.md.
+# The rows of docs/guide/guarantees.md#where-skein-is-down-longer-than-redis.
 NO_QUORUM = Reason("No quorum", 8)
 CUT_OFF = Reason("Cut off", 0)  # It explains nothing here, because no observed stage lacks most nodes.
 OUTDATED_REPLICA = Reason("Outdated replica", 4)
@@ -53,7 +53,7 @@ NO_DATA = Reason("No data", 8)
 LAST_COPY = Reason("Last copy", 2)
 OUTAGE_REASONS = (NO_QUORUM, CUT_OFF, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA, LAST_COPY)
 
-# The losses that docs/guide/data-safety.md allows.
+# The losses that docs/guide/guarantees.md allows.
 NO_COPY = Reason("No node kept the write", 30)
 COPY_ABSENT = Reason("Only an absent node kept the write", 8)
 NOT_REPLICATED = Reason("The replica had not received the write", 8)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the `sh` blocks of each guide page as one script in a separate network namespace.
+"""Runs the `sh` blocks of each page of the guide and the reference as one script in a separate network namespace.
 
 packaging/system_test.py covers install.md, and production_test.py covers production.md. start.md runs here without its build step,
 which scripts/test-deep.sh covers in a fresh Debian.
@@ -59,7 +59,7 @@ class Guide(unittest.TestCase):
             with open(folder / "output", "w+") as output:
                 done = subprocess.run(["unshare", *UNSHARE_FLAGS, "bash", "-ex", folder / "page.sh"], cwd=folder / "work", check=False,
                                       stdin=subprocess.DEVNULL, stdout=output, stderr=output, timeout=patience(120),
-                                      env=os.environ | {"PATH": f"{folder}/bin:{os.environ['PATH']}"})
+                                      env=os.environ | {"PATH": f"{folder}/bin:{os.environ['PATH']}", "TMPDIR": name})
                 output.seek(0)
                 printed = output.read()
         self.assertEqual(0, done.returncode, printed[-4000:])
@@ -67,8 +67,8 @@ class Guide(unittest.TestCase):
         self.assertEqual([], re.findall(r"^ERR (?:unknown|syntax|wrong number).*", printed, flags=re.MULTILINE))
         return printed
 
-    def check_page(self, page):
-        self.run_script(script_of(page))
+    def check_page(self, script):
+        self.run_script(script)
 
     def test_start_loses_no_increment(self):
         output = self.run_script(script_of("start"))
@@ -168,9 +168,10 @@ class Guide(unittest.TestCase):
         """)
 
 
-for each in sorted((DOCS / "guide").glob("*.md")):
-    if each.stem not in TESTED_SEPARATELY and script_of(each.stem):
-        setattr(Guide, "test_" + each.stem.replace("-", "_"), lambda self, page=each.stem: self.check_page(page))
+for each in sorted([*DOCS.glob("guide/*.md"), *DOCS.glob("reference/*.md")]):
+    commands = script_of(each.stem, folder=each.parent.name)
+    if commands and each.stem not in TESTED_SEPARATELY:
+        setattr(Guide, f"test_{each.parent.name}_{each.stem}".replace("-", "_"), lambda self, script=commands: self.check_page(script))
 
 
 class Reference(unittest.TestCase):

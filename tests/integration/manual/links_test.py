@@ -9,6 +9,11 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 MANUAL = sorted((ROOT / "docs").rglob("*.md"))
 PAGES = [*MANUAL, *sorted(ROOT.glob("*.md")), *sorted((ROOT / "tests").rglob("*.md"))]
+# Pages that released messages, configuration files, charts and man pages name. Users keep those files across upgrades.
+FORWARDING = {ROOT / "docs/guide/cluster-quorum.md", ROOT / "docs/guide/run-a-group.md"}
+RELEASED = FORWARDING | {ROOT / f"docs/{name}.md" for name in (
+    "guide/install", "guide/kubernetes", "guide/monitoring", "guide/run-a-cluster", "guide/security", "guide/sync-replication",
+    "reference/configuration", "reference/redis-versions")}
 
 
 def prose(page):
@@ -40,15 +45,23 @@ class Links(unittest.TestCase):
         self.assertEqual([], [f"{page.relative_to(ROOT)}: {file.name}#{anchor}" for page, file, anchor in found
                               if not file.exists() or anchor and anchor not in anchors(file)])
 
-    def test_readme_links_to_every_page(self):
-        self.assertEqual(set(), set(MANUAL) - {file for file, _ in links(ROOT / "README.md")})
+    def test_the_index_links_to_every_page(self):
+        index = ROOT / "docs/README.md"
+        self.assertIn((index, ""), links(ROOT / "README.md"))
+        self.assertEqual(FORWARDING | {index}, set(MANUAL) - {file for file, _ in links(index)})
+
+    def test_pages_that_releases_name_exist(self):
+        self.assertEqual(set(), RELEASED - set(MANUAL))
 
     def test_pages_referenced_in_source_files_exist(self):
-        sources = [path for folder in ("cmake", "conf", "include", "scripts", "src", "tests") for path in (ROOT / folder).rglob("*")
+        sources = [path for folder in ("cmake", "conf", "include", "packaging", "scripts", "src", "tests") for path in (ROOT / folder).rglob("*")
                    if path.is_file() and "corpus" not in path.parts and path.suffix != ".pyc"]
-        named = {(path, name.decode()) for path in sources + PAGES for name in re.findall(rb"\bdocs/[\w/-]+\.md", path.read_bytes())}
+        # Man pages escape their hyphens.
+        named = {(path, name.decode(), anchor.decode()) for path in sources + PAGES
+                 for name, anchor in re.findall(rb"\b(docs/[\w/-]+\.md)(?:#([\w-]+))?", path.read_bytes().replace(b"\\-", b"-"))}
         self.assertTrue(named)
-        self.assertEqual([], [f"{path.relative_to(ROOT)}: {name}" for path, name in sorted(named) if not (ROOT / name).exists()])
+        self.assertEqual([], [f"{path.relative_to(ROOT)}: {name}#{anchor}" for path, name, anchor in sorted(named)
+                              if not (ROOT / name).exists() or anchor and anchor not in anchors(ROOT / name)])
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.sync import request  # noqa: E402
 
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
-# docs/guide/monitoring.md lists these metrics of redis_exporter as missing or renamed.
+# docs/reference/metrics.md lists these metrics of redis_exporter as missing or renamed.
 NOT_EXPORTED = re.compile(
     r"redis_(exporter_|target_scrape_|last_key_groups_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
     r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_(failback|replica_exchange)_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"

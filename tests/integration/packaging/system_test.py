@@ -53,7 +53,7 @@ class UnderSystemd(unittest.TestCase):
         return self.machine.run("cd /skein\n" + script, **options).strip()
 
     def run_guide_section(self, section):
-        return self.sh(script_of("install", section))
+        return self.sh("cd build/packages\n" + script_of("install", section))
 
     def state_of(self, unit, name="StatusText"):
         return self.sh(f"systemctl show --value --property {name} {unit}")
@@ -160,8 +160,9 @@ class FromSource(unittest.TestCase):
         self.addCleanup(root.remove)
         root.run("test ! -w /proc/sys/vm/max_map_count")
         root.take_sources()
-        output = root.run(script_of("install", "Build the packages") + script_of("install", "Install the packages") +
-                          script_of("install", "Without packages"), folder="/skein")
+        output = root.run(script_of("building", "Build the packages", "internals") + "cd build/packages\n" +
+                          script_of("install", "Install the packages") + "cd /skein\n" +
+                          script_of("building", "Without packages", "internals"), folder="/skein")
         self.assertNotRegex(output, r"warning: .*\[-W")
         self.assertIn("Skein server", root.run("/usr/bin/skein-server --version"))
         self.assertEqual([], missing_hardening(root.path / "usr/bin/skein-server"))

@@ -1,4 +1,4 @@
-// Checks the two guarantees of docs/guide/data-safety.md about acknowledged writes:
+// Checks the two guarantees of docs/guide/guarantees.md about acknowledged writes:
 //
 //  - After a replica is promoted, no primary with an older config epoch acknowledges writes to its slots.
 //  - At the end of a run, the owner of each slot has every acknowledged write.

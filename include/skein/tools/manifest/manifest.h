@@ -1,4 +1,4 @@
-// Encodes and parses the list of a backup's files, without I/O. docs/guide/backup.md gives the format.
+// Encodes and parses the list of a backup's files, without I/O. docs/reference/backup.md gives the format.
 #pragma once
 
 #include <cstdint>

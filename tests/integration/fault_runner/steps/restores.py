@@ -91,7 +91,7 @@ def put_in_place(trial: Trial, node: Node, dump: bytes) -> None:
 
 
 def follow_restore_procedure(trial: Trial, shard: int, dump: bytes) -> None:
-    """Takes the steps of "Restore" in docs/guide/data-safety.md."""
+    """Takes the steps of docs/guide/backup.md#restore-the-files-of-one-shard."""
     primary, *replicas = trial.topology.members(shard)
     for node in replicas:
         trial.injector.shut_down(node)
