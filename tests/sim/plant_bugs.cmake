@@ -862,5 +862,11 @@ plant(cluster/node/state/vote_release.cc
 plant(cluster/node/shard_record/acceptors.cc
   [[(survived && !survives)]]
   [[(survived && !survives && !sim::has_sick_bug("retire_despite_hosts"))]])
+plant(cluster/node/commands/slot_commands.cc
+  [[if (uses_.service.]]
+  [[if (!sim::planted.migrate_outdated_slot && uses_.service.]])
+plant(cluster/node/shard_record/seal.cc
+  [[bytes.size() < kSealFileSize]]
+  [[bytes.size() < kSealFileSize || sim::planted.reject_whole_seal]])
 
 write_planted()

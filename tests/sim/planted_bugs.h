@@ -101,6 +101,8 @@ struct PlantedBugs {
   bool await_older_files = false;
   bool skip_late_nodes = false;
   bool ignore_proof = false;
+  bool reject_whole_seal = false;
+  bool migrate_outdated_slot = false;
   bool ignore_sealed_version = false;
   bool ignore_sealed_incarnation = false;
   bool time_out_without_member = false;

@@ -148,6 +148,10 @@ TEST_P(PlantedInScenario, IsFound) {
 }
 
 constexpr Regression kRegressions[] = {
+    {"stale_restart_refuses_a_migration", &PlantedBugs::migrate_outdated_slot, "slot 0"},
+    {"validity_factor_0_offer_to_an_empty_replica", &PlantedBugs::accept_any_offer, "has no data for it"},
+    {"first_primary_is_ahead_of_a_restarted_replica", &PlantedBugs::stand_without_data,
+     "does not hold the data"},
     {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "does not hold the data"},
     {"stale_restart", &PlantedBugs::skip_data_comparison, "recovers from older"},
     {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A owns shard 0"},
@@ -262,12 +266,15 @@ TEST(PlantedBug, WithoutMarksWritesAreHidden) {
   fmt::print("slots moved while live ends were replaced, and replicas told nothing: {}\n", sum.line());
 }
 
+// The check excuses a seal that a power cut has torn, but not a whole one that the node takes for torn.
 TEST(PlantedBug, AShardThatIgnoresProofIsDownWhereRedisServes) {
-  const Planting mistake(&PlantedBugs::ignore_proof);
-  std::optional<std::string> violation;
-  for (std::uint64_t seed = 2; seed <= 4 * kMostSeeds && !violation; seed += 2)
-    violation = run_availability_seed(Seed{seed}, false).broken;
-  EXPECT_THAT(violation, testing::Optional(testing::HasSubstr("without a documented reason")));
+  for (const auto bug : {&PlantedBugs::ignore_proof, &PlantedBugs::reject_whole_seal}) {
+    const Planting mistake(bug);
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 2; seed <= 4 * kMostSeeds && !violation; seed += 2)
+      violation = run_availability_seed(Seed{seed}, false).broken;
+    EXPECT_THAT(violation, testing::Optional(testing::HasSubstr("without a documented reason")));
+  }
 }
 
 TEST(PlantedVersionBug, EachOmittedRuleIsCaught) {

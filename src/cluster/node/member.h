@@ -236,7 +236,7 @@ class Member final : private KnowledgeOwner, public Part {
                        recovery_log, roles, rows, versions}};
   SlotCommands slot_commands{owned,
                              {decisions, epochs, forgetting, heartbeats, marks, moves, own_claim, owners,
-                              quorum, roles, unverified}};
+                              quorum, roles, unverified, service}};
   NodeCommands node_commands{owned, {bans, departure, discovery, forgetting, roles, views}};
   GroupMembership membership{owned,
                              {bus_links, decisions, forming, heartbeats, mf_state, records, seeds,

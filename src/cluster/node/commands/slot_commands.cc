@@ -158,6 +158,10 @@ Result<void> SlotCommands::set_slot_migrating(Slot slot, std::string_view id) {
   if (!to) return to.error();
   if (!topology_.node(*to).is_primary()) return refusal("Target node is not a master");
   if (topology_.node(*to).is_witness) return witness_refusal(topology_.node(*to));
+  // MIGRATE is refused too, but a slot that is empty in the outdated data would move without it.
+  if (uses_.service.may_be_outdated(shared_.last_tick))
+    return Error(
+        "CLUSTERDOWN The slot cannot be migrated yet, because another node may have newer data for it. Retry, or see CLUSTER DOCTOR on this node");
   uses_.unverified.mark_verified(*to);
   uses_.decisions.note_slot("kMigrating", slot, kSelf, *to);
   uses_.owners.set_migrating(slot, *to);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "elections/roles.h"
+#include "failover/state_tracker.h"
 #include "links/heartbeats.h"
 #include "links/unverified_nodes.h"
 #include "members/forgetting.h"
@@ -30,6 +31,7 @@ class SlotCommands final : public Part {
     const NodeQuorum& quorum;
     Roles& roles;
     UnverifiedNodes& unverified;
+    const StateTracker& service;
   };
   SlotCommands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -46,8 +46,12 @@ void StateTracker::refresh_state(MonoTime now) {
   outbox_.push(StateChanged{next});
 }
 
+bool StateTracker::may_be_outdated(MonoTime now) const {
+  return uses_.guard_state.refuses_clients() || uses_.in_sync.refuses_clients(now);
+}
+
 ClusterState StateTracker::compute_state(MonoTime now) {
-  if (uses_.guard_state.refuses_clients() || uses_.in_sync.refuses_clients(now)) return ClusterState::kFail;
+  if (may_be_outdated(now)) return ClusterState::kFail;
   // Skip the startup delay on a new node that has no slots and has just learned every slot's owner through
   // its seeds, because its view cannot be stale. Nodes that are joined by hand keep the delay, because
   // scripts written for Redis rely on it.

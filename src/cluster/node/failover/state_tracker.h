@@ -27,6 +27,9 @@ class StateTracker final : public Part {
   // yet learn that a failover has replaced it.
   [[nodiscard]] bool is_unconfirmed(MonoTime now) const;
 
+  // Returns whether another node may have newer data for this primary's slots.
+  [[nodiscard]] bool may_be_outdated(MonoTime now) const;
+
  private:
   [[nodiscard]] ClusterState compute_state(MonoTime now);
   [[nodiscard]] bool is_rejoining(MonoTime now) const;
