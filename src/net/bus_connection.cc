@@ -146,6 +146,10 @@ void BusLink::on_broken(const asio::error_code& error) {
     return fail_after_pause();
   }
   if (accepted_ || is_answered_ || !guard_.is_engaged()) return fail();
+  // A wrong secret is refused at once. A peer also closes a link on which no ping has come for the node
+  // timeout.
+  if (!is_dropped() && read_boot_clock() - since() > bus_->settings_.strangers_patience * 3 / 4)
+    return fail();
   end_with(guard_.peer_signs() ? BusTrouble::kSecretRefused : BusTrouble::kChallengeRefused);
 }
 

@@ -868,5 +868,8 @@ plant(cluster/node/commands/slot_commands.cc
 plant(cluster/node/shard_record/seal.cc
   [[bytes.size() < kSealFileSize]]
   [[bytes.size() < kSealFileSize || sim::planted.reject_whole_seal]])
+plant(cluster/node/sync/sickness_watch.cc
+  [[if (applies && cannot_save()]]
+  [[if (!sim::has_sick_bug("no_anonymous_report") && applies && cannot_save()]])
 
 write_planted()

@@ -382,6 +382,7 @@ TEST(PlantedSickBug, EachIsCaught) {
       {"no_disk_proof", "both_disks_fail", "needless"},
       {"ignore_minimum", "successor_would_lack_replicas", "needless"},
       {"no_disk_check", "idle_voter_has_a_full_disk", "not reported"},
+      {"no_anonymous_report", "disk_fails_under_a_new_epoch", "not named"},
       {"remove_successor", "primary_port_is_blocked", "not replaced"},
       {"ignore_open_port", "one_path_is_blocked", "not removed"},
       {"fail_back_while_sick", "blocked_node_would_fail_back", "failed back"},

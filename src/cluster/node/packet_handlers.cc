@@ -35,6 +35,7 @@ void Member::register_packet_handlers() {
     if (seeds.on_packet(arrival)) forming.advance(arrival.now);
   });
 
+  packets.on(kHeartbeat, sickness_watch, &SicknessWatch::on_heartbeat);
   packets.on(kHeartbeat, membership, &GroupMembership::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
   packets.on(kHeartbeat, sync_messages, &SyncMessages::on_heartbeat);

@@ -207,7 +207,7 @@ void Witness::on_sent(const Host& host, const SendPacket& effect) {
 void Witness::check_promises(const Host& host, const PacketView& packet) {
   const ClusterNode& node = host.node();
   // Who must not show that it is there asks as nobody, and so promises nothing.
-  const bool is_of_nobody = packet.type() == MessageType::kPing && packet.current_epoch() == Epoch{} &&
+  const bool is_of_nobody = packet.is_heartbeat() && packet.current_epoch() == Epoch{} &&
                             packet.config_epoch() == Epoch{} && packet.gossip_count() == 0 &&
                             !ids_.contains(packet.sender_id()) &&
                             SlotBitmap::from_wire(packet.slots()).empty();

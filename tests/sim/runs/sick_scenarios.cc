@@ -101,6 +101,20 @@ void idle_voter_has_a_full_disk(SyncStage& stage) {
   require(stage, reports(stage.primary, "cannot vote"), "the disk is not reported");
 }
 
+// The node finds the fault when it saves the epoch of another shard's failover, and can then send no
+// heartbeat.
+void disk_fails_under_a_new_epoch(SyncStage& stage) {
+  stage.sim.run_for(2s);
+  make_sick(stage.sim, stage.host(4), kHungDisk, 14s);
+  stage.replica.fail_over("");
+  stage.sim.run_for(12s);
+  for (const auto& host : stage.sim.hosts())
+    require(stage, reports(*host, "kSickNode"), "the node is not named");
+  stage.sim.run_for(6s);
+  for (const auto& host : stage.sim.hosts())
+    require(stage, !reports(*host, "kSickNode"), "it is still named");
+}
+
 bool starved_replica_leaves(SyncStage& stage) {
   make_sick(stage.sim, stage.replica, kStarvedCpu, 16s);
   write_for(stage, 15s);
@@ -212,6 +226,7 @@ std::span<const SyncScenario> sick_scenarios() {
        {.zones = 3, .failback = FailbackMode::kYes, .has_all_slots = false},
        blocked_node_would_fail_back},
       {"idle_voter_has_a_full_disk", one_shard(1), idle_voter_has_a_full_disk},
+      {"disk_fails_under_a_new_epoch", kSixNodes, disk_fails_under_a_new_epoch},
       {"one_replica_is_slow", one_shard(1), one_replica_is_slow},
       {"slow_replica_is_needed", one_shard(2), slow_replica_is_needed},
       {"slow_replica_is_the_only_remote_one", one_shard(1, 2), slow_replica_is_needed},

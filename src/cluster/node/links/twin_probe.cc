@@ -24,15 +24,30 @@ std::optional<NodeAddress> choose_twin_address(const SavedState& saved, const No
   return there;
 }
 
-std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, std::string_view question) {
+namespace {
+
+PacketHeader anonymous_header(MessageType type, Random& random, const NodeSettings& settings) {
   const NodeAddress ports = settings.announced_ports();
   PacketHeader header;
-  header.type = MessageType::kPing;
+  header.type = type;
   header.sender = *NodeId::parse(random.hex(NodeId::kSize));
   header.port = ports.port;
   header.other_port = ports.other_port;
   header.bus_port = ports.bus_port;
   header.flags = NodeFlag::kPrimary | NodeFlag::kMyself;
+  return header;
+}
+
+}  // namespace
+
+std::string encode_save_failure(Random& random, const NodeSettings& settings, const NodeId& id) {
+  PacketHeader header = anonymous_header(MessageType::kPong, random, settings);
+  header.understands_extensions = true;
+  return encode_heartbeat(header, {}, {.group = settings.wish.group, .fault = id.view()});
+}
+
+std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, std::string_view question) {
+  PacketHeader header = anonymous_header(MessageType::kPing, random, settings);
   header.understands_extensions = !question.empty() || settings.is_group();
   return encode_heartbeat(header, {}, {.forming = question, .group = settings.wish.group},
                           settings.mark_packets);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/cluster/node/links/twin_probe.h>
 #include "doctor/doctor_parts.h"
 
 namespace skein::member {
@@ -12,6 +13,7 @@ namespace skein::member {
 namespace {
 
 constexpr std::uint64_t kTicksPerDiskCheck = 100;
+constexpr std::uint64_t kTicksPerAnonymousReport = 10;
 constexpr milliseconds kHungSave{10'000};
 constexpr milliseconds kMinSickTime{1000};
 // If no member has taken over this long after it could have, the primary goes on without them.
@@ -25,7 +27,30 @@ void SicknessWatch::on_tick(Now now) {
   const bool applies = uses_.records.is_synchronous() || uses_.quorum.record() != nullptr;
   if (applies) watch_disk();
   report(applies ? find_own_sickness() : insync::Sickness::kNone, now);
+  if (applies && cannot_save() && outbox_.has_barrier() && shared_.ticks % kTicksPerAnonymousReport == 0)
+    report_anonymously();
   watch_primary(now);
+}
+
+bool SicknessWatch::cannot_save() const { return data_.save_fails || saving_for_ > kHungSave; }
+
+// The heartbeats that would carry this node's report are waiting for the save.
+void SicknessWatch::report_anonymously() {
+  const auto bytes = std::make_shared<const std::string>(encode_save_failure(random_, settings_, self().id));
+  each_other([&](NodeIndex index) {
+    if (links(index).out_is_up && std::as_const(uses_.reports).peer(topology_.node(index).id).health)
+      outbox_.push_at_once(SendPacket{links(index).out, MessageType::kPong, bytes});
+  });
+}
+
+bool SicknessWatch::on_heartbeat(const Arrival& arrival) {
+  if (!arrival.sender.is_none() || !arrival.origin.link.is_inbound()) return true;
+  const auto id = NodeId::parse(arrival.packet.fault);
+  if (!id || topology_.find(*id).is_none()) return true;
+  auto& last = uses_.reports.peer(*id).health;
+  if (!last) last.emplace();
+  last->sickness = std::max(last->sickness, insync::Sickness::kBlockedBySave);
+  return false;
 }
 
 // A node may otherwise write nothing until its vote is needed, so it saves nodes.conf regularly.
@@ -42,8 +67,7 @@ insync::Sickness SicknessWatch::find_own_sickness() const {
   if (data_.accept_fails) return kNoDescriptors;
   if (data_.disk_fails) return kDiskError;
   if (uses_.port_check.is_blocked()) return kClientPort;
-  if (data_.save_fails || saving_for_ > kHungSave)
-    return outbox_.has_barrier() ? kBlockedBySave : kCannotSave;
+  if (cannot_save()) return outbox_.has_barrier() ? kBlockedBySave : kCannotSave;
   if (data_.is_busy) return kBusy;
   if (self().primary.is_none()) return kNone;
   const auto& primary = uses_.reports.peer(topology_.node(self().primary).id).health;

@@ -27,6 +27,9 @@ class SicknessWatch final : public Part {
   SicknessWatch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
+  // Reads the anonymous report of a node that cannot save. Returns false for such a packet, which has no
+  // other content.
+  bool on_heartbeat(const Arrival& arrival);
 
   // Returns whether this member should propose itself in place of a primary that answers on the bus.
   [[nodiscard]] bool should_replace_primary() const;
@@ -40,6 +43,8 @@ class SicknessWatch final : public Part {
   [[nodiscard]] insync::Sickness find_own_sickness() const;
   [[nodiscard]] bool could_replace_primary() const;
   void watch_disk();
+  [[nodiscard]] bool cannot_save() const;
+  void report_anonymously();
   void report(insync::Sickness sickness, Now now);
   void watch_primary(Now now);
 

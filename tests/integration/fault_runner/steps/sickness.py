@@ -53,15 +53,9 @@ def watch(trial: Trial, victims: Sequence[Node], expected: Expectation) -> None:
     unnamed = {(node, sick) for sick in expected.named for node in topology.nodes if node not in (*victims, *expected.named)
                and (topology.is_cluster or node.shard == sick.shard) and not topology.deployment.is_reference}
 
-    def accepted_findings() -> tuple[str | None, ...]:
-        """If its primary is replaced at once, a host may have to save the new epoch before it has reported its disk, and then falls silent."""
-        was_replaced = any(write.node != primary.number and started < write.acknowledged < started + topology.timeout
-                           for primary, appends in zip(topology.primaries, trial.dataset.home) if primary in victims for write in appends.writes)
-        return (expected.finding, "kNodesUnreachable") if was_replaced else (expected.finding,)
-
     def are_named() -> bool:
         for node, sick in list(unnamed):
-            if any(sick.address in each.text and (not expected.finding or each.name in accepted_findings()) for each in node.findings()):
+            if any(sick.address in each.text and (not expected.finding or each.name == expected.finding) for each in node.findings()):
                 unnamed.remove((node, sick))
         return not unnamed
 

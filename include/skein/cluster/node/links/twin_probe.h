@@ -32,6 +32,10 @@ struct SavedState;
 [[nodiscard]] std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings,
                                                 std::string_view question = {});
 
+// Returns an anonymous PONG whose fault extension names the node `id`. It says that this node cannot save
+// nodes.conf, without counting as a sign of life or showing unsaved state. Older releases ignore it.
+[[nodiscard]] std::string encode_save_failure(Random& random, const NodeSettings& settings, const NodeId& id);
+
 enum class TwinVerdict {
   kOwnIdAnswers,    // stop, naming the file and the address
   kAnotherAnswers,  // the address has a new tenant: start
