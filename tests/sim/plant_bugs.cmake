@@ -871,5 +871,11 @@ plant(cluster/node/shard_record/seal.cc
 plant(cluster/node/sync/sickness_watch.cc
   [[if (applies && cannot_save()]]
   [[if (!sim::has_sick_bug("no_anonymous_report") && applies && cannot_save()]])
+plant(cluster/node/members/failure_detector.cc
+  [[return index == self().primary]]
+  [[return !sim::has_sick_bug("await_regular_ping") && index == self().primary]])
+plant(cluster/node/state/record_votes.cc
+  [[node_timeout / 3]]
+  [[node_timeout / (sim::has_sick_bug("acceptor_waits_again") ? 1 : 3)]])
 
 write_planted()

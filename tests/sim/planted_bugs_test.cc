@@ -393,6 +393,8 @@ TEST(PlantedSickBug, EachIsCaught) {
       {"slow_ignores_hosts", "slow_replica_is_the_only_remote_one", "needed replica"},
       {"drop_before_commit", "new_primary_is_lost", "was dropped"},
       {"ignore_recorded_primary", "primary_is_reverted", "each other"},
+      {"await_regular_ping", "primary_stalls_and_dies", "is late"},
+      {"acceptor_waits_again", "primary_stalls_and_dies", "is late"},
       {"exit_with_vote", "most_acceptors_retire", "votes have left"},
       {"retire_despite_hosts", "one_of_three_hosts_stops", "most votes"}};
   for (const auto& [bug, name, symptom] : omissions) {

@@ -163,6 +163,17 @@ void primary_is_reverted(SyncStage& stage) {
   require(stage, stage.await_write(stage.host(2), 15s), "the replicas follow each other");
 }
 
+void primary_stalls_and_dies(SyncStage& stage) {
+  write_for(stage, 2s);
+  stage.primary.pause();
+  stage.sim.run_for(4700ms);
+  stage.primary.resume();
+  write_for(stage, 3s);
+  require(stage, keeps_primary(stage), "a needless failover");
+  stage.primary.lose_power();
+  require(stage, stage.await_write(stage.replica, 5600ms), "the failover is late");
+}
+
 void most_acceptors_retire(SyncStage& stage) {
   stage.sim.run_for(2s);
   int stopped = 0;
@@ -234,6 +245,9 @@ std::span<const SyncScenario> sick_scenarios() {
       {"new_primary_is_lost",
        {.min_sync_replicas = 1, .has_all_slots = false, .quorum = ClusterQuorum::kNodes},
        new_primary_is_lost},
+      {"primary_stalls_and_dies",
+       {.node_timeout = 5s, .has_all_slots = false, .quorum = ClusterQuorum::kNodes},
+       primary_stalls_and_dies},
       {"primary_is_reverted", one_shard(1), primary_is_reverted},
       {"most_acceptors_retire", one_shard(1, 0, 5), most_acceptors_retire},
       {"one_of_three_hosts_stops", one_shard(1, 3, 5), one_of_three_hosts_stops}};

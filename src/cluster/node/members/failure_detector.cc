@@ -89,7 +89,8 @@ void FailureDetector::update_member(NodeIndex index, Now now) {
     uses_.bus_links.close_out_link(index, now.mono);
     uses_.bus_links.open_link(index, now.mono);
   }
-  if (link.can_send() && should_ping(heard, now.mono, settings_.node_timeout))
+  if (link.can_send() &&
+      (should_ping(heard, now.mono, settings_.node_timeout) || has_gone_quiet(index, now.mono)))
     return uses_.heartbeats.ping(index, now);
   // If the node sends packets but has not answered a ping, repeat the ping. It was probably lost, for example
   // because the node was not answering at the time.
@@ -98,6 +99,14 @@ void FailureDetector::update_member(NodeIndex index, Now now) {
   if (link.can_send() && is_lost && shared_.ticks % kTicksPerRandomPing == 0)
     return uses_.heartbeats.ping(index, now);
   if (is_silent(heard, now.mono, settings_.node_timeout)) suspect(index, now);
+}
+
+// A synchronous primary with clients renews its read lease at every tick. If that stops, a ping starts the
+// node timeout at once, instead of up to half a node timeout later.
+bool FailureDetector::has_gone_quiet(NodeIndex index, MonoTime now) const {
+  const NodeHealth& heard = health_.at(index);
+  return index == self().primary && uses_.records.mode() == FailoverMode::kRecord && !heard.ping_pending() &&
+         heard.data_received > heard.pong_received && now - heard.data_received > kClusterTick * 3 / 2;
 }
 
 bool FailureDetector::is_overdue(MonoTime ping_sent, MonoTime now) const {

@@ -46,6 +46,7 @@ class FailureDetector final : public Part {
   void on_gossip(const Arrival& arrival, const GossipEntry& entry, NodeIndex index);
 
  private:
+  [[nodiscard]] bool has_gone_quiet(NodeIndex index, MonoTime now) const;
   void open_missing_links(MonoTime now);
   void update_member(NodeIndex index, Now now);
   [[nodiscard]] bool is_overdue(MonoTime ping_sent, MonoTime now) const;

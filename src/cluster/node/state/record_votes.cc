@@ -1,6 +1,7 @@
 #include "state/record_votes.h"
 
 #include <skein/base/assert.h>
+#include <skein/cluster/gossip/judgement.h>
 #include <algorithm>
 
 namespace skein::member {
@@ -39,14 +40,22 @@ NodeIndex RecordVotes::find_conflicting_owner(const insync::RecordId& base,
   return kNoNode;
 }
 
+// The proposer has waited for the whole node timeout. This node may have sent its own ping over half a node
+// timeout later, so with `cluster-quorum nodes` a shorter silence is enough to confirm the failure.
+bool RecordVotes::misses_primary(const insync::Record& record) const {
+  const NodeId& primary = record.primary().node;
+  return conditions_.is_unreachable(primary) ||
+         (failover_mode(&record) == FailoverMode::kRecord &&
+          is_silent(health_.at(topology_.find(primary)), shared_.last_tick, settings_.node_timeout / 3));
+}
+
 // Handles a Paxos request as an acceptor. An unforced prepare request is ignored while this node can reach
 // the shard's primary, so that one replica that has lost contact cannot cause a failover. Ignoring a request
 // is always safe.
 void RecordVotes::vote(const insync::RecordId& base, const insync::Request& request) {
   insync::ShardState* state = uses_.records.find(base.shard);
   if (state == nullptr || state->record.id != base || !state->record.has_acceptor(self().id)) return;
-  if (!request.is_forced && !request.value && !conditions_.is_unreachable(state->record.primary().node))
-    return;
+  if (!request.is_forced && !request.value && !misses_primary(state->record)) return;
   if (!state->vote.apply(request.ballot, request.value)) return;
   // Withhold only the vote until nodes.conf is saved. Holding all packets, as save_first() does, would stop
   // the heartbeats of a node whose disk is full.

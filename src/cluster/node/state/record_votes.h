@@ -31,6 +31,7 @@ class RecordVotes final : public Part {
   [[nodiscard]] bool knows_no_successor(const insync::RecordId& id) const;
 
  private:
+  [[nodiscard]] bool misses_primary(const insync::Record& record) const;
   void vote(const insync::RecordId& base, const insync::Request& request);
   [[nodiscard]] NodeIndex find_conflicting_owner(const insync::RecordId& base,
                                                  const insync::Request& request) const;
