@@ -877,5 +877,11 @@ plant(cluster/node/members/failure_detector.cc
 plant(cluster/node/state/record_votes.cc
   [[node_timeout / 3]]
   [[node_timeout / (sim::has_sick_bug("acceptor_waits_again") ? 1 : 3)]])
+plant(cluster/node/failover/sync_source.cc
+  [[.source) return true;]]
+  [[.source) return !sim::has_sick_bug("apply_after_record");]])
+plant(cluster/node/failover/sync_source.cc
+  [[return voted_at_ &&]]
+  [[return !sim::has_sick_bug("apply_after_promise") && voted_at_ &&]])
 
 write_planted()

@@ -395,6 +395,8 @@ TEST(PlantedSickBug, EachIsCaught) {
       {"ignore_recorded_primary", "primary_is_reverted", "each other"},
       {"await_regular_ping", "primary_stalls_and_dies", "is late"},
       {"acceptor_waits_again", "primary_stalls_and_dies", "is late"},
+      {"apply_after_promise", "late_write_follows_a_promise", "needless full sync"},
+      {"apply_after_record", "late_write_follows_the_record", "not ahead of the successor"},
       {"exit_with_vote", "most_acceptors_retire", "votes have left"},
       {"retire_despite_hosts", "one_of_three_hosts_stops", "most votes"}};
   for (const auto& [bug, name, symptom] : omissions) {

@@ -20,6 +20,10 @@ ReadVerdict SyncControl::admit_command(MonoTime arrived, Now now) {
 
 bool SyncControl::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }
 
+bool SyncControl::holds_stream(const SyncToken& token) const {
+  return member_->following.holds_stream(token);
+}
+
 bool SyncControl::awaits_replica() const { return member_->in_sync.awaits_replica(); }
 
 void SyncControl::on_probed(const ProbedPort& result, Now now) {

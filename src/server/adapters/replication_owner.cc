@@ -116,6 +116,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->role.cluster().node().sync.seal().limit(token.replica, node_->replication.stamp().id);
   }
 
+  [[nodiscard]] bool holds_stream(const SyncToken& token) const override {
+    return node_->role.cluster().node().sync.holds_stream(token);
+  }
+
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
   [[nodiscard]] NodeId member_at(std::string_view ip, std::uint16_t port) const override {

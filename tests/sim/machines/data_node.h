@@ -165,6 +165,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   void on_acknowledged() override;
   [[nodiscard]] NodeId wanted_node(const ReplicationNode::Source& source) const override;
   ReplOffset safe_offset(const SyncToken& token) override;
+  [[nodiscard]] bool holds_stream(const SyncToken& token) const override;
   void before_flush(const SyncPayload& incoming) override;
   void on_synced(const ReplicationNode::Source& source, const SyncMetadata& metadata, bool is_full) override;
   void on_applied(std::span<const Change> changes) override;

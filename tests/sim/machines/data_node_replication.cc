@@ -163,6 +163,8 @@ ReplOffset DataNode::safe_offset(const SyncToken& token) {
   return offset;
 }
 
+bool DataNode::holds_stream(const SyncToken& token) const { return host_.node().sync.holds_stream(token); }
+
 void DataNode::before_flush(const SyncPayload& incoming) {
   host_.note(fmt::format("loads a full sync: its offset goes from {} to {}", data_.offset().value,
                          incoming.data.offset().value));

@@ -97,6 +97,7 @@ void ReplicationNode::leave_cluster() {
 void ReplicationNode::tick() {
   const MonoTime now = owner_.now();
   if (source_) {
+    if (!stream_.empty()) carry_out(link_effect::Stream{});
     handle(link_.on_tick(now));
     advance_full_sync();
   }

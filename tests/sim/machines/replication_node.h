@@ -99,6 +99,7 @@ class ReplicationNode {
     [[nodiscard]] virtual NodeId wanted_node(const Source& source) const { return source.id; }
     // Returns the offset to acknowledge on a link with a token.
     virtual ReplOffset safe_offset(const SyncToken& /*token*/) { return {}; }
+    [[nodiscard]] virtual bool holds_stream(const SyncToken& /*token*/) const { return false; }
     // The dataset is still the old one, and is replaced when this returns.
     virtual void before_flush(const SyncPayload& /*incoming*/) {}
     virtual void on_synced(const Source& /*source*/, const SyncMetadata& /*metadata*/, bool /*is_full*/) {}

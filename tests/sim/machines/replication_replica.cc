@@ -128,6 +128,7 @@ void ReplicationNode::flush_old_data() {
 
 void ReplicationNode::carry_out(const link_effect::Stream& effect) {
   stream_ += effect.bytes;
+  if (!source_->token.empty() && owner_.holds_stream(source_->token)) return;
   while (!stream_.empty() && execute_next()) owner_.on_applied(unit_);
   acknowledge_progress();
 }

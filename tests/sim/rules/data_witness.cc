@@ -181,6 +181,7 @@ void DataWitness::on_full_copy_served(const Host& host) {
 void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
                                const std::vector<Change>& contents) {
   const auto from = hosts_.find(primary);
+  if (sync_ && from != hosts_.end()) sync_->check_full_sync(replica, *from->second);
   // The exemption covers only the replica's first full sync after the promotion.
   const bool is_overruled = from != hosts_.end() && overruled_[from->second].erase(replica.node().id()) > 0;
   emptied_by_[&replica] = from != hosts_.end() && contents.empty() ? from->second : nullptr;

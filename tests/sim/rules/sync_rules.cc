@@ -151,11 +151,31 @@ void SyncRules::after_step(const Host& host) {
       (host.node().recovery.is_holding_back() || host.node().views.recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
   if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
+  if (TermStart& start = term_starts_[&host]; start.term != record->term) {
+    const insync::Member self = host.node().sync.sync_identity();
+    const bool is_member = record->is_on && record->has(self) && host.data().is_in_sync();
+    start = {record->term,
+             is_member ? std::optional(self) : std::nullopt,
+             {host.data().data().history(), host.data().data().offset()}};
+  }
   const auto [known, is_new] = records_.try_emplace(record->id, *record);
   if (known->second != *record)
     journal_.violation(
         fmt::format("{} has a second record with the number {}", host.name(), record->id.number));
   if (is_new) on_new_record(host, *record);
+}
+
+void SyncRules::check_full_sync(const Host& replica, const Host& source) {
+  const TermStart& start = term_starts_[&replica];
+  if (!source.is_up() || start.member != replica.node().sync.sync_identity()) return;
+  const insync::Record* record = source.node().sync.shard_record();
+  if (record == nullptr || record->term != start.term || !record->is_on ||
+      record->primary() != source.node().sync.sync_identity())
+    return;
+  if (source.data().data().includes(start.position.history, start.position.offset) &&
+      source.data().replication().log().holds(start.position.offset))
+    journal_.violation(fmt::format("{} needs a full sync, although it was not ahead of the successor {}",
+                                   replica.name(), source.name()));
 }
 
 void SyncRules::on_new_record(const Host& host, const insync::Record& record) {

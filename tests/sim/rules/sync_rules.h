@@ -4,6 +4,8 @@
 //  - Every running member of a shard's newest record has every protected write. A write is protected once a
 //    client has seen it acknowledged or has read it, while the shard reported that the guarantee holds.
 //  - A read returns every write to its key that was protected before the read was sent (real-time order).
+//  - After a failover, a member needs no full sync unless it was ahead of the successor when it learned of
+//  it.
 //  - At the end of a run, the owner of each slot has every protected write.
 //
 // tests/sim/README.md gives the exact conditions of the exemptions.
@@ -15,6 +17,7 @@
 #include <vector>
 
 #include <skein/base/data_version.h>
+#include <skein/cluster/bus/packet.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/topology/slot_bitmap.h>
 
@@ -36,6 +39,7 @@ class SyncRules {
   void on_shown(const Host& host, KeyValue value, WorldTime now);
   void check_real_time_order(const Host& host, const WriteRequest& read);
   void on_takeover(const Host& host);
+  void check_full_sync(const Host& replica, const Host& source);
   void after_step(const Host& host);
   void check_lost_writes();
   // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
@@ -46,6 +50,12 @@ class SyncRules {
     bool is_shown = false;
     bool is_protected = false;
     Exemption exemption;
+  };
+  // A node's position when it learned of the term.
+  struct TermStart {
+    insync::Term term = 0;
+    std::optional<insync::Member> member;  // It is set only for a replica in the in-sync set.
+    DataPosition position;
   };
   struct Shard {
     insync::Record newest;
@@ -79,6 +89,7 @@ class SyncRules {
   std::map<insync::RecordId, insync::Record> records_;
   std::map<insync::ShardId, Shard> shards_;
   std::map<const Host*, insync::RecordId> seen_;
+  std::map<const Host*, TermStart> term_starts_;
   std::map<const Host*, std::optional<DataVersion>> versions_;  // Each host's version in its last recovery.
   // The winner of a recovery, its start count, and a member for which its wait has timed out.
   std::set<std::tuple<const Host*, std::uint64_t, NodeId>> given_up_;

@@ -174,6 +174,38 @@ void primary_stalls_and_dies(SyncStage& stage) {
   require(stage, stage.await_write(stage.replica, 5600ms), "the failover is late");
 }
 
+// The replaced primary's last write reaches only the third node, which is slow to save nodes.conf.
+template <bool kKnowsSuccessor>
+void late_write_arrives(SyncStage& stage) {
+  write_for(stage, 1s);
+  Host& third = stage.host(2);
+  third.slow_disk(30ms, 40ms);
+  stage.sim.network().cut(stage.primary.machine(), stage.replica.machine());
+  stage.cut_replication(stage.primary, stage.replica);
+  const std::uint64_t full_syncs = stage.sim.journal().tally().count(EventKind::kFullCopy);
+  stage.replica.fail_over("force");
+  stage.sim.run_for(30ms);
+  if (kKnowsSuccessor)
+    stage.sim.run_until(
+        [&] { return third.node().sync.shard_record()->primary().node == stage.replica.node_id(); }, 2s, 1ms);
+  stage.primary.data().replication().request_acks();
+  stage.sim.run_for(4s);
+  require(stage, stage.sim.journal().tally().count(EventKind::kFullCopy) == full_syncs,
+          "a needless full sync");
+  require(stage, stage.await_write(stage.replica, 2s), "the shard is down");
+}
+
+// The primary needs the third node, which has given its promise to the candidate.
+void candidate_dies_after_its_request(SyncStage& stage) {
+  write_for(stage, 1s);
+  stage.primary.slow_disk(30ms, 40ms);
+  stage.host(2).slow_disk(30ms, 40ms);
+  stage.replica.fail_over("force");
+  stage.sim.run_for(30ms);
+  stage.replica.kill();
+  require(stage, stage.await_write(stage.primary, 3s), "the shard is down");
+}
+
 void most_acceptors_retire(SyncStage& stage) {
   stage.sim.run_for(2s);
   int stopped = 0;
@@ -249,6 +281,9 @@ std::span<const SyncScenario> sick_scenarios() {
        {.node_timeout = 5s, .has_all_slots = false, .quorum = ClusterQuorum::kNodes},
        primary_stalls_and_dies},
       {"primary_is_reverted", one_shard(1), primary_is_reverted},
+      {"late_write_follows_a_promise", one_shard(1), late_write_arrives<false>},
+      {"late_write_follows_the_record", one_shard(1), late_write_arrives<true>},
+      {"candidate_dies_after_its_request", one_shard(1), candidate_dies_after_its_request},
       {"most_acceptors_retire", one_shard(1, 0, 5), most_acceptors_retire},
       {"one_of_three_hosts_stops", one_shard(1, 3, 5), one_of_three_hosts_stops}};
   return kScenarios;

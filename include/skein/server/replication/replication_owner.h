@@ -79,6 +79,8 @@ class ReplicationOwner {
   [[nodiscard]] virtual const std::optional<IdGrant>& id_grant() const = 0;
   // Returns the offset up to which this replica's seal lets it acknowledge writes on the link with `token`.
   [[nodiscard]] virtual ReplOffset seal_limit(const SyncToken& token) const = 0;
+  // See SyncControl::holds_stream.
+  [[nodiscard]] virtual bool holds_stream(const SyncToken& token) const = 0;
   // Returns this node's state for the admission of a replica that has sent `token`.
   [[nodiscard]] virtual SyncSourceStatus sync_source_status(const SyncToken& token) const = 0;
   // These return the cluster node IDs of this node and of the node that it should replicate. Both are empty

@@ -26,7 +26,26 @@ SyncToken SyncSource::token_for(const NodeId& source) const {
   return keeps_link ? replicating_->token : token;
 }
 
+bool SyncSource::has_voted_for_successor() const {
+  if (!uses_.records.is_synchronous()) return false;
+  const insync::Vote& vote = uses_.records.own_vote();
+  const insync::Incarnation candidate =
+      vote.value ? vote.value->primary().incarnation : vote.promised.proposer;
+  return candidate != 0 && candidate != uses_.records.record()->primary().incarnation &&
+         candidate != uses_.records.me().incarnation;
+}
+
+bool SyncSource::holds_stream(const SyncToken& token) const {
+  // The proposal may never be chosen, and the primary's writes wait for this replica meanwhile.
+  constexpr std::uint64_t kTicksToChoose = 10;
+  const ShardRecords& records = uses_.records;
+  if (!records.is_synchronous() || records.leads() || self().is_primary()) return false;
+  if (token.source != records.token_for(records.record()->primary()).source) return true;
+  return voted_at_ && shared_.ticks - *voted_at_ < kTicksToChoose;
+}
+
 void SyncSource::refresh_replication() {
+  voted_at_ = has_voted_for_successor() ? std::optional(voted_at_.value_or(shared_.ticks)) : std::nullopt;
   if (!uses_.mf_state.successor().is_none()) return;
   NodeIndex source = self().is_primary() ? uses_.guard.copies_from() : self().primary;
   if (const auto& copy = uses_.succession.copy_source()) source = topology_.find(copy->node);

@@ -37,11 +37,19 @@ class SyncSource final : public Part {
   // is being saved. Its data may be empty or outdated, and no recovery protects the other replicas any more.
   [[nodiscard]] bool is_demotion_pending() const { return server_is_primary_ && self().is_replica(); }
 
+  // Returns whether this replica must leave the stream of the link with this token unapplied, because another
+  // node
+  // is replacing its source. A late write could put this node ahead of the successor, which costs a full
+  // sync.
+  [[nodiscard]] bool holds_stream(const SyncToken& token) const;
+
  private:
+  [[nodiscard]] bool has_voted_for_successor() const;
   [[nodiscard]] SyncToken token_for(const NodeId& source) const;
 
   const Uses uses_;
   std::optional<ReplicateFrom> replicating_;
+  std::optional<std::uint64_t> voted_at_;  // The tick since which has_voted_for_successor() is true.
   // The server has not received the latest ReplicateFrom effect, so it still replicates from the previous
   // primary.
   bool source_is_pending_ = false;

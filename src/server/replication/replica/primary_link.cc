@@ -193,8 +193,11 @@ void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) {
   acknowledge_progress();
 }
 
-// CLIENT PAUSE keeps the primary's writes waiting, too. The cron finds that it has ended.
-bool PrimaryLink::is_paused() const { return parts_.facts.pause_until != MonoTime{}; }
+// CLIENT PAUSE and a synchronous failover keep the primary's writes waiting. The cron finds that the pause
+// has ended.
+bool PrimaryLink::is_paused() const {
+  return parts_.facts.pause_until != MonoTime{} || (!token().empty() && parts_.node.holds_stream(token()));
+}
 
 void PrimaryLink::on_cron(Now now) {
   if (was_writable_ && !token().empty() && link_.is_streaming() && !may_diverge(parts_.config.settings()) &&
