@@ -159,12 +159,17 @@ RewritePlan RewriteMachine::advance(const CronPrepared& step, const Results&, co
   }
   if (is_due()) return retry_first_base(step.now, facts);
   if (std::exchange(is_scheduled_, false)) return rewrite_when_idle(facts);
-  return has_grown(facts) ? rewrite_grown(step.now, facts) : Plan{};
+  if (!has_grown(facts)) {
+    turns_.reset();
+    return {};
+  }
+  return turns_.may_start(facts.peers, facts.size, step.now) ? rewrite_grown(step.now, facts) : Plan{};
 }
 
 RewriteEffect RewriteMachine::begin_round(Work work) {
   SKEIN_ASSERT(!is_changing_files());
   work_ = std::move(work);
+  turns_.reset();
   return ForkBase{++round_};
 }
 

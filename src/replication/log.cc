@@ -93,7 +93,9 @@ void ReplicationLog::set_backlog(std::size_t bytes) {
 }
 
 void ReplicationLog::set_reserve(std::size_t bytes) {
-  reserve_ = bytes;
+  constexpr std::size_t kMaxFreed = std::size_t{16} << 20;
+  const std::size_t held = std::min(reserve_, backlog_length());
+  reserve_ = std::max(bytes, held - std::min(held, kMaxFreed));
   trim();
 }
 

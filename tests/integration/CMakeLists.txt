@@ -121,6 +121,7 @@ integration_test(groups/membership_test 120 NAME group_membership_test AREA sync
 integration_test(groups/data_port_test 120 AREA sync)
 integration_test(groups/discovery_clients_test 120 AREA sync EXTRA_TOOLS ARGS -k kill)
 integration_test(groups/sick_node_test 180 AREA sync)
+integration_test(groups/restart_cost_test 120 AREA sync)
 integration_test(groups/discovery_test 120 AREA sync SHARDS 2)
 integration_test(groups/operations_test 180 NAME group_operations_test AREA sync ARGS Settings Security Maintenance Monitoring)
 

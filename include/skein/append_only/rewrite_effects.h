@@ -14,6 +14,7 @@
 #include <skein/base/copy_kind.h>
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
+#include <skein/base/shard_peers.h>
 #include <skein/base/time.h>
 
 namespace skein::append_only {
@@ -42,6 +43,7 @@ struct RewriteInputs {
   Stream stream;
   std::uint64_t size = 0;       // The total size of the AOF files.
   std::uint64_t base_size = 0;  // The total size when the last base file was installed.
+  ShardPeers peers{};
 };
 
 // Describes the dataset from a full sync that is about to replace this node's data.

@@ -31,6 +31,7 @@
 
 #include <skein/append_only/rewrite_pace.h>
 #include <skein/append_only/rewrite_plan.h>
+#include <skein/append_only/rewrite_turns.h>
 
 namespace skein::append_only {
 
@@ -206,6 +207,7 @@ class RewriteMachine {
   bool is_scheduled_ = false;  // A rewrite is scheduled, which is also possible with the AOF disabled.
   Tries tries_;
   RewritePace pace_;
+  RewriteTurns turns_;
   std::uint64_t logged_failures_ = 0;  // The failure count for which the backoff was last logged.
 };
 

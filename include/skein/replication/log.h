@@ -60,6 +60,7 @@ class ReplicationLog {
   void restart(ReplOffset at);
   void set_backlog(std::size_t bytes);
   // Keeps this many bytes if the backlog is smaller. The excess counts as memory beyond the backlog.
+  // One call frees at most 16 MiB, so repeat it periodically.
   void set_reserve(std::size_t bytes);
 
   [[nodiscard]] ReplOffset end() const { return end_; }

@@ -116,6 +116,7 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
       (quorum_flags & wire::kWantsNodeQuorum) != 0 ? ClusterQuorum::kNodes : ClusterQuorum::kPrimaries;
   if (!packet.marked || (quorum_flags & wire::kSupportsNodeQuorum) == 0) packet.quorum.reset();
   packet.is_witness = packet.marked && (quorum_flags & wire::kIsWitness) != 0;
+  packet.rewrites_aof = packet.marked && (quorum_flags & wire::kRewritesAof) != 0;
   packet.forced = (flags & wire::kForceAck) != 0;
   packet.understands_extensions = (flags & wire::kExtensionData) != 0;
   packet.slots = wire::text(wire_header.slots);

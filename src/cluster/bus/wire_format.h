@@ -76,6 +76,7 @@ static_assert(offsetof(Header, message_flags) == 2253);
 inline constexpr std::uint8_t kSupportsNodeQuorum = 0x80;
 inline constexpr std::uint8_t kWantsNodeQuorum = 0x40;
 inline constexpr std::uint8_t kIsWitness = 0x20;
+inline constexpr std::uint8_t kRewritesAof = 0x10;
 
 struct Discovery {
   Bytes<2> port;

@@ -133,6 +133,7 @@ void Member::do_housekeeping(Now now) {
   messages.on_tick(now);
   settings_exchange.on_tick(now);
   drift.on_tick(now);
+  shard_watch.on_tick(now);
   owners.forget_emptied_slots();
 }
 

@@ -54,6 +54,7 @@
 #include "restart_guard/restart_guard.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
+#include "shard_watch.h"
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
 #include "state/bans.h"
@@ -149,6 +150,7 @@ class Member final : private KnowledgeOwner, public Part {
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks,
                          datasets, sync_messages, vote_release}};
+  ShardWatch shard_watch{owned, {heartbeats, records, reports}};
   Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports, vote_release}};
   LeaseGrants lease_grants{owned, {records, record_votes, reports}};
   PortCheck port_check{owned, {proposals, records, reports}};

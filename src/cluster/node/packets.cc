@@ -140,6 +140,7 @@ void Packets::learn_header(const Arrival& arrival) {
   health(arrival.sender).quorum = packet.quorum.value_or(ClusterQuorum::kPrimaries);
   health(arrival.sender).lacks_node_quorum = !packet.quorum;
   health(arrival.sender).disk_fails = packet.disk_fails;
+  health(arrival.sender).rewrites_aof = packet.rewrites_aof;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, uses_.views.shown_offset(primary), arrival.now.mono);
   }

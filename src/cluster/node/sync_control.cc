@@ -24,6 +24,8 @@ bool SyncControl::holds_stream(const SyncToken& token) const {
   return member_->following.holds_stream(token);
 }
 
+ShardPeers SyncControl::shard_peers() const { return member_->shard_watch.peers(); }
+
 bool SyncControl::awaits_replica() const { return member_->in_sync.awaits_replica(); }
 
 void SyncControl::on_probed(const ProbedPort& result, Now now) {

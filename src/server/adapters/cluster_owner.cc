@@ -68,6 +68,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     node_->sync_commit.on_cluster_input();
     node_->group_gate.update();
     node_->read_lease.on_cluster_input();
+    node_->replication.update_reserve();
   }
 
   void after_input() override {
@@ -109,6 +110,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     facts.yields_to_empty_primary = node_->sync_file.yields_to_empty_primary();
     facts.is_replicating = node_->replication.follows_primary();
     facts.save_fails = node_->cluster != nullptr && !node_->cluster->save_error().empty();
+    facts.rewrites_aof = node_->snapshots.is_rewriting();
     facts.accept_fails = node_->acceptor.is_failing();
     facts.is_busy = !node_->facts.busy_refusal.empty();
     if (const RunningScript* script = node_->long_call.work())

@@ -120,6 +120,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->role.cluster().node().sync.holds_stream(token);
   }
 
+  [[nodiscard]] ShardPeers shard_peers() const override {
+    return node_->role.is_in_cluster() ? node_->role.cluster().node().sync.shard_peers() : ShardPeers{};
+  }
+
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
   [[nodiscard]] NodeId member_at(std::string_view ip, std::uint16_t port) const override {

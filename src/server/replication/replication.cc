@@ -7,6 +7,8 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/memory.h>
+#include <skein/config/directives.h>
 #include <skein/disk/file_stamp.h>
 #include <skein/disk/retired_file.h>
 #include <skein/server/clients/turn.h>
@@ -55,6 +57,7 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
 Replication::~Replication() = default;
 
 void Replication::on_replicas_changed() {
+  update_reserve();
   refresh_feed();
   owner_.on_replication_changed();
 }
@@ -154,11 +157,22 @@ void Replication::follow_id_grant() {
 }
 
 void Replication::expect_reconnects() {
-  constexpr std::size_t kReserveBytes = std::size_t{64} << 20;
   constexpr seconds kReserveTime{10};
   if (replicas_.count() == 0) return;
-  log_.set_reserve(kReserveBytes);
   reserve_until_ = read_boot_clock() + kReserveTime;
+  update_reserve();
+}
+
+void Replication::update_reserve() {
+  constexpr std::size_t kReconnectBytes = std::size_t{64} << 20;
+  const ShardPeers peers = shard_peers();
+  // A primary notices a closed replication link before the cluster bus shows anything.
+  const std::size_t unlinked = follows_primary() ? 0 : peers.count - std::min(peers.count, replicas_.count());
+  std::size_t absent = std::max(peers.absent, unlinked);
+  if (absent > 0 && !parts_.config.is_default(directive("repl-backlog-size"))) absent = 0;
+  const std::size_t used = absent > 0 ? allocated_bytes() : 0;
+  const std::size_t bytes = reserve_.update(absent, log_.end(), used - std::min(used, log_.memory()));
+  log_.set_reserve(std::max(bytes, reserve_until_ ? kReconnectBytes : 0));
 }
 
 void Replication::leave_cluster(const PrimaryAddress& primary) {
@@ -364,10 +378,8 @@ void Replication::on_end_of_turn() {
 }
 
 void Replication::on_cron(Now now) {
-  if (reserve_until_ && now.mono >= *reserve_until_) {
-    reserve_until_.reset();
-    log_.set_reserve(0);
-  }
+  if (reserve_until_ && now.mono >= *reserve_until_) reserve_until_.reset();
+  update_reserve();
   link_->on_cron(now);
   replicas_.on_cron(now);
   if (handover_.is_under_way()) judge_failover(now.mono);

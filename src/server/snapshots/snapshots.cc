@@ -156,6 +156,8 @@ Result<std::string> Snapshots::keep_slots(std::span<const Slot> slots, bool is_i
   return copy;
 }
 
+bool Snapshots::is_rewriting() const { return job_ != nullptr && job_->is_base; }
+
 bool Snapshots::is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
 
 bool Snapshots::may_fork() const { return !job_ && !keyspace_.context().rules.is_call_suspended; }

@@ -203,7 +203,8 @@ struct PacketHeader {
   bool disk_fails = false;   // as a primary the sender would refuse writes. Of marked packets alone
   // This PONG on the sender's own link answers a PING that came on it. Only marked packets say so.
   bool answers_ping = false;
-  bool is_witness = false;  // Only marked packets say so.
+  bool is_witness = false;    // Only marked packets say so.
+  bool rewrites_aof = false;  // Only marked packets say so.
 };
 
 // A view: it lives as long as the bytes it was decoded from.

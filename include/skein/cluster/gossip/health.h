@@ -46,8 +46,9 @@ struct NodeHealth {
   bool hears_key_events = false;  // as its newest heartbeat says
   NodeId shard;                   // as well; whoever names one also passes FORGET on
   bool is_valkey = false;         // as well
-  bool disk_fails = false;        // as its newest packet says
-  NodeId last_shard;              // Like `shard`, but it comes from nodes.conf until the first heartbeat.
+  bool rewrites_aof = false;
+  bool disk_fails = false;  // as its newest packet says
+  NodeId last_shard;        // Like `shard`, but it comes from nodes.conf until the first heartbeat.
   // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
   std::string zone;
   FailbackMode failback = FailbackMode::kNo;

@@ -15,6 +15,7 @@
 #include <skein/replication/history.h>
 #include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
+#include <skein/replication/stream_reserve.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/log/log.h>
 #include <skein/server/replication/effect_feed.h>
@@ -62,6 +63,9 @@ class Replication final : public ReplicationActions,
   void follow_id_grant();
   // Keeps more of the stream for a while, so that replicas that reconnect under load need no full sync.
   void expect_reconnects();
+  // Keeps more of the stream while a node of this synchronous shard is absent.
+  void update_reserve();
+  [[nodiscard]] ShardPeers shard_peers() const { return owner_.shard_peers(); }
   // Continues as a standalone server, which replicates from `primary` unless its host is empty.
   void leave_cluster(const PrimaryAddress& primary);
   [[nodiscard]] bool may_expire_keys() const { return ids_.may_expire_keys(); }
@@ -206,6 +210,7 @@ class Replication final : public ReplicationActions,
   History history_;
   IdKeeper ids_{history_, random_};
   std::optional<MonoTime> reserve_until_;
+  StreamReserve reserve_;
   // This ID replaces the primary's in the files and reports of a synchronous replica that has diverged.
   const ReplicationId diverged_id_ = make_unversioned_id(random_);
   // Whether the ID was held and keys could expire, as of the last follow_id_grant().

@@ -11,6 +11,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/result.h>
+#include <skein/base/shard_peers.h>
 #include <skein/base/sync_token.h>
 #include <skein/keyspace/database.h>
 #include <skein/replication/sync_admission.h>
@@ -81,6 +82,7 @@ class ReplicationOwner {
   [[nodiscard]] virtual ReplOffset seal_limit(const SyncToken& token) const = 0;
   // See SyncControl::holds_stream.
   [[nodiscard]] virtual bool holds_stream(const SyncToken& token) const = 0;
+  [[nodiscard]] virtual ShardPeers shard_peers() const = 0;
   // Returns this node's state for the admission of a replica that has sent `token`.
   [[nodiscard]] virtual SyncSourceStatus sync_source_status(const SyncToken& token) const = 0;
   // These return the cluster node IDs of this node and of the node that it should replicate. Both are empty

@@ -46,6 +46,7 @@ class Snapshots final : public SnapshotActions {
   PersistenceFacts persistence_facts() override;
   Result<void> save() override;
   [[nodiscard]] bool is_saving() const override;
+  [[nodiscard]] bool is_rewriting() const;
   [[nodiscard]] bool has_child() const override { return job_ != nullptr; }
   void end_stalled_child() override;
   Result<void> save_in_background() override;

@@ -210,6 +210,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.quorum = settings_.quorum;
   header.hears_key_events = hears_key_events_;
   header.disk_fails = data_.disk_fails;
+  header.rewrites_aof = data_.rewrites_aof;
   return header;
 }
 

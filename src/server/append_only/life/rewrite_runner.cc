@@ -226,7 +226,8 @@ append_only::RewriteInputs RewriteRunner::facts() const {
                      .end = stream.is_on() ? stream.end_of_stream() : ReplOffset{},
                      .db = parts_.replication.selected_db()},
           .size = files_.size(),
-          .base_size = files_.base_size()};
+          .base_size = files_.base_size(),
+          .peers = parts_.replication.shard_peers()};
 }
 
 append_only::RewriteReply RewriteRunner::run(append_only::RewritePlan plan) {

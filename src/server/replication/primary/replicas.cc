@@ -184,6 +184,7 @@ void Replicas::go_on(Follower& follower, ReplOffset at) {
   if (!follower.facts().modules.empty()) has_told_module_peers_ = false;
   follower.caught_up = true;  // it was let in by the backlog, within which its limit never is
   follower.stream.emplace(parts_.log.read_from(at));
+  if (!follower.facts().token.empty()) follower.missed = follower.stream->behind();
   session.replica->acknowledged = at;
   session.replica->has_told_place = true;
   follower.head += "+CONTINUE";

@@ -202,7 +202,9 @@ void Replicas::hold_to_limit(Follower& follower) {
   }
   MonoTime& above_since = follower.session.above_soft_limit;
   const MonoTime now = read_boot_clock();
-  const LagVerdict verdict = judge_lag(behind, limit, parts_.log.backlog_limit(), above_since, now);
+  follower.missed = std::min(follower.missed, behind);
+  const LagVerdict verdict =
+      judge_lag(behind - follower.missed, limit, parts_.log.backlog_limit(), above_since, now);
   if (is_over(verdict)) {
     cut_by_limit(follower);
   } else if (verdict == LagVerdict::kWithin) {

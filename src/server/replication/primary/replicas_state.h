@@ -78,6 +78,8 @@ struct Follower {
   ReplOffset too_late_for;
   // Once it has been at the end of the log its limit cuts it; before, its part is spilled.
   bool caught_up = false;
+  // The part of its lag that the log had kept for its return. The output buffer limit does not count it.
+  std::size_t missed = 0;
   MonoTime progress_at{};  // the last time it took something, or had nothing to take
 
   [[nodiscard]] ReplicaSession& facts() const { return *session.replica; }

@@ -6,6 +6,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
+#include <skein/base/shard_peers.h>
 #include <skein/base/time.h>
 #include <skein/cluster/node/shard_record/seal_machine.h>
 #include <skein/cluster/node/sync/commit.h>
@@ -42,6 +43,7 @@ class SyncControl {
   [[nodiscard]] bool holds_stream(const SyncToken& token) const;
   // Returns whether a running replica of this synchronous primary has no replication link.
   [[nodiscard]] bool awaits_replica() const;
+  [[nodiscard]] ShardPeers shard_peers() const;
   void on_probed(const ProbedPort& result, Now now);
   // Returns whether `cluster-quorum nodes` is in effect, and no quorum of this node's acceptors has answered
   // within the node timeout. state() is then kFail.

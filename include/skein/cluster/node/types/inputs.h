@@ -101,6 +101,8 @@ struct DataStatus {
   bool is_busy = false;                   // Clients get BUSY errors.
   milliseconds script_time{0};            // For how long the current script has run.
   bool has_refused_remote_hosts = false;  // Protected mode is active, and has refused a connection.
+
+  bool rewrites_aof = false;
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""A short restart costs a group no full sync, and its nodes do not rewrite their AOFs together."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import wait_until  # noqa: E402
+from testbed.groups import Group  # noqa: E402
+
+MEGABYTE = 1 << 20
+
+
+def overwrite(server, megabytes):
+    for _ in range(4 * megabytes):
+        server.ask("SET", "key", os.urandom(MEGABYTE // 8).hex())
+
+
+def stream_memory(server):
+    return int(server.info()["mem_total_replication_buffers"])
+
+
+class Costs(unittest.TestCase):
+    def start(self, **options):
+        self.group = self.enterContext(Group(appendonly="yes", enable_debug_command="yes", **options))
+        self.wait_for_rewrites()
+        return self.group
+
+    def wait_for_rewrites(self):
+        fields = ("aof_rewrite_in_progress", "aof_rewrite_scheduled")
+        wait_until(lambda: all(server.info()[field] == "0" for server in self.group.servers for field in fields), 20, "the rewrites")
+
+    def stop(self, server):
+        server.process.terminate()
+        server.process.wait(30)
+        return self.group.wait_healthy()
+
+    def full_syncs_to_rejoin(self, server):
+        before = int(self.group.primary.info()["sync_full"])
+        server.start()
+        primary = self.group.wait_healthy()
+        self.assertEqual(server.ask("DEBUG", "DIGEST"), primary.ask("DEBUG", "DIGEST"))
+        return int(primary.info()["sync_full"]) - before
+
+    def test_a_rolling_restart_needs_no_full_sync_despite_a_small_output_limit(self):
+        group = self.start(client_output_buffer_limit=["replica", "1mb", 0, 0])
+        for server in [*group.replicas, group.primary]:
+            overwrite(self.stop(server), 7)
+            self.assertEqual(self.full_syncs_to_rejoin(server), 0)
+            self.assertEqual(group.primary.info()["client_output_buffer_limit_disconnections"], "0")
+        wait_until(lambda: max(map(stream_memory, group.servers)) < 2 * MEGABYTE, 10, "the release of the stream")
+
+    def test_a_replica_keeps_the_stream_for_the_time_after_its_promotion(self):
+        group = self.start()
+        absent, successor = group.replicas
+        overwrite(self.stop(absent), 4)
+        successor.ask("CLUSTER", "FAILOVER")
+        wait_until(lambda: group.wait_healthy() is successor, 20, "the failover")
+        self.assertEqual(self.full_syncs_to_rejoin(absent), 0)
+
+    def test_the_stream_evicts_no_key_and_is_released_at_its_limit(self):
+        group = self.start(maxmemory_policy="allkeys-lru")
+        absent = group.replicas[0]
+        overwrite(group.primary, 2)
+        primary = self.stop(absent)
+        primary.ask("CONFIG", "SET", "maxmemory", int(primary.info()["used_memory"]) + 3 * MEGABYTE)
+        overwrite(primary, 6)
+        self.assertGreater(stream_memory(primary), 6 * MEGABYTE)
+        overwrite(primary, 3)
+        wait_until(lambda: stream_memory(primary) < 2 * MEGABYTE, 10, "the release of the stream")
+        self.assertEqual(primary.info()["evicted_keys"], "0")
+        self.assertEqual(self.full_syncs_to_rejoin(absent), 1)
+
+    def test_a_configured_backlog_is_the_limit(self):
+        absent = self.start(repl_backlog_size="2mb").replicas[0]
+        overwrite(self.stop(absent), 4)
+        self.assertEqual(self.full_syncs_to_rejoin(absent), 1)
+
+    def test_an_automatic_rewrite_waits_for_that_of_another_node(self):
+        group = self.start(auto_aof_rewrite_min_size="1mb", auto_aof_rewrite_percentage=0)
+        overwrite(group.primary, 2)
+        before = {server: server.info()["aof_rewrites"] for server in group.servers}
+        for server in sorted(group.servers, key=lambda each: each.ask("CLUSTER", "MYID")):
+            server.ask("CONFIG", "SET", "rdb-key-save-delay", 2_000_000, "auto-aof-rewrite-percentage", 100)
+        has_finished = {}
+
+        def have_all_started():
+            for server in group.servers:
+                if server not in has_finished and server.info()["aof_rewrites"] != before[server]:
+                    has_finished[server] = all(earlier.info()["aof_rewrite_in_progress"] == "0" for earlier in has_finished)
+            return len(has_finished) == 3
+
+        wait_until(have_all_started, 30, "a rewrite on each node")
+        self.assertTrue(all(has_finished.values()), "a rewrite began before the previous one had finished")
+
+
+if __name__ == "__main__":
+    unittest.main()
