@@ -115,15 +115,22 @@ void RespClient::send_command(const std::vector<std::string>& arguments) {
   flush();
 }
 
-void RespClient::flush() {
+void RespClient::send_quietly(std::string_view bytes) {
+  queued_ += bytes;
+  flush(true);
+}
+
+void RespClient::flush(bool is_quiet) {
   if (!stream_.is_open() || !sending_.empty() || queued_.empty()) return;
   sending_ = std::exchange(queued_, {});
-  stream_.send({sending_}, [self = shared_from_this()](const asio::error_code& error) {
+  auto on_sent = [self = shared_from_this()](const asio::error_code& error) {
     self->sending_.clear();
     if (error) return self->fail(Failure::kWrite, error.message());
     self->flush();
     if (self->owner_ != nullptr) self->owner_->on_socket_written();
-  });
+  };
+  if (!is_quiet) return stream_.send({sending_}, std::move(on_sent));
+  if (stream_.send_now({sending_}, std::move(on_sent))) sending_.clear();
 }
 
 void RespClient::exchange(std::string_view head, std::string_view body) {

@@ -23,7 +23,7 @@ import time
 
 from bench_servers import SERVER_CORE, skein_binary, start
 from replication import cpu_ns
-from sync_replication import (MAIN, NO_BUFFER_LIMIT, REPLICA_CORE, SWEEP, VALKEY, Subject, compare, directives, report_target,
+from sync_replication import (MAIN, NO_BUFFER_LIMIT, REPLICA_CORE, SINGLE, SWEEP, VALKEY, Subject, compare, directives, report_target,
                               rounds, spread, wait_healthy)
 
 from testbed import Cluster, Server, wait_until
@@ -81,7 +81,7 @@ def measure_cost(args: argparse.Namespace) -> bool:
             [rates] = compare(subjects, [MAIN], rounds("throughput", args.rounds), args.seconds)
             met = report_target("at least Valkey's throughput", rates[GROUP] >= rates[VALKEY])
         if "sweep" in args.parts:
-            compare(subjects, SWEEP, rounds("sweep", args.rounds), args.seconds)
+            compare(subjects, (SINGLE, *SWEEP), rounds("sweep", args.rounds), args.seconds)
     return met
 
 

@@ -3,6 +3,7 @@
 
   reshard.py                     1,000 slots with 300,000 keys, at pipelines of 10 and 100, three rounds
   reshard.py --replicas 1        the same where each master has a replica, which RESTORE-ASKING waits for
+  reshard.py --replicas 1 --kinds skein nodes    Skein's defaults beside synchronous replication with `cluster-quorum nodes`
   reshard.py --rounds 1          a first impression
 
 Both ends of a move are of the same kind. Rounds alternate which kind goes first; what is compared is the median.
@@ -15,8 +16,9 @@ import time
 
 from bench_servers import skein_binary
 
-from testbed import Cluster, redis_cli, reference_binary, request_bytes
+from testbed import Cluster, redis_cli, reference_binary, request_bytes, wait_until
 from testbed.clusters import own_id
+from testbed.shards import have_node_quorum
 from testbed.slots import tag_of_slot
 
 KINDS = ("skein", "redis")
@@ -28,9 +30,14 @@ LEAST = {10: 1.0, 100: 1.0}
 
 
 def cluster_of(kind, replicas):
-    binary = skein_binary() if kind == "skein" else reference_binary()
-    cluster = Cluster([binary] * (3 * (1 + replicas)), **{"cluster-node-timeout": 15000, "appendonly": "no"}).start()
+    binary = reference_binary() if kind == "redis" else skein_binary()
+    options = {"sync-replication": "yes", "cluster-quorum": "nodes"} if kind == "nodes" else {}
+    cluster = Cluster([binary] * (3 * (1 + replicas)), **{"cluster-node-timeout": 15000, "appendonly": "no"}, **options).start()
     cluster.create(replicas)
+    if options:
+        wait_until(lambda: have_node_quorum(cluster.servers), 90, "all shards to switch")
+    for server in cluster.servers[3:]:
+        wait_until(lambda replica=server: replica.info()["master_link_status"] == "up", 30, "the full sync")
     return cluster
 
 
@@ -84,7 +91,9 @@ def main():
         medians = {kind: statistics.median(each) for kind, each in rates.items()}
         words = ", ".join(f"{kind} {value:,.0f} ({min(rates[kind]):,.0f}-{max(rates[kind]):,.0f})"
                           for kind, value in medians.items())
-        if len(medians) == 2:
+        if {"skein", "nodes"} <= set(medians):
+            words += f", nodes takes {medians['skein'] / medians['nodes']:.2f} times as long"
+        if {"skein", "redis"} <= set(medians):
             ratio = medians["skein"] / medians["redis"]
             failed = failed or ratio < LEAST.get(pipeline, 0)
             words += f", ratio {ratio:.2f}"

@@ -30,6 +30,7 @@ from typing import Any, NamedTuple
 
 from bench_servers import CLIENT_CORE, WARMUP, load, skein_binary, start
 from failover import trial
+from replication import cpu_ns
 
 from testbed import Cluster, Server, wait_until
 from testbed.clusters import nodes, own_id
@@ -172,7 +173,7 @@ class Subject:
     """A primary and its replicas, whose throughput is measured."""
 
     def __init__(self, servers: Sequence[Server], synchronous: bool) -> None:
-        self._servers = servers
+        self.servers = servers
         self._synchronous = synchronous
         self._roles = wait_roles(servers, synchronous)
         load(self._roles.primary, "-m", "prefill", "-r", MAIN.keys, "-c", 4, "-P", 100)
@@ -192,11 +193,11 @@ class Subject:
         """Returns values that change if the replica reconnects or leaves the in-sync set, however briefly."""
         info = self._roles.primary.info()
         state = {name: info.get(name) for name in ("sync_record", "sync_full", "sync_partial_ok")}
-        return state | {"healthy": healthy_roles(self._servers, self._synchronous) == self._roles}
+        return state | {"healthy": healthy_roles(self.servers, self._synchronous) == self._roles}
 
     def _wait_caught_up(self) -> None:
         written = offset(self._roles.primary)
-        replicas = [server for server in self._servers if server is not self._roles.primary]
+        replicas = [server for server in self.servers if server is not self._roles.primary]
         wait_until(lambda: min(map(replica_offset, replicas)) >= written, 60, "the replicas to catch up")
 
 
@@ -207,15 +208,18 @@ def compare(subjects: dict[str, Subject], cases: Sequence[Case], numbers: Iterat
     for number in numbers:
         first = number % len(names)
         for case, name in itertools.product(cases, names[first:] + names[:first]):
-            samples[case][name].append(subjects[name].sample(case, seconds))
+            cpu_before = sum(map(cpu_ns, subjects[name].servers))
+            sample = subjects[name].sample(case, seconds)
+            samples[case][name].append(sample | {"all_cpu_ns": sum(map(cpu_ns, subjects[name].servers)) - cpu_before})
     medians = []
     for case in cases:
         rates = {name: [each["ops"] / each["seconds"] for each in samples[case][name]] for name in names}
         median = {name: statistics.median(rates[name]) for name in names}
+        cpu = {name: statistics.median(each["all_cpu_ns"] / each["ops"] for each in samples[case][name]) for name in names}
         print(case)
         for name in names:
             p99 = statistics.median(each["p99_ns"] for each in samples[case][name]) / 1000
-            print(f"  {name:14} {median[name] / median[VALKEY]:.2f} x Valkey, p99 {p99:7,.0f} us, "
+            print(f"  {name:14} {median[name] / median[VALKEY]:.2f} x Valkey, CPU of all nodes {cpu[name] / cpu[VALKEY]:.2f} x, p99 {p99:7,.0f} us, "
                   f"operations per second: {spread(rates[name], ',.0f')}", flush=True)
         medians.append(median)
     return medians

@@ -77,6 +77,9 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
 
   // Copies `bytes` to the output queue. It may be called before the connection is established.
   void send(std::string_view bytes);
+  // Like send(), but on_socket_written() is not called if the socket takes everything at once. That saves an
+  // event loop iteration.
+  void send_quietly(std::string_view bytes);
   // Like send(), for a command that gets one reply.
   void send_command(const std::vector<std::string>& arguments);
   // Reads once, directly into `into`, and calls on_socket_read(). Requires an established connection. The
@@ -116,7 +119,7 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   void fail(Failure failure, const std::string& cause);
   void count_down(int ticks = kTimeoutTicks);
   void deliver(const Reply& reply);
-  void flush();
+  void flush(bool is_quiet = false);
   // Writes `borrowed_` until the socket would block. Returns any other error.
   [[nodiscard]] asio::error_code write_borrowed();
   void await_writable();

@@ -24,6 +24,8 @@ constexpr std::size_t kReadAtOnce = 64 * 1024;
 constexpr microseconds kSlice{1000};
 // A primary that does not read is told nothing more: acknowledgements replace each other.
 constexpr std::size_t kMaxUnsent = 64 * 1024;
+constexpr std::size_t kUsualAckBytes = 128;
+constexpr std::size_t kMostAckWords = 11;
 
 std::string name_of(const std::string& host, std::uint16_t port) { return fmt::format("{}:{}", host, port); }
 
@@ -166,7 +168,9 @@ void PrimaryLink::acknowledge() {
   const ReplOffset end = parts_.log.end();
   const Digits offset(end.value);
   const Digits kept(file_kept_.value_or(kNothingKept).value);
-  std::vector<std::string_view> words{"REPLCONF", "ACK", offset};
+  std::vector<std::string_view> words;
+  words.reserve(kMostAckWords);
+  words.assign({"REPLCONF", "ACK", offset});
   if (file_kept_) {
     words.insert(words.end(), {"FACK", kept});
     owes_kept_ = *file_kept_ < end ? std::optional(end) : std::nullopt;
@@ -176,15 +180,18 @@ void PrimaryLink::acknowledge() {
   if (sent_safe_offset_) words.insert(words.end(), {"SACK", safe});
   // A Skein as our primary writes nothing that our own replicas cannot hold. Others pass the words over.
   const PeerAge oldest = parts_.facts.oldest_replica;
-  const std::string told = std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
+  const std::string told = holds_field_expiries(oldest)
+                               ? ""
+                               : std::string(wire_words::kOldestPeerIs) + std::string(name_of(oldest));
   const ModuleSet lacked = parts_.facts.lacked_by_connected_replicas;
   const std::string lacked_word =
       lacked.empty() ? "" : std::string(wire_words::kReplicasLack) + lacked.names();
   if (!lacked.empty()) words.insert(words.end(), {"capa", lacked_word});
   if (!holds_field_expiries(oldest)) words.insert(words.end(), {"capa", told});
   std::string request;
+  request.reserve(kUsualAckBytes);
   request_text::append(request, words);
-  socket_->send(std::move(request));
+  socket_->send_quietly(request);
 }
 
 void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) {
