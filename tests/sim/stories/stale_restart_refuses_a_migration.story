@@ -1,7 +1,8 @@
 A restarted primary gives no slot away before it has compared its data
 ======================================================================
 
-Slot 0 is empty in the snapshot of A, so a resharding tool would find no key to migrate.
+Slot 0 is empty in the snapshot of A, so a resharding tool would find no key to migrate. B delays its
+report, because the power cut has left its replication link open.
 
     a cluster of 3 primaries with 1 replica each, node timeout 5s
     A is the primary of shard 0
@@ -12,13 +13,11 @@ Slot 0 is empty in the snapshot of A, so a resharding tool would find no key to 
     clients write to slot 0
     500ms pass
     clients fall silent
-    kill A
-    pause B
+    A loses power
     start A from its last snapshot
-    100ms pass
+    150ms pass
     an operator begins to move slot 0 from A to T
-    500ms pass
-    resume B
+    1s passes
     within 10s slot 0 belongs to B
 
 The operator's second attempt succeeds.

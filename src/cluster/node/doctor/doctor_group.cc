@@ -60,7 +60,10 @@ void adapt_to_group(const Patient& p, Findings& findings) {
   std::erase_if(findings, is_only_for_clusters);
   for (Finding& finding : findings) reword_for_group(p, finding);
   const std::size_t replicas =
-      nodes_that(p, [](NodeIndex, const Node& node) { return node.is_replica(); }).size();
+      nodes_that(p, [](NodeIndex, const Node& node) {
+        // A replaced primary is shown as a primary without slots until it returns.
+        return node.is_replica() || (node.is_flagged() && !node.is_voter() && !node.is_witness);
+      }).size();
   if (replicas == 0 || p.settings.min_sync_replicas < replicas || p.settings.is_witness) return;
   findings.push_back(
       {Ailment::kGroupNeedsEveryReplica,

@@ -13,7 +13,7 @@ namespace skein::member {
 namespace {
 
 constexpr std::uint64_t kTicksPerDiskCheck = 100;
-constexpr std::uint64_t kTicksPerAnonymousReport = 10;
+constexpr std::uint64_t kTicksPerAnonymousReport = 3;
 constexpr milliseconds kHungSave{10'000};
 constexpr milliseconds kMinSickTime{1000};
 // If no member has taken over this long after it could have, the primary goes on without them.
