@@ -155,14 +155,21 @@ void Recovery::exclude_stall(MonoTime now) {
 }
 
 // sync-recovery-timeout counts from when a member was last present. Only its first load counts as presence,
-// or a member that crashes in every load would keep the shard down.
+// or a member that crashes in every load would keep the shard down. Any other node counts as present when it
+// first answers without a report, because it may have data.
 void Recovery::note_presence(const ShardCopy& copy) {
-  if (copy.state == CopyState::kLoaded || copy.state == CopyState::kLoading) {
+  if (copy.is_member ? copy.state == CopyState::kLoaded || copy.state == CopyState::kLoading
+                     : copy.state == CopyState::kUnreported) {
     Presence& presence = presence_[copy.node];
     if (copy.state == CopyState::kLoaded || !presence.was_interrupted) presence.until = updated_at_;
   } else if (const auto known = presence_.find(copy.node); known != presence_.end()) {
     known->second.was_interrupted = true;
   }
+}
+
+MonoTime Recovery::last_present(const ShardCopy& copy) const {
+  const auto known = presence_.find(copy.node);
+  return known == presence_.end() ? begun_ : known->second.until;
 }
 
 const RecoveryDecision& Recovery::update(const Situation& situation, std::span<const ShardCopy> copies) {
@@ -188,7 +195,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
     data_seen_at_ = situation.now;
   decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof, .owner_is_slow = owner_is_slow};
   for (const ShardCopy& copy : copies) {
-    if (copy.is_member) note_presence(copy);
+    note_presence(copy);
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }
   // R5: the winner is a node that answers. R6: a member that has never reported is skipped only with proof or
@@ -235,9 +242,8 @@ bool Recovery::await_copy(const Survey& survey, const ShardCopy& copy) {
 bool Recovery::await_unproven_member(const Survey& survey, const ShardCopy& copy) {
   const milliseconds timeout = std::max(survey.situation.member_timeout, kShortWait);
   const bool may_give_up = survey.situation.member_timeout > milliseconds{0} && survey.has_restarted_member;
-  const auto known = presence_.find(copy.node);
-  const MonoTime since = known == presence_.end() ? begun_ : known->second.until;
-  if (!await(RecoveryWait::kMember, copy, since, may_give_up ? std::optional(timeout) : std::nullopt)) {
+  if (!await(RecoveryWait::kMember, copy, last_present(copy),
+             may_give_up ? std::optional(timeout) : std::nullopt)) {
     decision_.drops_members = true;
     return false;
   }
@@ -254,7 +260,7 @@ bool Recovery::await_silent_node(const Survey& survey, const ShardCopy& copy) {
   };
   if (situation.is_synchronous) {
     if (survey.has_proof) return wait(begun_, copy.is_member ? situation.node_timeout : kShortWait);
-    if (!holds_data(winner)) return wait(std::max(held_at_, data_seen_at_), longest);
+    if (!holds_data(winner)) return wait(std::max({held_at_, data_seen_at_, last_present(copy)}), longest);
     return wait(held_at_, copy.is_failed ? kShortWait : std::max(situation.node_timeout, kShortWait));
   }
   // A short wait is enough for an owner that has no reason to doubt its data, because recovery stays open.

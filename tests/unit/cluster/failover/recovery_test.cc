@@ -82,6 +82,15 @@ TEST_F(RecoveryTest, AnEmptyNodeWaitsAgainWhenTheOnlyCopyFallsSilent) {
   situation.has_majority = true;
   EXPECT_EQ(run_for(kLongWait - 1s, absent('b')), RecoveryWait::kSilentNode);
   EXPECT_EQ(run_for(2s, absent('b')), RecoveryWait::kNone);
+
+  // A node that has answered without a report gets the whole wait again too, but only once.
+  recovery = Recovery(situation.now);
+  const ShardCopy unreported = with(absent('b'), &ShardCopy::state, State::kUnreported);
+  EXPECT_EQ(run_for(kLongWait - 1s, absent('b')), RecoveryWait::kSilentNode);
+  EXPECT_EQ(run_for(1s, unreported), RecoveryWait::kReport);
+  EXPECT_EQ(run_for(kLongWait - 1s, absent('b')), RecoveryWait::kSilentNode);
+  EXPECT_EQ(run_for(1s, unreported), RecoveryWait::kReport);
+  EXPECT_EQ(run_for(1s, absent('b')), RecoveryWait::kNone);
 }
 
 TEST_F(RecoveryTest, TheHighestVersionWinsAndTheOwnerWinsTies) {

@@ -111,6 +111,7 @@ class Recovery {
 
   void exclude_stall(MonoTime now);
   void note_presence(const ShardCopy& copy);
+  [[nodiscard]] MonoTime last_present(const ShardCopy& copy) const;
   // Each of these returns whether recovery still waits for the copy.
   bool await(RecoveryWait reason, const ShardCopy& copy, MonoTime since, std::optional<milliseconds> limit);
   bool await_copy(const Survey& survey, const ShardCopy& copy);
