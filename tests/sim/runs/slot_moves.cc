@@ -26,7 +26,7 @@ void SlotMoves::later(const MovePtr& move, void (SlotMoves::*step)(const MovePtr
 }
 
 void SlotMoves::begin(Slot slot, HostId from, HostId to) {
-  ++under_way_;
+  under_way_.insert(slot);
   sim_.journal().note(fmt::format("slot {} begins to move from {} to {}", slot.value, sim_.host(from).name(),
                                   sim_.host(to).name()));
   later(std::make_shared<Move>(Move{slot, from, to}), &SlotMoves::open);
@@ -88,7 +88,7 @@ void SlotMoves::give_at_others(const MovePtr& move) {
 }
 
 void SlotMoves::end(const MovePtr& move, const char* how) {
-  --under_way_;
+  under_way_.erase(under_way_.find(move->slot));
   sim_.journal().note(fmt::format("the move of slot {} {}", move->slot.value, how));
 }
 

@@ -5,6 +5,7 @@
 #include <skein/base/random.h>
 
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "sim.h"
@@ -18,7 +19,8 @@ class SlotMoves {
   // Begins to move it: open at both ends, its keys one by one, given away at the target, at
   // the source, at all others. Whoever refuses or does not answer ends it where it is.
   void begin(Slot slot, HostId from, HostId to);
-  [[nodiscard]] std::size_t under_way() const { return under_way_; }
+  [[nodiscard]] std::size_t under_way() const { return under_way_.size(); }
+  [[nodiscard]] bool is_moving(Slot slot) const { return under_way_.contains(slot); }
 
   // Puts right what is left open: keys that are not with their slot's owner are taken there
   // (the owner's own copy counts), open slots are closed. False when something refused.
@@ -53,7 +55,7 @@ class SlotMoves {
 
   Sim& sim_;
   Random random_;
-  std::size_t under_way_ = 0;
+  std::multiset<Slot> under_way_;
 };
 
 }  // namespace skein::sim

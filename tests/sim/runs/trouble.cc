@@ -644,7 +644,11 @@ void Trouble::move_slot() {
   const auto ranges = from.node().topology().slot_ranges_of(kSelf);
   const auto [first, last] = ranges.front();
   const Slot slot{static_cast<std::uint16_t>(first.value + 1)};
-  if (&from == &to || slot > last) return;
+  // Two tools that move one slot at once can assign it to two nodes, of which one then deletes its keys, as
+  // in Redis.
+  // redis-cli therefore refuses to start while a slot is open. A move on top of an abandoned one is still
+  // tried.
+  if (&from == &to || slot > last || moves_.is_moving(slot)) return;
   sim_.journal().count(FaultKind::kSlotMove);
   moves_.begin(slot, from.id(), to.id());
 }
