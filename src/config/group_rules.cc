@@ -58,6 +58,11 @@ std::optional<std::string_view> value_implied_by_group(const Directive& row) {
 }
 
 std::optional<Contradiction> find_group_contradiction(const Config& config) {
+  if (config->cluster_replace_by_hostname &&
+      (config->cluster_announce_hostname.empty() || config->cluster_seeds.empty())) {
+    return Contradiction{"cluster-replace-by-hostname",
+                         "cluster-replace-by-hostname requires cluster-announce-hostname and cluster-seeds"};
+  }
   if (!config->has_group_name()) return find_setting_without_group(config);
   for (const GroupRule& rule : kGroupRules) {
     if (const auto value = config.text(rule.directive); value && *value != rule.value) {

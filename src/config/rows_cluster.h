@@ -203,6 +203,9 @@ inline constexpr std::array kClusterRows{
     /// Lets replicas change shards when a shard has all its copies on one host; every data node needs the
     /// setting. Skein only.
     boolean<&S::cluster_replica_exchange>("cluster-replica-exchange", "no"),
+    /// For a cache whose nodes lose their files: a new node replaces the absent one that had its
+    /// `cluster-announce-hostname` and port, and writes that no surviving node has are lost. Skein only.
+    boolean<&S::cluster_replace_by_hostname>("cluster-replace-by-hostname", "no").at_start(),
     /// Delivers keyspace notifications to subscribers on every node of the cluster. Skein only.
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no"),
     /// The shared secret that authenticates cluster bus packets; if two are given, the first signs and both

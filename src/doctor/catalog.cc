@@ -131,6 +131,9 @@ constexpr FindingKind kKinds[] = {
     {"kNodeTimeoutLow", "The node timeout is very low"},
     {"kSyncLeaseUnsupported", "Older nodes do not support read leases"},
     {"kSyncStillAcceptor", "A stopping node's vote is still needed"},
+    {"kReplacementWaiting", "A cache is waiting for nodes before it heals"},
+    {"kNoAof", "A synchronous shard has no AOF"},
+    {"kOpenBus", "The cluster bus has no authentication"},
 
     // Findings of Sentinels.
     {"kPrimaryDown", "The primary is down"},

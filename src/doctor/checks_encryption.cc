@@ -182,6 +182,13 @@ std::optional<Problem> secret_in_rotation(const NodeCondition& node) {
           verdict([](const Member& member) { return !member.signs_with_first; }, "the first is used by"))};
 }
 
+std::optional<Problem> open_bus(const NodeCondition& node) {
+  if (!node.has_open_bus) return std::nullopt;
+  return Problem{
+      "clients need a password, but the cluster bus has no authentication: anyone who reaches its port can join and displace a primary",
+      "on every node, set cluster-secret-mode accept and the same cluster-secret; when all have it, set cluster-secret-mode require"};
+}
+
 constexpr Check kEncryptionChecks[] = {
     {"kCertificateInvalid", Severity::kCritical, certificate_invalid},
     {"kCertificateEnds", Severity::kWarning, certificate_ends},
@@ -193,6 +200,7 @@ constexpr Check kEncryptionChecks[] = {
     {"kSecretNotShared", Severity::kWarning, secret_not_shared},
     {"kSecretNotRequired", Severity::kWarning, secret_not_required},
     {"kSecretInRotation", Severity::kNotice, secret_in_rotation},
+    {"kOpenBus", Severity::kNotice, open_bus},
 };
 
 }  // namespace

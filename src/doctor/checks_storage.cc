@@ -168,6 +168,15 @@ std::optional<Problem> cluster_state_unsaved(const NodeCondition& node) {
                   node.folder)};
 }
 
+std::optional<Problem> synchronous_without_aof(const NodeCondition& node) {
+  const Safeguards& has = node.safeguards;
+  if (!has.is_synchronous || has.is_cache || has.storage > Safeguards::Storage::kSnapshots)
+    return std::nullopt;
+  return Problem{
+      "replication is synchronous, but this node has no AOF: if a primary and its replicas all crash, acknowledged writes are lost",
+      "CONFIG SET appendonly yes on every data node, then CONFIG REWRITE"};
+}
+
 constexpr Check kStorageChecks[] = {
     {"kDiskFull", Severity::kWarning, disk_is_full},
     {"kAppendOnlyFails", Severity::kCritical, append_only_fails},
@@ -183,6 +192,7 @@ constexpr Check kStorageChecks[] = {
     {"kTailDiscarded", Severity::kNotice, tail_was_discarded},
     {"kMemoryFragmented", Severity::kNotice, memory_is_fragmented},
     {"kKeptCopies", Severity::kNotice, copies_are_kept},
+    {"kNoAof", Severity::kNotice, synchronous_without_aof},
 };
 
 }  // namespace

@@ -22,9 +22,9 @@ std::vector<Diagnosis> examine(const NodeCondition& node) {
 }
 
 std::string format_report(const NodeCondition& node) {
-  return fmt::format("This server as it sees itself: port {}, {} with {} replicas, in no cluster\n{}",
+  return fmt::format("This server as it sees itself: port {}, {} with {} replicas, in no cluster\n{}\n{}\n",
                      node.port, node.is_replica ? "replica" : "primary", node.replicas,
-                     format_findings(examine(node)));
+                     format_findings(examine(node)), describe_survival(node.safeguards));
 }
 
 }  // namespace skein

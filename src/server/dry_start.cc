@@ -33,7 +33,24 @@ Result<void> check_client_listeners(const Settings& settings) {
   return checked ? checked : checked.error().within("unixsocket " + settings.unixsocket);
 }
 
+Safeguards::Storage storage_of(const Settings& settings) {
+  using enum Safeguards::Storage;
+  if (settings.cluster_witness) return kWitness;
+  if (!settings.appendonly) return settings.save.empty() ? kNone : kSnapshots;
+  if (settings.appendfsync == AppendFsync::kNo || settings.no_appendfsync_on_rewrite) return kAofWithoutFsync;
+  return settings.appendfsync == AppendFsync::kAlways ? kAofAlways : kAofEverySecond;
+}
+
 }  // namespace
+
+Safeguards safeguards_of(const Settings& settings, bool is_in_group) {
+  if (!settings.cluster_enabled && !is_in_group) return {.storage = storage_of(settings)};
+  return {.kind = settings.cluster_enabled ? Safeguards::Kind::kCluster : Safeguards::Kind::kGroup,
+          .storage = storage_of(settings),
+          .is_synchronous = settings.sync_replication,
+          .replicas_vote = settings.cluster_quorum == ClusterQuorum::kNodes,
+          .is_cache = settings.cluster_replace_by_hostname};
+}
 
 Result<void> check_aof_directory(const Settings& settings) {
   std::error_code unseen;

@@ -58,7 +58,14 @@ int run_config_check(const CommandLine& command_line, const std::optional<std::s
   const CheckedConfig checked = check_on_disk(command_line, standard_input, DiskConfigFiles().directory());
   for (const std::string& warning : warnings_of(checked)) fmt::print(stderr, "warning: {}\n", warning);
   for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
-  return checked.faults.empty() ? 0 : 1;
+  if (!checked.faults.empty()) return 1;
+  if (command_line.sentinel) return 0;
+  const Settings& settings = checked.loaded->config.settings();
+  const bool lacks_replicas =
+      settings.cluster_enabled && !settings.cluster_seeds.empty() && settings.cluster_replicas == 0;
+  fmt::print("{}\n", describe_survival(safeguards_of(settings, settings.has_group_name()),
+                                       lacks_replicas ? HostLoss::kNoCopy : HostLoss::kUnknown));
+  return 0;
 }
 
 int run_takeover_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {

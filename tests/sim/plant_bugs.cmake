@@ -884,4 +884,30 @@ plant(cluster/node/failover/sync_source.cc
   [[return voted_at_ &&]]
   [[return !sim::has_sick_bug("apply_after_promise") && voted_at_ &&]])
 
+# The replacement of a cache's nodes.
+plant(cluster/node/members/roll_call.cc
+  [[return !successor.is_none();]]
+  [[return !successor.is_none() || sim::has_cache_bug("absent_is_replaced");]])
+plant(cluster/node/members/roll_call.cc
+  [[::find_missing() const {]]
+  [[::find_missing() const { if (sim::has_cache_bug("skip_roll_call")) return {};]])
+plant(cluster/node/members/roll_call.cc
+  [[std::is_gt(order)]]
+  [[std::is_gt(order) != sim::has_cache_bug("worst_copy_wins")]])
+plant(cluster/node/members/roll_call.cc
+  [[ || !find_possible_holder().empty()]]
+  [[ || (!find_possible_holder().empty() && !sim::has_cache_bug("ignore_orphans"))]])
+plant(cluster/node/node_replacement.cc
+  [[!roll_call.find_orphan().is_none()]]
+  [[!roll_call.find_orphan().is_none() && !sim::has_cache_bug("ignore_orphans")]])
+plant(cluster/node/node_replacement.cc
+  [[if (is_retired(packet.sender))]]
+  [[if (is_retired(packet.sender) && !sim::has_cache_bug("never_give_way"))]])
+plant(cluster/node/node_replacement.cc
+  [[if (has_lost_plan())]]
+  [[if (has_lost_plan() && !sim::has_cache_bug("keep_lost_plan"))]])
+plant(cluster/forming/survey.cc
+  [[if (!namesakes)]]
+  [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])
+
 write_planted()

@@ -19,6 +19,7 @@
 #include "runs/promotion_run.h"
 #include "runs/quorum_scenarios.h"
 #include "runs/recovery_scenarios.h"
+#include "runs/replacement_run.h"
 #include "runs/seal_scenarios.h"
 #include "runs/seed_run.h"
 #include "runs/settings_run.h"
@@ -406,6 +407,26 @@ TEST(PlantedSickBug, EachIsCaught) {
     std::optional<std::string> violation;
     for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
     EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    planted = {};
+  }
+}
+
+TEST(PlantedCacheBug, EachIsCaught) {
+  const std::array<std::string_view, 3> omissions[] = {
+      {"absent_is_replaced", "partition", "needless"},
+      {"skip_roll_call", "partition", "needless"},
+      {"worst_copy_wins", "stale_replica_survives", "lost"},
+      {"ignore_orphans", "only_a_replica_survives", "needless"},
+      {"never_give_way", "replaced_majority_returns", "give way"},
+      {"keep_lost_plan", "cluster_is_forming", "not heal"},
+      {"join_despite_namesake", "replaced_shard_returns", "give way"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(replacement_scenarios(), name, &ReplacementScenario::name);
+    ASSERT_NE(scenario, replacement_scenarios().end());
+    planted.cache_bug = bug;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("it passes"), testing::ContainsRegex(std::string(symptom))) << bug;
     planted = {};
   }
 }

@@ -390,6 +390,7 @@ struct ClusterSettings {
   // This is not a directive. It holds the values of CLUSTER APPLY (shared_document.h), and may be null.
   std::shared_ptr<const SharedDocument> shared;
   bool cluster_witness{};
+  bool cluster_replace_by_hostname{};
   std::string group_name;
   std::uint16_t group_discovery_port{};
   std::uint16_t group_announce_discovery_port{};

@@ -16,6 +16,7 @@
 #include <skein/base/link_rejection.h>
 #include <skein/base/time.h>
 #include <skein/doctor/finding.h>
+#include <skein/doctor/survival.h>
 
 namespace skein {
 
@@ -195,6 +196,10 @@ struct NodeCondition {
 
   bool cluster_state_unsaved = false;  // The cluster-config-file cannot be written.
   IsShared is_shared{};
+
+  Safeguards safeguards{};
+  // Clients need a password, but other hosts can use the cluster bus without a secret or a certificate.
+  bool has_open_bus = false;
 };
 
 // Returns the node's own findings, in the order of order_by_cause().

@@ -7,6 +7,7 @@
 #include <string>
 
 #include <skein/base/result.h>
+#include <skein/doctor/survival.h>
 
 namespace skein {
 
@@ -28,6 +29,9 @@ struct Settings;
 // accepts ports that are in use. It changes the working directory to the configured `dir`.
 [[nodiscard]] Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                                      const std::string& start_directory);
+
+// `is_in_group` is false for a server with a group-name that runs as a standalone server.
+[[nodiscard]] Safeguards safeguards_of(const Settings& settings, bool is_in_group);
 
 // Fails if `appendonly` is on and its directory neither exists nor can be created.
 [[nodiscard]] Result<void> check_aof_directory(const Settings& settings);

@@ -66,7 +66,8 @@ extraEnv: []
 
 # Fixed.
 persistence:
-  # With false, a pod's files are deleted with the pod.
+  # With false, a pod's files are deleted with the pod. A cluster or group is then a cache, which heals by itself
+  # after a loss of pods, and gives up the keys that no surviving pod has.
   enabled: true
   size: 8Gi
   # The default is the Kubernetes cluster's default class.

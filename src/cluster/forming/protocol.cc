@@ -152,6 +152,7 @@ constexpr auto kAnswerFields = [](auto& answer, auto&& field) {
   field("replid", answer.replication_id);
   field("offset", answer.offset);
   field("host", answer.host);
+  field("replaced", answer.replaced);
 };
 
 template <typename Whole, typename Fields>

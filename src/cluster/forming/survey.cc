@@ -70,6 +70,17 @@ std::optional<SurveyFinding> check_group_names(std::span<const SeedView> survey,
                        "remove them from the seeds, or start them with the same group-name"};
 }
 
+std::optional<SurveyFinding> check_unique_name(std::span<const SeedView> survey, const LocalNode& us) {
+  const SeedList namesakes(survey, [&](const SeedView& view) {
+    return !us.unique_name.empty() && view.reply && view.reply->id != us.id &&
+           view.reply->hostname == us.unique_name && view.reply->address.port == us.port;
+  });
+  if (!namesakes) return std::nullopt;
+  return SurveyFinding{Verdict::kSameNode,
+                       fmt::format("this node's name {} is in use at {}", us.unique_name, namesakes.text),
+                       "stop the node that was replaced, or give each its own cluster-announce-hostname"};
+}
+
 // Decides whether to join a cluster that some seeds belong to. One such seed is not always enough, because a
 // typo in cluster-seeds could point at an unrelated cluster.
 std::optional<SurveyFinding> check_members(std::span<const SeedView> survey, const LocalNode& us) {
@@ -84,7 +95,11 @@ std::optional<SurveyFinding> check_members(std::span<const SeedView> survey, con
     names_same_seeds =
         names_same_seeds || includes_seeds_of(*view.reply->answer, us.wish.seeds, members.count);
   }
-  if (clusters.size() > 1) {
+  // The members of a cache that has lost a shard disagree on the owner of the lowest slot.
+  const bool is_one_cache = !us.unique_name.empty() && !whose_answer(survey, [&](const Answer& its) {
+    return its.seeds_digest != digest_of(us.wish.seeds);
+  });
+  if (clusters.size() > 1 && !is_one_cache) {
     return SurveyFinding{Verdict::kOtherCluster, "the seeds belong to different clusters: " + members.text,
                          "compare their CLUSTER NODES, and list only one cluster in cluster-seeds"};
   }
@@ -309,6 +324,7 @@ const SeedReply* find_reply(std::span<const SeedView> survey, const NodeId& node
 
 SurveyFinding check_survey(std::span<const SeedView> survey, const LocalNode& us) {
   if (auto finding = check_group_names(survey, us.wish.group)) return std::move(*finding);
+  if (auto finding = check_unique_name(survey, us)) return std::move(*finding);
   if (auto finding = check_members(survey, us)) return std::move(*finding);
   if (auto finding = check_eligible(survey)) return std::move(*finding);
   if (auto finding = check_quorum(survey, us)) return std::move(*finding);

@@ -94,6 +94,8 @@ void Member::on_tick(Now now) {
     settle_record(now);
     retry_sync_requests(now);
   }
+  // This can reset the node or change its role, as a command does, so nothing may run before that is settled.
+  replacement.on_tick(now);
   settle_input(now);
 }
 

@@ -48,6 +48,7 @@
 #include "migration/migration_jobs.h"
 #include "migration/slot_transfer.h"
 #include "node_findings.h"
+#include "node_replacement.h"
 #include "outages.h"
 #include "packets.h"
 #include "replica_exchange.h"
@@ -219,9 +220,6 @@ class Member final : private KnowledgeOwner, public Part {
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, removal_check, quorum,
                            exchange, datasets}};
-  NodeFindings findings{owned,
-                        {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
-                         settings_exchange, spare_search, sync_report, transfer, sickness_watch}};
   ManualFailover manual_failover{owned,
                                  {guard_state, decisions, elections, heartbeats, mf_state, datasets,
                                   bus_links}};
@@ -243,6 +241,15 @@ class Member final : private KnowledgeOwner, public Part {
   GroupMembership membership{owned,
                              {bus_links, decisions, forming, heartbeats, mf_state, records, seeds,
                               departure}};
+  RollCall roll_call{owned, {datasets, records, reports, seeds}};
+  NodeReplacement replacement{owned,
+                              {bans, decisions, departure, discovery, epochs, failover_command, forgetting,
+                               forming, heartbeats, mf_state, owners, quorum, removal_check, roll_call,
+                               seeds}};
+  NodeFindings findings{owned,
+                        {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
+                         settings_exchange, spare_search, sync_report, transfer, sickness_watch,
+                         replacement}};
   GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   FailureDetector detector{owned,
                            {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records,

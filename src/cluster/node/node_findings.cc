@@ -10,7 +10,8 @@ std::vector<Diagnosis> NodeFindings::collect(MonoTime now) const {
   for (const auto& more :
        {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
         uses_.sickness_watch.findings(), uses_.sync_report.findings(now), uses_.transfer.findings(now),
-        uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings()}) {
+        uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings(),
+        uses_.replacement.findings()}) {
     all.insert(all.end(), more.begin(), more.end());
   }
   return all;

@@ -7,6 +7,7 @@
 #include "members/spare_search.h"
 #include "migration/migration_jobs.h"
 #include "migration/slot_transfer.h"
+#include "node_replacement.h"
 #include "outages.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
@@ -32,6 +33,7 @@ class NodeFindings final : public Part {
     const SyncReport& sync_report;
     const SlotTransfer& transfer;
     const SicknessWatch& sickness_watch;
+    const NodeReplacement& replacement;
   };
   NodeFindings(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -3,6 +3,7 @@
 #include <skein/cluster/node/interface/node_views.h>
 #include <skein/doctor/condition.h>
 
+#include "host_loss.h"
 #include "member.h"
 
 namespace skein {
@@ -34,6 +35,14 @@ DoctorReport NodeViews::doctor_report(Now now) const { return member_->findings.
 std::string NodeViews::doctor_text(Now now) const { return format_report(diagnose({}, doctor_report(now))); }
 
 ShardOutages NodeViews::shard_outages(MonoTime now) const { return member_->findings.shard_outages(now); }
+
+HostLoss NodeViews::host_loss() const {
+  return member::predict_host_loss(member_->knowledge(), member_->records);
+}
+
+std::uint64_t NodeViews::replacement_takeovers() const { return member_->replacement.takeovers(); }
+
+std::string_view NodeViews::replacement_wait() const { return member_->replacement.wait(); }
 
 LeaseFigures NodeViews::lease_figures() const { return member_->knowledge().lease.figures(); }
 

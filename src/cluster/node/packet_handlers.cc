@@ -37,6 +37,7 @@ void Member::register_packet_handlers() {
 
   packets.on(kHeartbeat, sickness_watch, &SicknessWatch::on_heartbeat);
   packets.on(kHeartbeat, membership, &GroupMembership::on_heartbeat);
+  packets.on(kHeartbeat, replacement, &NodeReplacement::on_heartbeat);
   packets.on(kHeartbeat, [this](const Arrival& arrival) { return !confirmations.is_overruled(arrival); });
   packets.on(kHeartbeat, sync_messages, &SyncMessages::on_heartbeat);
   packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
@@ -52,6 +53,9 @@ void Member::register_packet_handlers() {
     if (!arrival.link_node.is_none()) addresses.note_answer(arrival.link_node);
     if (!arrival.link_node.is_none() || arrival.sender_is_settled)
       rows.set_witness(arrival.responder(), arrival.packet.is_witness);
+    // A node that is lost right after its handshake can be replaced only if its name is known.
+    if (!arrival.link_node.is_none() && settings_.replaces_by_hostname)
+      rows.set_hostname(arrival.link_node, arrival.packet.hostname);
     if (!arrival.sender_is_settled) return;
     rows.set_no_failover(arrival.sender, arrival.packet.flags.has(NodeFlag::kNoFailover));
     if (arrival.packet.type == MessageType::kPing) addresses.update_address(arrival);

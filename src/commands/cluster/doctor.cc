@@ -32,7 +32,9 @@ void cluster_doctor(Call& call) {
     answer(call, own);
     return;
   }
-  answer(call, diagnose(own, services.cluster->views.doctor_report(call.now)));
+  DoctorReport report = diagnose(own, services.cluster->views.doctor_report(call.now));
+  report.survival = describe_survival(own.safeguards, services.cluster->views.host_loss());
+  answer(call, report);
 }
 
 void summary(Call& call) {

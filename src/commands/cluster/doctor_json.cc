@@ -34,7 +34,8 @@ std::string to_json(const NodeCondition& node) {
   return dump_json({{"port", node.port},
                     {"role", node.is_replica ? "replica" : "primary"},
                     {"replicas", node.replicas},
-                    {"findings", list_findings(examine(node))}});
+                    {"findings", list_findings(examine(node))},
+                    {"survival", describe_survival(node.safeguards)}});
 }
 
 std::string to_json(const DoctorReport& report) {
@@ -53,6 +54,7 @@ std::string to_json(const DoctorReport& report) {
                     {"primaries_with_slots", report.primaries_with_slots},
                     {"current_epoch", report.current_epoch.value},
                     {"findings", list_findings(report.findings)},
+                    {"survival", report.survival},
                     {"decisions", std::move(decisions)}});
 }
 

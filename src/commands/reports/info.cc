@@ -134,6 +134,11 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
              gauge("skein_replica_exchange_state"));
     if (const std::string wait = from.services.cluster->views.forming_wait(); !wait.empty())
       to.field("cluster_forming_wait", wait);
+    if (from.services.settings.cluster_replace_by_hostname)
+      to.field("cluster_replacement_takeovers", from.services.cluster->views.replacement_takeovers(),
+               counter("skein_replacement_takeovers_total"));
+    if (const auto wait = from.services.cluster->views.replacement_wait(); !wait.empty())
+      to.field("cluster_replacement_wait", wait);
     if (from.services.cluster->shutdown.awaits_replacement(from.now.mono))
       to.field("cluster_shutdown_awaits_replica", 1);
     if (const std::string wait = from.services.cluster->migrator().describe_wait(); !wait.empty())

@@ -75,6 +75,7 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
   node.wish = {s.cluster_seeds, static_cast<std::size_t>(s.cluster_shards),
                static_cast<std::size_t>(s.cluster_replicas)};
   node.wish.replicas_vote = s.cluster_quorum == ClusterQuorum::kNodes;
+  node.replaces_by_hostname = s.cluster_replace_by_hostname;
   node.is_witness = s.cluster_witness;
   // A seed name that stands for several nodes must resolve to at least three before a group forms.
   if (s.has_group_name())

@@ -9,6 +9,7 @@
 #include <skein/cluster/node/doctor/doctor.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/config/config.h>
+#include <skein/server/dry_start.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/process_actions.h>
 #include <skein/services/sentinel_actions.h>
@@ -213,6 +214,11 @@ std::string Dashboard::status() {
                        {"serves", cluster == nullptr || cluster->state() == ClusterState::kOk},
                        {"stale_after_ms", (2 * interval + seconds{3}).count()},
                        {"failovers", DashboardJson::array()}};
+  if (services.sentinel == nullptr) {
+    status["survival"] =
+        describe_survival(safeguards_of(services.settings, services.settings.follows_group),
+                          cluster != nullptr ? cluster->views.host_loss() : HostLoss::kUnknown);
+  }
   for (const NodeHistory::Failover& failover : parts_.history.failovers())
     status["failovers"].push_back(
         {{"unix_ms", failover.at.value}, {"primary", failover.primary}, {"former", failover.former}});

@@ -7,6 +7,7 @@
 #include <skein/server/clients/gates/read_lease_gate.h>
 #include <skein/server/clients/gates/sync_commit.h>
 #include <skein/server/cluster/cluster_runner.h>
+#include <skein/server/dry_start.h>
 #include <skein/server/replication/replication.h>
 
 #include "life/role.h"
@@ -22,6 +23,7 @@ void DurabilityReport::fill(InfoFacts& facts) const {
 void DurabilityReport::fill(NodeCondition& node) const {
   node.is_replica = parts_.role.is_replica();
   node.in_cluster = parts_.role.is_in_cluster();
+  node.safeguards = safeguards_of(parts_.config.settings(), parts_.config->follows_group);
   node.folder = parts_.config->dir;
   const PersistenceFacts files = parts_.snapshots.persistence_facts();
   const AofStatus append_only = parts_.append_only.aof_status();

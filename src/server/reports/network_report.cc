@@ -100,6 +100,12 @@ void NetworkReport::fill(NodeCondition& node) const {
   if (parts_.role.is_on_bus()) {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
+    const auto is_loopback = [](std::string_view address) {
+      if (address.starts_with('-')) address.remove_prefix(1);
+      return address.starts_with("127.") || address == "::1" || address == "localhost";
+    };
+    node.has_open_bus = !node.bus_secret && !settings.tls_cluster && parts_.access.asks_for_password() &&
+                        !std::ranges::all_of(settings.bind, is_loopback);
     cluster.note_links(node);
     node.is_shared = cluster.shared_names();
   }

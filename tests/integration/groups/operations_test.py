@@ -191,7 +191,7 @@ class LoneNode(Operations):
 
 class Monitoring(Operations):
     def test_a_healthy_group(self):
-        group = self.prepare(data=2, witnesses=1).start()
+        group = self.prepare(data=2, witnesses=1, appendonly="yes").start()
         for server, role in ((group.primary, "primary"), (group.replicas[0], "replica"), (group.witnesses[0], "witness")):
             wait_until(lambda: not findings(server), 30, "DOCTOR to find nothing")
             self.assertRegex(server.ask_text("CLUSTER", "DOCTOR"), f"^The group mymaster as .*{role}")

@@ -116,6 +116,7 @@ class InBrowser(MigrationTest):
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")
         self.wait_text("#failovers", f"{self.replica_of[self.target].address} replaced {self.target.address}")
         self.wait_text("#verdict", f"needs attention.*Unreachable: {self.target.address}.*NoIf .* failed")
+        self.wait_text("#survival", "The loss of one host can stop this cluster")
         self.wait_text("#findings", "^Findings(warning|critical)A host or node is unreachable.*Fix: .*Consequences.*A primary has no usable replica")
         self.check_appearance("failover")
         self.assertEqual([], self.call("errors"))

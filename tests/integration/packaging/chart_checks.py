@@ -85,6 +85,11 @@ class Chart(unittest.TestCase):
             self.assertLessEqual(safety_settings(mode).items(), directives(render(f"mode={mode}")).items())
         self.assertNotIn("appendonly", directives(render("config.appendonly=null")))
 
+    def test_only_a_cache_replaces_nodes(self):
+        for settings, expected in {"mode=cluster": "yes", "mode=group": "yes", "mode=single": None, "persistence.enabled=true": None,
+                                   "image.tag=0.2.0": None}.items():
+            self.assertEqual(expected, directives(render(f"persistence.enabled=false,{settings}")).get("cluster-replace-by-hostname"), settings)
+
     def test_a_new_pod_waits_for_dns_caches_only_if_clients_are_given_names(self):
         for settings, expected in {
             "": (32, "no"), "dnsCacheSeconds=60": (62, "no"), "dnsCacheSeconds=0": (None, "yes"),

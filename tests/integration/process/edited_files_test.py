@@ -34,6 +34,10 @@ class Files:
                               stderr=subprocess.STDOUT, text=True, errors="replace", timeout=30, check=False)
         return done.returncode, done.stdout
 
+    def assert_accepted(self, server):
+        code, output = self.run_to_end(server, "--check-config")
+        self.assertEqual((0, []), (code, [line for line in output.splitlines() if "survives the loss" not in line]))
+
     def assert_refused(self, server, pattern):
         for task in (["--check-config"], []):
             code, output = self.run_to_end(server, *task)
@@ -96,7 +100,7 @@ class PastedCharacters(Files, unittest.TestCase):
 
     def test_letters_comments_and_escapes_get_no_warning(self):
         server = self.prepare('# \u201cquoted\u201d\nrequirepass voil\u00e0\u0413 # \u00a0\nmasterauth "\\xc2\\xa0"\n')
-        self.assertEqual((0, ""), self.run_to_end(server, "--check-config"))
+        self.assert_accepted(server)
 
     def test_acl_load_warns(self):
         server = self.prepare("aclfile users", users="").start()
@@ -151,9 +155,9 @@ class CheckConfig(Files, unittest.TestCase):
         for server in (self.prepare(SECRET_LINES + "unixsocket socket\nlogfile log\nappendonly yes\n", secret=SECRET),
                        self.prepare(monitor_line(), "--sentinel")):
             before = {file: file.read_bytes() for file in server.folder.iterdir()}
-            self.assertEqual((0, ""), self.run_to_end(server, "--check-config"))
+            self.assert_accepted(server)
             self.assertEqual(before, {file: file.read_bytes() for file in server.folder.iterdir()})
-            self.assertEqual((0, ""), self.run_to_end(server.start(), "--check-config"))
+            self.assert_accepted(server.start())
 
 
 class NewerNames(Files, unittest.TestCase):

@@ -420,8 +420,12 @@ void Host::tick() {
   if (world_.queue.now() - snapshot_at_ >= kSnapshotInterval) save_snapshot();
   data_.tick();
   give_data_facts();
+  const std::uint64_t takeovers = node_->views.replacement_takeovers();
   node_->on_tick(now());
+  is_in_takeover_ = node_->views.replacement_takeovers() != takeovers;
+  if (is_in_takeover_) world_.data_witness.sync_rules()->on_takeover(*this);
   settle();
+  is_in_takeover_ = false;
   if (stop_) stop_->update();
   if (is_up()) tick_later();
 }

@@ -144,6 +144,10 @@ void SyncRules::on_takeover(const Host& host) {
   if (record == nullptr || !record->is_on) end_protection(slots);
 }
 
+void SyncRules::on_copies_replaced(KeyValue value) {
+  outcome(value).exemption = exemption::kSyncAllMembersLost;
+}
+
 void SyncRules::after_step(const Host& host) {
   claims_.after_step(host);
   const insync::Record* record = host.node().sync.shard_record();

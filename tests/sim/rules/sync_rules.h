@@ -40,6 +40,8 @@ class SyncRules {
   void check_real_time_order(const Host& host, const WriteRequest& read);
   void on_takeover(const Host& host);
   void check_full_sync(const Host& replica, const Host& source);
+  // Only nodes that a cache has replaced have this write.
+  void on_copies_replaced(KeyValue value);
   void after_step(const Host& host);
   void check_lost_writes();
   // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.

@@ -75,6 +75,7 @@ struct Answer {
   std::uint64_t zone = 0;  // A nonzero hash of the sender's availability-zone, if it has one.
   std::uint64_t host = 0;  // The same for its cluster-host-name.
   bool is_witness = false;
+  NodeId replaced{};  // The receiver's ID, if a new node has taken its hostname.
   // Only a node with a group-name sends the remaining fields.
   std::string group{};
   bool is_plain = false;         // The sender is in no group, and acts as a standalone server.

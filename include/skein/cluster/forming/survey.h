@@ -17,6 +17,7 @@ struct SeedReply {
   Epoch current_epoch;
   bool serves = false;           // The seed reports cluster_state:ok.
   std::optional<Answer> answer;  // Empty if the seed runs Redis or an older Skein.
+  std::string hostname{};
 };
 
 // One node that a cluster-seeds entry resolves to. A survey has at least one element for each entry.
@@ -38,6 +39,9 @@ struct LocalNode {
   // different settings.
   bool is_manual = false;
   std::span<const std::string> own_names{};  // Host names known to refer only to this machine.
+  // With `cluster-replace-by-hostname`, the hostname and port that no other node may have.
+  std::string_view unique_name{};
+  std::uint16_t port = 0;
 };
 
 enum class SurveyVerdict : std::uint8_t {

@@ -61,6 +61,10 @@ cluster-announce-ip: $(POD_IP)
 {{- if .Values.tls.enabled }}
 cluster-preferred-endpoint-type: hostname
 {{- end }}
+{{- /* Older servers would refuse to start with this directive. */}}
+{{- if not (or .Values.persistence.enabled (regexMatch "^0\\.[12]\\." (toString .Values.image.tag))) }}
+cluster-replace-by-hostname: "yes"
+{{- end }}
 {{- $production := include "skein.productionDirectives" . | fromYaml }}
 {{- /* A failback would promote a new pod before clients can resolve it. If replicas vote, it only spreads the load. */}}
 {{- $quorum := dig "cluster-quorum" (get $production "cluster-quorum") (.Values.config | default dict) }}

@@ -45,11 +45,7 @@ Result<void> FailoverCommand::failover(Args options, Now now) {
   uses_.elections.stop();
   if (takeover) {
     uses_.decisions.decide(EventLevel::kWarning, "kTakeover", "Taking over the master (user request).", now);
-    // Having the highest epoch is not enough, because a restarted replica has loaded its primary's epoch.
-    uses_.epochs.bump_epoch();
-    if (uses_.records.is_in_use()) uses_.records.join_shard_of_primary();
-    if (uses_.records.newest() != nullptr) override_record(now);
-    uses_.promotion.replace_primary(std::nullopt, now);
+    take_over(now);
   } else if (force) {
     uses_.decisions.decide(EventLevel::kWarning, "kForced", "Forced failover user request accepted.", now);
     uses_.mf_state.bid().force(now.mono);
@@ -59,6 +55,15 @@ Result<void> FailoverCommand::failover(Args options, Now now) {
     uses_.manual_failover.request_failover(now);
   }
   return {};
+}
+
+void FailoverCommand::take_over(Now now) {
+  if (self().is_primary()) return override_record(now);
+  // Having the highest epoch is not enough, because a restarted replica has loaded its primary's epoch.
+  uses_.epochs.bump_epoch();
+  if (uses_.records.is_in_use()) uses_.records.join_shard_of_primary();
+  if (uses_.records.newest() != nullptr) override_record(now);
+  uses_.promotion.replace_primary(std::nullopt, now);
 }
 
 // Bus links are opened at the next tick, so replication can be up while there is none.

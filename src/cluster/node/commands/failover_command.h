@@ -36,6 +36,8 @@ class FailoverCommand final : public Part {
   FailoverCommand(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   Result<void> failover(Args options, Now now);
+  // Makes this node its shard's primary without a vote. A replica must know its primary.
+  void take_over(Now now);
 
  private:
   [[nodiscard]] bool is_primary_down() const;

@@ -44,6 +44,7 @@ std::string format_report(const DoctorReport& report) {
                 role == "primary" ? fmt::format("primary of {} slots", report.slots) : std::string(role),
                 state, report.nodes, report.primaries_with_slots, report.current_epoch.value);
   text += format_findings(report.findings);
+  if (!report.survival.empty()) text += fmt::format("\n{}\n", report.survival);
   if (report.decisions.empty()) return text;
   text += "\nLast decisions (UTC), the newest at the end:\n";
   for (const auto& decision : report.decisions) {

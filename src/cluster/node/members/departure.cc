@@ -32,6 +32,10 @@ void Departure::leave_cluster(Kind kind) {
   }
   uses_.versions.on_new_shard();
   uses_.recovery_log.replace({});
+  if (kind == Kind::kReplacement) {
+    uses_.forming.allow_joining();
+    return outbox_.push(EmptyDataset{});
+  }
   if (kind != Kind::kDissolution && (was_replica || (was_member && keys_.total_keys() == 0)))
     outbox_.push(EmptyDataset{.only_dump = !was_replica});
 }

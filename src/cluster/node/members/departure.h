@@ -1,4 +1,4 @@
-// Takes this node out of its cluster, for CLUSTER RESET and the dissolution of a replica group.
+// Takes this node out of its cluster, for CLUSTER RESET, the dissolution of a group or its own replacement.
 #pragma once
 
 #include "elections/roles.h"
@@ -35,7 +35,7 @@ class Departure final : public Part {
   };
   Departure(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  enum class Kind : std::uint8_t { kSoftReset, kHardReset, kDissolution };
+  enum class Kind : std::uint8_t { kSoftReset, kHardReset, kDissolution, kReplacement };
   // Forgets all other nodes and slots, and decides what becomes of the node's other stored state.
   void leave_cluster(Kind kind);
 

@@ -181,7 +181,10 @@ NodeIndex Discovery::choose_node_to_evict(MonoTime now) const {
 }
 
 void Discovery::expire_unverified(NodeIndex index, MonoTime now) {
-  const auto lifetime = std::max(kLifetimes * settings_.node_timeout, kMinLifetime);
+  // The new nodes of a cache always hear of their lost predecessors, and would report them as unreachable.
+  const auto lifetime = settings_.replaces_by_hostname
+                            ? 2 * settings_.node_timeout
+                            : std::max(kLifetimes * settings_.node_timeout, kMinLifetime);
   if (uses_.unverified.is_evictable(index) && now - health(index).named_at > lifetime)
     uses_.removal.remove_node(index);
 }

@@ -132,6 +132,7 @@ bool Forgetting::accepts_bus_forget(NodeIndex index, MonoTime now) const {
 void Forgetting::rediscover(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   if (!arrival.origin.link.is_inbound() || packet.type != MessageType::kPing) return;
+  if (settings_.replaces_by_hostname) return;  // The sender may be a replaced node.
   Node node;
   node.id = packet.sender;
   node.address = arrival.sender_address(settings_);

@@ -32,6 +32,7 @@ class Forgetting final : public Part {
 
   // Handles CLUSTER FORGET. Removes and bans the node, either immediately or later in finish_deferred.
   void forget(NodeIndex index, Now now);
+  void remove_and_ban(NodeIndex index, MonoTime now);
   // Completes deferred CLUSTER FORGET commands. A forgotten primary is removed once it has been replaced,
   // cannot be replaced, has proved to be up, or has reached its deadline. Called after every input.
   void finish_deferred(MonoTime now);
@@ -46,7 +47,6 @@ class Forgetting final : public Part {
 
  private:
   [[nodiscard]] bool can_fail_over(NodeIndex primary) const;
-  void remove_and_ban(NodeIndex index, MonoTime now);
   [[nodiscard]] bool accepts_bus_forget(NodeIndex index, MonoTime now) const;
 
   const Uses uses_;

@@ -114,6 +114,8 @@ forming::Answer Forming::own_status() const {
     if (const NodeIndex owner = topology_.owner({slot}); !owner.is_none())
       answer.cluster = topology_.node(owner).id;
   }
+  // A cache that has lost all its primaries is still a cluster that new nodes must join.
+  if (keeps_querying_ && answer.cluster.is_none()) answer.cluster = self().id;
   // A node that was removed from its cluster reports no cluster. Otherwise a new node could join through it,
   // and bring the removed node back by gossip.
   if (uses_.removal_check.is_removed()) answer.cluster = {};
@@ -221,6 +223,8 @@ void Forming::advance(Now now) {
       question = {.ballot = state_.vote.accepted, .plan = state_.plan()};
     question->asker = self().id;
     question->has_agreed_plan = state_.stage == Stage::kPlanned;
+  } else if (keeps_querying_) {
+    question = {.asker = self().id, .from_member = true};
   }
   uses_.seeds.ask(seeds_to_ask(now.mono), std::move(question), now.mono);
 }
@@ -235,9 +239,14 @@ void Forming::seek(Now now) {
   if (wish.seeds.empty() || wish.seeds != uses_.seeds.seeds()) return note_obstacle(std::nullopt, now);
   const bool by_majority = is_manual() && request_->given.by_majority;
   const std::array own_names{settings_.machine_name, settings_.announce_hostname, settings_.announce_ip};
-  const forming::LocalNode us{self().id, wish,
-                              by_majority ? forming::Quorum::kMajority : forming::Quorum::kAll, is_manual(),
-                              own_names};
+  const forming::LocalNode us{self().id,
+                              wish,
+                              by_majority ? forming::Quorum::kMajority : forming::Quorum::kAll,
+                              is_manual(),
+                              own_names,
+                              settings_.replaces_by_hostname ? settings_.announce_hostname
+                                                             : std::string_view{},
+                              self().address.port};
   forming::SurveyFinding finding = forming::check_survey(survey, us);
   if (finding.verdict == SurveyVerdict::kPlan && !us.is_manual && sought_ != MonoTime{} &&
       now.mono - sought_ < kOldClusterTtl) {
@@ -442,7 +451,10 @@ void Forming::join(const forming::SurveyFinding& finding, Now now) {
 // cluster.
 void Forming::finish_joining(Now now) {
   const auto is_member = [&](const forming::SeedReply& reply) { return !topology_.find(reply.id).is_none(); };
-  if (meet_seeds(is_member, now.mono) || seeds_to_ask(now.mono).empty()) save_state({.stage = Stage::kSpare});
+  // In a cache, the members that this node has met may be lost before they know it.
+  const bool has_lost_members = keeps_querying_ && topology_.census().suspected > 0;
+  if (meet_seeds(is_member, now.mono) || has_lost_members || seeds_to_ask(now.mono).empty())
+    save_state({.stage = Stage::kSpare});
 }
 
 // A node joins a group with keys only if they are a copy of the group's data.

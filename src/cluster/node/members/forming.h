@@ -57,6 +57,11 @@ class Forming final : public Part {
   [[nodiscard]] std::string answer_to(const Arrival& arrival);
   // Called before CLUSTER RESET, so that the node does not automatically rejoin the cluster that it leaves.
   void on_reset();
+  // Lets a node that was reset form or join a cluster automatically again.
+  void allow_joining() { was_reset_ = false; }
+  void drop_plan() { save_state({}); }
+  // While this is on, a member queries all its seeds, as a new node does.
+  void keep_querying(bool is_on) { keeps_querying_ = is_on; }
   // Starts or polls a CLUSTER BOOTSTRAP request. Returns nullopt while it is in progress.
   [[nodiscard]] BootstrapOutcome bootstrap(const BootstrapRequest& order, Now now);
 
@@ -149,6 +154,7 @@ class Forming final : public Part {
   forming::Planner planner_;
   std::optional<Request> request_;
   bool was_reset_ = false;
+  bool keeps_querying_ = false;
   std::optional<MonoTime> accepted_at_;  // When this process accepted the pending adoption.
   std::vector<ServerAddress> watched_;
   MonoTime plan_seen_{};  // When a peer last proposed or announced a cluster layout.

@@ -199,8 +199,8 @@ bool Seeds::on_packet(const Arrival& arrival) {
   if (packet.forming.empty()) answer.reset();
   if (question_ && !seed->is_link_kept)
     seed->reconnect_at = seed->begun + kReconnectBackoffFactor * (arrival.now.mono - seed->begun);
-  end(*seed,
-      forming::SeedReply{packet.sender, address, packet.current_epoch, packet.state_ok, std::move(answer)});
+  end(*seed, forming::SeedReply{packet.sender, address, packet.current_epoch, packet.state_ok,
+                                std::move(answer), std::string(packet.hostname)});
   if (resolver_.on_seed_reached(arrival.origin)) update_addresses();
   const bool is_member = !arrival.sender.is_none() && arrival.sender != kSelf;
   if (is_member && !links(arrival.sender).out_is_up)

@@ -220,6 +220,7 @@ function draw(status) {
   show('verdict', [answerCard(`Is the ${hasPeers(status) ? status.mode : 'server'} healthy?`, health),
     answerCard('Would it survive the loss of a host?', judgeLoss(status, 'host')),
     answerCard('Would it survive the loss of a zone?', judgeLoss(status, 'zone'))]);
+  show('survival', status.survival ? [element('p.card', status.survival)] : []);
   show('totals', drawTotals(status));
   show('map', drawMap(status));
   show('activity', drawActivity(status));

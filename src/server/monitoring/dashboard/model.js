@@ -45,6 +45,7 @@
  * @typedef {object} Status
  * @property {'cluster' | 'group' | 'standalone' | 'sentinel'} mode
  * @property {string} [group_name]
+ * @property {string} [survival]
  * @property {string} version
  * @property {string} self_id
  * @property {boolean} serves

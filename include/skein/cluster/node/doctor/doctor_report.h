@@ -34,6 +34,7 @@ struct DoctorReport {
   std::string group{};              // The name of the replica group. It is empty in a cluster.
   bool is_witness = false;
   Viewpoint viewpoint{};
+  std::string survival{};  // The result of describe_survival(). Only the command sets it.
 
   [[nodiscard]] std::string_view role_name() const;
 };

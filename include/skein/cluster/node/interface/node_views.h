@@ -13,6 +13,7 @@
 #include <skein/cluster/node/rules/lease.h>
 #include <skein/cluster/node/sync/commit.h>
 #include <skein/cluster/node/types/views.h>
+#include <skein/doctor/survival.h>
 
 namespace skein {
 
@@ -38,6 +39,11 @@ class NodeViews {
   [[nodiscard]] DoctorReport doctor_report(Now now) const;
   [[nodiscard]] std::string doctor_text(Now now) const;
   [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
+  [[nodiscard]] HostLoss host_loss() const;
+  // For `cluster-replace-by-hostname`: how often this node has taken slots without a vote, and what a repair
+  // is waiting for.
+  [[nodiscard]] std::uint64_t replacement_takeovers() const;
+  [[nodiscard]] std::string_view replacement_wait() const;
   [[nodiscard]] LeaseFigures lease_figures() const;
   [[nodiscard]] std::string_view failback_state() const;
   [[nodiscard]] std::string_view replica_exchange_state() const;

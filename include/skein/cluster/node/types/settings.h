@@ -56,6 +56,7 @@ struct NodeSettings {
   EndpointType endpoint_type = EndpointType::kIp;
   forming::ClusterSpec wish;
   bool is_witness = false;
+  bool replaces_by_hostname = false;
 
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;
