@@ -21,6 +21,7 @@ from testbed.waiting import patience
 # The longest time in seconds for which a key may refuse writes. The writer visits a key every 2 s, and waits 3 s for a deleted pod.
 HANDOVER_PAUSE = 10
 RESTART_PAUSE = 60  # If all pods of a shard stop, they must start again, and find each other through cached DNS.
+HEALING_PAUSE = 75  # Lost pods must also be detected, and may first query addresses that no longer answer.
 TIMEOUT = f"--timeout={patience(600):.0f}s"
 
 
@@ -139,15 +140,15 @@ class DeploymentTest(unittest.TestCase):
             findings = json.loads(self.ask(pod, "CLUSTER", "DOCTOR", "JSON"))["findings"]
             self.assertFalse([each for each in findings if each["severity"] != "notice"], name)
 
-    def verify(self, step, pause=None):
+    def verify(self, step, pause=None, keeps_data=True):
         """Waits for the rollout. Checks that no container has crashed, that no key was unwritable for long, and that no write is lost."""
         eventually(self.assert_rolled_out)
         self.assertEqual([], [name for name, pod in self.pods().items() if pod["status"]["containerStatuses"][0]["restartCount"]], step)
         self.writer.wait_for_all_keys()
         numbers = list(self.writer.acknowledged)
         missing = missing_writes(self.endpoint, numbers)
-        self.assertFalse(missing[:20], f"{step}: {len(missing)} of {len(numbers)} acknowledged writes are lost or duplicated")
-        print(f"{time.strftime('%T')} {self.namespace}, {step}: 0 of {len(numbers)} writes lost, "
+        self.assertFalse(keeps_data and missing[:20], f"{step}: {len(missing)} of {len(numbers)} acknowledged writes are lost or duplicated")
+        print(f"{time.strftime('%T')} {self.namespace}, {step}: {len(missing)} of {len(numbers)} writes lost, "
               f"longest outage {self.writer.longest_outage:.1f} s, errors so far {dict(self.writer.errors)}", flush=True)
         self.assertLess(self.writer.longest_outage, pause or self.PAUSE, step)
         self.writer.longest_outage = 0

@@ -12,7 +12,7 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from deployment import RESTART_PAUSE, TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
+from deployment import HEALING_PAUSE, RESTART_PAUSE, TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.charts import CHART, released_chart  # noqa: E402
 from testbed.counting_writer import Endpoint, Refused, missing_writes  # noqa: E402
@@ -45,6 +45,14 @@ class Operations(DeploymentTest):
             self.assertNotIn(worker, [pod["spec"].get("nodeName") for pod in self.pods().values()])
             self.kubectl("uncordon", worker)
         self.verify("draining each worker")
+
+    def lose_pods(self, step, names, keeps_data=True):
+        """Force-deletes pods. Their processes are frozen first, so that none can hand over."""
+        pods = self.pods()
+        for name in names:
+            self.enterContext(self.endpoint.connect(pods[name]["status"]["podIP"])).send(b"DEBUG SLEEP 600\r\n")
+        self.kubectl("delete", "pod", *names, "--force")
+        self.verify(step, HEALING_PAUSE, keeps_data)
 
     def resize(self, shards):
         self.upgrade(f"cluster.shards={shards}")
@@ -171,6 +179,24 @@ class NoVolumes(Operations):
         self.resize(3)
 
 
+class LostPods(Operations):
+    CACHE = "persistence.enabled=false", "config.enable-debug-command=yes"
+
+    def test_a_cluster_heals(self):
+        self.deploy(*self.CACHE)
+        shards = [[pod["metadata"]["name"] for pod in pods] for pods, _ in self.shards()]
+        self.lose_pods("loss of all primaries", [shard[0] for shard in shards])
+        self.lose_pods("loss of a shard", [pod["metadata"]["name"] for pod in self.shards()[0][0]], keeps_data=False)
+        eventually(lambda: self.assert_balanced(3))
+        self.lose_pods("loss of all pods", list(self.pods()), keeps_data=False)
+
+    def test_a_group_heals(self):
+        self.deploy("mode=group", *self.CACHE, group="mymaster")
+        for step, lost in ("loss of both replicas", slice(1, 3)), ("loss of the primary and a replica", slice(0, 2)):
+            roles = {name: self.ask(pod, "ROLE")[0] for name, pod in self.pods().items()}
+            self.lose_pods(step, sorted(roles, key=roles.get)[lost])
+
+
 class Tls(Operations):
     WORKERS, ZONES = 4, 2
 
@@ -259,6 +285,13 @@ class ReleasedChart(Operations):
         self.verify("rollback to 0.2.0")
         self.assertEqual(before, lasting_state())
 
+    def test_a_cache_upgrades_from_0_2_0(self):
+        self.install("image.tag=released", "persistence.enabled=false", chart=released_chart(self.folder))
+        self.start_writer(self.endpoint_of())
+        self.upgrade("image.tag=latest")
+        self.verify("upgrade of a cache")
+        self.assertEqual({"yes"}, self.setting("cluster-replace-by-hostname"))
+
 
 class PlainManifest(Operations):
     def test_upgrade_from_0_1_0(self):
@@ -270,11 +303,14 @@ class PlainManifest(Operations):
         old[1]["spec"]["template"]["spec"]["containers"][0]["image"] = "skein:previous"
         self.kubectl("create", "secret", "generic", "skein", "--from-literal=auth.conf=requirepass secret\nmasterauth secret")
         self.apply(yaml.safe_dump_all(old))
+        eventually(self.assert_rolled_out)
         self.start_writer(Endpoint(f"skein.{self.namespace}.svc.cluster.local", ["secret"]))
         self.verify("install of 0.1.0")
         self.apply((REPOSITORY / MANIFEST).read_text())
         self.undo_during_rollout()
         self.assertEqual({b"0.1.0"}, versions())
+        # After a fast rollout, all cached addresses of the headless Service are gone, so the guide moves clients to the new one.
+        self.endpoint.host = f"skein-client.{self.namespace}.svc.cluster.local"
         self.apply((REPOSITORY / MANIFEST).read_text())
         self.verify("upgrade")
         self.assertNotIn(b"0.1.0", versions())
