@@ -3,7 +3,7 @@
 
 import unittest
 
-from operations_test import TIMEOUT, Operations, eventually
+from operations_test import RESTART_PAUSE, TIMEOUT, Operations, eventually
 
 
 class RefusedDrain(Operations):
@@ -24,7 +24,7 @@ class RefusedDrain(Operations):
         self.assertEqual(first_pods, self.pod_uids())
 
         self.upgrade("cluster.replicas=0")
-        self.verify("fewer replicas")
+        self.verify("fewer replicas", RESTART_PAUSE)  # Each shard restarts without a replica.
         eventually(lambda: self.assert_balanced(3, copies=1))
 
 
