@@ -25,6 +25,12 @@ void NodeReplacement::on_tick(Now now) {
   RollCall& roll_call = uses_.roll_call;
   const bool is_member = uses_.forming.count_members() > 1 && !uses_.removal_check.is_removed();
   if (!is_member) roll_call.set_joined(now.mono);
+  if (const NodeIndex primary = roll_call.find_missed_primary(); !primary.is_none()) {
+    const NodeIndex lost = self().primary;
+    uses_.forming.follow_as_spare(primary, now.mono);
+    // Without its name, this node could never find it replaced. Gossip brings it back if it still runs.
+    if (topology_.node(lost).hostname.empty()) uses_.removal.remove_node(lost);
+  }
   each_other([&](NodeIndex index) {
     const Node& node = topology_.node(index);
     if (!node.is_voter() && (is_retired(node.id) || roll_call.is_replaced(index))) retire(index, now);

@@ -8,6 +8,7 @@
 #include "links/heartbeats.h"
 #include "members/departure.h"
 #include "members/discovery.h"
+#include "members/removal.h"
 #include "members/removal_check.h"
 #include "members/roll_call.h"
 #include "members/seeds.h"
@@ -29,6 +30,7 @@ class NodeReplacement final : public Part {
     ManualFailoverState& mf_state;
     Owners& owners;
     const NodeQuorum& quorum;
+    Removal& removal;
     const RemovalCheck& removal_check;
     RollCall& roll_call;
     Seeds& seeds;

@@ -207,7 +207,8 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
   if (record.id < shard.newest.id) return;
   shard.newest = record;
   for (const insync::Member& member : record.members) {
-    if (const Host* copy = find_running(member); copy != nullptr && !is_complete(*copy, shard.slots))
+    if (const Host* copy = find_running(member);
+        copy != nullptr && !replaced_.contains(copy) && !is_complete(*copy, shard.slots))
       journal_.violation(fmt::format("the member {} lacks protected writes", copy->name()));
   }
 }

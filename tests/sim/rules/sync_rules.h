@@ -42,6 +42,8 @@ class SyncRules {
   void check_full_sync(const Host& replica, const Host& source);
   // Only nodes that a cache has replaced have this write.
   void on_copies_replaced(KeyValue value);
+  // A replaced pod that keeps running does not get the writes of its successors.
+  void on_replaced(const Host& host) { replaced_.insert(&host); }
   void after_step(const Host& host);
   void check_lost_writes();
   // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
@@ -95,6 +97,7 @@ class SyncRules {
   std::map<const Host*, std::optional<DataVersion>> versions_;  // Each host's version in its last recovery.
   // The winner of a recovery, its start count, and a member for which its wait has timed out.
   std::set<std::tuple<const Host*, std::uint64_t, NodeId>> given_up_;
+  std::set<const Host*> replaced_;
   SlotBitmap contested_;  // Slots that may have two primaries after a TAKEOVER.
 };
 

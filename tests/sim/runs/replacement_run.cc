@@ -53,6 +53,7 @@ class CacheStage {
     for (Host* victim : victims) {
       victim->note("is deleted");
       *std::ranges::find(pods, victim) = nullptr;
+      if (end == PodEnd::kKeepsRunning) sim.data().sync_rules()->on_replaced(*victim);
       if (end == PodEnd::kKilled) victim->kill();
       if (end == PodEnd::kVanishes) victim->lose_power();
       if (end == PodEnd::kStops) victim->shut_down();

@@ -180,6 +180,17 @@ void Forming::on_reset() {
   save_state(state_.awaits_adoption() ? forming::without_adoption(state_) : forming::FormingState{});
 }
 
+void Forming::allow_joining() {
+  was_reset_ = false;
+  // A MEET that was meant for the former ID can come first, and this node must still become a spare.
+  if (!settings_.is_group()) save_state({.stage = Stage::kJoining});
+}
+
+void Forming::follow_as_spare(NodeIndex primary, MonoTime now) {
+  follow(primary, now);
+  save_state({.stage = Stage::kSpare});
+}
+
 std::vector<ServerAddress> Forming::seeds_to_ask(MonoTime now) const {
   const auto with_planned_nodes = [&](std::vector<ServerAddress> seeds) {
     for (const forming::PlanNode& place : state_.plan().nodes) {

@@ -58,7 +58,9 @@ class Forming final : public Part {
   // Called before CLUSTER RESET, so that the node does not automatically rejoin the cluster that it leaves.
   void on_reset();
   // Lets a node that was reset form or join a cluster automatically again.
-  void allow_joining() { was_reset_ = false; }
+  void allow_joining();
+  // Follows this primary as a spare does, and so moves on if another one needs a replica more.
+  void follow_as_spare(NodeIndex primary, MonoTime now);
   void drop_plan() { save_state({}); }
   // While this is on, a member queries all its seeds, as a new node does.
   void keep_querying(bool is_on) { keeps_querying_ = is_on; }

@@ -62,6 +62,15 @@ bool RollCall::is_name_taken(const forming::SeedReply& seed) const {
   return !find_node(is_namesake).is_none();
 }
 
+// A claim redirects a replica only if it takes slots from its primary, which a new node may never have heard.
+NodeIndex RollCall::find_missed_primary() const {
+  if (self().primary.is_none() || !uses_.records.is_synchronous()) return kNoNode;
+  const Node& followed = topology_.node(self().primary);
+  if (followed.is_voter() || !followed.is_flagged()) return kNoNode;
+  const NodeIndex primary = topology_.find(uses_.records.record()->primary().node);
+  return is_present(primary) && topology_.node(primary).is_voter() ? primary : kNoNode;
+}
+
 bool RollCall::needs_repair() const {
   const auto is_up = [&](const NodeId& id) { return !conditions_.is_unreachable(id); };
   const insync::Record* record = uses_.records.record();

@@ -27,6 +27,8 @@ class RollCall final : public Part {
   // Returns whether the node has a successor, and has been silent for the node timeout (rule N1).
   [[nodiscard]] bool is_replaced(NodeIndex index) const;
   [[nodiscard]] bool is_name_taken(const forming::SeedReply& seed) const;
+  // Returns the shard's primary if this replica still follows a lost node without slots, or else kNoNode.
+  [[nodiscard]] NodeIndex find_missed_primary() const;
 
   // Returns whether some slots have no reachable owner, or this node's shard has no quorum.
   [[nodiscard]] bool needs_repair() const;
