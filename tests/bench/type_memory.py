@@ -131,6 +131,8 @@ def sized(kind, elements, size, **options):
     return Row(f"{kind}, {elements:,} x {size:,} B", Shape(kind, max(1, total // elements), elements, size), **options)
 
 
+JOB_RECORD = ["name", "send-email", "data", text(1, 150), "opts", text(2, 60), "timestamp", 1798761600000, "delay", 0, "priority", 0,
+              "processedOn", 1798761600100, "finishedOn", 1798761600200, "returnvalue", "null", "ats", 1, "atm", 1]
 ROWS = [
     *(sized("string", 1, size) for size in (9, 16, 30, 100, 240, 300, 1000, 4000)),
     *(sized("string", 1, size, goal=1.03) for size in (15_000, 20_000, 33_000, 50_000, 64_000, 200_000)),
@@ -149,6 +151,7 @@ ROWS = [
     sized("list", 20, 50, batch=1),
     Row("list, capped at 100 x 100 B", Shape("list", 1500, 100, 100), each_key(["LPUSH", b"x" * 100], ["LTRIM", 0, 99], rounds=130)),
     Row("list, trimmed from 100 to 10 x 50 B", Shape("list", 5000, 100, 50), each_key(["LTRIM", 0, 9])),
+    Row("hash, job record of 11 fields", Shape("record", 30_000, 0, 0), each_key(["HSET", *JOB_RECORD]), goal=0.75),
     Row("hash, 10 x 16 B with a field TTL", Shape("record", 20_000, 10, 16), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
     Row("hash, 10 x 100 B with a field TTL", Shape("record", 10_000, 10, 100), each_key(["HEXPIRE", 9000, "FIELDS", 1, "f0"])),
     Row("set, half of 100 x 40 B removed", Shape("set", 2000, 100, 40), remove_half("SREM")),

@@ -62,6 +62,7 @@ class Suite(NamedTuple):
     shards: int = 0  # If not 0, the measured server is the first primary of a cluster.
     slot_ranges: int = 1  # Per shard.
     replica: bool = False
+    nodes_conf: str = ""  # The content of that file at startup.
     unsupported: str = ""  # The product that lacks these commands.
 
 
@@ -142,7 +143,10 @@ def start_suite(suite: Suite, binaries: dict[str, str]) -> Iterator[dict[str, An
     options = {"appendonly": "no", "cluster-enabled": "yes" if suite.shards else "no", "repl-diskless-sync-delay": "0", **suite.config}
     with contextlib.ExitStack() as cleanup:
         def launch(binary: str) -> Any:
-            server = Server(binary, **options).launch()
+            server = Server(binary, **options)
+            if suite.nodes_conf:
+                (server.folder / "nodes.conf").write_text(suite.nodes_conf)
+            server.launch()
             cleanup.callback(server.stop)
             cleanup.callback(server.kill)
             return server

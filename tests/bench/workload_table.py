@@ -39,6 +39,14 @@ def script(title: str, body: str, arguments: str = "0", kind: partial[Workload] 
     return kind(title, f"EVALSHA {hashlib.sha1(body.encode()).hexdigest()} {arguments}", hello=f"SCRIPT LOAD `{body}`")
 
 
+def large_cluster(shards: int) -> str:
+    """Returns a nodes.conf with one replica per shard. The other nodes have no address, so the server does not connect to them."""
+    return "".join(f"{i + 1:040x} :0@0 {'master,noaddr' if i else 'myself,master'} - 0 0 {i + 1} connected "
+                   f"{16384 * i // shards}-{16384 * (i + 1) // shards - 1}\n"
+                   f"{shards + i + 1:040x} :0@0 slave,noaddr {i + 1:040x} 0 0 {i + 1} connected\n"
+                   for i in range(shards)) + f"vars currentEpoch {shards} lastVoteEpoch 0\n"
+
+
 STRINGS = [
     Suite("strings", [strings(1_000_000)], [
         fast("GET, 1M keys", "GET key:<1000000>"),
@@ -462,6 +470,7 @@ SERVER = [
         poll("COMMAND INFO and GETKEYS", "COMMAND INFO set; COMMAND GETKEYS MSET a 1 b 2"),
         fast("CONFIG GET of one setting", "CONFIG GET maxmemory"),
         poll("CONFIG GET *", "CONFIG GET *"),
+        fast("CONFIG SET of one setting", "CONFIG SET slowlog-max-len <1000>"),
         poll("SLOWLOG GET of 128", "SLOWLOG GET 128"),
         poll("LATENCY LATEST and HISTOGRAM", "LATENCY LATEST; LATENCY HISTOGRAM"),
         poll("MEMORY STATS", "MEMORY STATS"),
@@ -488,6 +497,7 @@ SERVER = [
         fast("MOVED redirection", "GET {user1}:<1000>", same=COUNT, counter="total_error_replies"),
     ], shards=3),
     Suite("cluster", [], [poll(f"CLUSTER {name}, 300 slot ranges", f"CLUSTER {name}") for name in ("SLOTS", "NODES")], shards=3, slot_ranges=100),
+    Suite("cluster", [], [poll("INFO, 200 nodes", "INFO")], {"cluster-enabled": "yes"}, nodes_conf=large_cluster(100)),
 ]
 
 SUITES = STRINGS + KEYS + HASHES + LISTS + SETS + SORTED_SETS + STREAMS + SCRIPTS + MESSAGING + SERVER
