@@ -29,6 +29,15 @@ class FieldFilter {
   std::bitset<8192> bits_;
 };
 
+// Returns whether a hash of this size stays packed although it has a long element, as most job records do. A
+// changed hash-max-listpack-value is a strict limit.
+bool fits_wide_hash(const ValueRules& rules, std::size_t fields, std::size_t bytes) {
+  constexpr std::size_t kMaxFields = 32;
+  constexpr std::size_t kMaxBytes = 2048;
+  return rules.hash_value == ValueRules{}.hash_value && fields <= std::min(kMaxFields, rules.hash_entries) &&
+         bytes <= kMaxBytes;
+}
+
 }  // namespace
 
 std::size_t HashEditor::locate(const Listpack& list, std::string_view field) const {
@@ -97,6 +106,7 @@ void HashEditor::splice_list(const packed::Splice& change) {
 bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> expiry) {
   if (entry_ == nullptr) return false;
   if (expiry) expiry = std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry);
+  if (expiry && entry_->encoding() == Encoding::kWideHash) unpack();
   if (table() != nullptr) {
     const auto found = table()->find(field);
     if (found && found->expiry() != expiry) table()->put(field, found->value, expiry);
@@ -115,21 +125,25 @@ bool HashEditor::put(std::string_view field, std::string_view value, std::option
   if (entry_ == nullptr) {
     entry_ = Entry::create(key_, Encoding::kPackedHash, packed::empty_listpack(), std::nullopt);
   }
-  const bool is_short = std::max(field.size(), value.size()) <= rules_.hash_value;
-  if (table() == nullptr && is_short && listpack_can_grow(*entry_, field.size() + value.size())) {
+  if (table() == nullptr && listpack_can_grow(*entry_, field.size() + value.size())) {
     const Listpack list = this->list();
     const std::size_t at = locate(list, field);
     const bool is_new = at == list.end();
-    if (!is_new || list.count() / 2 < rules_.hash_entries) {
+    const std::size_t from = is_new ? at : list.next(at);
+    const std::size_t removed = is_new ? 0 : list.next(from) - from;
+    const bool is_wide =
+        entry_->encoding() == Encoding::kWideHash || std::max(field.size(), value.size()) > rules_.hash_value;
+    const auto fits_wide = [&] {
+      const std::size_t fields = std::max(list.count() / 2 + (is_new ? 1 : 0), incoming_);
+      const std::size_t bytes = list.bytes().size() - removed + (is_new ? field.size() : 0) + value.size();
+      return !expiry && !entry_->has_expiring_fields() && fits_wide_hash(rules_, fields, bytes);
+    };
+    if (is_wide ? fits_wide() : !is_new || list.count() / 2 < rules_.hash_entries) {
       packed_.clear();
       if (is_new) packed::append_element(packed_, field);
       packed::append_element(packed_, value);
-      if (is_new) {
-        splice_list({.at = at, .inserted = packed_, .elements = 2});
-      } else {
-        const std::size_t old = list.next(at);
-        splice_list({.at = old, .removed = list.next(old) - old, .inserted = packed_});
-      }
+      splice_list({.at = from, .removed = removed, .inserted = packed_, .elements = is_new ? 2 : 0});
+      if (is_wide) entry_->relabel(Encoding::kWideHash);
       set_time(at, expiry);
       return is_new;
     }
@@ -143,7 +157,8 @@ bool HashEditor::put(std::string_view field, std::string_view value, std::option
 std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
   // After this many new fields, it pays to add the stored fields to the filter instead of searching them.
   constexpr std::size_t kSearches = 4;
-  if (entry_ != nullptr && entry_->encoding() != Encoding::kPackedHash) return 0;
+  if (entry_ != nullptr && (table() != nullptr || entry_->has_expiring_fields())) return 0;
+  bool is_wide = entry_ != nullptr && entry_->encoding() == Encoding::kWideHash;
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);
   const std::size_t batch =
@@ -156,8 +171,10 @@ std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
       HashView(*entry_).each([&](std::string_view name, std::string_view) { filter.add(name); });
     const std::string_view field = pairs[2 * count];
     const std::string_view value = pairs[2 * count + 1];
-    if (std::max(field.size(), value.size()) > rules_.hash_value ||
-        list.bytes().size() + packed_.size() + field.size() + value.size() >= packed::kMaxListpackBytes / 2)
+    const std::size_t bytes = list.bytes().size() + packed_.size() + field.size() + value.size();
+    const bool needs_wide = is_wide || std::max(field.size(), value.size()) > rules_.hash_value;
+    if (needs_wide ? !fits_wide_hash(rules_, (list.count() + pairs.size()) / 2, bytes)
+                   : bytes >= packed::kMaxListpackBytes / 2)
       break;
     if (filter.add(field) || count < kSearches) {
       bool is_new = list.empty() || locate(list, field) == list.end();
@@ -166,9 +183,11 @@ std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
     }
     packed::append_element(packed_, field);
     packed::append_element(packed_, value);
+    is_wide = needs_wide;
   }
-  if (count > 0)
-    entry_ = insert_elements(key_, entry_, Encoding::kPackedHash, list.end(), packed_, 2 * count);
+  if (count == 0) return 0;
+  entry_ = insert_elements(key_, entry_, Encoding::kPackedHash, list.end(), packed_, 2 * count);
+  if (is_wide) entry_->relabel(Encoding::kWideHash);
   return count;
 }
 
@@ -225,6 +244,10 @@ Entry* create_hash(std::string_view key, std::string_view listpack, std::optiona
     fits = fits && std::max(field.size(), value.size()) <= rules.hash_value;
   });
   if (fits && hash.size() <= rules.hash_entries) return entry;
+  if (fits_wide_hash(rules, hash.size(), listpack.size())) {
+    entry->relabel(Encoding::kWideHash);
+    return entry;
+  }
   auto table = std::make_unique<FieldTable>(rules.hash_seed);
   hash.each([&](std::string_view field, std::string_view value) { table->put(field, value); });
   return Entry::assign_object(entry, Encoding::kHashTable, std::move(table), true);

@@ -62,6 +62,8 @@ enum class Encoding : std::uint8_t {
   kRaw = encoding_byte(ValueType::kString, 2),
   kPackedHash = encoding_byte(ValueType::kHash, 0),
   kHashTable = encoding_byte(ValueType::kHash, 1),
+  // A listpack that has had an element above hash-max-listpack-value. Clients and files see a table.
+  kWideHash = encoding_byte(ValueType::kHash, 2),
   kIntset = encoding_byte(ValueType::kSet, 0),
   kPackedSet = encoding_byte(ValueType::kSet, 1),
   kSetTable = encoding_byte(ValueType::kSet, 2),
@@ -117,6 +119,7 @@ inline constexpr std::array kEncodings{
     EncodingRow{Encoding::kRaw, "raw", digest_string},
     EncodingRow{Encoding::kPackedHash, "listpack", digest_hash},
     EncodingRow{Encoding::kHashTable, "hashtable", digest_hash},
+    EncodingRow{Encoding::kWideHash, "hashtable", digest_hash},
     EncodingRow{Encoding::kIntset, "intset", digest_set},
     EncodingRow{Encoding::kPackedSet, "hashtable", digest_set},
     EncodingRow{Encoding::kSetTable, "hashtable", digest_set},

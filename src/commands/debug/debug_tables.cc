@@ -2,6 +2,7 @@
 #include "debug_commands.h"
 
 #include <skein/base/text.h>
+#include <skein/keyspace/hash_entry.h>
 #include <skein/keyspace/packed_entry.h>
 #include <skein/keyspace/set_entry.h>
 #include <skein/services/process_actions.h>
@@ -49,7 +50,8 @@ void debug_htstats_key(Call& call) {
     return call.reply.error(
         "ERR The value stored at the specified key is not represented using an hash table");
   const auto* table = static_cast<const FieldTable*>(entry->object());
-  const std::size_t size = table != nullptr ? table->size() : SetView(*entry).size();
+  const std::size_t size =
+      entry->type() == ValueType::kHash ? HashView(*entry).size() : SetView(*entry).size();
   call.reply.verbatim("txt", table_lines(table != nullptr ? table->buckets() * kBucketCapacity : size, size));
 }
 

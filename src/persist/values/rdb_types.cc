@@ -122,6 +122,7 @@ constexpr std::array kWritten{
     WrittenRow{Encoding::kRaw, kStringByte, write_string},
     WrittenRow{Encoding::kPackedHash, kPackedHashByte, write_packed},
     WrittenRow{Encoding::kHashTable, kHashByte, write_hash},
+    WrittenRow{Encoding::kWideHash, kHashByte, write_hash},
     WrittenRow{Encoding::kIntset, kIntsetByte, write_packed},
     WrittenRow{Encoding::kPackedSet, kSetByte, write_set},
     WrittenRow{Encoding::kSetTable, kSetByte, write_set},

@@ -60,12 +60,19 @@ def group_details(stream, read_claim_order):
     return details
 
 
+def name_encoding(item, shown):
+    name = ENCODINGS[item.type, shown, item.type == b"hash" and any(time != -1 for _, time in item.value.values())]
+    # No command shows whether such a hash is packed, so its size decides.
+    if name == "kHashTable" and len(item.value) <= 32 and sum(len(field) + len(value) for field, (value, _) in item.value.items()) < 1800:
+        return "kWideHash"
+    return name
+
+
 def read_encodings(server, dataset):
     with server.connect() as client:
         keys = [each for each in dataset if each[0] != LIBRARIES]
         replies = ask_all(client, [command for db, name in keys for command in (["SELECT", db], ["OBJECT", "ENCODING", name])])
-    return {ENCODINGS[item.type, encoding, item.type == b"hash" and any(time != -1 for _, time in item.value.values())]
-            for item, encoding in zip(map(dataset.get, keys), replies[1::2])}
+    return {name_encoding(item, encoding) for item, encoding in zip(map(dataset.get, keys), replies[1::2])}
 
 
 def remaining_at(dataset, now):

@@ -64,6 +64,9 @@ std::vector<OwnedEntry> samples() {
     for (Entry* entry : {hash.entry(), numbers.entry(), texts.entry(), zset.entry(), list.entry()})
       all.emplace_back(entry);
   }
+  HashEditor wide("key", nullptr, kRules);
+  wide.put("name", std::string(100, 'x'));
+  all.emplace_back(wide.entry());
   return all;
 }
 
