@@ -69,6 +69,7 @@ class ClientNet {
   void request_turn();
   // Serves `connection` in the next turn although nothing came from it.
   void make_ready(ClientConnection& connection);
+  [[nodiscard]] std::size_t count_ready() const { return listed_.size(); }
   // Memory that holds what all clients have sent and has not been executed, and what their owner has counted
   // with it.
   [[nodiscard]] std::size_t input_memory() const { return input_memory_; }

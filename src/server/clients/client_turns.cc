@@ -1,5 +1,7 @@
 #include <skein/server/clients/client_turns.h>
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,6 +15,14 @@ namespace {
 
 // A throttled client that reads nothing for this long counts as stalled.
 constexpr milliseconds kStalledAfter{500};
+
+// Returns whether a client's pushes may wait for a later iteration. A client that is falling behind is
+// flushed at once, which slows the publishers down before they can drive it to its output buffer limit.
+bool may_delay_pushes(const Client* client) {
+  constexpr std::size_t kMaxDelayedBytes = 256UL * 1024;
+  const Output& output = client->session.output();
+  return output.size() <= kMaxDelayedBytes && (output.bound() == 0 || output.size() <= output.bound() / 16);
+}
 
 bool has_more(const Client& client) {
   return may_execute(client) && !client.turn.starved && !client.connection.input().empty();
@@ -95,12 +105,13 @@ void ClientTurns::limit_memory(std::span<ClientConnection* const> served) {
 }
 
 void ClientTurns::expect_push(Client& client) {
+  has_new_pushes_ = true;
   if (client.is_pushed || client.life == Client::Life::kClosed) return;
   client.is_pushed = true;
   clients_.touch(client);
   // The client may have begun to listen since its last request.
   client.session.output().set_bound(outputs_.room_of(client.session).bound);
-  if (pushed_.empty() && !in_turn_) asio::post(net_.loop(), [this] { flush_pushes(); });
+  if (!in_turn_) flush_pushes_later();
   pushed_.push_back(&client);
 }
 
@@ -108,16 +119,35 @@ void ClientTurns::count_pushes() {
   for (Client* const client : pushed_) clients_.count_unsent(*client);
 }
 
+void ClientTurns::flush_pushes_later() {
+  if (std::exchange(is_flush_posted_, true)) return;
+  asio::post(net_.loop(), [this] {
+    is_flush_posted_ = false;
+    flush_pushes();
+  });
+}
+
 void ClientTurns::flush_pushes() {
-  for (Client* const client : pushed_) outputs_.expect_flush(*client);
+  std::size_t count = pushed_.size();
+  // Delayed messages would count against maxmemory-clients.
+  if (count > Clients::kPerIteration && !memory_.is_limited()) {
+    auto delayed = pushed_.begin() + Clients::kPerIteration;
+    if (std::exchange(has_new_pushes_, false)) {
+      delayed = std::stable_partition(delayed, pushed_.end(), std::not_fn(may_delay_pushes));
+      if (parts_.settings.maxmemory != 0) count_pushes();
+    }
+    count = static_cast<std::size_t>(delayed - pushed_.begin());
+  }
+  for (std::size_t i = 0; i < count; ++i) outputs_.expect_flush(*pushed_[i]);
   outputs_.send_expected();
   // No client is sent anything new during this loop, but some may be closed.
-  for (std::size_t i = 0; i < pushed_.size(); ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
     pushed_[i]->is_pushed = false;
     outputs_.flush(*pushed_[i]);
     if (memory_.is_limited()) memory_.count(*pushed_[i]);
   }
-  pushed_.clear();
+  pushed_.erase(pushed_.begin(), pushed_.begin() + static_cast<std::ptrdiff_t>(count));
+  if (!pushed_.empty()) flush_pushes_later();
   memory_.enforce();
 }
 
@@ -233,8 +263,12 @@ void ClientTurns::on_writable(ClientConnection& connection) {
 }
 
 void ClientTurns::on_committed(Commit commit, ReplOffset committed) {
-  const auto released = gate_.release_now(commit, committed);
+  auto released = gate_.release_now(commit, committed);
   if (released.empty()) return;
+  if (released.size() > 2 * Clients::kPerIteration) [[unlikely]] {
+    for (const auto& hold : std::span(released).subspan(Clients::kPerIteration)) hold.client->wake();
+    released.resize(Clients::kPerIteration);
+  }
   for (const auto& hold : released) outputs_.expect_flush(*hold.client);
   outputs_.send_expected();
   for (const auto& hold : released) finish(*hold.client);
@@ -270,7 +304,7 @@ void ClientTurns::close_all() {
     }
     clients_.close(client, false);
   });
-  clients_.let_go_closed();
+  clients_.let_go_closed(SIZE_MAX);
   if (io_threads_ != nullptr) io_threads_->stop();
 }
 
@@ -323,7 +357,7 @@ void ClientTurns::check_limits(MonoTime now) {
       continue;  // their timeouts and limits are of another kind
     Client& client = Client::of(*session);
     const bool waits = session->suspended != nullptr || session->subscriptions != nullptr ||
-                       session->is_monitor || client.holds.is_waiting();
+                       session->is_monitor || client.holds.is_waiting() || client.is_waking;
     // The link of a slot migration has repl-timeout instead.
     if (session->is_over_limit() && now - session->created > kReplicaHandshakeTime) {
       clients_.close(client, false);

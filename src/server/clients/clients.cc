@@ -22,10 +22,7 @@ OwnedBytes Client::take_argument(std::string_view argument) { return connection.
 
 void Client::on_output_grown(std::size_t bytes) { counted_by->on_grown(*this, bytes); }
 
-void Client::wake() {
-  clients_.touch(*this);
-  clients_.net().make_ready(connection);
-}
+void Client::wake() { clients_.wake(*this); }
 
 void Client::expect_push() { clients_.expect_push(*this); }
 
@@ -68,19 +65,54 @@ void Clients::close(Client& client, bool after_replies) {
   }
   client.life = Client::Life::kClosed;
   closed_.push_back(&client);
-  if (!std::exchange(is_posted_, true)) asio::post(net_.loop(), [this] { let_go_closed(); });
+  let_go_later();
 }
 
-void Clients::let_go_closed() {
-  is_posted_ = false;
+void Clients::wake(Client& client) {
+  touch(client);
+  if (net_.count_ready() < kPerIteration || client.session.is_replica())
+    return net_.make_ready(client.connection);
+  if (std::exchange(client.is_waking, true)) return;
+  count_unsent(client);
+  if (waking_.empty()) wake_more_later();
+  waking_.push_back(client.session.id());
+}
+
+void Clients::wake_more_later() {
+  asio::post(net_.loop(), [this] {
+    for (std::size_t i = 0; i < kPerIteration && !waking_.empty(); ++i, waking_.pop_front()) {
+      Session* const session = sessions_.find(waking_.front());
+      if (session == nullptr) continue;
+      Client::of(*session).is_waking = false;
+      net_.make_ready(Client::of(*session).connection);
+    }
+    if (!waking_.empty()) wake_more_later();
+  });
+}
+
+void Clients::let_go_later() {
+  if (std::exchange(is_posted_, true)) return;
+  asio::post(net_.loop(), [this] {
+    is_posted_ = false;
+    let_go_closed();
+  });
+}
+
+void Clients::let_go_closed(std::size_t most) {
   const auto closed = std::exchange(closed_, {});
   for (Client* client : closed) {
+    if (most == 0) {
+      closed_.push_back(client);
+      let_go_later();
+      continue;
+    }
     Session& session = client->session;
     if (session.suspended != nullptr && session.suspended->reason == SuspendReason::kRunsLong) {
       // The call goes on to its end, and needs its session until then.
       closed_.push_back(client);
       continue;
     }
+    --most;
     if (on_closing_) on_closing_(session);
     watch_.unwatch_all(session);
     session.end_transaction();

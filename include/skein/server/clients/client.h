@@ -70,6 +70,7 @@ class Client final : public Peer, public OutputObserver {
   bool is_stalled = false;
   // There is something for it that is no reply, and leaves when the turn ends.
   bool is_pushed = false;
+  bool is_waking = false;  // It is in the queue of Clients::wake.
   HoldState holds;
 
   // As Clients has counted it last.

@@ -101,6 +101,7 @@ class ClientTurns final : public ClientHandler {
   // With the replies of the turn under way, or soon.
   void expect_push(Client& client);
   void flush_pushes();
+  void flush_pushes_later();
   // After what these clients have taken or given back.
   void limit_memory(std::span<ClientConnection* const> served);
   void cut_for_input(Client& client);
@@ -121,6 +122,8 @@ class ClientTurns final : public ClientHandler {
   Batches batches_;
   std::vector<ClosingListener*> closing_listeners_;
   std::vector<Client*> pushed_;
+  bool has_new_pushes_ = false;
+  bool is_flush_posted_ = false;
   std::set<SuspendReason> postponed_;  // to be resumed when a call that runs long has ended
   bool in_turn_ = false;
   std::uint64_t query_limit_disconnections_ = 0;

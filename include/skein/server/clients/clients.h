@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -17,6 +18,10 @@ namespace skein {
 
 class Clients {
  public:
+  // When one event affects many clients, an event loop iteration wakes, pushes to or closes at most this
+  // many, because each takes a system call. The others follow in order.
+  static constexpr std::size_t kPerIteration = 128;
+
   // A session is about to go.
   using OnClosing = std::function<void(Session&)>;
   // Something is about to be written to its output outside its own calls.
@@ -34,8 +39,10 @@ class Clients {
   // Nothing further of it is executed. It goes when nobody walks the registry or the turn's list any more,
   // and with `after_replies` not before what it is owed has left.
   void close(Client& client, bool after_replies);
-  // Those that were closed go now.
-  void let_go_closed();
+  // Up to `most` of those that were closed go now, and the others in later iterations.
+  void let_go_closed(std::size_t most = kPerIteration);
+  // Serves the client soon, although it has sent nothing new.
+  void wake(Client& client);
   // Nothing refers to it any more.
   void destroy(Client& client) { clients_.erase(&client); }
   // Makes the next INFO count this client again.
@@ -62,6 +69,8 @@ class Clients {
  private:
   // Apart from `count_queued`, which each request passes and which is to save no registers for it.
   [[gnu::noinline]] void count_calls(Client& client);
+  void let_go_later();
+  void wake_more_later();
 
   ClientNet& net_;
   SessionRegistry& sessions_;
@@ -71,6 +80,7 @@ class Clients {
   std::unordered_map<Client*, std::unique_ptr<Client>> clients_;
   std::vector<Client*> closed_;
   bool is_posted_ = false;
+  std::deque<std::uint64_t> waking_;  // Session IDs, because a client may be gone before its turn.
   std::size_t unsent_ = 0;
   std::size_t queued_ = 0;
 };
