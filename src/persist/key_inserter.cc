@@ -99,7 +99,9 @@ void KeyInserter::take(KeyRecord& record) {
   } else if (record.target.keep) {
     record.entry->set_access_clock(batch_->db().access_clock(record.use));
     reject_duplicate(batch_->add(std::move(record.entry), record.at));
-  } else if (!batch_ && !record.is_expired) {
+  } else if (batch_) {
+    batch_->skip();
+  } else if (!record.is_expired) {
     reject_duplicate(seen_->add(record.target.key, db_, record.at));
   }
   if (!refusal_) ++(record.is_expired ? expired_ : loaded_);

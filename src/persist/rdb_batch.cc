@@ -5,8 +5,8 @@
 namespace skein::rdb {
 
 namespace {
-// An announcement alone is worth some 14 MiB of buckets, and then eight times the keys that came.
-constexpr std::uint64_t kReservedAtOnce = 1'000'000;
+// An announcement alone is worth some 2 MiB of buckets, and then eight times the keys that came.
+constexpr std::uint64_t kReservedAtOnce = 250'000;
 constexpr std::uint64_t kReservedAhead = 8;
 }  // namespace
 
@@ -14,7 +14,7 @@ Batch::Batch(Keyspace& keyspace) : keyspace_(keyspace), credit_(kReservedAtOnce)
 
 void Batch::select(int db) {
   db_ = &keyspace_.db(db);
-  expected_ = 0;
+  expected_ = skipped_ = 0;
   room_ = &reserved_[db];
 }
 
@@ -25,10 +25,16 @@ std::optional<Batch::Duplicate> Batch::add(OwnedEntry entry, std::uint64_t offse
   return count_ == kSize ? flush() : std::nullopt;
 }
 
+// The table grows a little with each batch. It stays sparse until it has its final size, so a split has only
+// about one key to rehash.
 void Batch::make_room() {
-  const std::uint64_t wanted = db_->size() + count_;
-  if (wanted <= *room_ || expected_ <= *room_) return;
-  *room_ = std::min(expected_, std::max(credit_, wanted * kReservedAhead));
+  const std::uint64_t loaded = db_->size() + count_;
+  if (loaded == 0 || expected_ <= *room_) return;
+  // Assume that the same share of the remaining keys has expired, because shrinking the table would stall.
+  const std::uint64_t likely = std::min<std::uint64_t>(expected_, UINT32_MAX) * loaded / (loaded + skipped_);
+  const std::uint64_t wanted = std::min(likely, std::max(credit_, loaded * kReservedAhead));
+  if (wanted <= *room_) return;
+  *room_ = wanted;
   credit_ -= std::min(credit_, *room_);
   db_->reserve(*room_);
 }

@@ -22,6 +22,8 @@ class Batch {
   // So many keys are announced for the database. Room is made for as many as what has come already
   // makes credible, and for a few on the word alone, once in a file: an announcement has some bytes.
   void expect(std::uint64_t keys) { expected_ = keys; }
+  // One of the announced keys is left out.
+  void skip() { ++skipped_; }
 
   struct Duplicate {
     std::string key;
@@ -53,6 +55,7 @@ class Batch {
   std::array<Item, kSize> items_;
   std::size_t count_ = 0;
   std::uint64_t expected_ = 0;
+  std::uint64_t skipped_ = 0;
   std::map<int, std::uint64_t> reserved_;  // keys that each database has room for
   std::uint64_t* room_ = &reserved_[0];    // of the one selected
   std::uint64_t credit_;                   // keys that an announcement alone still makes room for

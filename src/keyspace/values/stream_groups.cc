@@ -43,10 +43,19 @@ StreamConsumer* StreamGroup::add_consumer(std::string_view name, UnixMillis now)
 }
 
 void StreamGroup::remove_consumer(StreamConsumer& consumer) {
-  consumer.pending.walk({}, [&](const StreamConsumer::PendingId& own) {
-    remove_from_claim_order(*pending_.find(own.id));
-    return pending_.erase(own.id);
-  });
+  // Searching for one entry costs about as much as passing over this many.
+  constexpr std::size_t kSearchCost = 32;
+  if (consumer.pending.size() * kSearchCost > pending_.size()) {
+    pending_.erase_if([&](const PendingEntry& entry) {
+      if (entry.consumer == &consumer) remove_from_claim_order(entry);
+      return entry.consumer == &consumer;
+    });
+  } else {
+    consumer.pending.walk({}, [&](const StreamConsumer::PendingId& own) {
+      remove_from_claim_order(*pending_.find(own.id));
+      return pending_.erase(own.id);
+    });
+  }
   consumers_.erase(consumer.name);
 }
 
@@ -54,6 +63,12 @@ void StreamGroup::add_pending(const PendingEntry& entry) {
   pending_.insert(entry);
   add_to_claim_order(entry);
   entry.consumer->pending.insert({entry.id});
+}
+
+void StreamGroup::assign(PendingEntry& entry, StreamConsumer& to) {
+  entry.consumer = &to;
+  add_to_claim_order(entry);
+  to.pending.insert({entry.id});
 }
 
 void StreamGroup::reassign(PendingEntry& entry, StreamConsumer& to) {

@@ -38,7 +38,7 @@ class StreamBuilder final : public ValueBuilder {
     stream_ = std::make_unique<Stream>();
     group_ = nullptr;
     consumer_ = nullptr;
-    unowned_ = {};
+    unowned_ = 0;
     losses_ = {};
   }
 
@@ -81,8 +81,10 @@ class StreamBuilder final : public ValueBuilder {
       case StreamField::kPendingTime: pending_.delivered = read_time(part.bytes); return nullptr;
       case StreamField::kPendingCount:
         pending_.deliveries = part.number;
-        if (unowned_.find(pending_.id) != nullptr) return "duplicate pending entry in a consumer group";
-        unowned_.insert(pending_);
+        if (group_->find_pending(pending_.id) != nullptr)
+          return "duplicate pending entry in a consumer group";
+        group_->add_unassigned(pending_);
+        ++unowned_;
         return nullptr;
       case StreamField::kConsumer: return begin_consumer(part.text(scratch));
       case StreamField::kConsumerSeen:
@@ -101,7 +103,7 @@ class StreamBuilder final : public ValueBuilder {
   // Unlike other types, a stream is loaded even if it has no entries.
   [[nodiscard]] bool is_empty() const override { return false; }
   [[nodiscard]] const char* end() override {
-    return unowned_.empty() ? nullptr : "a stream has pending entries without a consumer";
+    return unowned_ == 0 ? nullptr : "a stream has pending entries without a consumer";
   }
   OwnedEntry finish(const ValueTarget& target) override {
     return OwnedEntry(Entry::create_object(target.key, Encoding::kStream, std::move(stream_), target.expiry));
@@ -128,11 +130,11 @@ class StreamBuilder final : public ValueBuilder {
     return consumer_ != nullptr ? nullptr : "duplicate consumer in a stream";
   }
   const char* take_own(StreamId id) {
-    PendingEntry* entry = unowned_.find(id);
-    if (entry == nullptr) return "a consumer's pending entry is not in its group's PEL";
-    entry->consumer = consumer_;
-    group_->add_pending(*entry);
-    unowned_.erase(id);
+    PendingEntry* entry = group_->find_pending(id);
+    if (entry == nullptr || entry->consumer != nullptr)
+      return "a consumer's pending entry is not in its group's PEL";
+    group_->assign(*entry, *consumer_);
+    --unowned_;
     return nullptr;
   }
   const char* take_released(StreamId id) {
@@ -148,8 +150,8 @@ class StreamBuilder final : public ValueBuilder {
   StreamGroup* group_ = nullptr;
   StreamConsumer* consumer_ = nullptr;
   PendingEntry pending_;
-  // The current group's pending entries whose consumer has not been read yet.
-  SortedRuns<PendingEntry> unowned_;
+  // The number of the current group's pending entries whose consumer has not been read yet.
+  std::size_t unowned_ = 0;
   Losses losses_;
 };
 

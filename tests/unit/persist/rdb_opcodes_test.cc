@@ -83,6 +83,19 @@ TEST(RdbOpcodes, AHugeAnnouncementReservesLittle) {
   EXPECT_EQ(loaded.content.size(), 1U);
 }
 
+TEST(RdbOpcodes, TheTableGrowsInSmallStepsWhileLoading) {
+  Keyspace keyspace{1, false, 3};
+  RdbLoader loader(&keyspace, {});
+  ASSERT_TRUE(loader.feed("REDIS0010\xfb\x80\x7f\xff\xff\xff\x01"));
+  for (int first = 0; first < 300'000; first += 1000) {
+    std::string records;
+    for (int i = first; i < first + 1000; ++i) records += key_record("k" + std::to_string(i), "v");
+    const std::size_t before = keyspace.db(0).bucket_count();
+    ASSERT_TRUE(loader.feed(records));
+    ASSERT_LT(keyspace.db(0).bucket_count() - before, 40'000U);
+  }
+}
+
 // Room that is made for each announcement anew took minutes for some 60 KB.
 TEST(RdbOpcodes, AnnouncementsRepeatedForEachKeyReserveOnce) {
   std::string records;

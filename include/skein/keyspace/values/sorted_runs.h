@@ -73,6 +73,13 @@ class SortedRuns {
     return true;
   }
 
+  // Erases the matching items in one pass.
+  template <typename Matches>
+  void erase_if(const Matches& matches) {
+    for (Run& run : runs_) size_ -= std::erase_if(run, matches);
+    std::erase_if(runs_, [](const Run& run) { return run.empty(); });
+  }
+
   // Calls `take` in order for the items whose ID is at least `from`, until it returns false.
   template <typename Take>
   void walk(StreamId from, Take&& take) const {

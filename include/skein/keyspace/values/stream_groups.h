@@ -81,6 +81,10 @@ class StreamGroup {
   [[nodiscard]] PendingEntry* find_pending(StreamId id) { return pending_.find(id); }
   // Adds an entry to the PELs of the group and of its consumer. The ID must not be pending yet.
   void add_pending(const PendingEntry& entry);
+  // The same in two steps, because an RDB file lists the entries before their consumers. Until every entry is
+  // assigned, the group may only be loaded further or destroyed.
+  void add_unassigned(const PendingEntry& entry) { pending_.insert(entry); }
+  void assign(PendingEntry& entry, StreamConsumer& to);
   // Transfers a pending entry to the consumer `to`.
   void reassign(PendingEntry& entry, StreamConsumer& to);
   // Sets the delivery time. If the entry then counts as released by XNACK, it is queued after all other
