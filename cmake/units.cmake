@@ -8,13 +8,14 @@ skein_unit(server LEVEL -O1 SOURCES server/ disk/ tls/context net/bus_probe net/
                                     server/append_only/read_only_replay server/append_only/unloaded_data)
 skein_unit(cluster LEVEL -O1 SOURCES cluster/forming/ cluster/gossip/ cluster/node/ cluster/settings/)
 skein_unit(io SOURCES net/ tls/ server/clients/ server/replication/ server/append_only/)
-skein_unit(commands SOURCES commands/ command/ acl/ session/ dispatch/ pubsub/ scripting/ services/ resp/ stats/)
+skein_unit(commands SOURCES commands/ command/ acl/ session/ dispatch/ pubsub/ scripting/ services/ resp/ stats/
+                            config/config config/group_rules config/lookup)
 skein_unit(tools LEVEL -Og SOURCES tools/ config/ commands/cluster/doctor_json server/monitoring/dashboard
                                    server/monitoring/peer_summaries server/monitoring/http_request)
 skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replication/)
 skein_unit(modules SOURCES modules/)
 skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
-                                   commands/sentinel/ commands/server/ config/lookup config/shared_ acl/shared_ scripting/shared_ doctor/ sentinel/listing)
+                                   commands/sentinel/ commands/server/ config/shared_ acl/shared_ scripting/shared_ doctor/ sentinel/listing)
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
 skein_unit(main LEVEL -Og SOURCES main/)
 

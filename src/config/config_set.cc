@@ -61,6 +61,10 @@ std::string SetRefusal::message() const {
   return reason.empty() ? head : head + " - " + reason;
 }
 
+// Without `flatten`, the linker may pick the copy constructor of a unit that is not optimized.
+[[gnu::flatten]] SettingsChange::SettingsChange(const Settings& before)
+    : before_(std::make_shared<const Settings>(before)) {}
+
 bool SettingsChange::asks_for(SettingAction action) const {
   return std::any_of(changed_.begin(), changed_.end(),
                      [&](const Directive* row) { return row->action == action; });

@@ -47,14 +47,6 @@ constexpr auto kDirectives =
 
 std::span<const Directive> all_directives() { return kDirectives; }
 
-const Directive& directive(std::string_view name) {
-  for (const auto& row : kDirectives) {
-    if (row.name == name) return row;
-  }
-  SKEIN_ASSERT(!"a directive of this name");
-  return kDirectives.front();
-}
-
 std::string_view nearest_directive(std::string_view name) {
   // Longer than any directive: nothing is near, and comparing would cost its length.
   if (name.size() > 64) return {};

@@ -22,10 +22,11 @@ constexpr GroupRule kGroupRules[] = {
 };
 
 std::optional<Contradiction> find_setting_without_group(const Config& config) {
-  for (const std::string_view name :
-       {"group-discovery-port", "group-announce-discovery-port", "group-discovery-pass"}) {
-    if (!config.is_default(directive(name)))
-      return Contradiction{name, fmt::format("{} requires a replica group (group-name)", name)};
+  for (const auto& [name, is_set] :
+       {std::pair{"group-discovery-port", config->group_discovery_port != 0},
+        std::pair{"group-announce-discovery-port", config->group_announce_discovery_port != 0},
+        std::pair{"group-discovery-pass", !config->group_discovery_pass.empty()}}) {
+    if (is_set) return Contradiction{name, fmt::format("{} requires a replica group (group-name)", name)};
   }
   if (config->cluster_quorum == ClusterQuorum::kNodes && !config->sync_replication) {
     return Contradiction{

@@ -1,8 +1,10 @@
 // Finds directives by name or pattern. Monitoring tools poll CONFIG GET, so cmake/units.cmake compiles this
-// file at a higher optimization level than the other configuration code.
+// file at a higher optimization level than most other configuration code.
 #include <unordered_map>
 #include <unordered_set>
 
+#include <skein/base/assert.h>
+#include <skein/base/hash.h>
 #include <skein/base/text.h>
 #include <skein/config/config.h>
 #include <skein/config/directives.h>
@@ -10,18 +12,37 @@
 
 namespace skein {
 
-const Directive* find_directive(std::string_view name) {
+namespace {
+
+const Directive* find_exact_directive(std::string_view name) {
+  struct Hash {
+    std::size_t operator()(std::string_view text) const { return hash_key(text, 0); }
+  };
   static const auto kByName = [] {
-    std::unordered_map<std::string_view, const Directive*> rows;
+    std::unordered_map<std::string_view, const Directive*, Hash> rows;
     for (const Directive& row : all_directives()) {
       rows.emplace(row.name, &row);
       if (!row.alias.empty()) rows.emplace(row.alias, &row);
     }
     return rows;
   }();
+  const auto found = kByName.find(name);
+  return found != kByName.end() ? found->second : nullptr;
+}
+
+}  // namespace
+
+const Directive& directive(std::string_view name) {
+  const Directive* const row = find_exact_directive(name);
+  SKEIN_ASSERT(row != nullptr);
+  return *row;
+}
+
+const Directive* find_directive(std::string_view name) {
+  if (const Directive* const row = find_exact_directive(name)) return row;
   constexpr std::size_t kLongerThanAnyName = 128;
-  if (const auto found = kByName.find(to_lower(name.substr(0, kLongerThanAnyName))); found != kByName.end())
-    return found->second;
+  if (const Directive* const row = find_exact_directive(to_lower(name.substr(0, kLongerThanAnyName))))
+    return row;
   const LaterDirective* later = find_later_directive(name);
   return later != nullptr && !later->same_as.empty() ? &directive(later->same_as) : nullptr;
 }

@@ -102,6 +102,7 @@ constexpr auto kNotifications = [] {
 }  // namespace
 
 void KeyspaceNotifier::set(std::uint32_t classes) {
+  if (classes == classes_) return;
   classes_ = classes;
   KeyEvents::Mask wanted = 0;
   for (const Notification& notification : kNotifications) {

@@ -128,7 +128,11 @@ class Outside final : public ProcessEvents {
       : process_(process), starter_(starter), is_titled_(is_titled) {}
 
   void on_settings_changed(const Settings& settings) override {
-    if (is_titled_) set_title(title_of(settings, process_));
+    const auto shown =
+        std::tie(settings.proc_title_template, settings.bind, settings.port, settings.tls_port);
+    if (!is_titled_ || shown == shown_) return;
+    shown_ = shown;
+    set_title(title_of(settings, process_));
   }
   void on_ready() override { starter_.tell_ready(); }
   void on_startup_failed(std::string_view why) override {
@@ -140,6 +144,8 @@ class Outside final : public ProcessEvents {
   const ProcessInfo& process_;
   Starter& starter_;
   bool is_titled_;
+  std::tuple<std::string, std::vector<std::string>, int, int>
+      shown_;  // The changeable settings in the title.
 };
 
 // The last steps before it serves: whatever fails is told to the log and to whoever waits for the start.

@@ -8,6 +8,7 @@
 #include <skein/config/directives.h>
 #include <skein/config/settings.h>
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -84,9 +85,9 @@ struct SetRefusal {
 // A CONFIG SET that has been validated and taken over, until it is either kept or undone.
 class SettingsChange {
  public:
-  explicit SettingsChange(Settings before) : before_(std::move(before)) {}
+  explicit SettingsChange(const Settings& before);
 
-  [[nodiscard]] const Settings& before() const { return before_; }
+  [[nodiscard]] const Settings& before() const { return *before_; }
   // The directives named, in the caller's order, whose value is another one now (or that
   // have to be applied again anyway).
   [[nodiscard]] std::span<const Directive* const> changed() const { return changed_; }
@@ -94,7 +95,7 @@ class SettingsChange {
   void add(const Directive* directive) { changed_.push_back(directive); }
 
  private:
-  Settings before_;
+  std::shared_ptr<const Settings> before_;  // Moving the settings themselves costs as much as a copy.
   std::vector<const Directive*> changed_;
 };
 

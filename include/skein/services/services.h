@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <skein/command/call.h>
+#include <skein/doctor/finding.h>
 #include <skein/resp/cached_reply.h>
 
 namespace skein {
@@ -85,6 +86,14 @@ class Services final : public NodeView, public ServiceParts {
   // The reply to ACL LIST, and the Users::revision that it shows.
   CachedReply acl_list;
   std::uint64_t acl_list_revision = 0;
+  // The figures of INFO that take a check of every node. A large cluster reuses them until `expires`.
+  struct Health {
+    std::size_t shards_down = 0;
+    std::size_t shards_without_quorum = 0;
+    FindingCounts findings;
+    MonoTime expires{};
+  };
+  mutable Health health;
 };
 
 // Of the node that runs the call: whoever has these families in its table gives its dispatcher a Services.

@@ -121,7 +121,22 @@ void write_group(const InfoSource& from, InfoText& to) {
   });
 }
 
+Services::Health compute_health(const InfoSource& from) {
+  constexpr std::size_t kMaxUncachedNodes = 16;
+  const NodeCondition own = from.services.process.condition();
+  const ClusterNode* const cluster = from.services.cluster;
+  if (cluster == nullptr) return {.findings = count_findings(examine(own))};
+  const ShardOutages outages = cluster->views.shard_outages(from.now.mono);
+  return {.shards_down = outages.down.size(),
+          .shards_without_quorum = outages.without_quorum.size(),
+          .findings = count_findings(diagnose(own, cluster->views.doctor_report(from.now)).findings),
+          .expires =
+              cluster->topology().node_count() > kMaxUncachedNodes ? from.now.mono + seconds{1} : MonoTime{}};
+}
+
 void write_cluster_section(const InfoSource& from, InfoText& to) {
+  Services::Health& health = from.services.health;
+  if (from.now.mono >= health.expires) health = compute_health(from);
   to.field("cluster_enabled", from.keyspace.context().rules.cluster_mode, gauge("redis_cluster_enabled"));
   if (from.services.settings.has_group_name()) write_group(from, to);
   if (from.services.cluster != nullptr) {
@@ -148,16 +163,11 @@ void write_cluster_section(const InfoSource& from, InfoText& to) {
     if (const auto why = from.services.access.check_right(nullptr, ClusterRight::kChangeShared); !why.empty())
       to.field("cluster_settings_login_needed", why);
     write_sync_replication(from, to);
-    const ShardOutages outages = from.services.cluster->views.shard_outages(from.now.mono);
-    to.field("cluster_shards_down", outages.down.size(), gauge("redis_cluster_shards_down"));
-    to.field("cluster_shards_without_quorum", outages.without_quorum.size(),
+    to.field("cluster_shards_down", health.shards_down, gauge("redis_cluster_shards_down"));
+    to.field("cluster_shards_without_quorum", health.shards_without_quorum,
              gauge("redis_cluster_shards_without_quorum"));
   }
-  const NodeCondition own = from.services.process.condition();
-  const FindingCounts findings =
-      count_findings(from.services.cluster == nullptr
-                         ? examine(own)
-                         : diagnose(own, from.services.cluster->views.doctor_report(from.now)).findings);
+  const FindingCounts& findings = health.findings;
   to.field("cluster_doctor_findings", findings.all, gauge("redis_cluster_doctor_findings"));
   to.field("cluster_doctor_critical", findings.critical, gauge("redis_cluster_doctor_critical"));
   to.field("cluster_doctor_warnings", findings.warning, gauge("redis_cluster_doctor_warnings"));
