@@ -56,7 +56,7 @@ endif()
 # Redirects some of Lua's calls to the __wrap_ functions in src/scripting/engine. This needs a static library that was
 # built without link-time optimization.
 foreach(symbol _Z12luaS_newlstrP9lua_StatePKcm _Z10luaD_pcallP9lua_StatePFvS0_PvES1_ll _Z10luaD_throwP9lua_Statei
-               _Z10luaO_str2dPKcPd lua_lessthan)
+               _Z10luaO_str2dPKcPd _Z16luaO_pushfstringP9lua_StatePKcz _Z8luaH_getP5TablePK10lua_TValue lua_lessthan)
   target_link_options(skein_lua INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 

@@ -335,46 +335,75 @@ std::string make_listpack(std::string_view elements, std::size_t count) {
   return bytes;
 }
 
-[[gnu::flatten]] const char* check_listpack(std::string_view bytes) {
-  if (bytes.size() < kEmptyListpack) return "a listpack that is too short for its header";
-  if (load<std::uint32_t>(bytes.data()) != bytes.size()) return "a listpack has a wrong size in its header";
-  if (static_cast<std::uint8_t>(bytes.back()) != kEnd) return "a listpack has no end marker";
-  const std::size_t end = bytes.size() - 1;
-  std::size_t count = 0;
-  for (std::size_t at = kListpackHeader; at != end; ++count) {
-    const std::size_t left = end - at;
-    const auto first = static_cast<std::uint8_t>(bytes[at]);
-    // Most elements are small integers or short strings, with a one-byte backlen. Accept valid ones early.
-    if (first < 0x80 && bytes[at + 1] == 1) {
-      at += 2;
-      continue;
-    }
-    if (first < 0xe0) {
-      const std::size_t whole = size_at(bytes.data() + at);
-      if (whole <= left && static_cast<std::uint8_t>(bytes[at + whole - 1]) == whole - 1 &&
-          ((first & 0xc0) != 0x80 || !as_number({bytes.data() + at + 1, whole - 2}))) {
-        at += whole;
-        continue;
-      }
-    }
-    if (first > 0xf4) return "a listpack has an unknown element encoding";
-    const std::size_t needed = first == 0xf0 ? 5 : first >= 0xe0 && first < 0xf0 ? 2 : 1;
-    if (needed > left) return "a listpack has a truncated element";
-    const std::size_t size = read_head(bytes.data() + at).size();
-    if (size > left || size + backlen_size(size) > left) return "a listpack has a truncated element";
-    // The backlen must match, so that backward traversal finds the same elements.
-    if (size_before(bytes.data() + at + size + backlen_size(size)) != size + backlen_size(size)) {
-      return "a listpack has a wrong back-length";
-    }
-    // Reject an integer that is encoded as a string, because searches would not find it.
-    if (const Element element = read_element(bytes.data() + at);
-        !element.is_number && as_number(element.text))
-      return "a listpack has an integer encoded as a string";
-    at += size + backlen_size(size);
-  }
-  const auto header_count = load<std::uint16_t>(bytes.data() + 4);
-  if (header_count != kUncounted && header_count != count) return "a listpack has a wrong element count";
+namespace {
+
+// Validates the element at `at`, which must end within `left` bytes.
+[[gnu::noinline, gnu::flatten]] const char* check_any_element(const char* at, std::size_t left) {
+  const auto first = static_cast<std::uint8_t>(*at);
+  if (first > 0xf4) return "a listpack has an unknown element encoding";
+  const std::size_t needed = first == 0xf0 ? 5 : first >= 0xe0 && first < 0xf0 ? 2 : 1;
+  if (needed > left) return "a listpack has a truncated element";
+  const std::size_t size = read_head(at).size();
+  if (size > left || size + backlen_size(size) > left) return "a listpack has a truncated element";
+  // The backlen must match, so that backward traversal finds the same elements.
+  if (size_before(at + size + backlen_size(size)) != size + backlen_size(size))
+    return "a listpack has a wrong back-length";
+  // Reject an integer that is encoded as a string, because searches would not find it.
+  if (const Element element = read_element(at); !element.is_number && as_number(element.text))
+    return "a listpack has an integer encoded as a string";
   return nullptr;
+}
+
+}  // namespace
+
+ListpackChecker::ListpackChecker(std::string_view bytes) : header_(bytes.data()) {
+  if (bytes.size() < kEmptyListpack) {
+    problem_ = "a listpack that is too short for its header";
+  } else if (load<std::uint32_t>(bytes.data()) != bytes.size()) {
+    problem_ = "a listpack has a wrong size in its header";
+  } else if (static_cast<std::uint8_t>(bytes.back()) != kEnd) {
+    problem_ = "a listpack has no end marker";
+  } else {
+    at_ = bytes.data() + kListpackHeader;
+    end_ = &bytes.back();
+  }
+}
+
+const char* ListpackChecker::next() {
+  if (is_done()) [[unlikely]]
+    return nullptr;
+  ++count_;
+  const auto left = static_cast<std::size_t>(end_ - at_);
+  const auto first = static_cast<std::uint8_t>(*at_);
+  // Most elements are integers or short strings, with a one-byte backlen. Accept valid ones early.
+  if (first < 0x80 && at_[1] == 1) [[likely]]
+    return std::exchange(at_, at_ + 2);
+  const auto has_size = [&](std::size_t whole) {
+    return whole <= left && static_cast<std::uint8_t>(at_[whole - 1]) == whole - 1;
+  };
+  if ((first & 0xc0) == 0x80) {
+    const std::size_t length = first & 0x3fU;
+    if (has_size(length + 2) && !as_number({at_ + 1, length})) return std::exchange(at_, at_ + length + 2);
+  } else if ((first & 0xe0) == 0xc0) {
+    if (has_size(3)) return std::exchange(at_, at_ + 3);
+  } else if (first >= 0xf1 && first <= 0xf3) {
+    if (const std::size_t whole = first - 0xf1U + 4; has_size(whole)) return std::exchange(at_, at_ + whole);
+  }
+  problem_ = check_any_element(at_, left);
+  if (problem_ == nullptr) return std::exchange(at_, at_ + size_at(at_));
+  at_ = end_;
+  return nullptr;
+}
+
+const char* ListpackChecker::finish() {
+  while (!is_done()) next();
+  if (problem_ != nullptr) return problem_;
+  const auto count = load<std::uint16_t>(header_ + 4);
+  return count != kUncounted && count != count_ ? "a listpack has a wrong element count" : nullptr;
+}
+
+[[gnu::flatten]] const char* check_listpack(std::string_view bytes) {
+  return ListpackChecker(bytes).finish();
 }
 
 namespace {

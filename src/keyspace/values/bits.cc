@@ -54,14 +54,17 @@ std::string_view combine_block(BitOp op, std::span<const std::string_view> sourc
     case BitOp::kOne: break;
   }
   alignas(64) char buffers[2][kBitopBlock];
-  std::string_view seen = block(0);
+  std::string_view odd = block(0);
   std::string_view repeated;
   for (std::size_t i = 1; i < sources.size(); ++i) {
-    const std::string_view both = combine_padded(ByteOp::kAnd, buffers[i == 1 ? 0 : 1], seen, block(i));
-    repeated = combine_padded(ByteOp::kOr, buffers[0], repeated, both);
-    seen = combine_padded(ByteOp::kOr, into, seen, block(i));
+    // If the last source repeats a bit, the XOR alone clears it.
+    if (i + 1 < sources.size()) {
+      const std::string_view both = combine_padded(ByteOp::kAnd, buffers[i == 1 ? 0 : 1], odd, block(i));
+      repeated = combine_padded(ByteOp::kOr, buffers[0], repeated, both);
+    }
+    odd = combine_padded(ByteOp::kXor, into, odd, block(i));
   }
-  return combine_padded(ByteOp::kAndNot, into, seen, repeated);
+  return combine_padded(ByteOp::kAndNot, into, odd, repeated);
 }
 
 }  // namespace

@@ -395,21 +395,24 @@ std::size_t Stream::trim_first_node(const Trim& trim) {
   return removed;
 }
 
-const char* Stream::add_node(StreamId first, std::string_view bytes) {
-  if (const char* problem = packed::check_listpack(bytes)) return problem;
-  if (!nodes_.empty() && first <= newest_id()) return "a stream whose listpacks are not in order";
-  // Validate the node's structure and its integer elements, because Cursor reads them without checks.
+namespace {
+
+// Validates a node's listpack, structure and integer elements in one pass, because Cursor reads them without
+// checks. Returns an error message or null.
+[[gnu::flatten]] const char* check_stream_node(StreamId first, std::string_view bytes) {
   constexpr const char* kMalformed = "a stream has a malformed listpack";
-  const Listpack list(bytes);
-  std::size_t at = list.begin();
-  const auto number = [&]() __attribute__((always_inline))->std::optional<std::int64_t> {
-    if (at == list.end()) return std::nullopt;
-    const packed::Element element = take_stream_element(list, at);
+  packed::ListpackChecker list(bytes);
+  const auto number = [&]() -> std::optional<std::int64_t> {
+    const char* const at = list.next();
+    if (at == nullptr) return std::nullopt;
+    if (const auto small = static_cast<std::uint8_t>(*at); small < 0x80) [[likely]]
+      return small;
+    const packed::Element element = packed::read_element(at);
     if (!element.is_number) return std::nullopt;
     return element.number;
   };
   const auto pass = [&](std::int64_t elements) {
-    for (; elements > 0 && at != list.end(); --elements) at = list.next(at);
+    while (elements > 0 && list.next() != nullptr) --elements;
     return elements == 0;
   };
   const auto live = number();
@@ -420,11 +423,11 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
   std::int64_t alive = 0;
   std::int64_t marked = 0;
   StreamId before{};
-  while (at != list.end()) {
+  while (!list.is_done()) {
     // Deletions overwrite the flags in place, so they must have the one-byte encoding.
-    if (static_cast<std::uint8_t>(bytes[at]) > (kDeleted | kSameFields)) return kMalformed;
-    const auto flags = number();
-    const auto ms = flags ? number() : std::nullopt;
+    const auto* const flags = reinterpret_cast<const std::uint8_t*>(list.next());
+    if (flags == nullptr || *flags > (kDeleted | kSameFields)) return kMalformed;
+    const auto ms = number();
     const auto seq = ms ? number() : std::nullopt;
     if (!seq) return kMalformed;
     const bool same = (*flags & kSameFields) != 0;
@@ -439,9 +442,19 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
     if ((*flags & kDeleted) == 0) before = id;
     ((*flags & kDeleted) != 0 ? marked : alive) += 1;
   }
-  if (alive != *live || marked != *deleted) return kMalformed;
+  return alive != *live || marked != *deleted ? kMalformed : list.finish();
+}
+
+}  // namespace
+
+const char* Stream::add_node(StreamId first, std::string_view bytes) {
+  if (const char* problem = check_stream_node(first, bytes)) {
+    const char* const cause = packed::check_listpack(bytes);
+    return cause != nullptr ? cause : problem;
+  }
+  if (!nodes_.empty() && first <= newest_id()) return "a stream whose listpacks are not in order";
   push_node(first, std::string(bytes));
-  size_ += static_cast<std::size_t>(alive);
+  size_ += live_of(Listpack(bytes));
   if (nodes_.size() == 1) update_first_id();
   return nullptr;
 }

@@ -1,6 +1,7 @@
 #include "locked_tables.h"
 
 #include "stack.h"
+#include "state_layout.h"
 
 namespace skein::lua {
 
@@ -10,6 +11,8 @@ constexpr const char* kLocked = "Attempt to modify a readonly table";
 
 // The fields of a read-only proxy's metatable. Integer keys avoid hashing a string on each lookup.
 enum Field : int { kMark = 1, kContents, kShownMetatable };
+// The address of this variable is the value of kMark. Scripts cannot create it.
+char proxy_mark;
 
 int refuse_write(lua_State* state) { raise(state, "%s", kLocked); }
 
@@ -31,7 +34,7 @@ int refuse_missing(lua_State* state) {
 bool push_of_lock(lua_State* state, int index, Field field) {
   if (lua_getmetatable(state, index) == 0) return false;
   lua_rawgeti(state, -1, kMark);
-  const bool is_locked = lua_tocfunction(state, -1) == refuse_write;
+  const bool is_locked = lua_touserdata(state, -1) == &proxy_mark;
   lua_pop(state, 1);
   if (is_locked) lua_rawgeti(state, -1, field);
   lua_remove(state, is_locked ? -2 : -1);
@@ -47,12 +50,36 @@ void put_contents(lua_State* state) {
 
 }  // namespace
 
+const StackSlot* stock_table_get(TableHeader* table,
+                                 const StackSlot* key) asm("__real__Z8luaH_getP5TablePK10lua_TValue");
+const StackSlot* stock_table_get_string(TableHeader* table, void* key) asm("_Z11luaH_getstrP5TableP7TString");
+// Replaces Lua's luaH_get for reads. It looks a name up directly in a proxy's contents, which saves two of
+// the three lookups for each global and library function.
+const StackSlot* get_through_proxy(TableHeader* table,
+                                   const StackSlot* key) asm("__wrap__Z8luaH_getP5TablePK10lua_TValue");
+
+const StackSlot* get_through_proxy(TableHeader* table, const StackSlot* key) {
+  if (key->type != LUA_TSTRING) return stock_table_get(table, key);
+  if (const TableHeader* const meta = table->metatable; meta != nullptr && meta->array_size >= kContents) {
+    const StackSlot& mark = meta->array[kMark - 1];
+    const StackSlot& contents = meta->array[kContents - 1];
+    if (mark.type == LUA_TLIGHTUSERDATA && mark.object == &proxy_mark && contents.type == LUA_TTABLE) {
+      // Return a copy, so that the contents stay read-only even if a linker also redirects the call in
+      // luaH_set.
+      thread_local StackSlot found;
+      found = *stock_table_get_string(static_cast<TableHeader*>(contents.object), key->object);
+      return &found;
+    }
+  }
+  return stock_table_get_string(table, key->object);
+}
+
 void lock_table(lua_State* state) {
   const int contents = lua_gettop(state);
   lua_newtable(state);
   lua_createtable(state, kShownMetatable, 2);
   lua_pushcfunction(state, refuse_write);
-  lua_pushvalue(state, -1);
+  lua_pushlightuserdata(state, &proxy_mark);
   lua_rawseti(state, -3, kMark);
   lua_setfield(state, -2, "__newindex");
   if (lua_getmetatable(state, contents) != 0) {

@@ -26,11 +26,14 @@ struct StackSlot {
   int type;
 };
 
-// The first fields of Lua's Table.
+// Lua's Table.
 struct TableHeader {
   void* next;
   std::uint8_t type_and_flags[4];
   TableHeader* metatable;
+  StackSlot* array;
+  void* hash_part_and_gc_list[3];
+  int array_size;
 };
 
 struct ThreadState {

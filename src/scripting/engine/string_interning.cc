@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <climits>
+#include <cstdarg>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <cstring>
 #include <new>
 #include <string_view>
@@ -12,9 +14,10 @@
 
 #include "state_layout.h"
 
-// Internal functions of Lua. Both raise a Lua error when memory runs out.
+// Internal functions of Lua. They raise a Lua error when memory runs out.
 void* luaM_realloc_(lua_State* state, void* block, std::size_t old_size, std::size_t size);
 void luaS_resize(lua_State* state, int buckets);
+const char* luaO_pushvfstring(lua_State* state, const char* format, va_list arguments);
 
 namespace skein::lua {
 
@@ -138,6 +141,29 @@ void* intern_string(lua_State* state, const char* bytes,
 void* intern_string(lua_State* state, const char* bytes, std::size_t size) {
   const std::string_view text(bytes, size);
   return intern_hashed(state, text, hash_all_bytes(text));
+}
+
+// Replaces Lua's luaO_pushfstring. To add the position to an error message, Lua would intern seven pieces and
+// print the line number as a float.
+const char* push_formatted(lua_State* state, const char* format,
+                           ...) asm("__wrap__Z16luaO_pushfstringP9lua_StatePKcz");
+
+const char* push_formatted(lua_State* state, const char* format, ...) {
+  constexpr const char* kWithPosition = "%s:%d: %s";
+  std::array<char, 256> text;
+  va_list arguments;
+  if (std::strcmp(format, kWithPosition) == 0) {
+    va_start(arguments, format);
+    const int size = std::vsnprintf(text.data(), text.size(), kWithPosition, arguments);
+    va_end(arguments);
+    // A text without a percent sign is its own format.
+    if (size >= 0 && size < std::ssize(text) && std::strchr(text.data(), '%') == nullptr)
+      format = text.data();
+  }
+  va_start(arguments, format);
+  const char* const pushed = luaO_pushvfstring(state, format, arguments);
+  va_end(arguments);
+  return pushed;
 }
 
 void set_strings(lua_State* state, int first, const StringGroup& texts) {

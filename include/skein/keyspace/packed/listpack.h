@@ -152,6 +152,25 @@ void splice(std::string& listpack, const Splice& change);
 // valid.
 [[nodiscard]] const char* check_listpack(std::string_view bytes);
 
+// The steps of check_listpack, for a caller that reads the elements in the same pass.
+class ListpackChecker {
+ public:
+  explicit ListpackChecker(std::string_view bytes);
+  // Returns whether the end or an error has been reached.
+  [[nodiscard]] bool is_done() const { return at_ == end_; }
+  // Returns the start of the next element, or null if there is none or it is invalid.
+  const char* next();
+  // Validates the rest, and returns the result of check_listpack.
+  [[nodiscard]] const char* finish();
+
+ private:
+  const char* header_;
+  const char* at_ = nullptr;
+  const char* end_ = nullptr;
+  const char* problem_ = nullptr;
+  std::size_t count_ = 0;
+};
+
 // Each element ends with its own size, the backlen. For strings of 16,378, 2,097,146 and 268,435,450 bytes,
 // the backlen's width is ambiguous. Redis 8.8 and Valkey 9.1 write a minimal form, and older servers write a
 // form padded by one byte. Each misreads the other's form. has_ambiguous_backlen and the with_*_backlens
