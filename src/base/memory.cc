@@ -8,6 +8,9 @@
 #include <string_view>
 #include <vector>
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #ifdef SKEIN_SANITIZED
 #include <malloc.h>
 #else
@@ -229,7 +232,14 @@ AllocatorFigures read_allocator_figures() {
           read("stats.resident"), read("stats.arenas.4096.pmuzzy") * read("arenas.page")};
 }
 
-void give_back_in_background(bool on) { mallctl("background_thread", nullptr, nullptr, &on, sizeof on); }
+void give_back_in_background(bool on) {
+  mallctl("background_thread", nullptr, nullptr, &on, sizeof on);
+  // jemalloc returns a free range of this size to the kernel at once. With its default of 8 MiB, a value of a
+  // few megabytes that is deleted and built again takes a page fault for each page.
+  std::size_t threshold = (on ? 32UL : 8UL) * 1024 * 1024;
+  const std::string name = "arena." + std::to_string(current_arena()) + ".oversize_threshold";
+  mallctl(name.c_str(), nullptr, nullptr, &threshold, sizeof threshold);
+}
 
 std::string allocator_report() {
   std::string report;
@@ -239,6 +249,15 @@ std::string allocator_report() {
 }
 
 #endif
+
+void discard_pages(const void* memory, std::size_t size) {
+  if (size < kMinDiscardedBytes) return;
+  const auto page = static_cast<std::size_t>(::getpagesize());
+  const std::size_t skipped = -reinterpret_cast<std::uintptr_t>(memory) % page;
+  if (size < skipped + page) return;
+  ::madvise(static_cast<char*>(const_cast<void*>(memory)) + skipped, (size - skipped) / page * page,
+            MADV_DONTNEED);
+}
 
 void give_back_unused_memory() { put_freed_in_order(); }
 

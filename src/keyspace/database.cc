@@ -34,6 +34,12 @@ std::size_t DetachedTables::keys() const {
                          [](std::size_t sum, const auto& table) { return sum + table.size(); });
 }
 
+std::size_t DetachedTables::memory() const {
+  std::size_t bytes = 0;
+  tables_.walk(0, tables_.count(), [&](const Entry& entry) { bytes += entry.memory(); });
+  return bytes;
+}
+
 Database::Database(int index, KeyspaceContext& context)
     : index_(index),
       context_(context),
@@ -157,8 +163,10 @@ void Database::remove(const KeyRef& key, Entry* entry) {
 void Database::discard_object(std::unique_ptr<ValueObject> object) {
   // So many are freed in some microseconds.
   constexpr std::size_t kFreedAtOnce = 64;
-  if (!context_.owed.collects_discarded || object->allocations() <= kFreedAtOnce) return;
-  context_.owed.discarded_bytes += object->memory();
+  if (!context_.owed.collects_discarded || object == nullptr) return;
+  const std::size_t bytes = object->memory();
+  if (object->allocations() <= kFreedAtOnce && bytes < Entry::kHugeValue) return;
+  context_.owed.discarded_bytes += bytes;
   context_.owed.discarded.push_back(std::move(object));
 }
 

@@ -32,6 +32,22 @@ bool fits_closely(std::size_t size, std::size_t capacity) {
   return capacity - size < 16 || (size < capacity && size * 5 > capacity * 4);
 }
 
+// Owns the bytes of a deleted value until they are freed.
+class DeletedBytes final : public ValueObject {
+ public:
+  DeletedBytes(char* data, std::size_t capacity) : data_(data), capacity_(capacity) {}
+  ~DeletedBytes() override { release(data_, capacity_); }
+
+  // No key has this value, so nothing copies it.
+  [[nodiscard]] std::unique_ptr<ValueObject> copy() const override { return nullptr; }
+  [[nodiscard]] std::size_t memory() const override { return capacity_; }
+  [[nodiscard]] std::size_t allocations() const override { return 1; }
+
+ private:
+  char* data_;
+  std::size_t capacity_;
+};
+
 }  // namespace
 
 std::size_t Entry::Shape::value_bytes() const {
@@ -163,7 +179,21 @@ void Entry::destroy(Entry* entry) {
   release(entry, entry->allocated());
 }
 
+void Entry::discard_value_pages() const {
+  if (storage() == Storage::kExternal) {
+    const auto external = load<External>(value_area());
+    discard_pages(external.data, external.capacity);
+  } else if (const ValueObject* const value = object()) {
+    value->discard_large_parts();
+  }
+}
+
 std::unique_ptr<ValueObject> Entry::take_object() {
+  if (storage() == Storage::kExternal) {
+    const auto external = load<External>(value_area());
+    store(value_area(), external_of({}, {}));
+    return std::make_unique<DeletedBytes>(external.data, external.capacity);
+  }
   std::unique_ptr<ValueObject> taken(object());
   if (taken != nullptr) store<ValueObject*>(value_area(), nullptr);
   return taken;

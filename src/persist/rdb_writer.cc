@@ -111,6 +111,7 @@ class KeyWriter {
     out_.byte(rdb::type_in(form_, entry));
     out_.string(entry.key());
     rdb::encode_in(form_, out_, entry);
+    if (options_.discards_values) entry.discard_value_pages();
     if (++written_ % kProgressKeys == 0) report();
   }
 

@@ -1,6 +1,8 @@
 #include <skein/scripting/script_cache.h>
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include <skein/base/hash.h>
 #include <skein/base/memory.h>
@@ -84,11 +86,10 @@ void ScriptCache::note_use(Entry& entry, ScriptUse use) {
   to.splice(to.end(), from, script.lru_position);
 }
 
-void ScriptCache::flush() {
-  by_age_ = {};
-  scripts_ = decltype(scripts_){};
+std::shared_ptr<void> ScriptCache::flush() {
   evictable_bytes_ = source_bytes_ = 0;
-  engine_.close();
+  std::tuple old{std::exchange(by_age_, {}), std::exchange(scripts_, {}), engine_.close()};
+  return std::make_shared<decltype(old)>(std::move(old));
 }
 
 std::size_t ScriptCache::table_memory() const {

@@ -108,6 +108,7 @@ struct Components final : private ClosingListener {
   std::vector<ForeignLine> sentinel_lines;  // Holds the `sentinel` directives for `add_sentinel`.
   asio::io_context loop{1};
   JobThread jobs{loop};
+  JobThread freeing{loop};  // Freeing a dataset takes seconds, which must not delay saving nodes.conf.
   TickClock tick_clock;
   Keyspace keyspace;
   Scripts scripts;
@@ -152,7 +153,7 @@ struct Components final : private ClosingListener {
   AppendOnly append_only;
   Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn}};
   MemoryLimit memory_limit{{loop, config.settings(), keyspace, turn}, *memory_owner};
-  LazyFree lazy_free{{keyspace, jobs}};
+  LazyFree lazy_free{{keyspace, freeing}};
   ActiveExpiry expiry{{loop, config, keyspace, stats, turn, loading}};
   ActiveDefrag defrag{{loop, config, log, keyspace, stats, turn, loading, snapshots}};
 
@@ -169,7 +170,7 @@ struct Components final : private ClosingListener {
                   [this](const HttpRequest& request, const HttpPeer& peer) {
                     return endpoints.answer(request, peer);
                   }};
-  ProcessTuning tuning{{config, log, jobs, role}};
+  ProcessTuning tuning{{config, log, jobs, freeing, role}};
   Certificates certificates{{loop, config, log, jobs}};
   FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
   Gatekeeper gatekeeper;

@@ -43,9 +43,9 @@ bool RecordedActions::abort_shutdown() {
   return std::exchange(shutdown_under_way, false);
 }
 
-void RecordedActions::free_later(std::vector<DetachedTables> tables) {
+void RecordedActions::free_later(std::shared_ptr<void> /*data*/, std::size_t count, Session* /*waiter*/) {
   asked.emplace_back("free_later");
-  for (const auto& detached : tables) freed_keys += detached.keys();
+  freed_keys += count;
 }
 
 InfoFacts RecordedActions::collect_info(unsigned /*wanted*/) { return info; }

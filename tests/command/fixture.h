@@ -84,7 +84,7 @@ class RecordedActions : public ClientActions,
   Result<void> shut_down(const ShutdownRequest& request) override;
   [[nodiscard]] bool waits_to_shut_down() const override { return shutdown_waits; }
   bool abort_shutdown() override;
-  void free_later(std::vector<DetachedTables> tables) override;
+  void free_later(std::shared_ptr<void> data, std::size_t count, Session* waiter) override;
   InfoFacts collect_info(unsigned wanted) override;
   NodeCondition condition() override { return told_condition; }
   void reset_statistics() override;

@@ -38,6 +38,8 @@ class DetachedTables {
   DetachedTables& operator=(DetachedTables&&) = delete;
   ~DetachedTables();
   [[nodiscard]] std::size_t keys() const;
+  // Visits every key to add up the bytes of the keys and values.
+  [[nodiscard]] std::size_t memory() const;
 
  private:
   TableSet tables_;
@@ -329,7 +331,7 @@ class Database {
   // The entry is about to lose its value, which an object of many parts takes long to free.
   void discard(Entry& entry) {
     unlist(entry);
-    if (entry.object() != nullptr) [[unlikely]]
+    if (entry.has_detachable_value()) [[unlikely]]
       discard_object(entry.take_object());
   }
   void discard_object(std::unique_ptr<ValueObject> object);

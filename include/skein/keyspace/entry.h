@@ -37,6 +37,9 @@ class Entry {
   // The longest bytes kept inside the entry, and the longest key with a one-byte size.
   static constexpr std::size_t kMaxEmbedded = 255;
 
+  // Returning this many bytes to the kernel takes several milliseconds.
+  static constexpr std::size_t kHugeValue = 64UL * 1024 * 1024;
+
   using Scratch = std::array<char, 20>;
 
   // Bytes, whatever they mean. `own`, if there is any, is memory with just those, which becomes the entry's:
@@ -113,8 +116,16 @@ class Entry {
   [[nodiscard]] ValueObject* object() const {
     return storage() == Storage::kObject ? load<ValueObject*>(value_area()) : nullptr;
   }
-  // Leaves an empty value behind, which is to be replaced or destroyed.
+  // Returns whether the value is an object or has at least kHugeValue bytes.
+  [[nodiscard]] bool has_detachable_value() const {
+    return storage() >= Storage::kExternal &&
+           (storage() == Storage::kObject || load<External>(value_area()).capacity >= kHugeValue);
+  }
+  // Leaves an empty value behind, which is to be replaced or destroyed. Bytes are returned in an object that
+  // only frees them.
   [[nodiscard]] std::unique_ptr<ValueObject> take_object();
+  // Calls discard_pages() for the value's large parts. The process must never read the value again.
+  void discard_value_pages() const;
 
   // Whether a part of the value lies beyond the entry's first two lines, and begins to fetch it.
   [[nodiscard]] bool has_long_value() const {

@@ -110,7 +110,10 @@ class ZsetEditor {
   // Returns the current entry, which an edit may have created or reallocated.
   [[nodiscard]] Entry* entry() const { return entry_; }
   [[nodiscard]] std::size_t size() const { return entry_ != nullptr ? ZsetView(*entry_).size() : 0; }
-  [[nodiscard]] bool empty() const { return size() == 0; }
+  [[nodiscard]] bool empty() const { return is_abandoned_ || size() == 0; }
+  // Makes empty() true without freeing any member. The caller then deletes the key, which frees a large set
+  // in the background. No other edit may follow.
+  void abandon() { is_abandoned_ = true; }
   [[nodiscard]] std::optional<double> score(std::string_view member) const {
     return entry_ != nullptr ? ZsetView(*entry_).score(member) : std::nullopt;
   }
@@ -141,6 +144,7 @@ class ZsetEditor {
   std::string_view key_;
   const ValueRules& rules_;
   Entry* entry_;
+  bool is_abandoned_ = false;
   std::string packed_;  // A reusable buffer for encoding listpack elements.
 };
 

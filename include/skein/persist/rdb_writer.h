@@ -74,6 +74,7 @@ struct RdbWriteOptions {
   // Called after every thousand keys or so with how many are written; for a child's progress report.
   std::function<void(std::uint64_t keys)> progress;
   std::span<const Slot> slots{};  // If there are any, only the keys of these cluster slots are written.
+  bool discards_values = false;   // Only for a forked child: see Entry::discard_value_pages.
 };
 
 // The version that all of this data set is written in.

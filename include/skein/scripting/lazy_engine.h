@@ -27,9 +27,10 @@ class LazyEngine {
   // Returns the engine. open() must have succeeded first.
   [[nodiscard]] ScriptEngine& engine() const { return *engine_; }
   [[nodiscard]] bool is_running() const { return engine_ != nullptr && engine_->is_running(); }
-  void close() {
+  // Returns the engine, so that the caller can free it elsewhere.
+  std::unique_ptr<ScriptEngine> close() {
     SKEIN_ASSERT(!is_running());
-    engine_.reset();
+    return std::move(engine_);
   }
   [[nodiscard]] std::size_t memory() const { return engine_ != nullptr ? engine_->memory() : 0; }
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -48,7 +49,8 @@ class ScriptCache {
   // Compiles and caches a script, which must not be cached yet. Errors have no "ERR" prefix.
   [[nodiscard]] Result<Entry*> add(const Sha1& name, std::string_view source, ScriptHost& host);
   void note_use(Entry& entry, ScriptUse use);
-  void flush();
+  // Empties the cache. Destroying the result frees the scripts, and any thread may do that.
+  std::shared_ptr<void> flush();
 
   [[nodiscard]] ScriptEngine& engine() const { return engine_.engine(); }
   [[nodiscard]] std::size_t size() const { return scripts_.size(); }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -39,8 +40,9 @@ class ProcessActions {
   // REPLICAOF NO ONE, also where it is one already.
   virtual void on_told_to_be_primary() {}
 
-  // Freed on another thread.
-  virtual void free_later(std::vector<DetachedTables> tables) = 0;
+  // Frees `count` flushed keys or scripts on another thread. `data` must be their only owner. If `waiter` is
+  // a client, its replies and further commands wait until the memory is free.
+  virtual void free_later(std::shared_ptr<void> data, std::size_t count, Session* waiter) = 0;
 
   // Figures for INFO, read now.
   [[nodiscard]] InfoFacts info_facts() { return collect_info(info_part::kAll); }

@@ -1,6 +1,7 @@
 // Implements the SCRIPT subcommands.
 #include <skein/command/handling/help.h>
 #include <skein/command/table/spec_list.h>
+#include <skein/services/process_actions.h>
 
 #include "family.h"
 #include "script_supervisor.h"
@@ -64,7 +65,15 @@ constexpr CommandSpec kScriptExists{
 
 void script_flush(Call& call) {
   if (!has_flush_mode(call)) return call.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
-  services_of(call).scripts.cache.flush();
+  constexpr std::size_t kFewScripts = 2000;
+  Services& services = services_of(call);
+  const std::size_t count = services.scripts.cache.size();
+  auto flushed = services.scripts.cache.flush();
+  if (count > kFewScripts) {
+    const bool is_async =
+        call.size() == 3 ? call.is_word(2, "async") : services.settings.lazyfree_lazy_user_flush;
+    services.process.free_later(std::move(flushed), count, is_async ? nullptr : &call.session);
+  }
   call.reply.ok();
 }
 

@@ -26,7 +26,7 @@ constexpr CommandSpec kDbsize{
     .handler = dbsize,
 };
 
-// Where the memory is freed; nothing when the arguments are refused.
+// Returns whether the reply may be sent before the memory is free, or nullopt after a syntax error.
 std::optional<bool> frees_later(Call& call) {
   if (call.size() == 1) return call.node.settings.lazyfree_lazy_user_flush;
   if (call.size() == 2 && call.is_word(1, "async")) return true;
@@ -35,13 +35,27 @@ std::optional<bool> frees_later(Call& call) {
   return std::nullopt;
 }
 
+bool is_quick_to_free(const std::vector<DetachedTables>& tables, std::size_t keys) {
+  constexpr std::size_t kFewKeys = 2000;
+  constexpr std::size_t kFewBytes = 1024UL * 1024;
+  if (keys > kFewKeys) return false;
+  std::size_t bytes = 0;
+  for (const DetachedTables& each : tables) bytes += each.memory();
+  return bytes <= kFewBytes;
+}
+
 void flush(Call& call, int db) {
   const auto later = frees_later(call);
   if (!later) return;
   auto tables = call.keyspace.flush(db);
   if (services_of(call).is_copy) return call.reply.ok();
   if (db < 0) services_of(call).snapshots.on_flushed_all();
-  if (*later) services_of(call).process.free_later(std::move(tables));
+  std::size_t keys = 0;
+  for (const DetachedTables& each : tables) keys += each.keys();
+  if (*later ? keys > 0 : !is_quick_to_free(tables, keys)) {
+    services_of(call).process.free_later(std::make_shared<decltype(tables)>(std::move(tables)), keys,
+                                         *later ? nullptr : &call.session);
+  }
   // Replicas hear of it also when there was nothing to remove here.
   call.propagated = true;
   if (call.effects != nullptr) call.effects->add(call.session.db, call.arguments);

@@ -19,7 +19,7 @@ void remove_range(Call& call, RangeBy by, KeyEvent event) {
     const ZsetView view(*set.entry());
     propagates_ranks = call.effects != nullptr && bounds->is_unspecified_for(view);
     removed = bounds->find(view);
-    set.erase_ranks(removed.first, removed.count);
+    removed.count == view.size() ? set.abandon() : set.erase_ranks(removed.first, removed.count);
     return removed.count;
   });
   if (removed.count != 0) {

@@ -232,6 +232,12 @@ std::unique_ptr<ValueObject> FieldTable::copy() const {
   return other;
 }
 
+void FieldTable::discard_large_parts() const {
+  // A second pass over the fields pays only if a good share of them can be large.
+  if (bytes_ < kMinDiscardedBytes || bytes_ < size() * (kMinDiscardedBytes / 16)) return;
+  table_.for_each([](const Record& record) { discard_pages(&record, record.allocated()); });
+}
+
 std::size_t FieldTable::memory() const {
   return allocation_size(sizeof(FieldTable)) + bytes_ + table_.bucket_count() * sizeof(Bucket) +
          (expiries_ != nullptr ? expiries_->memory() : 0);

@@ -23,6 +23,10 @@ List::~List() {
   for (std::size_t i = 0; i < buffers_.size(); ++i) release_memory(buffers_[i]);
 }
 
+void List::discard_large_parts() const {
+  for (std::size_t i = 0; i < buffers_.size(); ++i) discard_pages(buffers_[i].memory, buffers_[i].capacity);
+}
+
 bool List::defragment_step(DefragCursor& cursor, Relocator& relocator) {
   if (cursor.position >= buffers_.size()) return false;
   if (cursor.position == 0) buffers_.defragment(relocator);

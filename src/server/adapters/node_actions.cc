@@ -20,8 +20,14 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->sentinels.watchers().on_hello(text, node_->facts.now.mono);
   }
   void on_told_to_be_primary() override { node_->role_changes.end_resignation(); }
-  void free_later(std::vector<DetachedTables> tables) override {
-    node_->lazy_free.free_tables(std::move(tables));
+  void free_later(std::shared_ptr<void> data, std::size_t count, Session* waiter) override {
+    // Flushes finish in order, so their sequence numbers serve as offsets.
+    const ReplOffset number{++flushes_};
+    ReplyGate& gate = node_->turns.gate();
+    if (auto* const client = dynamic_cast<Client*>(waiter != nullptr ? waiter->peer() : nullptr))
+      gate.held().extend(Commit::kFreed, client, number, node_->facts.now.mono);
+    node_->lazy_free.free_flushed(std::move(data), count,
+                                  [&gate, number] { gate.release(Commit::kFreed, number); });
   }
 
   InfoFacts collect_info(unsigned wanted) override { return collect<InfoFacts>(wanted); }
@@ -74,6 +80,8 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->durability_report.fill(report);
     return report;
   }
+
+  std::int64_t flushes_ = 0;
 };
 
 }  // namespace

@@ -33,6 +33,10 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     node_->gates.set(GateCause::kSnapshotsFail, node_->snapshots.refuses_writes());
   }
 
+  void close_later(Descriptor file) override {
+    if (file.is_open()) node_->jobs.submit([descriptor = file.release()] { ::close(descriptor); });
+  }
+
   void on_forked(pid_t child, microseconds took) override {
     node_->stats.events.add("fork", took, node_->facts.now.wall);
     node_->tuning.tune_child(child, node_->snapshots.persistence_facts().rewriting);

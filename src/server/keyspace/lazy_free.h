@@ -21,6 +21,9 @@ class LazyFree {
   explicit LazyFree(Parts parts) : parts_(parts) {}
 
   void free_tables(std::vector<DetachedTables> tables);
+  // Frees `count` flushed keys or scripts, and then calls `done` on the event loop. `data` must be their only
+  // owner. Their size is unknown, so maxmemory is not enforced meanwhile.
+  void free_flushed(std::shared_ptr<void> data, std::size_t count, JobThread::Job done = {});
   // Frees, in the background, the values that the keyspace has discarded since the last call.
   void free_discarded();
 
@@ -33,8 +36,7 @@ class LazyFree {
   void reset_statistics() { freed_ = 0; }
 
  private:
-  template <typename Object>
-  void free_in_background(std::vector<Object> objects, std::size_t count, JobThread::Job freed,
+  void free_in_background(std::shared_ptr<void> data, std::size_t count, std::size_t bytes,
                           JobThread::Job done);
 
   Parts parts_;

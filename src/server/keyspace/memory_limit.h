@@ -84,8 +84,12 @@ class MemoryLimit {
   [[nodiscard]] MemoryVerdict make_room();
   // The bytes that are allocated once everything that was removed has been freed.
   [[nodiscard]] std::size_t used() const {
+    // The size of flushed data is unknown, so assume that it is the whole dataset.
+    if (owner_.frees_pending()) return without_keys_;
+    // In the other order, a value that is freed between the two reads would count as used.
+    const std::size_t being_freed = owner_.being_freed();
     const std::size_t allocated = allocated_bytes();
-    return allocated - std::min(allocated, owner_.being_freed());
+    return allocated - std::min(allocated, being_freed);
   }
   // The bytes that may be allocated: maxmemory, plus the uncounted memory for which no key must go.
   [[nodiscard]] std::size_t enough() const;

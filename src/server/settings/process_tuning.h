@@ -18,6 +18,7 @@ class ProcessTuning {
     const Config& config;
     Log& log;
     JobThread& jobs;
+    JobThread& freeing;
     const Role& role;
   };
   explicit ProcessTuning(Parts parts) : parts_(parts) {}

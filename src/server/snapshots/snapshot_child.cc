@@ -77,7 +77,7 @@ class KeyDelay {
 };
 
 Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint64_t)>& progress,
-                   ByteSink& sink) {
+                   ByteSink& sink, bool is_child = false) {
   for (const std::string& chunk : plan.encoded) {
     if (auto written = sink.write(chunk); !written) return written;
   }
@@ -91,6 +91,7 @@ Result<void> write(const SnapshotPlan& plan, const std::function<void(std::uint6
   }
   RdbWriteOptions what = plan.what;
   what.progress = progress;
+  what.discards_values = is_child;
   return write_rdb(plan.keyspace, plan.facts, what, sink);
 }
 
@@ -105,7 +106,7 @@ Result<void> write_in_child(const SnapshotPlan& plan, ByteSink& to, ChildReport&
     heard = report.note(keys);
     delay.wait(keys, [&] { return heard = report.note(keys); });
   };
-  auto written = write(plan, note, sink);
+  auto written = write(plan, note, sink, /*is_child=*/true);
   if (written) note(plan.what.with_keys ? plan.keyspace.total_keys() : 0);
   if (written && !heard) written = Error("the parent process has exited");
   return written;

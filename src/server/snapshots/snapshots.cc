@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -42,6 +43,15 @@ RdbWriteOptions::Use use_of(MaxmemoryPolicy policy) {
 }
 
 std::uint64_t megabytes(std::uint64_t bytes) { return bytes / (1024 * 1024); }
+
+// The kernel frees a deleted file's pages and blocks in the call that drops the last reference, which is slow
+// for a large file. Returns such a reference, for another thread to close.
+Descriptor pin_if_large(const std::string& path) {
+  constexpr off_t kLargeFile = 32L * 1024 * 1024;
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0 || file.st_size < kLargeFile) return {};
+  return Descriptor(open_retrying(path, O_PATH));
+}
 
 }  // namespace
 
@@ -183,7 +193,10 @@ Result<void> Snapshots::save_now() {
   const DumpTarget place = dump_.place_of_next_dump();
   what.keeper = &dump_.keeper();
   what.place = &place;
-  if (auto written = write_snapshot_file(what, place.file()); !written) {
+  Descriptor replaced = pin_if_large(place.file());
+  auto written = write_snapshot_file(what, place.file());
+  owner_.close_later(std::move(replaced));
+  if (!written) {
     log_.warning(
         fmt::format("Write error saving DB on disk: {}", dump_.explain_failed_save(written.error())));
     dump_.repair_mounted_dump();
@@ -301,7 +314,9 @@ void Snapshots::kill_child() {
   log_.notice(fmt::format("Killing {} {}", job_->is_base ? "AOF child" : "the child process",
                           job_->child->child().pid()));
   Job job = take_job();
+  Descriptor unfinished = pin_if_large(job.child->temporary_path());
   job.child.reset();
+  owner_.close_later(std::move(unfinished));
   if (job.is_save) dump_.repair_mounted_dump();
   // Not from inside the caller: who kills it may be who is told of it.
   asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });

@@ -72,5 +72,25 @@ class ReadsDuringASnapshot(MigrationTest):
         self.assert_reads_copy_little(self.source, lambda: start_migration(self.source, self.target, 3300, 3300))
 
 
+class WritesDuringASnapshot(unittest.TestCase):
+    def test_the_child_releases_large_values_that_it_has_saved(self):
+        value = os.urandom(20_000)
+        with Server(**SLOW_CHILD) as server, server.connect() as client:
+            for number in range(300):
+                client.ask("SET", f"string{number}", value)
+                client.ask("HSET", f"hash{number}", "field", value)
+                client.ask("RPUSH", f"list{number}", value)
+            client.ask("MEMORY", "PURGE")
+            client.ask("BGSAVE")
+            child = wait_for_child(server)
+            wait_until(lambda: server.info("persistence")["current_save_keys_processed"] == "900")
+            self.assertEqual(value, client.ask("GET", "string0"))
+            before = copied_bytes(child)
+            client.ask("FLUSHDB")
+            client.ask("MEMORY", "PURGE")
+            if not server.is_sanitized() and os.sysconf("SC_PAGESIZE") == 4096:
+                self.assertLess(copied_bytes(child) - before, 200 * len(value))
+
+
 if __name__ == "__main__":
     unittest.main()

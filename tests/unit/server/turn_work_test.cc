@@ -95,7 +95,7 @@ using FreeingElsewhere = WiredTest;
 TEST_F(FreeingElsewhere, FlushesOfSeveralDatabasesArePendingTogetherWhileClientsAreServed) {
   boot();
   ASSERT_EQ(run("DEBUG POPULATE 30; SELECT 1; DEBUG POPULATE 12"), "+OK; +OK; +OK");
-  BusyThread busy(node_->jobs);
+  BusyThread busy(node_->freeing);
   EXPECT_EQ(run("FLUSHDB ASYNC; FLUSHALL ASYNC; SET a 1; DBSIZE"), "+OK; +OK; +OK; :1");
   EXPECT_EQ(info("lazyfree_pending_objects"), "42");
   EXPECT_EQ(info("lazyfreed_objects"), "0");
@@ -105,10 +105,63 @@ TEST_F(FreeingElsewhere, FlushesOfSeveralDatabasesArePendingTogetherWhileClients
   EXPECT_EQ(info("lazyfreed_objects"), "42");
 }
 
+TEST_F(FreeingElsewhere, OnlyTheCallerOfASynchronousFlushWaits) {
+  boot();
+  for (const auto& [request, replies] :
+       {std::pair{"PING; FLUSHALL; PING", "+PONG; +OK; +PONG"},
+        {"MULTI; FLUSHDB SYNC; EXEC", "+OK; +QUEUED; +OK"},
+        {"EVAL return(redis.call('FLUSHALL')) 0; PING; PING", "+OK; +PONG; +PONG"}}) {
+    ASSERT_EQ(run("DEBUG POPULATE 3000"), "+OK");
+    BusyThread busy(node_->freeing);
+    Wire& flusher = waiting_client(std::string(request) + "; SET later 1");
+    EXPECT_EQ(run("DBSIZE"), ":0");
+    busy.release();
+    EXPECT_EQ(flusher.next(4), std::string(replies) + "; +OK");
+    EXPECT_EQ(info("lazyfree_pending_objects"), "0");
+  }
+}
+
+TEST_F(FreeingElsewhere, AFlushReachesReplicasAtOnceAndOutlivesItsCaller) {
+  boot();
+  Wire& replica = online_replica();
+  ASSERT_EQ(run("SETRANGE large 2000000 x"), ":2000001");
+  replica.next(2);
+  BusyThread busy(node_->freeing);
+  waiting_client("FLUSHALL");
+  EXPECT_EQ(replica.next(), "FLUSHALL");
+  EXPECT_EQ(run("CLIENT KILL TYPE normal"), ":1");
+  EXPECT_EQ(run("SET small 1; FLUSHALL"), "+OK; +OK");
+  busy.release();
+  EXPECT_TRUE(wait_for([&] { return node_->lazy_free.pending() == 0; }));
+}
+
+TEST_F(FreeingElsewhere, AReplicaAppliesTheStreamWhileAFlushIsFreed) {
+  boot();
+  Wire& link = be_primary();
+  const BusyThread busy(node_->freeing);
+  feed(link, "SETRANGE large 2000000 x; FLUSHALL SYNC; SET a 1");
+  EXPECT_EQ(run("DBSIZE"), ":1");
+  EXPECT_EQ(info("lazyfree_pending_objects"), "2");
+}
+
+TEST_F(FreeingElsewhere, HugeStringsEmptiedSortedSetsAndManyScriptsAreFreedThere) {
+  boot();
+  const BusyThread busy(node_->freeing);
+  EXPECT_EQ(run("SETRANGE a 70000000 x; SET a small; GET a"), ":70000001; +OK; small");
+  EXPECT_EQ(node_->lazy_free.pending(), 1U);
+  std::string members = "ZADD z";
+  for (int i = 0; i < 10'000; ++i) members += fmt::format(" {0} member{0}", i);
+  EXPECT_EQ(run(members + "; ZREMRANGEBYRANK z 0 -1; EXISTS z"), ":10000; :10000; :0");
+  EXPECT_EQ(node_->lazy_free.pending(), 2U);
+  for (int i = 0; i < 2100; ++i) run(fmt::format("SCRIPT LOAD return({})", i));
+  EXPECT_EQ(run("SCRIPT FLUSH ASYNC; EVAL return(7) 0"), "+OK; :7");
+  EXPECT_EQ(node_->lazy_free.pending(), 2102U);
+}
+
 // While tables are being freed maxmemory refuses nobody.
 TEST_F(FreeingElsewhere, AFlushOfNothingPromisesNoRoom) {
   boot();
-  const BusyThread busy(node_->jobs);
+  const BusyThread busy(node_->freeing);
   ASSERT_EQ(run("FLUSHALL ASYNC"), "+OK");
   EXPECT_FALSE(node_->lazy_free.frees_tables());
 }
@@ -118,7 +171,7 @@ TEST_F(FreeingElsewhere, TheBytesOfARemovedValueAreKnownUntilItIsFreed) {
   std::string fields = "HSET h";
   for (int i = 0; i < 200; ++i) fields += fmt::format(" field{} {}", i, std::string(100, 'v'));
   ASSERT_EQ(run(fields), ":200");
-  BusyThread busy(node_->jobs);
+  BusyThread busy(node_->freeing);
   ASSERT_EQ(run("UNLINK h"), ":1");
   EXPECT_EQ(info("lazyfree_pending_objects"), "1");
   EXPECT_GT(node_->lazy_free.bytes_pending(), 200U * 100);

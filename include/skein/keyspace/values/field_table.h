@@ -64,6 +64,7 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return table_.size(); }
+  void discard_large_parts() const override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);

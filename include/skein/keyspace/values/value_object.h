@@ -40,6 +40,8 @@ class ValueObject {
   [[nodiscard]] virtual std::size_t memory() const = 0;
   // What freeing it costs, in allocations: many are better freed where nobody waits (Database::discard).
   [[nodiscard]] virtual std::size_t allocations() const = 0;
+  // Calls discard_pages() for large parts that no other value shares. The value is unusable afterwards.
+  virtual void discard_large_parts() const {}
 
   // Defragments a small part of the value, such as one bucket, and advances `cursor`. Returns false at the
   // end. The value may change between steps, so every cursor must be safe.

@@ -24,6 +24,7 @@ enum class Commit : std::uint8_t {
   kDurable,     // The AOF has the offset, as `appendfsync` requires.
   kInSyncSet,   // Every member of the in-sync set has acknowledged the offset (sync-replication).
   kClaim,       // The shard record holds this node's slots and config epoch (cluster-quorum nodes).
+  kFreed,       // The memory of a flush has been freed. The offset is the number of that flush.
 };
 
 // Stands for an offset that is not known yet, because the write has not been added to the stream.
@@ -40,7 +41,7 @@ class HoldState {
   // output must be discarded, because it could acknowledge a write that is later lost.
   [[nodiscard]] bool is_blocked() const {
     return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet) |
-                     bit(Commit::kClaim))) != 0;
+                     bit(Commit::kClaim) | bit(Commit::kFreed))) != 0;
   }
   // Returns true if the client is waiting for a commit, and not only for the next lease check.
   [[nodiscard]] bool is_waiting() const { return (bits_ & ~kUnchecked) != 0; }
@@ -138,7 +139,7 @@ class HeldReplies {
     return ended;
   }
 
-  std::array<Holds, 5> queues_;  // There is one queue for each Commit value, in order of arrival.
+  std::array<Holds, 6> queues_;  // There is one queue for each Commit value, in order of arrival.
 };
 
 }  // namespace skein

@@ -69,6 +69,7 @@ class SnapshotChild {
   void resume();
   [[nodiscard]] const Child& child() const { return *child_; }
   [[nodiscard]] const std::string& path() const { return path_; }  // of the file, once it is there
+  [[nodiscard]] const std::string& temporary_path() const { return temporary_; }
 
  private:
   class Pump;

@@ -13,6 +13,7 @@
 #include <asio/io_context.hpp>
 
 #include <skein/base/copy_kind.h>
+#include <skein/disk/descriptor.h>
 #include <skein/persist/rdb_writer.h>
 #include <skein/server/snapshots/dump_file.h>
 #include <skein/server/snapshots/snapshot_child.h>
@@ -37,6 +38,8 @@ class Snapshots final : public SnapshotActions {
     virtual void on_save_status_changed() = 0;
     // A child writes from now on; forking it took so long.
     virtual void on_forked(pid_t child, microseconds took) = 0;
+    // Closes the file, if it is open, on another thread.
+    virtual void close_later(Descriptor file) = 0;
   };
   // Data that have been loaded count as saved: the time of the last save begins as now.
   Snapshots(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,

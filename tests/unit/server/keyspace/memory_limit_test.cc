@@ -146,10 +146,24 @@ TEST_F(Maxmemory, NobodyIsRefusedWhileFlushedKeysWaitToBeFreed) {
   boot();
   fill();
   limit_to_used_plus(-kMegabyte);
-  const BusyThread busy(node_->jobs);
+  const BusyThread busy(node_->freeing);
   ASSERT_EQ(run("FLUSHALL ASYNC"), "+OK");
   EXPECT_GT(static_cast<std::int64_t>(allocated_bytes()), limit_);
-  EXPECT_EQ(run("SET a 1"), "+OK");
+  EXPECT_EQ(run("SET a 1; SETRANGE large 100000 x"), "+OK; :100001");
+}
+
+TEST_F(Maxmemory, NothingIsEvictedDuringASynchronousFlush) {
+  boot();
+  fill();
+  limit_to_used_plus(-kMegabyte);
+  BusyThread busy(node_->freeing);
+  Wire& flusher = waiting_client("FLUSHALL");
+  ASSERT_EQ(run("CONFIG SET maxmemory-policy allkeys-lru; SET a 1"), "+OK; +OK");
+  EXPECT_EQ(run("SET b 1"), "+OK");
+  busy.release();
+  EXPECT_EQ(flusher.next(), "+OK");
+  EXPECT_LT(static_cast<std::int64_t>(allocated_bytes()), limit_);
+  EXPECT_EQ(keys(), 2U);
 }
 
 TEST_F(Maxmemory, AValueThatCanNeverFitIsRefusedWithoutEvictingForIt) {
