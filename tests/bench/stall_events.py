@@ -149,14 +149,14 @@ def clients(run: Run) -> None:
     def wake(title: str, request: str, *command: object) -> None:
         send(request)
         wait_for(server, "blocked_clients", count)
-        with run.event(title):
+        with run.event(title, is_linear=True):
             ask(server, *command)
             read()
 
     def push(title: str, request: str, *command: object) -> None:
         send(request)
         read()
-        with run.event(title):
+        with run.event(title, is_linear=True):
             ask(server, *command)
             read()
 
