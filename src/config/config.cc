@@ -38,7 +38,7 @@ std::string print_number(const Directive& row, std::int64_t value) {
   return row.is(kUnsigned64) ? std::to_string(static_cast<std::uint64_t>(value)) : std::to_string(value);
 }
 
-Error one_of(std::span<const std::string_view> words) {
+Error not_one_of(std::span<const std::string_view> words) {
   std::string text = "argument(s) must be one of the following: ";
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (i != 0) text += ", ";
@@ -89,19 +89,19 @@ std::optional<std::size_t> word_index(const Directive& row, std::string_view tex
   return std::nullopt;
 }
 
-Result<std::int64_t> read_bits(const Directive& row, std::span<const std::string> words) {
+Result<std::int64_t> read_enum_bits(const Directive& row, std::span<const std::string> words) {
   std::int64_t bits = 0;
-  if (words.empty()) return one_of(row.words);
+  if (words.empty()) return not_one_of(row.words);
   for (const auto& word : words) {
     const auto index = word_index(row, word);
-    if (!index) return one_of(row.words);
+    if (!index) return not_one_of(row.words);
     if (*index > 0) bits |= std::int64_t{1} << (*index - 1);
   }
   return bits;
 }
 
 Result<std::int64_t> read_number(const Directive& row, std::span<const std::string> words) {
-  if (row.kind == ValueKind::kEnumBits) return read_bits(row, words);
+  if (row.kind == ValueKind::kEnumBits) return read_enum_bits(row, words);
   const std::string& text = words[0];
   switch (row.kind) {
     case ValueKind::kBool:
@@ -110,7 +110,7 @@ Result<std::int64_t> read_number(const Directive& row, std::span<const std::stri
       return Error("argument must be 'yes' or 'no'");
     case ValueKind::kEnum: {
       const auto index = word_index(row, text);
-      if (!index) return one_of(row.words);
+      if (!index) return not_one_of(row.words);
       return static_cast<std::int64_t>(*index);
     }
     case ValueKind::kMemory: {
