@@ -145,8 +145,8 @@ void Member::retry_sync_requests(Now now) {
   vote_release.on_tick();
   proposals.on_tick(now);
   read_lease.on_tick(now);
-  records.on_tick();
   if (shared_.ticks % 10 != 0) return;
+  records.drop_unknown_nodes();
   if (!removal_check.is_removed() && shared_.group_state == GroupState::kMember)
     sync_report.log_findings(now);
 }

@@ -12,13 +12,6 @@ namespace {
 // They are kept in case a stale node returns with an older record of such a shard.
 constexpr std::size_t kMaxUnusedRecords = 16;
 
-// Resharding makes two such records for each slot. A save for each of them would delay the save of the next
-// vote.
-bool changes_only_slots(const insync::Record& before, const insync::Record& after) {
-  return before.claim && after.claim && before.claim->epoch == after.claim->epoch &&
-         before.term == after.term && before.members == after.members && before.acceptors == after.acceptors;
-}
-
 }  // namespace
 
 void ShardRecords::restore(const insync::SavedRecords& saved) {
@@ -140,9 +133,7 @@ void ShardRecords::on_reset(bool is_hard) {
   if (is_hard) saved_.shards.clear();
 }
 
-void ShardRecords::on_tick() {
-  if (std::exchange(has_deferred_save_, false)) save_lazily();
-  if (shared_.ticks % 10 != 0) return;
+void ShardRecords::drop_unknown_nodes() {
   const auto is_unknown = [&](const auto& entry) { return topology_.find(entry.first).is_none(); };
   uses_.reports.drop_unknown_nodes();
   std::erase_if(saved_.shard_of, is_unknown);
@@ -184,13 +175,7 @@ void ShardRecords::learn(const insync::Record& record) {
   // packet is sent: that a shard has turned synchronous replication on, and that this node's shard has a new
   // primary. Otherwise this node could replicate from a replaced primary again.
   const bool starts = record.is_on && (!state->record.is_on || record.id.number == 0);
-  if (starts || (state == own_ && record.term != state->record.term)) {
-    save_before_sending();
-  } else if (changes_only_slots(state->record, record)) {
-    has_deferred_save_ = true;
-  } else {
-    save_lazily();
-  }
+  starts || (state == own_ && record.term != state->record.term) ? save_before_sending() : save_lazily();
   *state = {record, {}};
   ++revision_;
   for (const insync::Member& member : record.members) {

@@ -40,8 +40,7 @@ class ShardRecords final : public Part {
   void on_reset(bool is_hard);
   // Applies changes of the settings, the topology and the data. Called after each input.
   void update();
-  // Starts a deferred save, and forgets the nodes that have left the cluster.
-  void on_tick();
+  void drop_unknown_nodes();
 
   [[nodiscard]] insync::ShardId shard_of(const NodeId& node) const;
   [[nodiscard]] const insync::ShardState* find(insync::ShardId shard) const;
@@ -121,7 +120,6 @@ class ShardRecords final : public Part {
   std::uint64_t barrier_ = 0;
   std::uint64_t revision_ = 0;
   bool has_diverged_ = false;
-  bool has_deferred_save_ = false;
 };
 
 }  // namespace skein::member

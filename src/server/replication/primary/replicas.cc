@@ -272,7 +272,6 @@ void Replicas::on_acknowledged(Session& session, ReplOffset offset, std::optiona
   if (offset > parts_.log.end()) offset = facts.acknowledged;
   facts.acknowledged = std::max(facts.acknowledged, offset);
   facts.acknowledged_at = now;
-  follower->batching.on_acknowledged(offset, now);
   if (kept && *kept <= facts.acknowledged) facts.kept = *kept;
   if (follower->awaits_acknowledgement) {
     go_online(*follower);

@@ -47,9 +47,6 @@ void Replicas::flush() {
   if (!held) tell_oldest_peer();
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
-    if (!held && follower->stream &&
-        follower->batching.should_wait(follower->stream->behind(), parts_.facts.now.mono))
-      continue;
     push(*follower);
     hold_to_limit(*follower);
     note_owed(*follower);
@@ -95,8 +92,6 @@ void Replicas::push(Follower& follower) {
   if (sent == 0) return;
   bytes_sent_ += sent;
   follower.progress_at = read_boot_clock();
-  if (follower.caught_up && follower.stream && !follower.facts().token.empty())
-    follower.batching.on_sent(follower.stream->at(), follower.progress_at);
 }
 
 // As much as the socket takes, before the link is closed: what it gets now it need not ask for again,

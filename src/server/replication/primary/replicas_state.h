@@ -16,7 +16,6 @@
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/history.h>
 #include <skein/replication/log.h>
-#include <skein/replication/send_batching.h>
 #include <skein/replication/stream_check.h>
 #include <skein/server/replication/replicas.h>
 #include <skein/server/replication/replication_owner.h>
@@ -81,7 +80,6 @@ struct Follower {
   bool caught_up = false;
   // The part of its lag that the log had kept for its return. The output buffer limit does not count it.
   std::size_t missed = 0;
-  SendBatching batching;
   MonoTime progress_at{};  // the last time it took something, or had nothing to take
 
   [[nodiscard]] ReplicaSession& facts() const { return *session.replica; }
