@@ -17,33 +17,36 @@ std::optional<std::uint64_t> SeenKeys::add(std::string_view key, int db, std::ui
 }
 
 std::optional<std::uint64_t> SeenKeys::flush() {
-  while ((used_ + count_) * 4 > table_.size() * 3) grow();
   const std::size_t count = std::exchange(count_, 0);
   // All at once, so that they are waited for together.
-  for (std::size_t i = 0; i < count; ++i) __builtin_prefetch(&table_[home_of(items_[i].hash)]);
+  for (std::size_t i = 0; i < count; ++i) tables_[items_[i].hash % kTables].prefetch(items_[i].hash);
   for (std::size_t i = 0; i < count; ++i) {
-    if (!insert(items_[i].hash)) return items_[i].offset;
+    if (!tables_[items_[i].hash % kTables].insert(items_[i].hash)) return items_[i].offset;
   }
   return std::nullopt;
 }
 
-bool SeenKeys::insert(std::uint64_t hash) {
+bool SeenKeys::Table::insert(std::uint64_t hash) {
+  if (used_ >= slots_.size() / 4 * 3) grow();
+  return place(hash);
+}
+
+bool SeenKeys::Table::place(std::uint64_t hash) {
   std::size_t at = home_of(hash);
-  for (; table_[at] != 0; at = (at + 1) & (table_.size() - 1)) {
-    if (table_[at] == hash) return false;
+  for (; slots_[at] != 0; at = (at + 1) & (slots_.size() - 1)) {
+    if (slots_[at] == hash) return false;
   }
-  table_[at] = hash;
+  slots_[at] = hash;
   ++used_;
   return true;
 }
 
-void SeenKeys::grow() {
+void SeenKeys::Table::grow() {
   const std::vector<std::uint64_t> before =
-      std::exchange(table_, std::vector<std::uint64_t>(table_.size() * 2));
-  --shift_;
+      std::exchange(slots_, std::vector<std::uint64_t>(std::size_t{1} << ++bits_));
   used_ = 0;
   for (const std::uint64_t hash : before) {
-    if (hash != 0) insert(hash);
+    if (hash != 0) place(hash);
   }
 }
 

@@ -30,23 +30,34 @@ class SeenKeys {
     std::uint64_t offset;
   };
 
-  // The high bits say where a hash belongs, so that a larger table has the same order.
-  [[nodiscard]] std::size_t home_of(std::uint64_t hash) const {
-    return static_cast<std::size_t>(hash >> shift_);
-  }
-  // False when it is there.
-  bool insert(std::uint64_t hash);
-  void grow();
+  // The low bits of a hash select one of many tables. Growing a single large one would stall a replica
+  // while it receives a full sync.
+  class Table {
+   public:
+    void prefetch(std::uint64_t hash) const {
+      if (!slots_.empty()) __builtin_prefetch(&slots_[home_of(hash)]);
+    }
+    // Returns false if the hash is already there.
+    bool insert(std::uint64_t hash);
+
+   private:
+    // The high bits say where a hash belongs, so that a larger table has the same order.
+    [[nodiscard]] std::size_t home_of(std::uint64_t hash) const {
+      return static_cast<std::size_t>(hash >> (64 - bits_));
+    }
+    bool place(std::uint64_t hash);
+    void grow();
+
+    std::vector<std::uint64_t> slots_;  // 0 marks a free slot.
+    std::uint32_t used_ = 0;
+    int bits_ = 2;
+  };
+  static constexpr std::size_t kTables = 1024;
 
   std::uint64_t seed_;
   std::array<Item, kBatch> items_;
   std::size_t count_ = 0;
-  std::vector<std::uint64_t> table_ = std::vector<std::uint64_t>(kFirstSize);  // 0: free
-  int shift_ = 64 - kFirstBits;
-  std::size_t used_ = 0;
-
-  static constexpr int kFirstBits = 10;
-  static constexpr std::size_t kFirstSize = std::size_t{1} << kFirstBits;
+  std::vector<Table> tables_ = std::vector<Table>(kTables);
 };
 
 }  // namespace skein::rdb

@@ -311,7 +311,8 @@ void FullSync::sync_name() {
 // keyspace.
 void FullSync::replace_data() {
   parts_.node.before_new_data({.is_in_dump = dump_ != temporary_});
-  loader_.reset();
+  // The loader that checked the file holds a hash of every key.
+  parts_.jobs.submit([checker = std::shared_ptr(std::move(loader_))]() mutable { checker.reset(); });
   parts_.logger.notice("MASTER <-> REPLICA sync: Flushing old data");
   auto old = empty_keyspace();
   if (parts_.config->replica_lazy_flush || old.empty() || is_small()) {
