@@ -23,8 +23,14 @@ std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
   };
   switch (loss) {
     case HostLoss::kUnknown:
-      return "If its copies and votes are spread over three or more hosts, this " +
-             survives(node.is_synchronous);
+      return fmt::format(
+          "If its copies and votes are spread over three or more hosts{}{}, this {}",
+          node.needed_replicas > 0
+              ? fmt::format(", and each primary has more than the {} replica(s) that its writes need",
+                            node.needed_replicas)
+              : "",
+          node.is_never_promoted ? ", and other replicas may be promoted (this file forbids it)" : "",
+          survives(node.is_synchronous));
     case HostLoss::kSurvived:
     case HostLoss::kLosesWrites: return "This " + survives(loss == HostLoss::kSurvived);
     case HostLoss::kTooFewReplicas:
@@ -36,7 +42,8 @@ std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
               ? "too few votes would remain (add a node with cluster-witness yes on another host)"
               : "too few votes would remain (spread the primaries over three hosts, or use cluster-quorum nodes)");
     case HostLoss::kNoCopy:
-      return stops("a primary has no replica on another host that could take over (add one there)");
+      return stops(
+          "a primary has no replica on another host that could take over (add one there, or check replica-priority and cluster-replica-no-failover)");
     case HostLoss::kOneHost:
       return stops("all its running nodes are on that host (spread them over three hosts)");
     case HostLoss::kNotServing: break;

@@ -1,5 +1,6 @@
 #include <skein/tools/tasks.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 
@@ -52,6 +53,21 @@ Result<TakeoverReport> ask_server(const CommandLine& command_line, const Setting
                         !command_line.config_file.empty());
 }
 
+std::string describe_configured_survival(const Settings& settings) {
+  Safeguards safeguards = safeguards_of(settings, settings.has_group_name());
+  safeguards.needed_replicas =
+      std::max(safeguards.is_synchronous ? settings.min_sync_replicas : 0,
+               settings.min_replicas_max_lag.count() > 0 ? settings.min_replicas_to_write : 0);
+  safeguards.is_never_promoted =
+      settings.cluster_replica_no_failover || (settings.has_group_name() && settings.replica_priority == 0);
+  // Only a cluster that forms from seeds has its number of replicas in the file.
+  if (!settings.cluster_enabled || settings.cluster_seeds.empty() ||
+      settings.cluster_replicas > safeguards.needed_replicas)
+    return describe_survival(safeguards, HostLoss::kUnknown);
+  return describe_survival(safeguards,
+                           settings.cluster_replicas == 0 ? HostLoss::kNoCopy : HostLoss::kTooFewReplicas);
+}
+
 }  // namespace
 
 int run_config_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
@@ -61,10 +77,7 @@ int run_config_check(const CommandLine& command_line, const std::optional<std::s
   if (!checked.faults.empty()) return 1;
   if (command_line.sentinel) return 0;
   const Settings& settings = checked.loaded->config.settings();
-  const bool lacks_replicas =
-      settings.cluster_enabled && !settings.cluster_seeds.empty() && settings.cluster_replicas == 0;
-  fmt::print("{}\n", describe_survival(safeguards_of(settings, settings.has_group_name()),
-                                       lacks_replicas ? HostLoss::kNoCopy : HostLoss::kUnknown));
+  fmt::print("{}\n", describe_configured_survival(settings));
   return 0;
 }
 

@@ -51,6 +51,13 @@ def publish(columns: dict[str, Column]) -> None:
     page.write_text(re.sub(r"(?s)(?<=stalls.py -->\n).*?(?=<!-- End)", f"\n{format_table(saved)}\n", page.read_text()))
 
 
+def avoidable_ms(title: str, result: Result) -> float:
+    """Returns the longest stall that is neither a fork nor a visit of each element. In a full sync, only the primary forks."""
+    if title.startswith("Full sync"):
+        return float(result["ms"][1])
+    return 0 if result["is_linear"] else float(max(result["ms"]))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help=", ".join(SCENARIOS))
@@ -78,7 +85,7 @@ def main() -> None:
                 publish(columns)
     sizes = list(columns.values())
     if growing := [title for title, result in sizes[-1].items()
-                   if not result["is_linear"] and max(result["ms"]) > max(LIMIT_MS, 2 * max(sizes[0][title]["ms"]))]:
+                   if avoidable_ms(title, result) > max(LIMIT_MS, 2 * avoidable_ms(title, sizes[0][title]))]:
         sys.exit("These stalls grow with the size: " + "; ".join(growing))
 
 

@@ -65,6 +65,8 @@ class Survival(unittest.TestCase):
             "": "only if Sentinel.*since the last snapshot",
             "--cluster-enabled yes --appendonly yes --appendfsync no": "^If .*sync-replication yes.*30 seconds",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 0": "no replica",
+            "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 1 --min-replicas-to-write 1": "too few replicas",
+            "--group-name g --min-sync-replicas 2 --replica-priority 0": "more than the 2 replica.*this file forbids",
             "--group-name g --appendonly yes --appendfsync always": "this group .* every acknowledged write. A power loss on all hosts keeps",
         }.items():
             self.assertRegex(run(server_binary(), "--check-config", *options.split(), cwd=folder), pattern)
