@@ -362,6 +362,7 @@ class Process(ProcessTest):
 
     def test_a_busy_port(self):
         with socket.socket() as holder:
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # An earlier user may have left it in TIME_WAIT.
             holder.bind(("127.0.0.1", self.port))
             holder.listen()
             process = self.spawn(self.conf())

@@ -184,6 +184,8 @@ class Durability(MigrationTest):
 
     def test_keys_that_a_claim_takes_wait_in_memory_until_their_copy_is_written(self):
         self.lose_keys_without_a_copy()
+        # If a shutdown kills a save just after its rename, that dump is kept too, which fails first with this name.
+        wait_reply(self.source, "SAVE", b"+OK")
         # The final save replaces the only file that has the keys.
         self.assertIn(b"kept copy of discarded keys", request(self.source, "SHUTDOWN", "NOW"))
         self.assertEqual(b"OK", self.source.ask("SET", tag_of_slot(6), 1))
