@@ -23,14 +23,8 @@ std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
   };
   switch (loss) {
     case HostLoss::kUnknown:
-      return fmt::format(
-          "If its copies and votes are spread over three or more hosts{}{}, this {}",
-          node.needed_replicas > 0
-              ? fmt::format(", and each primary has more than the {} replica(s) that its writes need",
-                            node.needed_replicas)
-              : "",
-          node.is_never_promoted ? ", and other replicas may be promoted (this file forbids it)" : "",
-          survives(node.is_synchronous));
+      return "If its copies and votes are spread over three or more hosts, this " +
+             survives(node.is_synchronous);
     case HostLoss::kSurvived:
     case HostLoss::kLosesWrites: return "This " + survives(loss == HostLoss::kSurvived);
     case HostLoss::kTooFewReplicas:

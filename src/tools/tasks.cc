@@ -54,18 +54,21 @@ Result<TakeoverReport> ask_server(const CommandLine& command_line, const Setting
 }
 
 std::string describe_configured_survival(const Settings& settings) {
-  Safeguards safeguards = safeguards_of(settings, settings.has_group_name());
-  safeguards.needed_replicas =
-      std::max(safeguards.is_synchronous ? settings.min_sync_replicas : 0,
-               settings.min_replicas_max_lag.count() > 0 ? settings.min_replicas_to_write : 0);
-  safeguards.is_never_promoted =
-      settings.cluster_replica_no_failover || (settings.has_group_name() && settings.replica_priority == 0);
+  const Safeguards safeguards = safeguards_of(settings, settings.has_group_name());
+  const int needed = std::max(safeguards.is_synchronous ? settings.min_sync_replicas : 0,
+                              settings.min_replicas_max_lag.count() > 0 ? settings.min_replicas_to_write : 0);
   // Only a cluster that forms from seeds has its number of replicas in the file.
-  if (!settings.cluster_enabled || settings.cluster_seeds.empty() ||
-      settings.cluster_replicas > safeguards.needed_replicas)
-    return describe_survival(safeguards, HostLoss::kUnknown);
-  return describe_survival(safeguards,
-                           settings.cluster_replicas == 0 ? HostLoss::kNoCopy : HostLoss::kTooFewReplicas);
+  if (settings.cluster_enabled && !settings.cluster_seeds.empty() && settings.cluster_replicas <= needed)
+    return describe_survival(safeguards,
+                             settings.cluster_replicas == 0 ? HostLoss::kNoCopy : HostLoss::kTooFewReplicas);
+  std::string text = describe_survival(safeguards, HostLoss::kUnknown);
+  if (needed > 0)
+    text += fmt::format(
+        " To survive the loss of a host, each primary must have more than the {} replica(s) that its writes need.",
+        needed);
+  if (settings.cluster_replica_no_failover || (!settings.cluster_enabled && settings.replica_priority == 0))
+    text += " A failover needs another node, because this file forbids the promotion of this one.";
+  return text;
 }
 
 }  // namespace

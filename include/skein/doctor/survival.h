@@ -23,9 +23,6 @@ struct Safeguards {
   bool is_synchronous = false;
   bool replicas_vote = false;
   bool is_cache = false;  // cluster-replace-by-hostname
-  // These two qualify the promise for HostLoss::kUnknown.
-  int needed_replicas = 0;
-  bool is_never_promoted = false;
 };
 
 // The worst result of losing one host of a cluster or group. Later values are worse.
