@@ -205,7 +205,9 @@ inline constexpr std::array kClusterRows{
     boolean<&S::cluster_replica_exchange>("cluster-replica-exchange", "no"),
     /// For a cache whose nodes lose their files: a new node replaces the absent one that had its
     /// `cluster-announce-hostname` and port, and writes that no surviving node has are lost. Skein only.
-    boolean<&S::cluster_replace_by_hostname>("cluster-replace-by-hostname", "no").at_start(),
+    boolean<&S::cluster_replace_by_hostname>("cluster-replace-by-hostname", "no")
+        .at_start()
+        .trait(kAcceptsCurrentValue),
     /// Delivers keyspace notifications to subscribers on every node of the cluster. Skein only.
     boolean<&S::notify_cluster_wide>("notify-cluster-wide", "no"),
     /// The shared secret that authenticates cluster bus packets; if two are given, the first signs and both
