@@ -117,6 +117,9 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   insync::RecordId series_end = own->id;
   series_end.number = UINT64_MAX;
   if (!std::prev(records_.upper_bound(series_end))->second.is_on) return;
+  // The stage would excuse this write only when the reply arrives. It still checks those that a current pod
+  // has.
+  if (replaced_.contains(&host) && !outcome(value).is_protected) on_copies_replaced(value);
   if (!outcome(value).is_protected) protected_[{write.slot, write.key}].emplace_back(now, value);
   // A value depends on all earlier writes to its key.
   for (KeyValue at = value; at != 0 && !outcome(at).is_protected; at = ledger_.at(at).previous) {
