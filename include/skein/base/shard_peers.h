@@ -1,4 +1,4 @@
-// What replication and the AOF need to know about the other data nodes of this node's shard.
+// Describes the other data nodes of this node's shard, for replication and for AOF rewrites.
 #pragma once
 
 #include <cstddef>

@@ -6,7 +6,7 @@
 
 namespace skein {
 
-// What one node's configuration shows.
+// Holds the settings of one node that decide which failures it survives.
 struct Safeguards {
   enum class Kind : std::uint8_t { kStandalone, kCluster, kGroup };
   enum class Storage : std::uint8_t {
