@@ -6,7 +6,7 @@
 # docs/internals/tests.md describes the parts. Those that run servers mostly wait, so the parts that only compute run
 # beside them at low priority. Each part writes its log to build/deep/.
 #
-# SKEIN_FUZZ_SECONDS (60) is the time for each fuzz target, and SKEIN_DEEP_SEEDS (1000) the number of simulator seeds.
+# SKEIN_FUZZ_SECONDS (60) is the time for each fuzz target, and SKEIN_DEEP_SEEDS (50000) the number of simulator seeds.
 set -euo pipefail
 export SKEIN_SLOWNESS=${SKEIN_SLOWNESS:-4}  # Two parts share the machine.
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -92,33 +92,10 @@ deep_fuzz() {
     exit $status'
 }
 
-# It has one thread: each core takes its part of the seeds.
+# Each run continues the count in build/deep/seeds.json. Delete that file to start a new count.
 deep_sim() {
-  local share first core status=0
-  local -a runs=()
   build sim sim_tests sentinel_sim_tests sim_rewrite
-  share=$(((${SKEIN_DEEP_SEEDS:-1000} + cores - 1) / cores))
-  # Seeds that have failed are run until they pass: others would hide what they found.
-  [ -s build/deep/sim.first ] || echo $((RANDOM * 1000)) >build/deep/sim.first
-  first=$(cat build/deep/sim.first)
-  for ((core = 0; core < cores; ++core)); do
-    # shellcheck disable=SC2016  # expanded by the inner shell
-    SKEIN_SIM_SEEDS=$share SKEIN_SIM_FIRST_SEED=$((first + core * share)) bash -c '
-      status=0
-      build/sim/bin/sim_tests || status=1
-      SKEIN_SIM_SEEDS=$((10 * SKEIN_SIM_SEEDS)) SKEIN_SIM_FIRST_SEED=$1 build/sim/bin/sentinel_sim_tests || status=1
-      build/sim/bin/sim_rewrite || status=1
-      exit $status' bash $((first + 10 * core * share)) \
-      >"build/sim/sim-$core.log" 2>&1 &
-    runs+=($!)
-  done
-  for ((core = 0; core < cores; ++core)); do
-    wait "${runs[$core]}" || status=1
-    echo "== seeds from $((first + core * share))"
-    tail -n 40 "build/sim/sim-$core.log"
-  done
-  [ "$status" != 0 ] || rm build/deep/sim.first
-  return $status
+  scripts/run-seeds.py --seeds "${SKEIN_DEEP_SEEDS:-50000}"
 }
 
 # The settings record under concurrent changes, crashes, partitions and replaced nodes.
