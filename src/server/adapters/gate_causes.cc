@@ -17,9 +17,10 @@ void Components::refresh_gates() {
   if (role.is_replica()) migrations.end_all();
   // Keys must not expire while writes are paused. They must not expire during loading either, because the
   // commands being replayed ran while the keys were still alive. A restarted cluster primary expires nothing
-  // until its recovery ends.
+  // until its recovery ends. Neither does a stopping primary that has handed over, because its replication
+  // stream would then diverge from the new primary's.
   keyspace.context().rules.delete_expired = !role.is_replica() && replication.may_expire_keys() &&
-                                            !gates.holds(GateCause::kLoading) &&
+                                            !stopping.handed_over && !gates.holds(GateCause::kLoading) &&
                                             !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
   expiry.on_replica().set_role(role.is_replica(), !config->replica_read_only);
   log.set_role(role.letter());

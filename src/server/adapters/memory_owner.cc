@@ -7,11 +7,12 @@ namespace {
 
 class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
  public:
-  // Forbids eviction during loading, while writes are blocked, and on a replica with
-  // replica-ignore-maxmemory. While eviction is forbidden, commands are not refused with OOM either.
+  // Forbids eviction during loading, while writes are blocked, after a shutdown handover, and on a replica
+  // with replica-ignore-maxmemory. While eviction is forbidden, commands are not refused with OOM either.
   [[nodiscard]] bool may_evict() const override {
     constexpr std::uint32_t kWritersWait = gate::kPauseAll | gate::kPauseWrite | gate::kLease | gate::kBusy;
-    if (node_->loading.is_loading() || node_->gates.shuts(kWritersWait)) return false;
+    if (node_->loading.is_loading() || node_->gates.shuts(kWritersWait) || node_->stopping.handed_over)
+      return false;
     return !node_->role.is_replica() || !node_->config->replica_ignore_maxmemory;
   }
 

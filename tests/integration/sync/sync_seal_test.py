@@ -178,6 +178,32 @@ class Handovers(SyncTest):
         busy.replica.kill()
         wait_reply(busy.primary, f"SET {shards[0].tag} 1", OK)
 
+    def test_a_former_primary_neither_expires_nor_evicts_keys_while_it_waits(self):
+        """Such a deletion is not in the new primary's stream. It would cause a full sync, and a warning about lost writes."""
+        self.create_three_shards(shutdown_timeout=600, appendonly="yes", enable_debug_command="yes", maxmemory_policy="allkeys-random")
+        shards = find_shards(self.servers)
+        busy, leaving = (healthy_roles(shard.servers, True) for shard in shards[:2])
+        former = leaving.primary
+        for server in leaving:
+            server.wait_rewritten()
+        former.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+        former.ask("SET", f"{shards[1].tag}expiring", 1, "PX", 1)
+        former.ask("SET", f"{shards[1].tag}lasting", 1)
+        pause(busy.primary)
+        former.process.terminate()
+        wait_finding(former, "kSyncStillAcceptor")
+        former.ask("DEBUG", "SET-ACTIVE-EXPIRE", 1)
+        uptime = int(former.info()["uptime_in_seconds"])
+        wait_until(lambda: int(former.info()["uptime_in_seconds"]) > uptime + 1, what="several expiry cycles")
+        former.ask("CONFIG", "SET", "maxmemory", 1)
+        self.assertEqual(["0", "0"], [former.info()[field] for field in ("expired_keys", "evicted_keys")])
+        resume(busy.primary)
+        self.assertEqual(0, former.wait(30))
+        former.start()
+        self.wait_all_in_sync()
+        self.assertEqual("0", leaving.replica.info()["sync_full"])
+        self.assertNotIn("kNewerDataDiscarded", findings(former))
+
     def test_a_replica_that_died_before_activation_does_not_block_a_handover(self):
         self.launch([None] * 2, sync_replication="no", shutdown_timeout=600)
         self.form()
