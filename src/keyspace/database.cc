@@ -160,12 +160,16 @@ void Database::remove(const KeyRef& key, Entry* entry) {
   Entry::destroy(entry);
 }
 
-void Database::discard_object(std::unique_ptr<ValueObject> object) {
-  // So many are freed in some microseconds.
+bool Database::frees_in_background(std::size_t allocations, std::size_t bytes) const {
+  // Freeing this many takes only microseconds.
   constexpr std::size_t kFreedAtOnce = 64;
-  if (!context_.owed.collects_discarded || object == nullptr) return;
+  return context_.owed.collects_discarded && (allocations > kFreedAtOnce || bytes >= Entry::kHugeValue);
+}
+
+void Database::discard_object(std::unique_ptr<ValueObject> object) {
+  if (object == nullptr) return;
   const std::size_t bytes = object->memory();
-  if (object->allocations() <= kFreedAtOnce && bytes < Entry::kHugeValue) return;
+  if (!frees_in_background(object->allocations(), bytes)) return;
   context_.owed.discarded_bytes += bytes;
   context_.owed.discarded.push_back(std::move(object));
 }
@@ -407,8 +411,28 @@ std::vector<const Entry*> Database::entries_in_slot(Slot slot, std::size_t limit
 
 std::size_t Database::erase_slot(Slot slot) {
   context_.flying.before_losing(slot);
-  std::uint64_t cursor = 0;
-  return erase_some_in_slot(slot, cursor, SIZE_MAX).size();
+  const std::size_t count = count_in_slot(slot);
+  if (count == 0) return 0;
+  auto entries = std::make_shared<std::vector<OwnedEntry>>();
+  entries->reserve(count);
+  std::size_t allocations = count;
+  std::size_t bytes = 0;
+  walk_slot(slot, [&](Entry& entry) {
+    const std::string_view key = entry.key();
+    // The key was not deleted by a client: it is on another node.
+    touched({key, hash_key(key, context_.rules.hash_seed), slot}, KeyEvent::kRecounted);
+    unlist(entry);
+    if (const ValueObject* object = entry.object()) allocations += object->allocations();
+    bytes += entry.memory();
+    entries->emplace_back(&entry);
+  });
+  counts_.add(slot, -static_cast<int>(count), -static_cast<int>(tables_[slot.value].marked()));
+  tables_.clear(slot.value);
+  if (frees_in_background(allocations, bytes)) {
+    context_.owed.discarded_bytes += bytes;
+    context_.owed.discarded.push_back(std::move(entries));
+  }
+  return count;
 }
 
 std::vector<std::string> Database::erase_some_in_slot(Slot slot, std::uint64_t& cursor, std::size_t count) {

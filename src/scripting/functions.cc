@@ -167,11 +167,11 @@ bool Functions::remove(std::string_view name) {
   return true;
 }
 
-void Functions::flush() {
-  set_ = {};
-  engine_.close();
+std::shared_ptr<void> Functions::flush() {
+  std::pair old{std::exchange(set_, {}), engine_.close()};
   codes_.clear();
   count_change();
+  return std::make_shared<decltype(old)>(std::move(old));
 }
 
 std::size_t Functions::table_memory() const {

@@ -69,8 +69,8 @@ struct DeferredWork {
   // Deletions to propagate to replicas and the AOF.
   std::vector<PendingRemoval> removals;
   bool collects_removals = false;
-  // Large deleted values, to be freed on a background thread.
-  std::vector<std::unique_ptr<ValueObject>> discarded;
+  // Large deleted values and the keys of erased slots, to be freed on a background thread.
+  std::vector<std::shared_ptr<void>> discarded;
   std::size_t discarded_bytes = 0;
   bool collects_discarded = false;
 };

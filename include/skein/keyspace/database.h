@@ -335,6 +335,7 @@ class Database {
       discard_object(entry.take_object());
   }
   void discard_object(std::unique_ptr<ValueObject> object);
+  [[nodiscard]] bool frees_in_background(std::size_t allocations, std::size_t bytes) const;
   void remove_expired(const KeyRef& key, Entry* entry);
   template <typename Change>
   Entry* change_at(const KeyRef& key, Table::Place at, Entry* before, KeyEvent event, Change&& change) {

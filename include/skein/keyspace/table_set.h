@@ -64,6 +64,8 @@ class TableSet {
       own_[table].erase(hash, entry, ShelvedArrays{*this, table});
     }
   }
+  // Empties one of several tables, without freeing its entries.
+  void clear(std::size_t table) { own_[table].clear(ShelvedArrays{*this, table}); }
   void replace(std::size_t table, std::uint64_t hash, Table::Place place, Entry* entry) {
     own_[table].replace(place, entry, entry->has_expiry());
     if (entry->has_expiry() && is_single()) hints_.add(hash, own_[0].bucket_count());

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -75,7 +76,8 @@ class Functions {
   [[nodiscard]] Result<std::string> load(std::string code, bool replaces, ScriptHost& host);
   [[nodiscard]] Result<void> restore(std::vector<std::string> codes, Policy policy, ScriptHost& host);
   [[nodiscard]] bool remove(std::string_view name);
-  void flush();
+  // Removes all libraries. Destroying the result frees them, and any thread may do that.
+  std::shared_ptr<void> flush();
 
   [[nodiscard]] ScriptEngine& engine() const { return engine_.engine(); }
   [[nodiscard]] std::size_t engine_memory() const { return engine_.memory(); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 
 #include <skein/command/table/grammar.h>
@@ -19,6 +20,9 @@ void kill_script(Call& call, bool of_function);
 [[nodiscard]] inline bool has_flush_mode(const Call& call) {
   return call.size() == 2 || (call.size() == 3 && (call.is_word(2, "sync") || call.is_word(2, "async")));
 }
+// Frees what SCRIPT FLUSH or FUNCTION FLUSH has removed: `count` scripts or libraries, whose Lua state has
+// `bytes`. If that takes long, another thread does it, and only the caller of a synchronous flush waits.
+void free_flushed_code(Call& call, std::shared_ptr<void> flushed, std::size_t count, std::size_t bytes);
 inline constexpr ArgSpec kFlushModes[] = {word_arg("async", "ASYNC"), word_arg("sync", "SYNC")};
 
 template <const std::string_view& kFirst>

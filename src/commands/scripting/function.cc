@@ -148,7 +148,10 @@ void function_flush(Call& call) {
   if (call.size() > 3) return refuse_subcommand(call);
   if (!has_flush_mode(call)) return call.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   if (!may_restore(call, {}, Functions::Policy::kFlush)) return;
-  functions_of(call).flush();
+  Functions& functions = functions_of(call);
+  const std::size_t count = call.keyspace.libraries().all().size();
+  const std::size_t bytes = functions.engine_memory();
+  free_flushed_code(call, functions.flush(), count, bytes);
   call.reply.ok();
 }
 

@@ -65,15 +65,10 @@ constexpr CommandSpec kScriptExists{
 
 void script_flush(Call& call) {
   if (!has_flush_mode(call)) return call.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
-  constexpr std::size_t kFewScripts = 2000;
-  Services& services = services_of(call);
-  const std::size_t count = services.scripts.cache.size();
-  auto flushed = services.scripts.cache.flush();
-  if (count > kFewScripts) {
-    const bool is_async =
-        call.size() == 3 ? call.is_word(2, "async") : services.settings.lazyfree_lazy_user_flush;
-    services.process.free_later(std::move(flushed), count, is_async ? nullptr : &call.session);
-  }
+  ScriptCache& cache = services_of(call).scripts.cache;
+  const std::size_t count = cache.size();
+  const std::size_t bytes = cache.engine_memory();
+  free_flushed_code(call, cache.flush(), count, bytes);
   call.reply.ok();
 }
 
@@ -174,6 +169,15 @@ constexpr CommandSpec kScriptCommand{
 };
 
 }  // namespace
+
+void free_flushed_code(Call& call, std::shared_ptr<void> flushed, std::size_t count, std::size_t bytes) {
+  constexpr std::size_t kQuickToFree = 512UL * 1024;
+  Services& services = services_of(call);
+  if (bytes <= kQuickToFree || services.is_copy) return;
+  const bool is_async =
+      call.size() == 3 ? call.is_word(2, "async") : services.settings.lazyfree_lazy_user_flush;
+  services.process.free_later(std::move(flushed), count, is_async ? nullptr : &call.session);
+}
 
 void kill_script(Call& call, bool of_function) {
   LongCalls* const long_calls = services_of(call).long_calls;

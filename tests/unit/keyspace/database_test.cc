@@ -461,5 +461,29 @@ TEST(ClusterDatabase, CountsListsAndErasesASlot) {
   EXPECT_EQ(db.size(), 1U);
 }
 
+TEST(ClusterDatabase, LeavesTheKeysOfALargeErasedSlotToTheBackgroundThread) {
+  Keyspace keyspace{1, true, 1};
+  DeferredWork& deferred = keyspace.context().owed;
+  deferred.collects_discarded = true;
+  auto& db = keyspace.db(0);
+  // The first two tables share a shelf, and the third has its own segments.
+  const std::pair<std::string, std::size_t> slots[] = {{"{foo}", 100}, {"{bar}", 100}, {"{baz}", 5000}};
+  for (const auto& [tag, count] : slots) {
+    for (std::size_t i = 0; i < count; ++i) set_string(db, db.ref(tag + std::to_string(i)), "v");
+    ASSERT_TRUE(db.set_expiry(db.ref(tag + "0"), UnixMillis{INT64_MAX / 2}));
+  }
+  EXPECT_EQ(db.erase_slot(db.ref("foo").slot), 100U);
+  EXPECT_EQ(db.erase_slot(db.ref("baz").slot), 5000U);
+  EXPECT_EQ(deferred.discarded.size(), 2U);
+  EXPECT_GT(deferred.discarded_bytes, 5100U * 16);
+  EXPECT_EQ(db.size(), 100U);
+  EXPECT_EQ(db.expiring(), 1U);
+  EXPECT_EQ(db.peek(db.ref("{foo}1")), nullptr);
+  for (int i = 0; i < 100; ++i) EXPECT_NE(db.peek(db.ref("{bar}" + std::to_string(i))), nullptr);
+  set_string(db, db.ref("{foo}1"), "v");
+  EXPECT_EQ(db.erase_slot(db.ref("foo").slot), 1U);
+  EXPECT_EQ(deferred.discarded.size(), 2U);
+}
+
 }  // namespace
 }  // namespace skein

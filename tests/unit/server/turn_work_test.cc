@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/resp/request_text.h>
+
 #include "peers/wired_fixture.h"
 
 namespace skein {
@@ -156,6 +158,24 @@ TEST_F(FreeingElsewhere, HugeStringsEmptiedSortedSetsAndManyScriptsAreFreedThere
   for (int i = 0; i < 2100; ++i) run(fmt::format("SCRIPT LOAD return({})", i));
   EXPECT_EQ(run("SCRIPT FLUSH ASYNC; EVAL return(7) 0"), "+OK; :7");
   EXPECT_EQ(node_->lazy_free.pending(), 2102U);
+}
+
+TEST_F(FreeingElsewhere, OnlyTheCallerOfALargeFunctionFlushWaits) {
+  boot();
+  const std::string library =
+      "#!lua name=large\nlocal kept = {}\nfor i = 1, 20000 do kept[i] = {i} end\n"
+      "redis.register_function('count', function() return #kept end)";
+  Wire& loader = client();
+  std::string request;
+  request_text::append(request, {"FUNCTION", "LOAD", library});
+  loader.write(request);
+  ASSERT_EQ(loader.next(), "large");
+  BusyThread busy(node_->freeing);
+  Wire& flusher = waiting_client("FUNCTION FLUSH");
+  EXPECT_EQ(run("FCALL count 0"), "-ERR Function not found");
+  EXPECT_EQ(node_->lazy_free.pending(), 1U);
+  busy.release();
+  EXPECT_EQ(flusher.next(), "+OK");
 }
 
 // While tables are being freed maxmemory refuses nobody.
