@@ -15,6 +15,7 @@ RewriteMachine::Status RewriteMachine::status() const {
   return {.phase = phase(),
           .is_scheduled = is_scheduled_ || is_due() || awaits_idle,
           .awaits_idle = awaits_idle,
+          .awaits_peer = turns_.awaits_peer(),
           .is_changing_files = is_changing_files(),
           .is_being_replaced = lacks_base() && !has_failed,
           .failures = pace_.failures()};
@@ -163,7 +164,14 @@ RewritePlan RewriteMachine::advance(const CronPrepared& step, const Results&, co
     turns_.reset();
     return {};
   }
-  return turns_.may_start(facts.peers, facts.size, step.now) ? rewrite_grown(step.now, facts) : Plan{};
+  const bool was_waiting = turns_.awaits_peer();
+  if (turns_.may_start(facts.peers, facts.size, step.now)) return rewrite_grown(step.now, facts);
+  if (was_waiting || !turns_.awaits_peer()) return {};
+  std::string text = fmt::format(
+      "Delaying the automatic AOF rewrite for at most {} s, because another node of this shard is rewriting. "
+      "BGREWRITEAOF starts it at once",
+      RewriteTurns::kLongestWait.count());
+  return {.effects = {Say{Say::Level::kNotice, std::move(text)}}};
 }
 
 RewriteEffect RewriteMachine::begin_round(Work work) {

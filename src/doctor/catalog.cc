@@ -60,6 +60,7 @@ constexpr FindingKind kKinds[] = {
     {"kNotFormed", "The cluster or group is not formed yet", kAbsence, kOutage},
     {"kSlotsWithoutOwner", "Some keys have no primary", kAbsence, kOutage},
     {"kPrimaryLinkDown", "A replica is disconnected from its primary", kUnsynced, kUnsynced},
+    {"kStreamPaused", "A replica is waiting for its new primary", kUnsynced | kOutage, kUnsynced},
     {"kReplicasNotInSync", "Replicas are not in sync", kUnsynced, kNone, kShard},
     {"kSyncTooFewReplicas", "Too few replicas are in sync for writes", kUnsynced, kOutage, kShard},
     {"kTooFewReplicas", "Too few replicas are connected for writes", kUnsynced, kNone, kShard},

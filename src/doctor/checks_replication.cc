@@ -90,6 +90,17 @@ std::optional<Problem> writes_lacking(const NodeCondition& node) {
       "replica-ignore-maxmemory yes here and on upstream replicas"};
 }
 
+std::optional<Problem> stream_paused(const NodeCondition& node) {
+  if (!node.stream_paused_for) return std::nullopt;
+  return Problem{
+      fmt::format(
+          "this replica has applied no writes for {} s, because it is still connected to a primary that "
+          "has been replaced",
+          node.stream_paused_for->count()),
+      "check that this node can write its cluster-config-file, and run CLUSTER DOCTOR on the new primary. "
+      "Replication resumes by itself once that node serves"};
+}
+
 std::optional<Problem> replicas_not_in_sync(const NodeCondition& node) {
   if (node.in_cluster || node.is_replica || node.replicas_in_sync + node.replicas_syncing >= node.replicas)
     return std::nullopt;
@@ -128,6 +139,7 @@ constexpr Check kReplicationChecks[] = {
     {"kResigned", Severity::kWarning, resigned},
     {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
     {"kPrimaryLinkDown", Severity::kWarning, primary_lost},
+    {"kStreamPaused", Severity::kWarning, stream_paused},
     {"kWritesLacking", Severity::kWarning, writes_lacking},
     {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},
     {"kReplicaTooOld", Severity::kWarning, replica_too_old},

@@ -881,6 +881,9 @@ plant(cluster/node/failover/sync_source.cc
   [[.source) return true;]]
   [[.source) return !sim::has_sick_bug("apply_after_record");]])
 plant(cluster/node/failover/sync_source.cc
+  [[< kTicksToChoose;]]
+  [[< (sim::has_sick_bug("pause_without_limit") ? UINT64_MAX : kTicksToChoose);]])
+plant(cluster/node/failover/sync_source.cc
   [[return voted_at_ &&]]
   [[return !sim::has_sick_bug("apply_after_promise") && voted_at_ &&]])
 

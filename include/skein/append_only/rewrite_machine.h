@@ -51,6 +51,7 @@ class RewriteMachine {
     Phase phase = Phase::kOff;
     bool is_scheduled = false;
     bool awaits_idle = false;  // A scheduled rewrite is waiting only for a background write or fsync.
+    bool awaits_peer = false;  // An automatic rewrite is waiting for that of another node of the shard.
     // A background thread is changing the files, so the manifest on disk may be newer than manifest().
     bool is_changing_files = false;
     // An initial rewrite is running or pending, and no attempt has failed.

@@ -20,10 +20,15 @@ class RewriteTurns {
   // quarter.
   bool may_start(const ShardPeers& peers, std::uint64_t aof_size, MonoTime now) {
     if (!wait_) wait_ = Wait{now, now, aof_size + (aof_size / 4)};
-    if (peers.is_any_rewriting) wait_->idle_since = now;
+    if (peers.is_any_rewriting) {
+      wait_->idle_since = now;
+      wait_->has_seen_rewrite = true;
+    }
     if (now - wait_->since >= kLongestWait || aof_size > wait_->max_size) return true;
     return !peers.is_any_rewriting && now - wait_->idle_since >= kDelayPerRank * static_cast<int>(peers.rank);
   }
+  // Returns whether a due rewrite has had to wait for that of another node.
+  [[nodiscard]] bool awaits_peer() const { return wait_ && wait_->has_seen_rewrite; }
   // Call it while no rewrite is due.
   void reset() { wait_.reset(); }
 
@@ -32,6 +37,7 @@ class RewriteTurns {
     MonoTime since;
     MonoTime idle_since;
     std::uint64_t max_size = 0;
+    bool has_seen_rewrite = false;
   };
   std::optional<Wait> wait_;
 };

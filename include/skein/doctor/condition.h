@@ -150,6 +150,8 @@ struct NodeCondition {
   };
   std::optional<LostPrimary> lost_primary;
   std::uint64_t lacking_writes = 0;  // The number of replicated writes that failed on this replica.
+  // For how long a failover has kept this replica from applying the stream, if that is unusually long.
+  std::optional<seconds> stream_paused_for;
 
   // The validity period of a TLS certificate, relative to now.
   struct Certificate {

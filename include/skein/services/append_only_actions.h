@@ -13,6 +13,7 @@ namespace skein {
 struct AofStatus {
   bool on = false;
   bool rewrite_scheduled = false;
+  bool rewrite_awaits_peer = false;
   // True if a rewrite is in progress but has no child process: either the fork is waiting for an fsync, or
   // the child has finished and the manifest is not updated yet.
   bool is_rewriting_without_child = false;

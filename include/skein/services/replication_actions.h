@@ -57,6 +57,8 @@ struct ReplicationFacts {
     std::int64_t retry_seconds = -1;  // until the next attempt; -1: it is not being waited for
     // Of the primary's writes since the last full sync, those that have failed here.
     std::uint64_t lacking_writes = 0;
+    // For how long a failover has kept this replica from applying the stream, if that is unusually long.
+    std::optional<seconds> paused_for;
   };
   std::optional<Primary> primary;
 

@@ -55,6 +55,7 @@ void write_primary(const InfoSource& from, const Primary& primary, InfoText& to)
   }
   if (primary.lacking_writes > 0)
     to.field("master_writes_lacking", primary.lacking_writes, gauge("skein_writes_lacking"));
+  if (primary.paused_for) to.field("master_stream_paused_seconds", primary.paused_for->count());
   to.field("slave_priority", settings.replica_priority, gauge("redis_slave_priority"));
   to.field("slave_read_only", settings.replica_read_only);
   to.field("replica_announced", settings.replica_announced);

@@ -187,6 +187,7 @@ AofStatus AppendOnly::aof_status() {
   const AofWriter& stream = files.stream();
   return {.on = state_->is_on(),
           .rewrite_scheduled = status.is_scheduled,
+          .rewrite_awaits_peer = status.awaits_peer,
           .is_rewriting_without_child = status.awaits_idle || status.is_changing_files,
           .rewrites_failed_in_a_row = status.failures,
           .trouble = write_error(),

@@ -69,6 +69,7 @@ void DurabilityReport::fill_replication(NodeCondition& node) const {
     node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);
   if (!node.is_replica || !facts.primary) return;
   node.lacking_writes = facts.primary->lacking_writes;
+  node.stream_paused_for = facts.primary->paused_for;
   if (parts_.replication.is_link_up()) return;
   node.lost_primary = {.address = fmt::format("{}:{}", facts.primary->host, facts.primary->port),
                        .down_seconds = facts.primary->link_down_seconds,

@@ -8,7 +8,9 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.sync import pause  # noqa: E402
 
 MEGABYTE = 1 << 20
 
@@ -84,16 +86,39 @@ class Costs(unittest.TestCase):
         before = {server: server.info()["aof_rewrites"] for server in group.servers}
         for server in sorted(group.servers, key=lambda each: each.ask("CLUSTER", "MYID")):
             server.ask("CONFIG", "SET", "rdb-key-save-delay", 2_000_000, "auto-aof-rewrite-percentage", 100)
-        has_finished = {}
+        has_finished, waiting = {}, set()
 
         def have_all_started():
             for server in group.servers:
+                if "aof_rewrite_awaits_peer" in server.info():
+                    waiting.add(server)
                 if server not in has_finished and server.info()["aof_rewrites"] != before[server]:
                     has_finished[server] = all(earlier.info()["aof_rewrite_in_progress"] == "0" for earlier in has_finished)
             return len(has_finished) == 3
 
         wait_until(have_all_started, 30, "a rewrite on each node")
         self.assertTrue(all(has_finished.values()), "a rewrite began before the previous one had finished")
+        self.assertEqual(len(waiting), 2)
+        for server in waiting:
+            self.assertEqual(server.log().count("Delaying the automatic AOF rewrite"), 1)
+            self.assertNotIn("aof_rewrite_awaits_peer", server.info())
+
+    def test_a_replica_that_cannot_follow_its_new_primary_says_so_and_resumes(self):
+        group = self.start(data=5, cluster_node_timeout=2000)
+        old, (successor, stuck, *_) = group.primary, group.replicas
+        # The replica changes its link only when it has saved nodes.conf.
+        obstacle = stuck.folder / f"nodes.conf.tmp-{stuck.pid}"
+        obstacle.mkdir()
+        pause(old)
+        successor.ask("CLUSTER", "FAILOVER", "FORCE")
+        wait_until(lambda: "master_stream_paused_seconds" in stuck.info(), 20, "the report of the pause")
+        self.assertIn("kStreamPaused", findings(stuck))
+        self.assertIn("Not applying the writes of", stuck.log())
+        obstacle.rmdir()
+        group.wait_healthy(without=[old]).ask("SET", "key", "new")
+        self.assertEqual(stuck.ask("DEBUG", "DIGEST"), group.primary.ask("DEBUG", "DIGEST"))
+        self.assertNotIn("master_stream_paused_seconds", stuck.info())
+        old.kill()
 
 
 if __name__ == "__main__":

@@ -87,6 +87,7 @@ const std::vector<Sick>& all_that_is_known() {
       {"kResigned", [](NodeCondition& node) { node.resigned_for = milliseconds{5}; }},
       {"kPrimaryLinkDown",
        [](NodeCondition& node) { node.lost_primary.emplace(NodeCondition::LostPrimary{}); }},
+      {"kStreamPaused", [](NodeCondition& node) { node.stream_paused_for = 3s; }},
       {"kWritesLacking", [](NodeCondition& node) { node.lacking_writes = 1; }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
       {"kCertificateInvalid",

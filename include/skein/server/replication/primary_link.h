@@ -179,6 +179,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   // Whether the link has to be kept until the data set that replaces ours is here; from then on it is left.
   bool leave_later(Leaving how);
   [[nodiscard]] bool is_paused() const;
+  [[nodiscard]] bool awaits_failover() const;
+  void report_long_pause(MonoTime now);
   void go_on();
   void execute();
   void execute_later();
@@ -226,6 +228,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   MonoTime down_since_{};
   // When a command closed the link. The socket is closed later, possibly after a slow command.
   std::optional<MonoTime> killed_at_;
+  std::optional<MonoTime> awaits_failover_since_;
+  bool is_pause_long_ = false;
   MonoTime payload_complete_{};
   std::uint64_t bytes_in_ = 0;
 };

@@ -38,8 +38,7 @@ class SyncSource final : public Part {
   [[nodiscard]] bool is_demotion_pending() const { return server_is_primary_ && self().is_replica(); }
 
   // Returns whether this replica must leave the stream of the link with this token unapplied, because another
-  // node
-  // is replacing its source. A late write could put this node ahead of the successor, which costs a full
+  // node is replacing its source. A late write could put this node ahead of the successor, which costs a full
   // sync.
   [[nodiscard]] bool holds_stream(const SyncToken& token) const;
 

@@ -202,11 +202,25 @@ void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) {
 
 // CLIENT PAUSE and a synchronous failover keep the primary's writes waiting. The cron finds that the pause
 // has ended.
-bool PrimaryLink::is_paused() const {
-  return parts_.facts.pause_until != MonoTime{} || (!token().empty() && parts_.node.holds_stream(token()));
+bool PrimaryLink::is_paused() const { return parts_.facts.pause_until != MonoTime{} || awaits_failover(); }
+
+bool PrimaryLink::awaits_failover() const { return !token().empty() && parts_.node.holds_stream(token()); }
+
+void PrimaryLink::report_long_pause(MonoTime now) {
+  constexpr seconds kUsualPause{2};
+  const bool is_waiting = link_.is_streaming() && awaits_failover();
+  awaits_failover_since_ = is_waiting ? std::optional(awaits_failover_since_.value_or(now)) : std::nullopt;
+  const bool is_long = is_waiting && now - awaits_failover_since_.value_or(now) >= kUsualPause;
+  if (!std::exchange(is_pause_long_, is_long) && is_long) {
+    parts_.logger.warning(fmt::format(
+        "Not applying the writes of {}, because that primary has been replaced. This replica is not connected "
+        "to the new primary yet. Run CLUSTER DOCTOR for the cause",
+        name_of(host_, port_)));
+  }
 }
 
 void PrimaryLink::on_cron(Now now) {
+  report_long_pause(now.mono);
   if (was_writable_ && !token().empty() && link_.is_streaming() && !may_diverge(parts_.config.settings()) &&
       !parts_.turn.is_held()) {
     parts_.logger.notice(
@@ -548,6 +562,8 @@ void PrimaryLink::fill(ReplicationFacts::Primary& facts, Now now) const {
   }
   if (!is_up() && down_since_ != MonoTime{}) facts.link_down_seconds = seconds_since(down_since_);
   facts.lacking_writes = stream_.lacking_writes();
+  if (is_pause_long_ && awaits_failover_since_)
+    facts.paused_for = seconds{seconds_since(*awaits_failover_since_)};
   const SyncRetry& patience = link_.patience();
   if (patience.is_over(now.mono)) return;
   facts.sync_failures = patience.failures();

@@ -38,8 +38,7 @@ class SyncControl {
   // Returns whether a replica with this non-empty token may sync from this node now.
   [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
   // Returns whether this replica must stop applying the stream of the link with this non-empty token, because
-  // a
-  // failover is under way. Ask again at each tick.
+  // a failover is under way. Ask again at each tick.
   [[nodiscard]] bool holds_stream(const SyncToken& token) const;
   // Returns whether a running replica of this synchronous primary has no replication link.
   [[nodiscard]] bool awaits_replica() const;
