@@ -50,7 +50,10 @@ bool WaitingRoom::has(SuspendReason reason) const {
 }
 
 void WaitingRoom::give_up_overdue(MonoTime now, const TimeoutFilter& may_end) {
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+  // To avoid a stall, the rest is left for the next call. The caller finds that next_deadline() has passed.
+  constexpr int kMaxAtOnce = 1024;
+  for (int count = 0; count < kMaxAtOnce && !deadlines_.empty() && deadlines_.begin()->first <= now;
+       ++count) {
     SuspendedCall& wait = *deadlines_.begin()->second;
     deadlines_.erase(deadlines_.begin());
     if (!may_end || may_end(wait)) give_up(wait);

@@ -126,6 +126,9 @@ def other_data(run: Run) -> None:
     run.command("UNLINK string", "`UNLINK` of a 500 MB string")
     repeat(server, b"SCRIPT LOAD 'return %d'\r\n", run.scaled(200_000))
     run.command("SCRIPT FLUSH ASYNC", "`SCRIPT FLUSH ASYNC` of 200,000 scripts")
+    library = "#!lua name=library{0}\nredis.register_function('function{0}', function() return {0} end)"
+    send_all(server, (request_bytes("FUNCTION", "LOAD", library.format(i)) for i in range(run.scaled(50_000))))
+    run.command("FUNCTION FLUSH ASYNC", "`FUNCTION FLUSH ASYNC` of 50,000 libraries")
 
 
 def clients(run: Run) -> None:
@@ -146,17 +149,18 @@ def clients(run: Run) -> None:
         send("HELLO 3")
         read()
 
-    def wake(title: str, request: str, *command: object) -> None:
+    def wake(title: str, request: str, *command: object, is_linear: bool = True) -> None:
+        """A command must serve all clients that it unblocks before any other command runs."""
         send(request)
         wait_for(server, "blocked_clients", count)
-        with run.event(title, is_linear=True):
+        with run.event(title, is_linear):
             ask(server, *command)
             read()
 
     def push(title: str, request: str, *command: object) -> None:
         send(request)
         read()
-        with run.event(title, is_linear=True):
+        with run.event(title):
             ask(server, *command)
             read()
 
@@ -178,7 +182,7 @@ def clients(run: Run) -> None:
     wake("`XADD` wakes all clients", "XREAD BLOCK 0 STREAMS stream $", "XADD", "stream", "*", "field", "value")
     ask(server, "CLIENT", "PAUSE", 600_000, "WRITE")
     wake("`CLIENT UNPAUSE` wakes all clients", "SET key value", "CLIENT", "UNPAUSE")
-    wake("All blocked clients time out", "BLPOP list 3", "DEBUG", "SLEEP", 3)
+    wake("All blocked clients time out", "BLPOP list 3", "DEBUG", "SLEEP", 3, is_linear=False)
     push("Invalidation for all clients", "CLIENT TRACKING ON BCAST", "SET", "key", "new")
     push("`PUBLISH` of 10 kB to all clients", "SUBSCRIBE news", "PUBLISH", "news", "v" * 10_000)
     disconnect("`CLIENT KILL` of all clients", "CLIENT", "KILL", "TYPE", "pubsub")

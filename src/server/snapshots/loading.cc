@@ -31,6 +31,9 @@ constexpr std::chrono::milliseconds kSlice{2};
 constexpr std::chrono::seconds kTellEvery{5};
 // Between two looks at the clock; a millisecond or so, as much as the loader takes together.
 constexpr std::size_t kReadAtOnce = 256UL * 1024;
+// Each element of a large collection misses the CPU cache, so the same number of bytes takes ten times as
+// long.
+constexpr std::size_t kReadWithinValue = 32UL * 1024;
 
 // A file read from its beginning to its end, in pieces.
 class InputFile {
@@ -48,9 +51,9 @@ class InputFile {
   }
 
   // The next piece, good until the next call; empty at the end.
-  Result<std::string_view> next() {
+  Result<std::string_view> next(std::size_t size = kReadAtOnce) {
     for (;;) {
-      const ssize_t got = ::read(descriptor_.get(), buffer_->data(), buffer_->size());
+      const ssize_t got = ::read(descriptor_.get(), buffer_->data(), size);
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return system_error("read");
       return std::string_view(buffer_->data(), static_cast<std::size_t>(got));
@@ -75,6 +78,7 @@ struct Loading::Job {
   RdbLoader loader;
   Result<InputFile> file;
   Result<void> outcome;
+  bool is_within_value = false;  // No key has ended in the last piece.
 };
 
 Loading::Loading(asio::io_context& loop, const Settings& settings, Keyspace& keyspace, Log& log,
@@ -195,7 +199,7 @@ bool Loading::step() {
     job.outcome = job.file.error();
     return true;
   }
-  const auto piece = job.file->next();
+  const auto piece = job.file->next(job.is_within_value ? kReadWithinValue : kReadAtOnce);
   if (!piece) {
     job.outcome = piece.error();
   } else if (piece->empty()) {
@@ -204,7 +208,9 @@ bool Loading::step() {
   } else {
     // The keys that a load puts in are in the file already: they are no change to be saved.
     const auto uncounted = keyspace_.context().unsaved.uncounted();
+    const std::uint64_t keys = job.loader.loaded() + job.loader.expired();
     job.outcome = job.loader.feed(*piece);
+    job.is_within_value = job.loader.loaded() + job.loader.expired() == keys;
   }
   loaded_bytes_ = job.loader.offset();
   used_memory_ = job.loader.facts().used_memory;

@@ -1,6 +1,8 @@
 // The waiting room: who goes on in which order, and every way in which a wait ends.
 #include <skein/session/waiting_room.h>
 
+#include <deque>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -94,6 +96,17 @@ TEST_F(WaitingRoomTest, AnAnswerEndsTheWaitAndTheClientGoesOn) {
   EXPECT_EQ(one.output(), ":2\r\n");
   EXPECT_EQ(one.woken, 1);
   EXPECT_EQ(room.size(), 0u);
+}
+
+TEST_F(WaitingRoomTest, ManyTimeoutsAreSpreadOverSeveralCalls) {
+  std::deque<Waiter> crowd;
+  for (std::uint64_t id = 10; id < 1510; ++id)
+    room.limit(wait(crowd.emplace_back(id), SuspendReason::kReplicas), kStart, late(1));
+  room.give_up_overdue(kStart);
+  EXPECT_GT(room.size(), 0U);
+  EXPECT_EQ(room.next_deadline(), kStart);
+  room.give_up_overdue(kStart);
+  EXPECT_EQ(room.size(), 0U);
 }
 
 TEST_F(WaitingRoomTest, WhoseTimeIsOverGivesUp) {
