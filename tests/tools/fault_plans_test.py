@@ -22,8 +22,15 @@ class Schedules(unittest.TestCase):
         for plan in PLANS.values():
             schedules = list(draw_schedules(plan, 1))
             kinds = [kind for each in schedules for kind, _ in each.steps]
-            self.assertEqual((len(kinds), set(kinds)), (plan.steps, set(plan.kinds)))
+            self.assertEqual(set(kinds), {*plan.opening, *plan.kinds})
+            if not plan.minutes:
+                self.assertEqual(len(kinds), plan.steps)
             self.assertEqual([parse_schedule(str(each).split()) for each in schedules], schedules)
+
+    def test_a_soak_has_one_schedule_for_each_deployment_and_begins_with_the_upgrade(self):
+        plan = PLANS["soak"]
+        self.assertCountEqual([(each.deployment, each.steps[0][0]) for each in draw_schedules(plan, 1)],
+                              [(name, "upgrade-all") for name in plan.deployments])
 
     def test_the_comparison_has_every_failure_twice_with_every_persistence(self):
         plan = PLANS["availability"]

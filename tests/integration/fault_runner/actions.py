@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, CURRENT, FILES, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER
+from .requirements import AOF, BUS, CLUSTER, CURRENT, FILES, HAS_PREVIOUS, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER, UPGRADES
 from .steps import advice, membership, migrations, restarts, restores, settings
 from .trial import Step
 
@@ -12,6 +12,8 @@ ACTIONS = {
     "stop-and-start-all": Step(restarts.stop_and_start_all),
     "failover": Step(restarts.fail_over),
     "upgrade": Step(restarts.upgrade, [MIXED]),
+    "upgrade-all": Step(restarts.upgrade_all, [UPGRADES], verifies_bulk_data=True),
+    "downgrade-all": Step(restarts.downgrade_all, [HAS_PREVIOUS], verifies_bulk_data=True),
 
     "add-then-remove-node": Step(membership.add_then_remove, [ONE_KEYSPACE]),
     "add-used-node": Step(membership.add_used_node, [CLUSTER, SHARED_SETTINGS, CURRENT]),
@@ -23,7 +25,7 @@ ACTIONS = {
     "migrate": Step(migrations.migrate, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "reshard": Step(migrations.reshard, [CLUSTER], moves_slots=True, spreads_primaries=True),
 
-    "restore": Step(restores.back_up_and_restore, [ONE_KEYSPACE], spreads_primaries=True),
+    "restore": Step(restores.back_up_and_restore, [ONE_KEYSPACE], spreads_primaries=True, verifies_bulk_data=True),
     "restore-then-blackout": Step(partial(restores.back_up_and_restore, cuts_power=True), [ONE_KEYSPACE, FILES, SKEIN],
                                   cuts_power=True, spreads_primaries=True),
     "restore-dumps": Step(restores.restore_collected_dumps, [ONE_KEYSPACE, FILES, SKEIN], spreads_primaries=True),

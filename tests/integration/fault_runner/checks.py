@@ -5,6 +5,7 @@ Two checks are elsewhere: a step fails if the deployment does not recover, and r
 
 import collections
 import shutil
+import time
 from collections.abc import Callable, Iterator
 
 from testbed.migration import FINISHED, hidden_keys, jobs
@@ -25,9 +26,9 @@ def has_guarantee(trial: Trial, tag: str) -> bool:
 
 
 def check_losses(trial: Trial) -> Iterator[str]:
-    """No write is lost, and no deleted key returns, without a documented cause."""
+    """No write is lost, and no deleted key returns, without a documented cause. The steps of a soak give no such cause."""
     trial.counts["lost"] = len(trial.observer.losses)
-    unexplained = [(seen, loss) for seen, loss in trial.observer.losses if not explain_loss(seen, loss.write)]
+    unexplained = [(seen, loss) for seen, loss in trial.observer.losses if trial.soak or not explain_loss(seen, loss.write)]
     for is_deletion, text in (False, "acknowledged writes are lost"), (True, "deleted keys have returned"):
         if found := [(seen, loss) for seen, loss in unexplained if loss.write.is_deletion == is_deletion]:
             log(f"Unexplained: from {found[0][1]} to {found[-1][1]}, after {found[0][0].downtimes}")
@@ -85,6 +86,12 @@ def check_copies(trial: Trial) -> Iterator[str]:
                     yield f"{primary} has keys in slot {slot}, which it does not own"
 
 
+def check_bulk_data(trial: Trial) -> Iterator[str]:
+    """Every node of a soak has its shard's bulk data as it was written."""
+    if trial.soak and time.monotonic() >= trial.soak.verify_at:
+        yield from trial.soak.verify()
+
+
 def check_users(trial: Trial) -> Iterator[str]:
     """Every node has the shared users, and none has a deleted or foreign one."""
     def wrong_users(node: Node) -> list[str]:
@@ -121,8 +128,8 @@ def expects_copy(trial: Trial, node: Node, finding: Finding) -> bool:
         for seen in (seen for seen in observations if seen.has_restarted(node.number)):
             if trial.dataset.moving.current or seen.persistence is Persistence.CACHE and seen.primary == node.number:
                 return True
-    # A full sync from the previous release does not show where its data comes from.
-    return trial.has_placed_files or Program.PREVIOUS in trial.topology.deployment.programs or any(map(may_discard_data, observations))
+    # A full sync from the previous release does not show where its data comes from, and its primaries expire keys after a handover.
+    return trial.has_placed_files or trial.has_run_previous or any(map(may_discard_data, observations))
 
 
 def check_no_false_warnings(trial: Trial) -> Iterator[str]:
@@ -146,6 +153,8 @@ def check_no_false_warnings(trial: Trial) -> Iterator[str]:
             if finding.name in ("kNewerDataDiscarded", "kRestoreOverridden") and not expects_copy(trial, node, finding):
                 yield f"{node} warns although nothing was lost: {finding.text}"
         for path in node.kept_copies():  # As DOCTOR advises.
+            if trial.soak and "-tail" in path.name:
+                continue  # It causes no warning, so an operator may rely on the server to limit such copies.
             shutil.move(path, node.folder / path.name)
             node.disk.flush()
         topology.wait(lambda: is_quiet(node), f"DOCTOR on {node} to have no warning")
@@ -158,6 +167,7 @@ CHECKS: dict[str, Callable[[Trial], Iterator[str]]] = {
     "histories": check_histories,
     "serializability": check_order,
     "copies": check_copies,
+    "bulk data": check_bulk_data,
     "users": check_users,
     "outages reported": check_outages_reported,
     "sick host": check_sick_host,

@@ -63,6 +63,12 @@ class Dataset:
     def snapshot_time(self, dump: bytes) -> float:
         return max(appends.snapshot_time(dump) for appends in self.home)
 
+    def keys_of(self, shard: int) -> list[str]:
+        """Returns the shard's resting keys, deleted keys and clients' strings."""
+        return [key for tag, appends in self.by_tag.items() if self._topology.shard_of(tag) == shard
+                for key in (*(f"{tag}:{number + 1}" for number in range(RESTING_KEYS)), *self._deleted[tag],
+                            *(history.key for history in appends.histories[tag]))]
+
     def primary_of(self, tag: str) -> Node:
         return self._topology.primaries[self._topology.shard_of(tag)]
 

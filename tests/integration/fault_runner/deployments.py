@@ -41,6 +41,10 @@ class Deployment(NamedTuple):
     hosts: int = 3
     programs: tuple[Program, ...] = (Program.SKEIN,)  # The nodes take these in turn.
     uses_wait: bool = False  # A write counts as acknowledged only if WAIT 1 confirms it.
+    upgrades_from: Program | None = None  # All nodes run this program until the step upgrade-all.
+    # It is set up as in docs/guide/production.md, with this included file, seeds, passwords and only TLS ports.
+    production_file: str | None = None
+    keys_per_slot: int = 0  # The bulk data of a soak.
 
     @property
     def is_reference(self) -> bool:
@@ -59,6 +63,10 @@ SECRET = "0123456789abcdef" * 4
 SHARED: Options = {"cluster-settings": "yes", "cluster-secret": SECRET}
 MIXED = (Program.PREVIOUS, Program.SKEIN)
 REDIS = (Program.REDIS,)
+# What production adds to its file, the modules, and the default save points, which a persistence would otherwise remove.
+PASSWORD = "password-of-the-fault-runner"
+SOAK: Options = {"requirepass": PASSWORD, "masterauth": PASSWORD, "cluster-secret": SECRET, "maxmemory": "2gb",
+                 "builtin-modules": "json bloom", "save": "3600 1 300 100 60 10000"}
 
 DEPLOYMENTS = {
     "cluster": Deployment(Shape.CLUSTER),
@@ -78,6 +86,10 @@ DEPLOYMENTS = {
     "mixed-group": Deployment(Shape.GROUP, SHARED, shards=1, copies=3, programs=MIXED),
     "mixed-witness": Deployment(Shape.GROUP, SHARED, shards=1, witnesses=1, programs=MIXED),
     "mixed-sentinel": Deployment(Shape.SENTINEL, shards=1, copies=3, programs=MIXED),
+    "soak-cluster": Deployment(Shape.CLUSTER, {**production("cluster"), **SOAK}, upgrades_from=Program.PREVIOUS,
+                               production_file="production-cluster.conf", keys_per_slot=64),
+    "soak-group": Deployment(Shape.GROUP, {**production("group"), **SOAK}, shards=1, copies=3, upgrades_from=Program.PREVIOUS,
+                             production_file="production-group.conf", keys_per_slot=16),
     "redis": Deployment(Shape.CLUSTER, programs=REDIS),
     "redis-six-hosts": Deployment(Shape.CLUSTER, hosts=6, programs=REDIS),
     "redis-sentinel": Deployment(Shape.SENTINEL, {"min-replicas-to-write": 1, "min-replicas-max-lag": 2, "repl-diskless-sync-delay": 0},

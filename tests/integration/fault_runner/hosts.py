@@ -14,6 +14,7 @@ from testbed.namespaces import Namespaces
 from testbed.servers import REPOSITORY
 
 DISK_SIZE = "16M"
+LARGE_DISK_SIZE = "512M"
 RECORDER = os.path.abspath(os.environ.get("SKEIN_DISK_RECORDER") or REPOSITORY / "build/release/tests/integration/libdisk_recorder.so")
 # A command with this prefix cannot reach the machine's network, and leaves no process, mount or namespace behind.
 ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--kill-child", "--mount-proc"]
@@ -95,7 +96,7 @@ class Disk:
     Unlike power/disk_recorder.cc, this also works for Redis, which writes its snapshots through stdio.
     """
 
-    def __init__(self, path: pathlib.Path, can_lose_power: bool, can_fail: bool = False) -> None:
+    def __init__(self, path: pathlib.Path, can_lose_power: bool, can_fail: bool = False, size: str = DISK_SIZE) -> None:
         self.path = path
         self.filler = path / "filler"
         self.fault = path.with_suffix(".fault")  # This link affects only the commands that have the prefix.
@@ -103,10 +104,10 @@ class Disk:
         self._image = path.with_suffix(".image")
         path.mkdir()
         if can_lose_power:
-            execute("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", self._image, DISK_SIZE)
+            execute("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", self._image, size)
             self._mount()
         else:
-            mount_tmpfs(path, DISK_SIZE)
+            mount_tmpfs(path, size)
 
     def _mount(self) -> None:
         execute("mount", "-t", "ext4", "-o", "loop,noatime", self._image, self.path)

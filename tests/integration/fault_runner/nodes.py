@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from testbed import Connection, Server
+from testbed.servers import REPOSITORY
+from testbed.tls import usual
 
 from .hosts import Disk, Host
 
@@ -49,6 +51,7 @@ class Node(Server):
         self.database = 0
         self.shard: int | None = None  # A node without a shard gets no requests from clients.
         self.must_run = False
+        self.tool_arguments: list[pathlib.Path] = []  # What --backup and --restore need to connect.
         folder.mkdir()
         self.directory.mkdir()
         disk.flush()
@@ -76,6 +79,14 @@ class Node(Server):
         lines = [line for line in self._config.read_text().splitlines() if line.partition(" ")[0] not in options]
         lines += [name + " " + (str(value) or '""') for name, value in options.items()]
         self._config.write_text("\n".join(lines) + "\n")
+
+    def use_production_file(self, name: str, password: str) -> None:
+        """Includes a file of conf/, and replaces all ports by TLS ports. Call it before `configure`, whose directives must come later."""
+        self.tls, self.password = usual().context(), password
+        self.tool_arguments = [self._config]
+        self._config.write_text(self._config.read_text().replace("protected-mode no\n", ""))
+        self.configure({"include": f'"{REPOSITORY / "conf" / name}"', "port": 0, "tls-port": self.port, "tls-replication": "yes", "tls-cluster": "yes",
+                        **{directive: f'"{path}"' for directive, path in usual().directives.items()}})
 
     def is_primary(self) -> bool:
         return b"\r\nmaster\r\n" in self.request("ROLE")

@@ -1,12 +1,13 @@
 """Named selections from the tables, and the seeded schedules that they produce. Does no I/O."""
 
 import itertools
+import math
 import random
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from .actions import ACTIONS
-from .deployments import DEPLOYMENTS
+from .deployments import DEPLOYMENTS, Program
 from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, SICK_HOSTS, SURVIVABLE_FAULTS
 from .verdicts import NODE_TIMEOUT, Persistence
 
@@ -25,11 +26,24 @@ class Plan(NamedTuple):
     reference: str | None = None  # Every schedule runs on this deployment and on all others, and their downtime is compared.
     runs_job_queues: bool = False
     keep_going: bool = False
+    opening: Sequence[str] = ()  # Every schedule begins with these steps, which do not count for `steps` and `length`.
+    minutes: float = 0  # If set, each deployment runs one schedule for this long, and must use no more resources at its end.
 
 
 EVERYSEC = [Persistence.EVERYSEC]
+SOAKED = [name for name, each in DEPLOYMENTS.items() if each.keys_per_slot]
+MOST_STEPS_PER_MINUTE = 6
+# Each of these stops only its target or that node's host, so other processes grow old, and must lose nothing.
+SOAK_STEPS = ["kill", "kill-stale-data", "kill-no-data", "freeze", "freeze-until-replaced", "full-disk", "slow-command", "reboot",
+              "partition-two-way", "partition-inbound", "partition-outbound", "partition-in-shard", "partition-then-freeze", "partition-then-kill",
+              "partition-until-replaced", "reject-tcp-reset", "reject-icmp", "forced-failover", "sick-client-port", "sick-bus-port",
+              "restart", "failover", "replace-node", "add-then-remove-node", "migrate", "restore", "toggle-secret"]
 PLANS = {
-    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference], list(Persistence), list(STEPS), 1700, rate=3, jobs=6),
+    "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference and name not in SOAKED], list(Persistence),
+                   [kind for kind in STEPS if kind != "upgrade-all"], 1700, rate=3, jobs=6),
+    "soak": Plan(SOAKED, EVERYSEC, SOAK_STEPS, 1, node_timeout=NODE_TIMEOUT, rate=3, opening=["upgrade-all", "kill-all", "stop-and-start-all"], minutes=90),
+    "downgrade": Plan([name for name, each in DEPLOYMENTS.items() if Program.PREVIOUS in (each.upgrades_from, *each.programs)], EVERYSEC,
+                      ["downgrade-all"], 7, length=1, node_timeout=NODE_TIMEOUT, rate=5),
     "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
                       length=50, node_timeout=1.5, rate=30),
     "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
@@ -89,5 +103,8 @@ def draw_schedules(plan: Plan, seed: int) -> Iterator[Schedule]:
 
     pairs = list(itertools.product([plan.reference] if plan.reference else plan.deployments, plan.persistence))
     sources = [(pair, rounds(kinds)) for pair in rng.sample(pairs, len(pairs)) if (kinds := [each for each in plan.kinds if can_run(each, *pair)])]
-    for first, (pair, source) in zip(range(0, plan.steps, plan.length), itertools.cycle(sources)):
-        yield Schedule(*pair, list(itertools.islice(source, min(plan.length, plan.steps - first))))
+    length = math.ceil(plan.minutes * MOST_STEPS_PER_MINUTE) or plan.length
+    steps = length * len(sources) if plan.minutes else plan.steps
+    for first, (pair, source) in zip(range(0, steps, length), itertools.cycle(sources)):
+        opening = [(kind, rng.randrange(10_000)) for kind in plan.opening if can_run(kind, *pair)]
+        yield Schedule(*pair, [*opening, *itertools.islice(source, min(length, steps - first))])

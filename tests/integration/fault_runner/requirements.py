@@ -12,6 +12,8 @@ SHARED_SETTINGS: Requirement = lambda deployment, _: "cluster-settings" in deplo
 
 SKEIN: Requirement = lambda deployment, _: not deployment.is_reference
 MIXED: Requirement = lambda deployment, _: Program.PREVIOUS in deployment.programs
+UPGRADES: Requirement = lambda deployment, _: deployment.upgrades_from is not None
+HAS_PREVIOUS: Requirement = lambda deployment, files: MIXED(deployment, files) or UPGRADES(deployment, files)
 # The previous release is known to fail the step.
 CURRENT: Requirement = lambda deployment, _: deployment.programs == (Program.SKEIN,)
 # Only synchronous shards promise to serve despite a sick host. A reference is only measured.

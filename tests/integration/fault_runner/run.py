@@ -72,6 +72,7 @@ def main() -> int:
     parser.add_argument("--kinds", nargs="+", choices=STEPS, metavar="STEP", help=", ".join(STEPS))
     parser.add_argument("--steps", type=int, help="the number of steps in all schedules together")
     parser.add_argument("--length", type=int, help="the number of steps in each schedule")
+    parser.add_argument("--minutes", type=float, help="how long a soak runs, from the start of its first step")
     parser.add_argument("--jobs", type=int, help="how many deployments run at once")
     parser.add_argument("--rate", type=float, help="the requests per second of each client of the affected shard")
     parser.add_argument("--node-timeout", type=float, metavar="SECONDS")
@@ -81,6 +82,8 @@ def main() -> int:
     plan = PLANS[args.plan]._replace(**{name: value for name, value in vars(args).items() if name in Plan._fields and value is not None})
     if min(plan.steps, plan.length, plan.jobs, plan.node_timeout) < 1 or plan.rate < 3:
         parser.error("--steps, --length, --jobs and --node-timeout must be at least 1, and --rate at least 3")
+    if args.minutes is not None and not (args.minutes > 0 and PLANS[args.plan].minutes):
+        parser.error("--minutes must be positive, and needs the plan soak")
     if plan.reference and plan.node_timeout != PLANS[args.plan].node_timeout:
         parser.error("the limits of a comparison depend on the plan's node timeout")
     try:
@@ -90,9 +93,9 @@ def main() -> int:
     if not schedules:
         parser.error("none of these steps can run on these deployments")
     if args.replay:
-        plan = plan._replace(deployments=[schedules[0].deployment])
+        plan = plan._replace(deployments=[schedules[0].deployment], minutes=0)
     for name in {name for schedule in schedules for name in deployments_for(plan, schedule)}:
-        for program in DEPLOYMENTS[name].programs:
+        for program in filter(None, (DEPLOYMENTS[name].upgrades_from, *DEPLOYMENTS[name].programs)):
             if not shutil.which(program.path):
                 parser.error(f"cannot find a server for the deployment {name}: set {program.value}")
     if any(schedule.impairs_disks for schedule in schedules) and not os.path.exists(RECORDER):

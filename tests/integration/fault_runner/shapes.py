@@ -38,13 +38,21 @@ def discard_imports(node: Node) -> bool:
 class Cluster(Topology):
     def create(self) -> None:
         count = len(self.shards) * self.deployment.copies
-        self.launch([self.add_node(self.hosts[number % len(self.hosts)], None) for number in range(count)])
+        for number in range(count):
+            self.add_node(self.hosts[number % len(self.hosts)], None)
+        self._update_seeds()
+        self.launch(self.nodes)
+        if self.deployment.production_file:
+            return  # The nodes form the cluster from their seeds.
         for node in self.nodes:
             self.insist(node, "PING")
         redis_cli("--cluster", "create", *(node.address for node in self.nodes), "--cluster-replicas", self.deployment.copies - 1, "--cluster-yes")
 
     def _options_for(self, node: Node) -> Options:
-        return {"cluster-enabled": "yes", "cluster-node-timeout": round(self.timeout * 1000), "repl-diskless-sync-delay": 0}
+        return {"cluster-enabled": "yes", "cluster-node-timeout": round(self.timeout * 1000), "repl-diskless-sync-delay": 0, **self._seeds(node)}
+
+    def _seeds(self, node: Node) -> Options:
+        return {"cluster-seeds": " ".join(each.address for each in self.nodes)} if self.deployment.production_file else {}
 
     def join(self, node: Node, shard: int) -> None:
         primary = self.wait(lambda: next((each for each in self.members(shard) if each is not node and each.is_primary()), None), "a primary")
@@ -87,10 +95,6 @@ class Groups(Topology):
     def _seeds(self, node: Node) -> Options:
         return {"cluster-seeds": " ".join(each.address for each in self._group(node.shard))}
 
-    def _update_seeds(self) -> None:
-        for node in self.nodes:
-            node.configure(self._seeds(node))
-
     def _options_for(self, node: Node) -> Options:
         return {"group-name": f"{NAME}{node.shard or ''}", "group-discovery-port": DISCOVERY_PORT + node.number // len(self.hosts),
                 "cluster-witness": "yes" if node.kind is Kind.WITNESS else "no", "cluster-node-timeout": round(self.timeout * 1000),
@@ -103,11 +107,6 @@ class Groups(Topology):
     def move(self, node: Node, host: Host) -> None:
         super().move(node, host)
         node.configure({"group-discovery-port": DISCOVERY_PORT - 1 - node.number})  # The usual port may be taken there.
-        self._update_seeds()
-
-    def forget_former_nodes(self) -> None:
-        super().forget_former_nodes()
-        self._update_seeds()
 
     def _have_agreed(self) -> bool:
         return all(have_node_quorum(self._group(shard)) for shard in self.shards)

@@ -18,7 +18,7 @@ from testbed.slots import tag_of_slot
 from testbed.waiting import patience
 
 from .deployments import PERSISTENCE_OPTIONS, Deployment, Shape
-from .hosts import Disk, Host, create_hosts, mount_tmpfs
+from .hosts import DISK_SIZE, LARGE_DISK_SIZE, Disk, Host, create_hosts, mount_tmpfs
 from .nodes import Kind, Node, Options
 from .verdicts import Persistence
 
@@ -27,8 +27,9 @@ DISCOVERY_PORT = 26379
 STANDALONE_DATABASE = 3
 REPAIR_SECONDS = 60
 REQUEST_ERRORS = (OSError, Closed, AssertionError)
+DEBUG_OPTIONS: Options = {"enable-debug-command": "yes"}
 # The checks search RDB files for tokens, so the files are not compressed.
-TEST_OPTIONS: Options = {"enable-debug-command": "yes", "rdbcompression": "no", "loading-process-events-interval-bytes": 1024}
+TEST_OPTIONS: Options = {"rdbcompression": "no", "loading-process-events-interval-bytes": 1024}
 T = TypeVar("T")
 
 
@@ -53,7 +54,8 @@ class Topology(abc.ABC):
         self.timeout = timeout  # The node timeout, in seconds.
         self.folder = folder
         self.shards = range(deployment.shards)
-        self.options = {**TEST_OPTIONS, **PERSISTENCE_OPTIONS[persistence], **deployment.options}
+        self.programs = (deployment.upgrades_from,) if deployment.upgrades_from else deployment.programs  # For new nodes.
+        self.options = {**DEBUG_OPTIONS, **({} if deployment.production_file else TEST_OPTIONS), **PERSISTENCE_OPTIONS[persistence], **deployment.options}
         self.nodes: list[Node] = []
         self.primaries: list[Node] = []  # By shard, as of the last time that the deployment was healthy.
         self._numbers = itertools.count()
@@ -81,6 +83,14 @@ class Topology(abc.ABC):
     @abc.abstractmethod
     def _have_agreed(self) -> bool:
         """Returns whether all nodes have the same, complete view of the deployment."""
+
+    def _seeds(self, node: Node) -> Options:
+        return {}
+
+    def _update_seeds(self) -> None:
+        for node in self.nodes:
+            if seeds := self._seeds(node):
+                node.configure(seeds)
 
     def directs_clients_to(self, node: Node) -> bool:
         return True
@@ -121,13 +131,16 @@ class Topology(abc.ABC):
 
     def add_node(self, host: Host, shard: int | None, kind: Kind = Kind.DATA) -> Node:
         """Does not start the node."""
-        number, programs = next(self._numbers), self.deployment.programs
+        number, programs = next(self._numbers), self.programs
         port = DISCOVERY_PORT if kind is Kind.SENTINEL else FIRST_PORT + number
-        disk = Disk(self._disks / f"node{number}", self._can_lose_power, self._disks_can_fail)
+        disk = Disk(self._disks / f"node{number}", self._can_lose_power, self._disks_can_fail,
+                    LARGE_DISK_SIZE if self.deployment.keys_per_slot else DISK_SIZE)
         node = Node(programs[number % len(programs)].path, number, kind, host, port, disk, self.folder / f"node{number}")
         node.shard = shard
         node.database = STANDALONE_DATABASE if kind is Kind.DATA and not self.is_cluster else 0
         self.nodes.append(node)
+        if self.deployment.production_file:
+            node.use_production_file(self.deployment.production_file, str(self.options["requirepass"]))
         node.configure({**self._options_for(node), **({} if kind is Kind.SENTINEL else self.options)})
         return node
 
@@ -135,6 +148,7 @@ class Topology(abc.ABC):
         """Requires that the node is stopped."""
         node.machine, node.host, node.prefix = host, host.address, host.prefix + node.disk.prefix
         node.configure({"bind": node.host})
+        self._update_seeds()
 
     def launch(self, nodes: Sequence[Node]) -> None:
         """Returns when the nodes answer. They may still be loading."""
@@ -153,7 +167,7 @@ class Topology(abc.ABC):
                 node.configure(options)
 
     def set_persistence(self, persistence: Persistence, saves: bool = True) -> None:
-        self.set_options(PERSISTENCE_OPTIONS[persistence], saves)
+        self.set_options({name: self.deployment.options.get(name, value) for name, value in PERSISTENCE_OPTIONS[persistence].items()}, saves)
         self.persistence = persistence
         self.wait_healthy()
 
@@ -185,6 +199,7 @@ class Topology(abc.ABC):
             return not former
 
         self.wait(lambda: all([has_forgotten(node) for node in self.nodes]), "the former nodes to be forgotten")
+        self._update_seeds()
 
     def healthy_primary(self, shard: int) -> Node | None:
         members = self.members(shard)

@@ -10,18 +10,20 @@ from typing import NamedTuple
 from testbed import request_bytes
 
 from .dataset import Dataset
-from .deployments import Deployment
+from .deployments import Deployment, Program
 from .injector import Injector
 from .nodes import Node
 from .observer import Observer
 from .order_clients import ShardHistory
 from .shapes import discard_imports
+from .soak import Soak
 from .topology import Topology, log
 from .verdicts import Persistence
 from .workload import Client, Workload
 
 UNAFFECTED_SLOWDOWN = 6  # The clients of the other shards pause this many times longer.
 KEYS_PER_MOVING_SLOT = 4
+CHURN_INTERVAL = 0.3
 # Ranges of durations, in node timeouts: too short to be detected, ending around the detection, and outlasting a failover.
 DURATIONS = ((0.0, 0.2), (0.4, 1.6), (2.5, 3.0))
 
@@ -52,6 +54,7 @@ class Step(NamedTuple):
     impairs_disks: bool = False
     moves_slots: bool = False
     adds_keys: bool = False
+    verifies_bulk_data: bool = False  # A soak reads all its data after this step, and not only periodically.
     spreads_primaries: bool = False  # It must begin with at most one primary on each host.
 
 
@@ -60,9 +63,11 @@ class Trial:
         self.topology = topology
         self.dataset = Dataset(topology, steps)
         self.injector = Injector(topology, self.dataset.snapshot_time)
+        self.soak = Soak(topology, self.dataset) if topology.deployment.keys_per_slot else None
         self.counts: collections.Counter[str] = collections.Counter()  # Of this step, by column of the report.
         self.transactions: dict[str, ShardHistory] = {}  # Of this step, by hash tag.
         self.has_placed_files = False  # In this step.
+        self.has_run_previous = False  # In this step, on any node. It always counts for a mixed deployment.
         self.sickness_violations: list[str] = []  # In this step.
         self._interval = 1 / rate
 
@@ -76,15 +81,19 @@ class Trial:
         for node in topology.nodes if topology.deployment.is_reference else ():
             node.disk.flush()  # Redis does not fsync nodes.conf after CLUSTER REPLICATE.
         self.counts, self.has_placed_files, self.sickness_violations = collections.Counter(steps=1), False, []
+        self.has_run_previous = Program.PREVIOUS in topology.programs
         self._seed, self._shard = seed, rng.choice(topology.shards)
         self.observer = Observer(topology, self.injector, self.dataset, number, name)
         for appends in self.dataset.home:
             appends.begin_step(number, 1)
         self.dataset.moving.begin_step(number, KEYS_PER_MOVING_SLOT * step.moves_slots)
-        self.transactions = {tag: ShardHistory(f"{tag}{number}:", counts_keys=not (step.moves_slots or step.adds_keys))
+        self.transactions = {tag: ShardHistory(f"{tag}{number}:", counts_keys=not (step.moves_slots or step.adds_keys or self.soak))
                              for tag in map(topology.home_tag, topology.shards) if topology.is_synchronous}
         self._start_clients()
         self.save_snapshots(rng)
+        if self.soak:
+            self.soak.wait_for_churn()
+            topology.wait_healthy()  # A failback may have changed the roles.
         self.observer.wait_for_writes()
 
         before = topology.primaries
@@ -92,12 +101,18 @@ class Trial:
         replica = rng.choice(replicas)
         target = Target(self._shard, primary, replica, rng.choice((primary, primary, replica)),
                         rng.uniform(*rng.choice(DURATIONS)) * topology.timeout, rng)
+        target = self.spare_long_lived(target)
         log(f"== Step {number}, {name}:{seed}, on {target.node} of {[topology.members(shard) for shard in topology.shards]}")
         step.run(self, target)
         self.observer.failback_is_due = False
         self.repair("after the repair")
         self.workload.stop()
         self.counts["failovers"] = len(set(topology.primaries) - set(before))
+        if self.soak and step.verifies_bulk_data:
+            self.soak.verify_at = 0
+
+    def spare_long_lived(self, target: Target) -> Target:
+        return target._replace(node=target.partner) if self.soak and target.node in self.soak.long_lived else target
 
     def repair(self, stage: str) -> None:
         if self.injector.stopped:
@@ -120,14 +135,16 @@ class Trial:
                 self.observer.wait_for_writes()
 
     def wait_replicated(self) -> list[bytes]:
-        """Returns the digest of each shard, once it is the same on all its nodes."""
+        """Returns the digest of each shard, once it is the same on all its nodes. A soak's digest omits the bulk data, for which the nodes need only equal key counts."""
         def common_digest(shard: int) -> bytes | None:
+            requests = [("DBSIZE",), ("DEBUG", "DIGEST-VALUE", *self.dataset.keys_of(shard))] if self.soak else [("DEBUG", "DIGEST")]
             with contextlib.ExitStack() as stack:
                 connections = [stack.enter_context(node.connect()) for node in self.topology.members(shard)]
                 for connection in connections:  # All nodes are asked at once, because job queues keep writing.
-                    connection.send(request_bytes("DEBUG", "DIGEST"))
-                first, *others = (connection.read_reply() for connection in connections)
-            return first if first.startswith(b"+") and all(first == other for other in others) else None
+                    connection.send(b"".join(request_bytes(*words) for words in requests))
+                first, *others = ([connection.read_reply() for _ in requests] for connection in connections)
+            is_refused = any(reply.startswith(b"-") for reply in first)
+            return first[-1] if not is_refused and all(first == other for other in others) else None
 
         return [self.topology.wait(lambda: common_digest(shard), f"the nodes of shard {shard} to have the same data")
                 for shard in self.topology.shards]
@@ -163,5 +180,7 @@ class Trial:
             interval = self._interval * (1 if shard == self._shard else UNAFFECTED_SLOWDOWN)
             for node in self.topology.members(shard):
                 self.workload.add(Client(node, appends.write_any, interval), Client(node, appends.read, interval, writes=False))
+                if self.soak:
+                    self.workload.add(Client(node, self.soak.churn[shard], CHURN_INTERVAL))
             if history := self.transactions.get(appends.tags[0]):
                 self.workload.add(*history.clients(self.topology.members(shard), interval, shard == self._shard))

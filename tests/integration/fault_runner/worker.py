@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import math
 import os
 import pathlib
 import pickle
@@ -12,10 +13,12 @@ import traceback
 
 from .checks import CHECKS
 from .deployments import DEPLOYMENTS, Shape
+from .growth import find_trends
 from .hosts import ISOLATED
 from .job_queues import JobQueues
 from .plans import STEPS, Plan, Schedule
 from .shapes import TOPOLOGIES
+from .soak import Soak
 from .topology import Topology, Violation, log
 from .trial import Trial
 from .verdicts import Stage
@@ -39,13 +42,26 @@ def fail(topology: Topology, result: Result, text: str) -> None:
     topology.save_state(f"failure-{len(result.failures)}")
 
 
+def finish_soak(plan: Plan, soak: Soak, topology: Topology, result: Result) -> None:
+    for change in soak.verify():
+        fail(topology, result, f"bulk data: {change}")
+    trends = list(find_trends(soak.samples)) if plan.minutes else []
+    result.notes += [f"  {text}" for text in (soak.summary(), *(trend.text for trend in trends))]
+    if grown := [trend.text for trend in trends if trend.is_violation]:
+        fail(topology, result, f"growth: {'; '.join(grown)}")
+
+
 def run_steps(plan: Plan, trial: Trial, result: Result) -> None:
     topology = trial.topology
     topology.create()
     topology.wait_healthy()
     queues = JobQueues(topology, plan.rate) if plan.runs_job_queues else None
+    if trial.soak:
+        trial.soak.begin()
+    deadline = time.monotonic() + (60 * plan.minutes or math.inf)
     for number, (kind, seed) in enumerate(result.schedule.steps):
-        started = time.monotonic()
+        if (started := time.monotonic()) > deadline:
+            break
         if plan.reference:
             topology.spread_primaries()  # The step must hit the same roles in every deployment.
         trial.run_step(number, kind, STEPS[kind], seed)
@@ -56,10 +72,16 @@ def run_steps(plan: Plan, trial: Trial, result: Result) -> None:
             return
         if queues:
             queues.end_step(kind)
+        if trial.soak:
+            trial.soak.sample()
         trial.counts["seconds"] = round(time.monotonic() - started)
         trial.counts["ms down"] = round(1000 * sum(seen.seconds_down for stage in trial.observer.stages for seen in stage.shards))
         result.counts.append(trial.counts)
         result.stages += trial.observer.stages if plan.reference else []
+    if plan.minutes and time.monotonic() < deadline:
+        raise Violation("the schedule has ended before the time limit")
+    if trial.soak:
+        finish_soak(plan, trial.soak, topology, result)
     if queues and queues.finish(result.notes) and not topology.deployment.is_reference:
         raise Violation("acknowledged jobs were neither delivered nor stored")
     for node in topology.nodes:
@@ -91,8 +113,9 @@ def run_isolated(plan: Plan, schedule: Schedule, folder: pathlib.Path) -> Result
     with open(folder / "events.log", "wb") as events:
         try:
             subprocess.run([*ISOLATED, sys.executable, "-m", __name__], input=pickle.dumps((plan, schedule, folder)), stdout=events, stderr=events,
-                           env=os.environ | {"PYTHONPATH": str(pathlib.Path(__file__).parents[1])}, check=True, start_new_session=True,
-                           timeout=STEP_SECONDS * (1 + len(schedule.steps)))
+                           env=os.environ | {"PYTHONPATH": str(pathlib.Path(__file__).parents[1]), "TMPDIR": str(folder)},
+                           check=True, start_new_session=True,
+                           timeout=60 * plan.minutes + 3 * STEP_SECONDS if plan.minutes else STEP_SECONDS * (1 + len(schedule.steps)))
         except subprocess.SubprocessError as error:
             return dataclasses.replace(result, failures=[(len(schedule.steps), f"the schedule could not run: {error}")])
     return Result(**pickle.loads((folder / "result.pickle").read_bytes()))

@@ -83,7 +83,7 @@ class Workload:
         while concurrent.futures.wait(self._futures, PROBE_TIMEOUT).not_done:
             for connection in list(self._connections.values()):  # A host that has lost power never closes them.
                 with contextlib.suppress(OSError):
-                    connection.socket.shutdown(socket.SHUT_RDWR)
+                    socket.socket.shutdown(connection.socket, socket.SHUT_RDWR)  # The method of a TLS socket is not thread-safe.
         self._pool.shutdown()
         for future in self._futures:
             future.result()

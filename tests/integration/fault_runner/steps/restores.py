@@ -39,12 +39,12 @@ def flush(trial: Trial, shards: Sequence[int]) -> None:
 
 def flush_and_restore(trial: Trial, target: Target, backup: pathlib.Path) -> None:
     flush(trial, trial.topology.shards)
-    run_tool("--restore", target.primary.address, backup)
+    run_tool("--restore", target.primary.address, backup, *target.primary.tool_arguments)
 
 
 def back_up_and_restore(trial: Trial, target: Target, cuts_power: bool = False) -> None:
     with restoring(trial) as backup:
-        run_tool("--backup", target.primary.address, backup)
+        run_tool("--backup", target.primary.address, backup, *target.primary.tool_arguments)
         flush_and_restore(trial, target, backup)
         if cuts_power:
             trial.injector.cut_power(*trial.topology.hosts)
