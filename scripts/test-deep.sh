@@ -253,12 +253,22 @@ deep_upgrade() {
     run_unskipped failover/best_candidate_test.py MixedShards || status=1
     run_unskipped replicas/newer_writes_test.py || status=1
     [ $commit != 55edf33c ] || run_unskipped modules/json_paths_test.py Versions || status=1
+    [ $commit != 55edf33c ] || run_unskipped persistence/previous_release_test.py || status=1
+    [ $commit != 55edf33c ] || run_unskipped fault_runner/run.py downgrade || status=1
     [ $commit = 55edf33c ] || run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
   done
   return $status
+}
+
+# 90 minutes of faults on production deployments that start as 0.2.0. They must lose nothing and leak nothing.
+deep_soak() {
+  build release skein-server
+  build_release 55edf33c
+  run_unskipped fault_runner/bulk_test.py
+  SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py soak
 }
 
 # The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.
@@ -299,7 +309,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64)
+serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64 soak)
 
 # Runs those of the given parts that were requested.
 run_parts() {
