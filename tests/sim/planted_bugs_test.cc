@@ -398,7 +398,7 @@ TEST(PlantedSickBug, EachIsCaught) {
       {"acceptor_waits_again", "primary_stalls_and_dies", "is late"},
       {"apply_after_promise", "late_write_follows_a_promise", "needless full sync"},
       {"apply_after_record", "late_write_follows_the_record", "not ahead of the successor"},
-      {"pause_without_limit", "candidate_dies_after_its_request", "the shard is down"},
+      {"pause_without_limit", "proposal_is_never_chosen", "still paused"},
       {"exit_with_vote", "most_acceptors_retire", "votes have left"},
       {"retire_despite_hosts", "one_of_three_hosts_stops", "most votes"}};
   for (const auto& [bug, name, symptom] : omissions) {

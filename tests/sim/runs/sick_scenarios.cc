@@ -206,6 +206,23 @@ void candidate_dies_after_its_request(SyncStage& stage) {
   require(stage, stage.await_write(stage.primary, 3s), "the shard is down");
 }
 
+// The third node gives its promise, but the candidate does not get it, and the primary hears of neither.
+void proposal_is_never_chosen(SyncStage& stage) {
+  write_for(stage, 1s);
+  Host& third = stage.host(2);
+  const auto has_applied_all = [&] {
+    return third.data().data().offset() == stage.primary.data().data().offset();
+  };
+  stage.sim.network().cut(stage.replica.machine(), stage.primary.machine());
+  stage.sim.network().cut(third.machine(), stage.replica.machine());
+  stage.replica.fail_over("force");
+  stage.sim.run_for(100ms);
+  stage.primary.data().replication().request_acks();
+  stage.sim.run_for(200ms);
+  require(stage, !has_applied_all(), "the stream was not paused");
+  require(stage, stage.sim.run_until(has_applied_all, 1s), "the stream is still paused");
+}
+
 void most_acceptors_retire(SyncStage& stage) {
   stage.sim.run_for(2s);
   int stopped = 0;
@@ -284,6 +301,7 @@ std::span<const SyncScenario> sick_scenarios() {
       {"late_write_follows_a_promise", one_shard(1), late_write_arrives<false>},
       {"late_write_follows_the_record", one_shard(1), late_write_arrives<true>},
       {"candidate_dies_after_its_request", one_shard(1), candidate_dies_after_its_request},
+      {"proposal_is_never_chosen", one_shard(1), proposal_is_never_chosen},
       {"most_acceptors_retire", one_shard(1, 0, 5), most_acceptors_retire},
       {"one_of_three_hosts_stops", one_shard(1, 3, 5), one_of_three_hosts_stops}};
   return kScenarios;
