@@ -96,7 +96,9 @@ class Groups(Topology):
         return {"cluster-seeds": " ".join(each.address for each in self._group(node.shard))}
 
     def _options_for(self, node: Node) -> Options:
-        return {"group-name": f"{NAME}{node.shard or ''}", "group-discovery-port": DISCOVERY_PORT + node.number // len(self.hosts),
+        is_original = node.number < len(self.shards) * (self.deployment.copies + self.deployment.witnesses)
+        offset = node.number // len(self.hosts) if is_original else node.number  # A later node can be on any host.
+        return {"group-name": f"{NAME}{node.shard or ''}", "group-discovery-port": DISCOVERY_PORT + offset,
                 "cluster-witness": "yes" if node.kind is Kind.WITNESS else "no", "cluster-node-timeout": round(self.timeout * 1000),
                 "repl-diskless-sync-delay": 0, **self._seeds(node)}
 
