@@ -297,14 +297,16 @@ void function_restore(Call& call) {
   if (!may_restore(call, *codes, *policy)) return;
   // Older replicas reject a payload with a newer RDB version, so re-encode it in the Redis 7.0 format before
   // propagating it.
-  std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
   std::string payload;
   if (!is_payload_for_all(call.arg(2), PeerAge::kRedis70))
-    effect[2] = payload = dump_libraries(*codes, call.node.settings.rdbcompression);
+    payload = dump_libraries(*codes, call.node.settings.rdbcompression);
   ScriptSupervisor supervisor(call, true, "FUNCTION RESTORE");
   limit_loading(call, supervisor, codes->size());
   const auto restored = functions_of(call).restore(std::move(*codes), *policy, supervisor);
   if (!restored) return call.reply.error("ERR " + restored.error().message());
+  // Take the arguments only now, because they move when the command yields to the event loop.
+  std::vector<std::string_view> effect(call.arguments.begin(), call.arguments.end());
+  if (!payload.empty()) effect[2] = payload;
   propagate_call(call, effect);
   call.reply.ok();
 }

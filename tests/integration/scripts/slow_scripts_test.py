@@ -11,6 +11,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Cluster, Server, request_bytes, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.replication import follow, syncs, wait_caught_up  # noqa: E402
+from testbed.sync import has_input  # noqa: E402
 
 ENDLESS = "while true do end"
 # This loop runs until the Unix time ARGV[1], in seconds.
@@ -141,6 +142,32 @@ class OneNode(WithScripts):
             self.assertIsNone(server.ask("EVAL", script, 0, time.time() + 5))
         wait_caught_up(self.server, replica)
         self.assertEqual((1, 0), tuple(syncs(self.server)))
+
+    def test_slow_function_load_and_restore_are_propagated_intact(self):
+        """While the library loads, the server reads other requests into the buffer that had its arguments."""
+        replica = self.enterContext(Server())
+        follow(replica, self.server)
+        library = "#!lua name=slow\nfor i = 1, 3000000 do end redis.register_function('f', function() return 1 end)"
+        timeout = b"FUNCTION LOAD timeout"  # A busy machine can exceed the limit of 500 ms.
+
+        def send_amid_other_requests(*words):
+            with self.server.connect() as client, self.server.connect() as other:
+                client.send(request_bytes(*words))
+                while not has_input(client):
+                    other.request("ECHO", "Z" * 300)
+                reply = client.read_reply()
+            self.assertTrue(timeout in reply or not reply.startswith(b"-"), reply)
+            return timeout not in reply
+
+        wait_until(lambda: send_amid_other_requests("FUNCTION", "LOAD", library), 30)
+        payload = self.server.ask("FUNCTION", "DUMP")
+        self.server.ask("FUNCTION", "FLUSH")
+        wait_until(lambda: send_amid_other_requests("FUNCTION", "RESTORE", payload), 30)
+        wait_caught_up(self.server, replica)
+        self.assertEqual((1, 0), tuple(syncs(self.server)))
+        self.server.kill()
+        self.server.start()
+        self.assertEqual([payload] * 2, [server.ask("FUNCTION", "DUMP") for server in (self.server, replica)])
 
     def test_full_sync_waits_for_a_running_function_before_replacing_libraries(self):
         """CVE-2026-23631."""
