@@ -909,6 +909,9 @@ plant(cluster/node/node_replacement.cc
 plant(cluster/node/node_replacement.cc
   [[if (has_lost_plan())]]
   [[if (has_lost_plan() && !sim::has_cache_bug("keep_lost_plan"))]])
+plant(cluster/node/node_replacement.cc
+  [[if (roll_call.has_moved_to_replaced_owner()]]
+  [[if (!sim::has_cache_bug("keep_previous_shard") && roll_call.has_moved_to_replaced_owner()]])
 plant(cluster/forming/survey.cc
   [[if (!namesakes)]]
   [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])

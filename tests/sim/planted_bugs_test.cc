@@ -420,6 +420,7 @@ TEST(PlantedCacheBug, EachIsCaught) {
       {"ignore_orphans", "only_a_replica_survives", "needless"},
       {"never_give_way", "replaced_majority_returns", "give way"},
       {"keep_lost_plan", "cluster_is_forming", "not heal"},
+      {"keep_previous_shard", "replica_moves_to_a_lost_primary", "not heal"},
       {"join_despite_namesake", "replaced_shard_returns", "give way"}};
   for (const auto& [bug, name, symptom] : omissions) {
     const auto scenario = std::ranges::find(replacement_scenarios(), name, &ReplacementScenario::name);

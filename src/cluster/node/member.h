@@ -244,7 +244,7 @@ class Member final : private KnowledgeOwner, public Part {
   RollCall roll_call{owned, {datasets, records, reports, seeds}};
   NodeReplacement replacement{owned,
                               {bans, decisions, departure, discovery, epochs, failover_command, forgetting,
-                               forming, heartbeats, mf_state, owners, quorum, removal, removal_check,
+                               forming, heartbeats, mf_state, owners, quorum, records, removal, removal_check,
                                roll_call, seeds}};
   NodeFindings findings{owned,
                         {decisions, drift, examination, forming, migration_jobs, outages, removal_check,

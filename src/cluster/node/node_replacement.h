@@ -30,6 +30,7 @@ class NodeReplacement final : public Part {
     ManualFailoverState& mf_state;
     Owners& owners;
     const NodeQuorum& quorum;
+    ShardRecords& records;
     Removal& removal;
     const RemovalCheck& removal_check;
     RollCall& roll_call;

@@ -274,6 +274,16 @@ void lose_last_survivor(CacheStage& stage) {
   stage.replace({stage.pods[0]});
 }
 
+// A new replica can change its mind, and choose a primary whose loss it has not noticed yet.
+void follow_lost_primary(CacheStage& stage) {
+  Host* mover = stage.shard(CacheStage::kSlots[1])[1];
+  const std::vector<Host*> lost = stage.shard();
+  const NodeId primary = lost[0]->node_id();
+  stage.remove(lost, PodEnd::kKilled);
+  mover->operate([&](ClusterNode& node, Now now) { return node.commands.replicate(primary.view(), now); });
+  stage.create_missing();
+}
+
 void lose_pod_while_forming(CacheStage& stage) {
   stage.replace(std::vector(stage.pods));
   stage.sim.run_until([&] { return !stage.shard().empty(); }, 10s, 100us);
@@ -292,6 +302,7 @@ constexpr ReplacementScenario kScenarios[] = {
     {"replaced_majority_returns", true, keep_running},
     {"last_survivor_is_lost", false, lose_last_survivor},
     {"last_survivor_of_group_is_lost", true, lose_last_survivor},
+    {"replica_moves_to_a_lost_primary", false, follow_lost_primary},
     {"cluster_is_forming", false, lose_pod_while_forming},
     {"group_is_forming", true, lose_pod_while_forming},
 };

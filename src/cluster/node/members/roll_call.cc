@@ -64,11 +64,21 @@ bool RollCall::is_name_taken(const forming::SeedReply& seed) const {
 
 // A claim redirects a replica only if it takes slots from its primary, which a new node may never have heard.
 NodeIndex RollCall::find_missed_primary() const {
-  if (self().primary.is_none() || !uses_.records.is_synchronous()) return kNoNode;
+  if (self().primary.is_none()) return kNoNode;
   const Node& followed = topology_.node(self().primary);
-  if (followed.is_voter() || !followed.is_flagged()) return kNoNode;
+  return followed.is_voter() || !followed.is_flagged() ? kNoNode : find_recorded_owner();
+}
+
+NodeIndex RollCall::find_recorded_owner() const {
+  if (!uses_.records.is_synchronous()) return kNoNode;
   const NodeIndex primary = topology_.find(uses_.records.record()->primary().node);
   return is_present(primary) && topology_.node(primary).is_voter() ? primary : kNoNode;
+}
+
+bool RollCall::has_moved_to_replaced_owner() const {
+  if (self().primary.is_none() || uses_.records.follows_own_shard()) return false;
+  return topology_.node(self().primary).is_voter() && is_replaced(self().primary) &&
+         !find_recorded_owner().is_none();
 }
 
 bool RollCall::needs_repair() const {

@@ -29,6 +29,8 @@ class RollCall final : public Part {
   [[nodiscard]] bool is_name_taken(const forming::SeedReply& seed) const;
   // Returns the shard's primary if this replica still follows a lost node without slots, or else kNoNode.
   [[nodiscard]] NodeIndex find_missed_primary() const;
+  // Returns whether this replica follows a replaced slot owner, but still has the record of another shard.
+  [[nodiscard]] bool has_moved_to_replaced_owner() const;
 
   // Returns whether some slots have no reachable owner, or this node's shard has no quorum.
   [[nodiscard]] bool needs_repair() const;
@@ -44,6 +46,8 @@ class RollCall final : public Part {
   [[nodiscard]] SlotBitmap choose_lost_slots() const;
 
  private:
+  // Returns the primary in this node's shard record if it answers and owns slots, or else kNoNode.
+  [[nodiscard]] NodeIndex find_recorded_owner() const;
   // Returns the first node for which `matches(NodeIndex, const Node&)` is true, or kNoNode.
   template <typename Matches>
   [[nodiscard]] NodeIndex find_node(Matches&& matches) const;
