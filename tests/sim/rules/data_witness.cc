@@ -113,6 +113,8 @@ bool DataWitness::somebody_has_data_of(const NodeId& place) const {
 
 void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
   const bool may_lack_writes = kind != PromotionKind::kElected || promotions_->may_lack_writes(host);
+  // Its offers belong to an earlier term, so an election that replaces it again is an ordinary one.
+  std::erase_if(offers_, [&](const auto& offer) { return offer.first.first == host.node_id(); });
   std::set<NodeId>& overruled = overruled_[&host];
   overruled = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   if (const NodeId& former = host.followed(); !former.is_none()) {
