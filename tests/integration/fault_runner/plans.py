@@ -33,6 +33,8 @@ class Plan(NamedTuple):
 EVERYSEC = [Persistence.EVERYSEC]
 SOAKED = [name for name, each in DEPLOYMENTS.items() if each.keys_per_slot]
 MOST_STEPS_PER_MINUTE = 6
+# nodes.conf keeps a node's last slot migration, so a late first migration would look like growth.
+SOAK_OPENING = ["upgrade-all", "kill-all", "stop-and-start-all", "migrate"]
 # Each of these stops only its target or that node's host, so other processes grow old, and must lose nothing.
 SOAK_STEPS = ["kill", "kill-stale-data", "kill-no-data", "freeze", "freeze-until-replaced", "full-disk", "slow-command", "reboot",
               "partition-two-way", "partition-inbound", "partition-outbound", "partition-in-shard", "partition-then-freeze", "partition-then-kill",
@@ -41,7 +43,7 @@ SOAK_STEPS = ["kill", "kill-stale-data", "kill-no-data", "freeze", "freeze-until
 PLANS = {
     "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference and name not in SOAKED], list(Persistence),
                    [kind for kind in STEPS if kind != "upgrade-all"], 1700, rate=3, jobs=6),
-    "soak": Plan(SOAKED, EVERYSEC, SOAK_STEPS, 1, node_timeout=NODE_TIMEOUT, rate=3, opening=["upgrade-all", "kill-all", "stop-and-start-all"], minutes=90),
+    "soak": Plan(SOAKED, EVERYSEC, SOAK_STEPS, 1, node_timeout=NODE_TIMEOUT, rate=3, opening=SOAK_OPENING, minutes=90),
     "downgrade": Plan([name for name, each in DEPLOYMENTS.items() if Program.PREVIOUS in (each.upgrades_from, *each.programs)], EVERYSEC,
                       ["downgrade-all"], 7, length=1, node_timeout=NODE_TIMEOUT, rate=5),
     "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
