@@ -34,10 +34,24 @@ std::vector<NodeId> choose_among(std::span<const AcceptorCandidate> candidates) 
   return spread_acceptors(eligible, count);
 }
 
+std::vector<NodeId> choose_despite_suspicion(std::span<const AcceptorCandidate> candidates) {
+  std::vector<NodeId> chosen = choose_among(candidates);
+  if (std::ranges::none_of(candidates, &AcceptorCandidate::is_only_suspected)) return chosen;
+  std::vector<AcceptorCandidate> trusted(candidates.begin(), candidates.end());
+  for (AcceptorCandidate& node : trusted)
+    node.is_reachable = node.is_reachable || (node.is_current && node.is_only_suspected);
+  std::vector<NodeId> kept = choose_among(trusted);
+  for (const AcceptorDomain domain : {&AcceptorCandidate::host, &AcceptorCandidate::zone}) {
+    if (measure_spread(candidates, kept, domain).second && !measure_spread(candidates, chosen, domain).second)
+      return kept;
+  }
+  return chosen;
+}
+
 }  // namespace
 
 std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates) {
-  std::vector<NodeId> all = choose_among(candidates);
+  std::vector<NodeId> all = choose_despite_suspicion(candidates);
   if (std::ranges::none_of(candidates, &AcceptorCandidate::is_stopping) || candidates.front().is_stopping)
     return all;
   std::vector<AcceptorCandidate> staying;

@@ -204,7 +204,8 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
                           .is_primary = node.is_voter(),
                           .is_current = uses_.records.record()->has_acceptor(node.id),
                           .zone = hosts.zone_of(index),
-                          .is_stopping = uses_.reports.is_stopping(node.id)});
+                          .is_stopping = uses_.reports.is_stopping(node.id),
+                          .is_only_suspected = node.is_suspected() && !conditions_.is_down(node.id)});
   });
   insync::Record next{.members = {uses_.records.me()},
                       .acceptors = insync::choose_node_acceptors(candidates)};

@@ -17,6 +17,7 @@ struct AcceptorCandidate {
   bool is_current = false;  // The node is an acceptor now.
   std::string_view zone{};
   bool is_stopping = false;
+  bool is_only_suspected = false;  // It does not answer, but other nodes have not confirmed a failure.
 };
 
 // Returns `count` of the candidates, sorted, which always include the first. The choice prefers reachable
@@ -28,7 +29,8 @@ struct AcceptorCandidate {
 // Returns the acceptors for `cluster-quorum nodes`. Forgotten nodes must not be passed. The list is as long
 // as the number of reachable candidates, or of current acceptors if that is larger, rounded down to an odd
 // number and at most kMaxAcceptors. Two nodes are both listed. Stopping nodes do not count if three acceptors
-// remain that are spread no worse (rule H7).
+// remain that are spread no worse (rule H7). An acceptor that is only suspected stays if one host or zone
+// would otherwise get a majority, because the first candidate may be the one that is partitioned.
 [[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
 
 }  // namespace skein::insync

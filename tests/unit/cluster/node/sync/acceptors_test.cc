@@ -10,14 +10,16 @@ namespace skein::insync {
 namespace {
 
 // Each word is a node: the digit of its ID, the letter of its host, and any of "-" for unreachable, "P" for
-// primary, "Z" for the second zone and "*" for a current acceptor. Returns the digits of the chosen nodes.
+// primary, "?" for only suspected, "Z" for the second zone and "*" for a current acceptor. Returns the digits
+// of the chosen nodes.
 std::string acceptors_among(std::string_view words) {
   std::vector<AcceptorCandidate> candidates;
   while (!words.empty()) {
     const std::string_view word = take_until(' ', words);
     const auto has = [&](char flag) { return word.find(flag) != std::string_view::npos; };
     candidates.push_back({NodeId::parse(std::string(NodeId::kSize, word[0])).value_or(NodeId{}),
-                          word.substr(1, 1), !has('-'), has('P'), has('*'), has('Z') ? "second" : "first"});
+                          word.substr(1, 1), !has('-'), has('P'), has('*'), has('Z') ? "second" : "first",
+                          false, has('?')});
   }
   std::string digits;
   for (const NodeId& id : choose_node_acceptors(candidates)) digits += id.view().front();
@@ -34,6 +36,11 @@ TEST(NodeAcceptors, TheCountIsOddAndAtMostNineExceptForTwoNodes) {
 TEST(NodeAcceptors, AFailedAcceptorStaysUntilAnotherNodeDisplacesIt) {
   EXPECT_EQ(acceptors_among("1x* 2y* 3z-*"), "123");
   EXPECT_EQ(acceptors_among("1x* 2y* 3z-* 4x"), "124");
+}
+
+TEST(NodeAcceptors, ASuspectedAcceptorStaysIfOneHostWouldGetAMajority) {
+  EXPECT_EQ(acceptors_among("1x* 2y* 3z-?* 4x"), "123");
+  EXPECT_EQ(acceptors_among("1x* 2y* 3z-?* 4w"), "124");
 }
 
 TEST(NodeAcceptors, ZonesComeBeforeHosts) { EXPECT_EQ(acceptors_among("1w 2x 3y 4zZ"), "124"); }
