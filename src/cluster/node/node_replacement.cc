@@ -82,7 +82,12 @@ bool NodeReplacement::on_heartbeat(const Arrival& arrival) {
 
 bool NodeReplacement::has_lost_plan() const {
   const forming::FormingState& state = uses_.forming.memory();
-  if (state.stage != forming::Stage::kPlanned) return false;
+  // A new node can accept the plan of the seed that it replaces. It never applies that plan, but every later
+  // proposer would adopt it from there.
+  const auto is_self = [&](const forming::PlanNode& planned) { return planned.id == self().id; };
+  const bool is_left_out =
+      state.stage == forming::Stage::kNone && std::ranges::none_of(state.plan().nodes, is_self);
+  if (state.stage != forming::Stage::kPlanned && !is_left_out) return false;
   const auto survey = uses_.seeds.survey();
   const auto answers = std::ranges::count_if(survey, [](const auto& view) { return view.reply.has_value(); });
   return answers >= std::ssize(state.plan().nodes) &&

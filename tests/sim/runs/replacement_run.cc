@@ -290,6 +290,16 @@ void lose_pod_while_forming(CacheStage& stage) {
   stage.replace(stage.shard());
 }
 
+// The other seeds have accepted the plan, but only its proposer knows that it was chosen.
+void lose_proposer(CacheStage& stage) {
+  stage.replace(std::vector(stage.pods));
+  const auto has_plan = [](const Host* pod) {
+    return pod->node().unsaved_state(pod->now()).state.forming.stage == forming::Stage::kPlanned;
+  };
+  stage.sim.run_until([&] { return std::ranges::any_of(stage.pods, has_plan); }, 10s, 100us);
+  stage.replace({*std::ranges::find_if(stage.pods, has_plan)});
+}
+
 constexpr ReplacementScenario kScenarios[] = {
     {"one_pod", false, lose_one_pod},
     {"whole_shard", false, lose_shard},
@@ -304,6 +314,7 @@ constexpr ReplacementScenario kScenarios[] = {
     {"last_survivor_of_group_is_lost", true, lose_last_survivor},
     {"replica_moves_to_a_lost_primary", false, follow_lost_primary},
     {"cluster_is_forming", false, lose_pod_while_forming},
+    {"proposer_is_lost", false, lose_proposer},
     {"group_is_forming", true, lose_pod_while_forming},
 };
 
