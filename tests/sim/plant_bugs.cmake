@@ -912,6 +912,12 @@ plant(cluster/node/node_replacement.cc
 plant(cluster/node/node_replacement.cc
   [[if (roll_call.has_moved_to_replaced_owner()]]
   [[if (!sim::has_cache_bug("keep_previous_shard") && roll_call.has_moved_to_replaced_owner()]])
+plant(cluster/node/node_replacement.cc
+  [[&& !is_left_out)]]
+  [[&& (!is_left_out || sim::has_cache_bug("keep_plan_of_others")))]])
+plant(cluster/node/failover/write_lease.cc
+  [[|| is_harmless)]]
+  [[|| (is_harmless && !sim::planted.keep_link_out_of_step))]])
 plant(cluster/forming/survey.cc
   [[if (!namesakes)]]
   [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])

@@ -208,6 +208,7 @@ struct PlantedBugs {
   bool hide_dissolution = false;
   bool obey_stale_request = false;
   bool rejoin_after_dissolving = false;
+  bool keep_link_out_of_step = false;
 
   // This leaves out the rule of docs/internals/slot-migration.md that has this number.
   int skipped_handover_rule = 0;

@@ -420,6 +420,7 @@ TEST(PlantedCacheBug, EachIsCaught) {
       {"ignore_orphans", "only_a_replica_survives", "needless"},
       {"never_give_way", "replaced_majority_returns", "give way"},
       {"keep_lost_plan", "cluster_is_forming", "not heal"},
+      {"keep_plan_of_others", "proposer_is_lost", "not heal"},
       {"keep_previous_shard", "replica_moves_to_a_lost_primary", "not heal"},
       {"join_despite_namesake", "replaced_shard_returns", "give way"}};
   for (const auto& [bug, name, symptom] : omissions) {
@@ -586,6 +587,8 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::dissolve_without_record, "primary_is_cut_off_while_dissolving", "second primary"},
       {&PlantedBugs::forget_dissolved_role, "all_restart_after_dissolving", "second primary"},
       {&PlantedBugs::hide_dissolution, "node_misses_the_dissolution", "does not change"},
+      {&PlantedBugs::keep_link_out_of_step, "dissolved_after_dropped_pings",
+       "remains in the dissolved group"},
       {&PlantedBugs::obey_stale_request, "failover_request_is_delayed", "stale request"},
       {&PlantedBugs::rejoin_after_dissolving, "all_restart_after_dissolving", "formed again"},
   };

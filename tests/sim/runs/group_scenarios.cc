@@ -165,6 +165,33 @@ void adopted_while_dissolve_waits(GroupStage& stage) {
   stage.require(!poll() && !poll(), "a waiting DISSOLVE applies to the next group");
 }
 
+// The primary drops its pings while it cannot save nodes.conf, and the witness keeps their link from timing
+// out.
+void dissolved_after_dropped_pings(GroupStage& stage) {
+  stage.start_standalone();
+  stage.adopt();
+  stage.await_group();
+  Host& primary = stage.host(0);
+  stage.host(1).kill();
+  stage.sim.run_for(5s);
+  const auto term = [&] { return primary.node().sync.shard_record()->term; };
+  const auto former_term = term();
+  primary.kill();
+  primary.start();
+  stage.require(stage.sim.run_until([&] { return term() != former_term; }, 20s, 20us), "no recovery");
+  primary.fill_disk(true);
+  for (int i = 0; i < 100; ++i) {
+    stage.host(2).operate([](ClusterNode& node, Now) {
+      node.pubsub.publish("channel", "message", Audience::kEverybody);
+      return Result<void>();
+    });
+    stage.sim.run_for(200ms);
+  }
+  stage.sim.heal();
+  stage.await_group();
+  stage.dissolve_all();
+  stage.adopt();
+}
 void all_restart_after_dissolving(GroupStage& stage) {
   stage.set_seeds();
   stage.sim.heal();
@@ -228,6 +255,7 @@ constexpr GroupScenario kGroupScenarios[] = {
     {"any_node_requests_a_failover", any_node_requests_a_failover, {2, 1}},
     {"failover_request_is_delayed", failover_request_is_delayed, {3, 2, 10s}},
     {"adopted_while_dissolve_waits", adopted_while_dissolve_waits},
+    {"dissolved_after_dropped_pings", dissolved_after_dropped_pings, {2, 1}},
     {"all_restart_after_dissolving", all_restart_after_dissolving},
 };
 

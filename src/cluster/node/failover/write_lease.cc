@@ -30,13 +30,15 @@ void WriteLease::expect_election(Now now) {
   if (has_redis_voter && !topology_.replicas_of(kSelf).empty()) lease_.on_called_failed(now.mono);
 }
 
-void WriteLease::renew_lease(Now now) {
-  update_lease(now);
-  if (lease_.is_good(now.mono)) uses_.role_checker.remember_electorate();
-  if (!lease_.is_needed()) return;
+// After a lost ping or pong, each answer on a link is taken for that of an older ping. Handovers, exchanges
+// and dissolutions also wait for a recent answer, so links that the lease does not need are replaced too.
+// That can wait until this node's packets leave again, and until the peer stays reachable without the link.
+void WriteLease::replace_links_out_of_step(Now now) {
   each_other([&](NodeIndex index) {
     const auto& link = links(index);
-    if (!link.can_send() || !topology_.node(index).is_voter()) return;
+    const bool renews_lease = lease_.is_needed() && topology_.node(index).is_voter();
+    const bool is_harmless = !outbox_.has_barrier() && !link.sends_inbound() && !link.in.is_none();
+    if (!link.can_send() || !(renews_lease || is_harmless)) return;
     if (now.mono - (link.sends_inbound() ? link.in_created : link.out_created) <= settings_.node_timeout)
       return;
     if (!lease_.is_out_of_step(index, health(index).data_received)) return;
@@ -47,6 +49,13 @@ void WriteLease::renew_lease(Now now) {
     uses_.bus_links.close_out_link(index, now.mono);
     uses_.bus_links.open_link(index, now.mono);
   });
+}
+
+void WriteLease::renew_lease(Now now) {
+  update_lease(now);
+  if (lease_.is_good(now.mono)) uses_.role_checker.remember_electorate();
+  replace_links_out_of_step(now);
+  if (!lease_.is_needed()) return;
   ping_for_lease(now, kClusterTick);
   uses_.confirmations.ask_to_be_confirmed(now);
 }

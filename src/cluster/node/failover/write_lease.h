@@ -49,6 +49,7 @@ class WriteLease final : public Part {
   [[nodiscard]] bool may_assign_slots(bool holds_lease, MonoTime now) const;
 
  private:
+  void replace_links_out_of_step(Now now);
   void expire_given_up_lease(Now now);
   void ping_for_lease(Now now, milliseconds next_look);
   void ping_without_gossip(NodeIndex index, Now now);
