@@ -759,9 +759,6 @@ plant(cluster/settings/machine.cc
 
 # The exchange of replicas.
 plant(cluster/node/replica_exchange.cc
-  [[if (!has_waited]]
-  [[if (sim::has_exchange_bug("never_reconnect") || !has_waited]])
-plant(cluster/node/replica_exchange.cc
   [[since != moved_at_]]
   [[since != moved_at_ && !sim::has_exchange_bug("ignore_operator")]])
 plant(cluster/node/replica_exchange.cc
@@ -917,7 +914,7 @@ plant(cluster/node/node_replacement.cc
   [[&& (!is_left_out || sim::has_cache_bug("keep_plan_of_others")))]])
 plant(cluster/node/failover/write_lease.cc
   [[|| is_harmless)]]
-  [[|| (is_harmless && !sim::planted.keep_link_out_of_step))]])
+  [[|| (is_harmless && !sim::planted.keep_link_out_of_step && !sim::has_exchange_bug("never_reconnect")))]])
 plant(cluster/forming/survey.cc
   [[if (!namesakes)]]
   [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])

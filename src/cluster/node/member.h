@@ -214,8 +214,8 @@ class Member final : private KnowledgeOwner, public Part {
                          write_lease, own_claim, quorum}};
   MigrationJobs migration_jobs{owned, {decisions, transfer, mf_state, marks, moves}};
   ReplicaExchange exchange{owned,
-                           {bus_links, decisions, forming, heartbeats, in_sync, mf_state, migration_jobs,
-                            roles, records}};
+                           {decisions, forming, heartbeats, in_sync, mf_state, migration_jobs, roles,
+                            records}};
   Outages outages{owned, {heartbeats, proposals, records, sync_report, quorum}};
   Examination examination{owned,
                           {guard, guard_state, decisions, forming, sync_report, removal_check, quorum,

@@ -11,7 +11,6 @@
 
 #include "elections/roles.h"
 #include "links/heartbeats.h"
-#include "links/links.h"
 #include "members/forming.h"
 #include "migration/migration_jobs.h"
 #include "state/decisions.h"
@@ -204,19 +203,6 @@ void ReplicaExchange::ping(NodeIndex index, Now now) {
     uses_.heartbeats.ping(index, now);
 }
 
-// If a link has lost pings, as when a full disk held them up, each answer is taken for that of an older ping
-// and never counts. Only a new link ends that.
-void ReplicaExchange::reconnect_if_out_of_step(NodeIndex index, MonoTime now) {
-  const NodeLinks& link = links(index);
-  const bool has_waited = now - std::max(due_since_, link.out_created) > 2 * kExchangeMoveDelay;
-  if (!has_waited || !link.accepts_connections() || health(index).ping_pending() ||
-      now - lease_.answered(index) < kExchangeAnswerLifetime ||
-      !lease_.awaits_answer(index, link.out.value()))
-    return;
-  uses_.bus_links.close_out_link(index, now);
-  uses_.bus_links.open_link(index, now);
-}
-
 // Pings the live nodes of a shard, and returns whether all have answered just now (rule X3).
 bool ReplicaExchange::confirm_shard(NodeIndex primary, Now now) {
   std::vector<NodeIndex> nodes = live_replicas(primary);
@@ -224,7 +210,6 @@ bool ReplicaExchange::confirm_shard(NodeIndex primary, Now now) {
   std::erase(nodes, kSelf);
   bool have_answered = true;
   for (const NodeIndex index : nodes) {
-    reconnect_if_out_of_step(index, now.mono);
     ping(index, now);
     have_answered = have_answered && links(index).can_send() &&
                     now.mono - lease_.answered(index) < kExchangeAnswerLifetime;

@@ -21,7 +21,6 @@ class Decisions;
 class Forming;
 class Heartbeats;
 class InSyncSet;
-class Links;
 class ManualFailoverState;
 class MigrationJobs;
 class Roles;
@@ -30,7 +29,6 @@ class ShardRecords;
 class ReplicaExchange final : public Part {
  public:
   struct Uses {
-    Links& bus_links;
     Decisions& decisions;
     const Forming& forming;
     Heartbeats& heartbeats;
@@ -80,7 +78,6 @@ class ReplicaExchange final : public Part {
   [[nodiscard]] State own_state(MonoTime now) const;
   [[nodiscard]] State shard_state() const;
   void ping(NodeIndex index, Now now);
-  void reconnect_if_out_of_step(NodeIndex index, MonoTime now);
   void announce(Now now);
   void watch_cluster(MonoTime now);
   [[nodiscard]] replica_exchange::Layout read_layout() const;
