@@ -144,6 +144,8 @@ class NodeQuorum(SyncTest):
         wait_reply(self.primary, "SET a before", OK)
         for server in old_side:
             pause(server)
+        # These pings are never answered, which must not make the old side look like an older release later.
+        wait_until(lambda: sum(line.split()[4] != "0" for line in remote.ask_text("CLUSTER", "NODES").splitlines()) == 2, 10, "two pings")
         for server in old_side:
             server.kill()
         remote.ask("CLUSTER", "FAILOVER", "TAKEOVER")

@@ -71,6 +71,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   const std::optional<Placement> placement = placement_for(to);
   const std::string sync =
       placement || extras.answers_sync ? uses_.sync_messages.message_for(to, now.mono) : std::string{};
+  if (sync.empty() && type != MessageType::kPong && !to.is_none())
+    uses_.sync_messages.on_ping_without_message(to);
   const std::string migration = placement && !at_once ? uses_.marks.message_for(to, now.mono) : std::string{};
   if (at_once) {
     header.current_epoch = uses_.open_slots.saved_claims().current_epoch;

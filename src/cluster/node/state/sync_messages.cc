@@ -42,6 +42,10 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
   return encode(message);
 }
 
+void SyncMessages::on_ping_without_message(NodeIndex to) {
+  if (uses_.records.is_in_use()) uses_.reports.peer(topology_.node(to).id).asked_at.reset();
+}
+
 void SyncMessages::on_heartbeat(const Arrival& arrival) {
   conflicting_owner_ = kNoNode;
   if (arrival.packet.sync.empty() || !arrival.sender_is_settled || !settings_.mark_packets) return;

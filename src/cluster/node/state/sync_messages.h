@@ -25,6 +25,9 @@ class SyncMessages final : public Part {
   // Returns the synchronous replication extension for a heartbeat to a Skein node, or an empty string. `to`
   // may be kNoNode.
   [[nodiscard]] std::string message_for(NodeIndex to, MonoTime now);
+  // Call it for a ping without the extension, such as the first on a new link. Its answer may lack the
+  // extension too, although earlier pings with it are still unanswered.
+  void on_ping_without_message(NodeIndex to);
   // Reads the heartbeat's synchronous replication extension. Call this before sending the PONG, so that the
   // PONG reflects what was received.
   void on_heartbeat(const Arrival& arrival);
