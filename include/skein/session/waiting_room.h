@@ -79,7 +79,8 @@ class WaitingRoom {
   [[nodiscard]] MonoTime next_deadline() const {
     return deadlines_.empty() ? MonoTime{} : deadlines_.begin()->first;
   }
-  // Ends the waits whose time is over. If `may_end` returns false for one, ending it is left to the caller.
+  // Ends a limited number of overdue waits, so call it again if next_deadline() has passed. If `may_end`
+  // returns false for one, ending it is left to the caller.
   using TimeoutFilter = std::function<bool(const SuspendedCall&)>;
   void give_up_overdue(MonoTime now, const TimeoutFilter& may_end = {});
 

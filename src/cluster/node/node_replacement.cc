@@ -31,8 +31,8 @@ void NodeReplacement::on_tick(Now now) {
     // Without its name, this node could never find it replaced. Gossip brings it back if it still runs.
     if (topology_.node(lost).hostname.empty()) uses_.removal.remove_node(lost);
   }
-  // A replica joins a shard at its primary's next heartbeat, which a replaced primary never sends. The record
-  // of the previous shard would then show no need for a takeover.
+  // A replica joins a shard at its primary's next heartbeat, which a replaced primary never sends. Unless it
+  // joins here, it checks its previous shard's record, finds that shard healthy, and never takes over.
   if (roll_call.has_moved_to_replaced_owner()) uses_.records.join_shard_of_primary();
   each_other([&](NodeIndex index) {
     const Node& node = topology_.node(index);
