@@ -8,6 +8,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, reference_binary, wait_until  # noqa: E402
+from testbed.mixed import is_primary  # noqa: E402
 from testbed.replication import follow, wait_caught_up, wait_link_up  # noqa: E402
 from testbed.sentinels import Sentinel  # noqa: E402
 
@@ -104,7 +105,7 @@ class RestartFromAof(Monitored):
         self.restart_with_aof_up_to(b"fsynced")
         self.primary.ask("SET", "other", "less than was lost")
         self.assertEqual(b"new", self.value_after_failover())
-        wait_until(lambda: self.primary.info("replication")["role"] == "slave", 20, "the demotion")
+        wait_until(lambda: not is_primary(self.primary), 20, "the demotion")
         self.assertNotIn("+convert-to-slave", self.sentinel.log())  # That would come 8 s later.
 
     def test_messages_that_the_aof_omits_cause_no_failover(self):
