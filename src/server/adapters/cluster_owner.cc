@@ -50,9 +50,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
       const auto moved = node_->role.cluster().router().take_moved_slots();
       if (!moved.empty()) node_->channels.on_slots_moved(moved);
       for (const Slot slot : moved) node_->stats.traffic.reset_slot(slot);
-      // If slots have left this node or the cluster is down, retry the commands that are blocked on keys,
+      // If slots have left this shard or the cluster is down, retry the commands that are blocked on keys,
       // such as BLPOP. Each affected client then gets a redirection or an error.
-      const bool must_retry = !left.empty() || node_->role.cluster().node().state() != ClusterState::kOk;
+      const bool must_retry = !moved.empty() || node_->role.cluster().node().state() != ClusterState::kOk;
       if (must_retry && node_->waiting.has(SuspendReason::kKeys))
         node_->turns.resume_later(SuspendReason::kKeys);
       node_->function_copy.on_cluster_changed();

@@ -161,6 +161,19 @@ class Moving(Steps):
         self.assertIn(b"sunsubscribe", subscribed.read_reply())
         self.assertEqual(42, self.target.ask("FCALL", "answer", 1, TAG))
 
+    def test_a_client_that_is_blocked_on_a_replica_is_redirected(self):
+        self.start()
+        replica = self.replica_of[self.source]
+        moving, staying = (self.enterContext(replica.connect()) for _ in range(2))
+        for client, key in ((moving, TAG), (staying, STAYING)):
+            client.ask("READONLY")
+            client.send(request_bytes("XREAD", "BLOCK", 0, "STREAMS", key, "$"))
+        wait_until(lambda: replica.info()["blocked_clients"] == "2", 15, "the blocked clients")
+        self.migrate(0, 99)
+        self.assertEqual(self.moved(), moving.read_reply())
+        self.source.ask("XADD", STAYING, "7-7", "field", "value")
+        self.assertIn(b"7-7", staying.read_reply())
+
     def test_keys_that_expire_during_the_handover_do_not_fail_the_job(self):
         self.start(**PATIENT)
         self.assertEqual(b"OK", self.source.ask("CONFIG", "SET", "slot-migration-max-failover-repl-bytes", -1))
