@@ -79,9 +79,13 @@ void Versions::update(RecoveryProgress progress, MonoTime now) {
   if (const insync::Record* record = uses_.records.record()) {
     if (!uses_.records.leads()) return withdraw_grant();
     // Any record of this term will do, because it is newer than all records of earlier terms.
-    if (std::exchange(chosen_term_, record->term) != record->term || !chosen_)
-      grant_generation(generation_of_record(record->id));
-    return;
+    if (std::exchange(chosen_term_, record->term) != record->term || !chosen_) {
+      chosen_ = generation_of_record(record->id);
+      unsaved_ = Unsaved{outbox_.next_save(), now};
+    }
+    // R2: a restart would forget an unsaved record 0, and the next series could have a lower generation.
+    if (unsaved_ && (record->id.number > 0 || uses_.records.is_saved())) grant_generation(*chosen_);
+    return grant_when_saved(now);
   }
   if (std::exchange(chosen_term_, 0) != 0) chosen_.reset();
   const bool is_new_shard = chosen_ == Generation{} && shared_.restarted == MonoTime{};
@@ -103,6 +107,10 @@ void Versions::update_asynchronous(MonoTime now) {
     save_lazily();
     unsaved_ = Unsaved{outbox_.next_save(), now};
   }
+  grant_when_saved(now);
+}
+
+void Versions::grant_when_saved(MonoTime now) {
   if (!unsaved_) return;
   if (outbox_.is_saved(unsaved_->ticket)) return grant_generation(*chosen_);
   if (now - unsaved_->since < kGenerationSaveLimit || std::exchange(unsaved_->is_overdue, true) || grant_)

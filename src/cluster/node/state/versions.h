@@ -66,6 +66,7 @@ class Versions final : public Part {
   void withdraw_grant();
   void grant_generation(const Generation& generation);
   void update_asynchronous(MonoTime now);
+  void grant_when_saved(MonoTime now);
 
   const Uses uses_;
   Random id_random_;
