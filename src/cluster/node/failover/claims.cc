@@ -23,7 +23,27 @@ bool Claims::on_heartbeat(const Arrival& arrival) {
   uses_.roles.learn_role(arrival);
   learn_claim(arrival, former);
   note_successor(former, arrival.sender, arrival.now.mono);
+  retake_returned_slots(arrival);
   return true;
+}
+
+// SETSLOT NODE has given this node a slot, but the source has won it back with a higher epoch before it got
+// the same command. Once the source has given the slot up too, no node would claim it.
+void Claims::retake_returned_slots(const Arrival& arrival) {
+  if (uses_.owners.returned_slots().empty() || !uses_.epochs.is_new_epoch_safe()) return;
+  // A source that has given away its last slot becomes this node's replica.
+  if (!arrival.packet.replica_of.is_none() && arrival.packet.replica_of != self().id) return;
+  const SlotBitmap claimed = SlotBitmap::from_wire(arrival.packet.slots);
+  std::vector<Slot> slots = uses_.owners.returned_slots();
+  std::erase_if(slots, [&](Slot slot) {
+    const NodeIndex owner = topology_.owner(slot);
+    return topology_.importing_from(slot) != arrival.sender || claimed.has(slot) ||
+           (!owner.is_none() && owner != arrival.sender);
+  });
+  if (slots.empty()) return;
+  (void)uses_.epochs.take_new_epoch();
+  for (const Slot slot : slots) uses_.owners.note_taken(slot, arrival.packet.sender);
+  uses_.moves.claim_arrived(slots, arrival.now);
 }
 
 // When a primary announces a new config epoch, this unassigns the slots that it no longer claims. It lost
@@ -226,9 +246,11 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
       if (has_successor && !owner.is_none() && owner == own_primary) ++taken_from_us;
       return uses_.owners.move_migrated_slot(slot, claim.claimant);
     }
-    if (owner == kSelf && keys_.keys_in(slot) > 0) {
-      const bool is_open = topology_.migrating_to(slot) == claim.claimant ||
-                           uses_.owners.is_from_former_owner(claim, slot) || keeps_keys;
+    if (owner == kSelf && uses_.owners.is_from_former_owner(claim, slot)) {
+      uses_.owners.note_returned(slot);
+      open_with_keys.push_back(slot);
+    } else if (owner == kSelf && keys_.keys_in(slot) > 0) {
+      const bool is_open = topology_.migrating_to(slot) == claim.claimant || keeps_keys;
       (is_open ? open_with_keys : lost_with_keys).push_back(slot);
     }
     if (owner == kSelf && claim.epoch < self().config_epoch) {

@@ -52,6 +52,7 @@ class Claims final : public Part {
 
  private:
   void take_claim(const Claim& claim, std::string_view slots);
+  void retake_returned_slots(const Arrival& arrival);
   void drop_old_claim(const Arrival& arrival);
   [[nodiscard]] bool was_just_assigned(NodeIndex owner, MonoTime now) const;
   void drop_unclaimed(NodeIndex owner, std::string_view slots);

@@ -68,11 +68,13 @@ void Owners::move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to) {
 void Owners::set_migrating(Slot slot, NodeIndex to) { edited_topology_.set_migrating(slot, to); }
 
 void Owners::set_importing(Slot slot, NodeIndex from) {
+  if (from.is_none()) std::erase(returned_, slot);
   // An import goes on until the shard record has the slot.
   if (!uses_.own_claim.awaits_slot(slot)) edited_topology_.set_importing(slot, from);
 }
 
 void Owners::close_all_slots() {
+  returned_.clear();
   while (!topology_.migrating().empty()) set_migrating(topology_.migrating().front().slot, kNoNode);
   while (!topology_.importing().empty())
     edited_topology_.set_importing(topology_.importing().front().slot, kNoNode);

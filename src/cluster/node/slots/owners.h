@@ -48,6 +48,9 @@ class Owners final : public Editor {
   void forget_taken_from(const Arrival& arrival);
   void forget_all_taken() { taken_.clear(); }
   [[nodiscard]] bool is_from_former_owner(const Claim& claim, Slot slot) const;
+  // Records that such a former owner has won the slot back. The record lasts while the slot is importing.
+  void note_returned(Slot slot) { returned_.push_back(slot); }
+  [[nodiscard]] const std::vector<Slot>& returned_slots() const { return returned_; }
 
  private:
   struct Taken {
@@ -59,6 +62,7 @@ class Owners final : public Editor {
 
   const Uses uses_;
   std::vector<Taken> taken_;
+  std::vector<Slot> returned_;
   SlotBitmap departed_;
 };
 

@@ -81,12 +81,15 @@ void Epochs::assign_epoch(NodeIndex index, Epoch epoch) {
   save_first();
 }
 
+bool Epochs::is_new_epoch_safe() const {
+  if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld))
+    return false;
+  return !could_overtake_election() && uses_.own_claim.is_recorded();
+}
+
 void Epochs::resolve_collision(NodeIndex other, Epoch others_epoch) {
   if (!must_leave_epoch(topology_, other, others_epoch)) return;
-  // Leave the collision unresolved if this primary may have been replaced, because a new epoch would take the
-  // slots back from its successor.
-  if (uses_.mf_state.is_yielding() || (lease_.is_needed() && lease_.verdict() != LeaseVerdict::kHeld)) return;
-  if (could_overtake_election() || !uses_.own_claim.is_recorded()) return;
+  if (!is_new_epoch_safe()) return;
   take_unvoted_epoch();
   log(EventLevel::kVerbose, fmt::format("WARNING: configEpoch collision with node {}. configEpoch set to {}",
                                         topology_.node(other).id.view(), voter_.current_epoch.value));

@@ -27,6 +27,8 @@ class Epochs final : public Editor {
   // lower.
   void assign_epoch(NodeIndex index, Epoch epoch);
 
+  // Returns false if this primary may have been replaced. A new epoch would take its successor's slots.
+  [[nodiscard]] bool is_new_epoch_safe() const;
   // These three give this node a new config epoch without an election. The first resolves an epoch collision.
   void resolve_collision(NodeIndex other, Epoch others_epoch);
   Result<Epoch> take_new_epoch();

@@ -67,6 +67,45 @@ TEST_F(OpenSlots, KeysThatHadNotLeftForTheNewOwnerAreKept) {
   net_.expect_one_view();
 }
 
+class SourceRaisesItsEpoch : public OpenSlots, public testing::WithParamInterface<std::size_t> {
+ protected:
+  SourceRaisesItsEpoch() : OpenSlots(20s) {}
+
+  // The target gets SETSLOT NODE before it has heard of the source's higher epoch.
+  void SetUp() override {
+    open();
+    net_.host(0).keys.counts[kSlot.value] = GetParam();
+    net_.host(0).is_frozen = true;
+    for (const std::size_t primary : {2U, 1U}) {
+      ASSERT_TRUE(net_.node(primary).commands.bump_epoch(net_.now()));
+      net_.run_for(6s);
+    }
+    ASSERT_TRUE(set_slot(0, "node", 0));
+    ASSERT_EQ(owner(0), net_.id(0));
+    net_.host(0).is_frozen = false;
+    net_.run_for(25s);
+    ASSERT_EQ(arrives_from(0), net_.id(1));
+  }
+};
+
+TEST_P(SourceRaisesItsEpoch, TheSecondSetSlotFinishesTheMove) {
+  ASSERT_TRUE(set_slot(1, "node", 0));
+  net_.run_for(15s);
+  for (const std::size_t node : {0U, 1U, 2U}) EXPECT_EQ(owner(node), net_.id(0));
+  EXPECT_EQ(arrives_from(0), "nobody");
+  EXPECT_TRUE(net_.seen<SlotsLost>(0).empty());
+  net_.expect_one_view();
+}
+
+TEST_P(SourceRaisesItsEpoch, TheTargetLeavesTheSlotToAnotherNodeThatTheOperatorNames) {
+  ASSERT_TRUE(set_slot(2, "importing", 1));
+  for (const std::size_t node : {0U, 1U}) ASSERT_TRUE(set_slot(node, "node", 2));
+  net_.run_for(15s);
+  EXPECT_EQ(owner(0), net_.id(2));
+}
+
+INSTANTIATE_TEST_SUITE_P(Keys, SourceRaisesItsEpoch, testing::Values(0, 3));
+
 // While slots move one after the other nodes.conf is nearly always being written.
 TEST_F(OpenSlots, MarksDoNotWaitForASave) {
   constexpr Slot kBefore{8001};

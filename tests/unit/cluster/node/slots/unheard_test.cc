@@ -203,7 +203,11 @@ TEST_F(TargetThatWakes, IsNotLeftWithWhatItHasJustLost) {
   ASSERT_TRUE(net_.run_finely(18s, [&] { return owner(0) == net_.id(4); }));
   for (const std::size_t other : {1u, 3u, 4u, 5u}) net_.host(other).mute_to.reset();
   net_.run_for(30s);
-  expect_slot_still_moves();
+  // The target sees that the source no longer claims the slot, and finishes the move.
+  EXPECT_TRUE(net_.seen<SlotsLost>(0).empty());
+  for (const std::size_t end : {0u, 4u}) EXPECT_EQ(owner(end), net_.id(0));
+  EXPECT_EQ(arrives_from(0), "nobody");
+  EXPECT_EQ(leaves_for(4), "nobody");
   net_.expect_one_view();
 }
 
