@@ -202,6 +202,8 @@ void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const
   if (sync_ && sync_->has_given_up(source, replica))
     return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
   if (is_only_a_tail(before, source, writes_->ledger())) return;
+  // A member of the in-sync set need not have the writes that were never committed.
+  if (sync_ && !sync_->has_shown_write(before)) return;
   // A successor need not wait again if the node whose empty dataset it has copied has waited.
   const Host* const origin = emptied_by_[&source];
   const Host& waiter = origin != nullptr && origin->started_at() < source.started_at() ? *origin : source;

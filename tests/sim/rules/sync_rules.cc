@@ -249,6 +249,14 @@ bool SyncRules::has_given_up(const Host& winner, const Host& member) const {
   return given_up_.contains({&winner, winner.starts(), member.node_id()});
 }
 
+bool SyncRules::has_shown_write(const Dataset& data) {
+  const WriteLedger::Set held = ledger_.held_in(data);
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (held[value] && outcome(value).is_shown) return true;
+  }
+  return false;
+}
+
 // Writes may be given up only if no member of the previous record has kept its data, in memory or on disk.
 void SyncRules::review_recovery(const Shard& shard, const insync::Record& before) {
   journal_.count(EventKind::kRecovery);

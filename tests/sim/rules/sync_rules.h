@@ -48,6 +48,8 @@ class SyncRules {
   void check_lost_writes();
   // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
   [[nodiscard]] bool has_given_up(const Host& winner, const Host& member) const;
+  // Returns whether a client has seen any write of `data` acknowledged, or has read it.
+  [[nodiscard]] bool has_shown_write(const Dataset& data);
 
  private:
   struct Outcome {
