@@ -16,9 +16,7 @@ void History::branch(Random& random, ReplOffset at) {
 
 void History::rename(const ReplicationId& new_name, ReplOffset at) {
   if (new_name == id) return;
-  if (former && !ancestry.empty() && ancestry.back().id == former->id)
-    ancestry.back().until = std::max(ancestry.back().until, std::min(at, former_end));
-  former_end = {};
+  if (!ancestry.empty()) ancestry.back().until = std::max(ancestry.back().until, std::min(at, former_end));
   if (former && VersionedId::decode(new_name)) {
     if (earlier.size() == kMaxEarlier) earlier.erase(earlier.begin());
     earlier.push_back(*former);
@@ -31,6 +29,7 @@ void History::rename(const ReplicationId& new_name, ReplOffset at) {
 void History::add_ancestor(const DatasetPosition::Ancestor& ancestor) {
   while (ancestry.size() >= kMaxAncestry) ancestry.erase(ancestry.begin());
   ancestry.push_back(ancestor);
+  former_end = {};
 }
 
 void History::forget_former_ids() {

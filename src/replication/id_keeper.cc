@@ -1,5 +1,7 @@
 #include <skein/replication/id_keeper.h>
 
+#include <algorithm>
+
 namespace skein {
 
 ReplicationId IdKeeper::same_generation(const ReplicationId& id) {
@@ -63,13 +65,17 @@ void IdKeeper::on_standalone(ReplOffset end) {
 }
 
 void IdKeeper::on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end,
-                            ReplOffset former_end) {
+                            const ReplicationId& previous_id) {
   loaded_.reset();
   if (id == history_.id) return;
   // The stream up to `begins_at` can span several generations, so the old ID itself could be wrong for it.
   catching_up_ = History::Former{same_generation(file_id(end)), begins_at};
+  const bool has_missed_id = previous_id != history_.id;
   history_.rename(id, end);
-  history_.former_end = former_end;
+  if (previous_id.is_none()) return;
+  // Other nodes can have data under the missed ID. After a promotion, this node must show that it has theirs.
+  if (has_missed_id) history_.add_ancestor({previous_id, std::min(end, begins_at)});
+  history_.former_end = begins_at;
 }
 
 void IdKeeper::on_replaced(const ReplicationId& id) {

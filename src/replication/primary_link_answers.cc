@@ -278,10 +278,9 @@ void PrimaryLinkMachine::on_continue(std::string_view rest, const std::optional<
   say(effects, Say::Level::kNotice, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.");
   phase_ = Streaming{now};
   const std::size_t points_end = points.rfind(',') + 1;
-  const bool follows_requested_id = id && place && points.substr(points_end) == place->id.view();
+  const ReplicationId previous_id = ReplicationId::parse(points.substr(points_end)).value_or(ReplicationId{});
   points.resize(points_end);
-  const ReplOffset begin{begins_at.value_or(0)};
-  effects.emplace_back(Continue{id, begin, std::move(points), follows_requested_id ? begin : ReplOffset{}});
+  effects.emplace_back(Continue{id, ReplOffset{begins_at.value_or(0)}, std::move(points), previous_id});
   effects.emplace_back(Acknowledge{});
 }
 

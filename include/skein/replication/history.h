@@ -31,7 +31,7 @@ struct History {
   // resync, so they outlast the backlog, and RDB files and full syncs carry them.
   std::vector<DatasetPosition::Ancestor> ancestry{};
   static constexpr std::size_t kMaxAncestry = 16;
-  // On a replica that lagged when it got `id`, the offset at which its primary had left `former`, if known.
+  // On a replica that lagged when it got `id`, the offset at which its primary left the last ancestor, or 0.
   ReplOffset former_end{};
 
   // A history of its own, with nothing before it.

@@ -36,9 +36,9 @@ class IdKeeper {
   // Reports that the node has left its replica group, and gets no more grants. A held ID is replaced.
   void on_standalone(ReplOffset end);
   // Reports a partial resync. `begins_at` is the offset at which the primary took `id`, or 0 if unknown.
-  // History explains `former_end`.
+  // `previous_id` is the ID that the primary had before, if it has named one.
   void on_continued(const ReplicationId& id, ReplOffset begins_at, ReplOffset end,
-                    ReplOffset former_end = {});
+                    const ReplicationId& previous_id = {});
   // Reports that the data no longer continues its history, for example after a full sync.
   void on_replaced(const ReplicationId& id);
   // Takes another ID of the same generation, which prevents partial resyncs.

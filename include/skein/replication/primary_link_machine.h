@@ -45,7 +45,7 @@ struct Continue {
   std::optional<ReplicationId> id;  // the history's new name
   ReplOffset begins_at{};           // The offset at which the primary took that ID, or 0 if it did not say.
   std::string recovery_points{};    // The shard's latest recoveries, if the primary has sent any.
-  ReplOffset former_end{};  // `begins_at` if the primary's previous ID is the requested one, otherwise 0.
+  ReplicationId previous_id{};      // The primary's ID up to `begins_at`, or none if it did not say.
 };
 struct Stream {
   std::string_view bytes;

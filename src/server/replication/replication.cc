@@ -16,6 +16,22 @@
 
 namespace skein {
 
+namespace {
+
+// Returns the stream that a file's data has left last, if both belong to one synchronous series. Such a shard
+// always has a backlog, so the offsets show whether the data has had writes since.
+std::vector<DatasetPosition::Ancestor> synchronous_origin(const RdbFacts& facts) {
+  if (!facts.replication || facts.ancestry.empty()) return {};
+  const auto own = VersionedId::decode(facts.replication->id);
+  const auto previous = VersionedId::decode(facts.ancestry.back().id);
+  if (!own || !previous || !own->generation.is_synchronous() ||
+      own->generation.first_of_series() != previous->generation.first_of_series())
+    return {};
+  return {facts.ancestry.back()};
+}
+
+}  // namespace
+
 Replication::Replication(Parts parts, ReplicationOwner& owner)
     : parts_(parts),
       owner_(owner),
@@ -67,7 +83,7 @@ void Replication::on_continued(const link_effect::Continue& resync) {
   remembered_ = RememberedPosition{outgoing_position(), parts_.keyspace.context().unsaved.total(), true};
   const ReplicationId id = resync.id.value_or(history_.id);
   const bool is_renamed = id != history_.id;
-  ids_.on_continued(id, resync.begins_at, log_.end(), resync.former_end);
+  ids_.on_continued(id, resync.begins_at, log_.end(), resync.previous_id);
   if (!is_renamed) return;
   // Only replicas that ask again learn the new name.
   replicas_.disconnect_all("the replication ID changed");
@@ -93,7 +109,7 @@ void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
     adopt_ancestry(facts);
     if (!is_in_cluster() && !(as_replica && facts.replication)) history_.add_ancestor({end->id, end->offset});
     const ReplOffset last = facts.replication ? facts.last_write.value_or(end->offset) : end->offset;
-    remember_position(DatasetPosition::of(DataStamp{end->id, end->offset, last}));
+    remember_position(DatasetPosition::of(DataStamp{end->id, end->offset, last}, synchronous_origin(facts)));
   }
   if (!facts.replication) return;
   const auto& stood = *facts.replication;

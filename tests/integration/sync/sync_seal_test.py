@@ -95,6 +95,19 @@ class Restarts(SealTest):
         self.restart(self.replica)
         self.assert_serves(self.replica, "saved")
 
+    def test_a_primary_that_has_had_no_write_returns_last_without_a_warning(self):
+        self.start(voters=2, save=[3600, 1], min_sync_replicas=1, repl_ping_replica_period=3600)
+        self.primary.ask("SET", "key", "saved")
+        for server in (self.primary, self.replica):
+            self.assertEqual(0, server.terminate())
+        self.assertIn("Handed over to", self.primary.log())
+        self.restart(self.primary)
+        self.assert_serves(self.primary, "saved")
+        self.restart(self.replica)
+        self.wait_in_sync()
+        self.assertNotIn("kNewerDataDiscarded", findings(self.replica))
+        self.assertEqual([], list(self.replica.folder.glob("*.kept-*")))
+
     def assert_waits_for_replica(self, value):
         wait_log(self.primary, "shard has no primary")
         self.assertIn(self.replica.address, wait_finding(self.primary, "kSyncNoPrimary")["cure"])

@@ -62,7 +62,7 @@ void ReplicationNode::send_ack() {
 }
 
 void ReplicationNode::carry_out(const link_effect::Continue& effect) {
-  ids_.on_continued(effect.id.value_or(data_.history()), effect.begins_at, log_.end(), effect.former_end);
+  ids_.on_continued(effect.id.value_or(data_.history()), effect.begins_at, log_.end(), effect.previous_id);
   update_position();
   if (effect.id) drop_replicas();
   owner_.on_synced(Source(*source_), {effect.recovery_points}, false);

@@ -80,9 +80,22 @@ TEST_F(KeptId, ALaggingReplicaInheritsAsMuchOfTheOldStreamAsItHasReceived) {
   for (const auto& [promoted_at, inherited] : {std::pair{150, 150}, std::pair{300, 200}}) {
     ids_.on_loaded(loaded_, {100}, true);
     ids_.on_following({100});
-    ids_.on_continued(granted_, {200}, {100}, {200});
+    ids_.on_continued(granted_, {200}, {100}, loaded_);
     ids_.randomize({promoted_at});
     EXPECT_EQ(history_.ancestry.front(), (DatasetPosition::Ancestor{loaded_, {inherited}}));
+  }
+}
+
+TEST_F(KeptId, AReplicaInheritsTheStreamOfAnIdThatItHasMissed) {
+  const ReplicationId missed = id_in_series(7);
+  for (const auto& [promoted_at, inherited] : {std::pair{150, 150}, std::pair{300, 200}}) {
+    ids_.on_loaded(loaded_, {100}, true);
+    ids_.on_following({100});
+    ids_.on_continued(id_in_series(8), {200}, {100}, missed);
+    ids_.randomize({promoted_at});
+    ASSERT_EQ(history_.ancestry.size(), 3U);
+    EXPECT_EQ(history_.ancestry[0], (DatasetPosition::Ancestor{loaded_, {100}}));
+    EXPECT_EQ(history_.ancestry[1], (DatasetPosition::Ancestor{missed, {inherited}}));
   }
 }
 
