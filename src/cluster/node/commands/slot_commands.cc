@@ -1,5 +1,7 @@
 #include "commands/slot_commands.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
@@ -199,6 +201,9 @@ Result<void> SlotCommands::set_slot_node(Slot slot, std::string_view id, Now now
   if (auto allowed = uses_.marks.on_set_slot(slot, to); !allowed) return allowed;
   if (to == kSelf) uses_.marks.delete_leftovers(slot);
   if (!has_keys) uses_.owners.set_migrating(slot, kNoNode);
+  // This node has reopened the import by itself, so no tool would close it.
+  if (!has_keys && to != kSelf && std::ranges::count(uses_.owners.returned_slots(), slot) > 0)
+    uses_.owners.set_importing(slot, kNoNode);
   uses_.decisions.set_slot_verdict("kAssignedByOperator");
   uses_.owners.move_slot(slot, to);
   links(to).assigned = now.mono;

@@ -65,7 +65,11 @@ void Owners::move_slots(const SlotBitmap& slots, NodeIndex from, NodeIndex to) {
   });
 }
 
-void Owners::set_migrating(Slot slot, NodeIndex to) { edited_topology_.set_migrating(slot, to); }
+void Owners::set_migrating(Slot slot, NodeIndex to) {
+  // A claim from the former owner is no longer outdated once the slot may be moving back.
+  if (!to.is_none()) std::erase_if(taken_, [&](const Taken& taken) { return taken.slot == slot; });
+  edited_topology_.set_migrating(slot, to);
+}
 
 void Owners::set_importing(Slot slot, NodeIndex from) {
   if (from.is_none()) std::erase(returned_, slot);

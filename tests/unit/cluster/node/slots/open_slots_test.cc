@@ -102,6 +102,7 @@ TEST_P(SourceRaisesItsEpoch, TheTargetLeavesTheSlotToAnotherNodeThatTheOperatorN
   for (const std::size_t node : {0U, 1U}) ASSERT_TRUE(set_slot(node, "node", 2));
   net_.run_for(15s);
   EXPECT_EQ(owner(0), net_.id(2));
+  EXPECT_EQ(arrives_from(0), GetParam() == 0 ? "nobody" : net_.id(1));
 }
 
 INSTANTIATE_TEST_SUITE_P(Keys, SourceRaisesItsEpoch, testing::Values(0, 3));
