@@ -183,6 +183,8 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     out.config_from_stdin = true;
     words = words.subspan(1);
   }
+  if (!words.empty() && words[0] == "--check-config")
+    return Error("--check-config must be the first argument");
   if (!words.empty() && words.back() == "-") {
     out.config_from_stdin = true;
     words = words.first(words.size() - 1);

@@ -9,7 +9,7 @@ namespace {
 std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
   if (node.kind == Safeguards::Kind::kStandalone) {
     return "This server survives the loss of its host only if Sentinel or an operator promotes a replica, which can "
-           "lack the latest writes (a replica group, with group-name, would keep them)";
+           "lack the latest writes (a replica group, with group-name and cluster-seeds, would keep them)";
   }
   const std::string_view kind = node.kind == Safeguards::Kind::kGroup ? "group" : "cluster";
   const auto survives = [&](bool keeps_writes) {
@@ -29,7 +29,7 @@ std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
     case HostLoss::kLosesWrites: return "This " + survives(loss == HostLoss::kSurvived);
     case HostLoss::kTooFewReplicas:
       return stops(
-          "too few replicas would remain (add one, or lower min-sync-replicas or min-replicas-to-write)");
+          "too few replicas would remain (repair or add one, or lower min-sync-replicas or min-replicas-to-write)");
     case HostLoss::kNoQuorum:
       return stops(
           node.replicas_vote

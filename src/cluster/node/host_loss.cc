@@ -20,10 +20,10 @@ HostLoss predict_for_shard(const Knowledge& known, const RemainingNodes& remaini
   std::size_t copies = has_primary ? 1 : 0;
   for (const NodeIndex index : replicas) {
     if (!remaining.is_up[index.value]) continue;
-    ++copies;
     const Node& replica = topology.node(index);
-    const bool is_in_sync = record == nullptr || record->find(replica.id) != nullptr;
-    has_primary = has_primary || (is_in_sync && !replica.flags.has(NodeFlag::kNoFailover));
+    if (record != nullptr && record->find(replica.id) == nullptr) continue;  // It is not in sync.
+    ++copies;
+    has_primary = has_primary || !replica.flags.has(NodeFlag::kNoFailover);
   }
   if (!has_primary) return HostLoss::kNoCopy;
   const auto can_vote = [&](const NodeId& id) {

@@ -171,6 +171,9 @@ void ClusterRunner::note_links(NodeCondition& to) const {
     }
     if (node.has_failed() || node.is_suspected()) away.push_back(name_node(node));
   });
+  // Until the cluster has formed, a node knows its peers only as seeds, which can include itself.
+  if (node_->topology().voter_count() == 0 && !config_->cluster_seeds.empty())
+    to.other_members = std::max(to.other_members, config_->cluster_seeds.size() - 1);
   if (config_->tls_cluster && config_->tls_cluster_accept_plain)
     to.plain_bus = {bus_.plain_link_count(), std::move(away)};
 }

@@ -149,6 +149,14 @@ class Misconfiguration(unittest.TestCase):
                 self.assertEqual("kShutOut", next(iter(findings(newcomer))))
                 self.assertFalse({"kShutOut", "kCallRefused"} & set(findings(member)))
 
+    def test_doctor_blames_the_one_seed_that_has_another_secret(self):
+        ports = [free_port() for _ in range(3)]
+        seeds = [f"127.0.0.1:{port}" for port in ports]
+        first, _, odd = (self.enterContext(Server(port=port, cluster_enabled="yes", cluster_seeds=seeds, cluster_secret=secret * 32))
+                         for port, secret in zip(ports, "aab", strict=True))
+        wait_until(lambda: "kShutOut" in findings(odd), 20, "the finding on the misconfigured node")
+        wait_until(lambda: "kCallRefused" in findings(first), 20, "the finding on another node")
+
 
 class SwitchingToTls(unittest.TestCase):
     def setUp(self):

@@ -48,6 +48,15 @@ class Survival(unittest.TestCase):
         primary.ask("CONFIG", "SET", "cluster-node-timeout", 500)
         wait_survival(primary, "is not serving")
 
+    def test_a_replica_that_cannot_sync_does_not_count(self):
+        group = self.enterContext(Group(data=3, min_sync_replicas=1))
+        primary, broken = group.primary, group.replicas[0]
+        place([primary, *group.replicas], "abc")
+        wait_survival(primary, "This group survives the loss of any one host")
+        broken.ask("CONFIG", "SET", "masteruser", "missing", "masterauth", "wrong")
+        broken.ask("CLIENT", "KILL", "TYPE", "master")
+        wait_survival(primary, "too few replicas would remain")
+
     def test_a_cluster_needs_synchronous_replication_and_spread_primaries(self):
         cluster = self.enterContext(Cluster())
         cluster.create()
@@ -66,7 +75,9 @@ class Survival(unittest.TestCase):
             "--cluster-enabled yes --appendonly yes --appendfsync no": "^If .*sync-replication yes.*30 seconds",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 0": "no replica",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 1 --min-replicas-to-write 1": "too few replicas",
-            "--group-name g --min-sync-replicas 2 --replica-priority 0": "more than the 2 replica.*this file forbids",
+            "--group-name g --min-sync-replicas 2 --replica-priority 0": "at least 3 replicas.*Without cluster-seeds.*this file forbids",
+            "--cluster-enabled yes --requirepass secret": "Without masterauth",
+            "--cluster-enabled yes --requirepass secret --masterauth secret": "^(?!.*Without masterauth)",
             "--group-name g --appendonly yes --appendfsync always": "this group .* every acknowledged write. A power loss on all hosts keeps",
         }.items():
             self.assertRegex(run(server_binary(), "--check-config", *options.split(), cwd=folder), pattern)

@@ -124,8 +124,9 @@ Findings missing_links(const Patient& p) {
   if (in_sync + p.data.replicas_syncing >= replicas.size()) return {};
   return {
       {Ailment::kReplicasNotInSync,
-       fmt::format("{} of {} replicas of this primary are in sync{}: {}", in_sync, replicas.size(),
-                   in_sync == 0 ? ", so new writes exist only on this node" : "", list_nodes(p, replicas)),
+       fmt::format("{} of {} replicas of this primary are in sync{}. Its replicas: {}", in_sync,
+                   replicas.size(), in_sync == 0 ? ", so new writes exist only on this node" : "",
+                   list_nodes(p, replicas)),
        "check master_link_status and the log on each replica; masterauth must match this node's requirepass"}};
 }
 

@@ -337,7 +337,7 @@ TEST_F(Doctor, AReplicaWithoutALinkToThisPrimary) {
   EXPECT_THAT(
       found(Ailment::kReplicasNotInSync).text,
       HasSubstr(
-          "0 of 1 replicas of this primary are in sync, so new writes exist only on this node: 10.0.0.4:7000"));
+          "0 of 1 replicas of this primary are in sync, so new writes exist only on this node. Its replicas: 10.0.0.4:7000"));
   data_.replicas_in_sync = 1;
   EXPECT_THAT(names(), IsEmpty());
 }
