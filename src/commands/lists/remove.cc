@@ -28,6 +28,8 @@ void lrem(Call& call) {
     if (!list.empty()) removed = remove_equal(list, call.arg(3), limit, *count < 0);
     return removed;
   });
+  // Newer versions of Redis reject this count, also as replicas. A count of 0 removes the same elements.
+  if (removed > 0 && *count == INT64_MIN) call.propagate({"LREM", call.arg(1), "0", call.arg(3)});
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
 

@@ -131,6 +131,8 @@ TEST_F(ListCalls, RemovingComparesTextsAndNotNumbers) {
     LREM l 5 1 => 2 | replicas: LREM l 5 1 | events: lrem l | watch: l
     LREM l -5 01 => 1 | replicas: LREM l -5 01 | events: lrem l | watch: l
     LREM l 0 1.0 => 1 | replicas: LREM l 0 1.0 | events: lrem l; del l | watch: l
+    RPUSH l a b a
+    LREM l -9223372036854775808 a => 2 | replicas: LREM l 0 a | events: lrem l | watch: l
   )");
 }
 
