@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/cluster/topology/slot_ranges.h>
 #include <skein/disk/file_stamp.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/cluster/cluster_runner.h>

@@ -2,6 +2,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/cluster/gossip/judgement.h>
+#include <skein/cluster/topology/slot_ranges.h>
 #include <algorithm>
 
 namespace skein::member {
