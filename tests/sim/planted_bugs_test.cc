@@ -323,6 +323,17 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
   }
 }
 
+// The bug starts after the first write, so that only the migration can show it.
+TEST(PlantedSyncBug, AKeyKeepsItsProtectionInASynchronousTarget) {
+  SyncStage stage(1, {});
+  const Planting mistake(&PlantedBugs::commit_without_members);
+  std::ranges::find(sync_scenarios(), std::string_view("moved_key_is_not_replicated"), &SyncScenario::name)
+      ->script(stage);
+  planted = {};
+  stage.finish();
+  EXPECT_THAT(stage.sim.take_violation(), testing::Optional(testing::HasSubstr("a protected write is lost")));
+}
+
 TEST(PlantedHostBug, EachIsCaught) {
   const Regression regressions[] = {
       {"acceptors_return_first", &PlantedBugs::trust_slow_promises, "no time to catch up"},

@@ -9,6 +9,7 @@
 #include "host.h"
 #include "rules/data_witness.h"
 #include "rules/last_copy_rule.h"
+#include "rules/sync_rules.h"
 #include "rules/write_rules.h"
 
 namespace skein::sim {
@@ -341,6 +342,7 @@ void DataNode::on_restore(LinkId link, const Change& key) {
   if (!may_take_key(key.slot)) return send_message(link, MessageKind::kNotRestored);
   witness_.writes().on_serving(host_);
   witness_.last_copies().on_deleted(data_.value(key.slot, key.key));
+  if (SyncRules* rules = witness_.sync_rules()) rules->on_restored(host_, key.value);
   change(key);
   const auto reply = std::make_shared<Reply>(Reply{{key.slot, key.key, true, {}}, link, {}});
   reply->holds.require_lease();
@@ -380,6 +382,7 @@ void DataNode::land() {
     if (landed.has_arrived) {
       erase(landed.slot, landed.key);
       witness_.on_key_moved();
+      if (SyncRules* rules = witness_.sync_rules()) rules->on_moved(landed.value);
     }
     landed.done(landed.has_arrived);
   }

@@ -19,6 +19,11 @@ bool is_same_series(insync::RecordId a, const insync::RecordId& b) {
   return a == b;
 }
 
+// The first record of a series has no effect.
+bool is_in_force(const insync::Record* record) {
+  return record != nullptr && record->is_on && record->id.number > 0;
+}
+
 }  // namespace
 
 SyncRules::Outcome& SyncRules::outcome(KeyValue value) {
@@ -93,8 +98,7 @@ void SyncRules::check_real_time_order(const Host& host, const WriteRequest& read
   KeyValue seen = read.value;
   while (seen > newest->second) seen = ledger_.at(seen).previous;
   if (seen == newest->second || !must_survive(newest->second)) return;
-  const insync::Record* own = host.node().sync.shard_record();
-  if (own == nullptr || !own->is_on || own->id.number == 0)
+  if (!is_in_force(host.node().sync.shard_record()))
     return journal_.count_exemption(exemption::kStaleWhileOff);
   if (contested_.has(read.slot)) return journal_.count_exemption(exemption::kStaleAfterTakeover);
   if (has_moved(newest->second) && !cluster_.migrations().is_in_use())
@@ -107,7 +111,7 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   if (value == 0) return;
   outcome(value).is_shown = true;
   const insync::Record* own = host.node().sync.shard_record();
-  if (own == nullptr || !own->is_on || own->id.number == 0) return;
+  if (!is_in_force(own)) return;
   const WriteLedger::Write& write = ledger_.at(value);
   if (is_contested(host, write.slot)) {
     if (!outcome(value).is_protected) outcome(value).exemption = exemption::kSyncTakeover;
@@ -136,6 +140,15 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
       journal_.violation(fmt::format("{} shows a write to slot {} that the member {} lacks", host.name(),
                                      write.slot.value, copy->name()));
   }
+}
+
+void SyncRules::on_restored(const Host& target, KeyValue value) {
+  outcome(value).has_asynchronous_target = !is_in_force(target.node().sync.shard_record());
+}
+
+void SyncRules::on_moved(KeyValue value) {
+  if (!outcome(value).has_asynchronous_target) return;
+  for (KeyValue at = value; at != 0; at = ledger_.at(at).previous) outcome(at).is_protected = false;
 }
 
 void SyncRules::on_takeover(const Host& host) {

@@ -38,6 +38,10 @@ class SyncRules {
   // The host has acknowledged the write that stored this value, or has returned the value to a reader.
   void on_shown(const Host& host, KeyValue value, WorldTime now);
   void check_real_time_order(const Host& host, const WriteRequest& read);
+  // The target of a key-by-key migration has stored this value.
+  void on_restored(const Host& target, KeyValue value);
+  // The source of that migration has deleted it.
+  void on_moved(KeyValue value);
   void on_takeover(const Host& host);
   void check_full_sync(const Host& replica, const Host& source);
   // Only nodes that a cache has replaced have this write.
@@ -55,6 +59,7 @@ class SyncRules {
   struct Outcome {
     bool is_shown = false;
     bool is_protected = false;
+    bool has_asynchronous_target = false;
     Exemption exemption;
   };
   // A node's position when it learned of the term.

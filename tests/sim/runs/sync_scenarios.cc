@@ -19,6 +19,22 @@ void lagging_member_is_promoted(SyncStage& stage) {
   stage.await_write(stage.replica, 10s);
 }
 
+// A key moves to a primary whose replica is cut off from its stream, and that replica is then promoted.
+void moved_key_is_not_replicated(SyncStage& stage) {
+  Host& target = stage.host(1);
+  stage.sim.open_slot(Slot{0}, stage.primary.id(), target.id());
+  stage.sim.run_for(200ms);
+  stage.cut_replication(target, stage.host(4));
+  const auto is_answered = std::make_shared<bool>(false);
+  stage.primary.data().migrate(Slot{0}, KeyNumber{}, {target.ip(), target.settings().port, 0, 0},
+                               [is_answered](bool /*has_moved*/) { *is_answered = true; });
+  stage.sim.run_until([&] { return *is_answered; }, 700ms, 1ms);
+  target.lose_power();
+  stage.sim.run_for(10s);
+  stage.primary.set_slot(Slot{0}, "stable", {});
+  stage.host(4).set_slot(Slot{0}, "stable", {});
+}
+
 // The new primary has a write that the other member lacks.
 void inherited_write_is_read(SyncStage& stage) {
   stage.cut_replication(stage.primary, stage.host(6));
@@ -242,6 +258,7 @@ std::optional<std::string> SyncScenario::run(std::uint64_t seed) const {
 std::span<const SyncScenario> sync_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"lagging_member_is_promoted", {}, lagging_member_is_promoted},
+      {"moved_key_is_not_replicated", {}, moved_key_is_not_replicated},
       {"inherited_write_is_read", {.replicas_each = 2}, inherited_write_is_read},
       {"uncommitted_write_is_read", {.min_sync_replicas = 1}, uncommitted_write_is_read},
       {"removal_is_not_chosen", {.node_timeout = 15s}, removal_is_not_chosen},

@@ -43,6 +43,33 @@ TEST(SyncReplication, NoScenarioLosesAWrite) {
   }
 }
 
+TEST(SyncChecks, AKeyLosesItsProtectionByMovingToAnAsynchronousShard) {
+  SyncStage stage(1, {});
+  const auto set_sync_replication = [&](bool is_on) {
+    for (const std::uint32_t number : {1U, 4U})
+      stage.host(number).configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+  };
+  set_sync_replication(false);
+  stage.sim.run_for(1s);
+  std::ranges::find(sync_scenarios(), std::string_view("moved_key_is_not_replicated"), &SyncScenario::name)
+      ->script(stage);
+  stage.sim.heal();
+  set_sync_replication(true);
+  stage.finish();
+  EXPECT_EQ(stage.sim.take_violation(), std::nullopt);
+  EXPECT_GT(stage.sim.journal().tally().count(EventKind::kLostWrite), 0U);
+}
+
+// The test reports a full sync that a correct node would refuse.
+TEST(SyncChecks, AnEmptyNodeMustNotEraseAWriteThatAClientHasSeen) {
+  SyncStage stage(1, {});
+  stage.primary.kill();
+  stage.primary.lose_data();
+  stage.primary.start();
+  stage.sim.data().on_full_copy(stage.replica, stage.primary.node_id(), stage.replica.data().data(), {});
+  EXPECT_THAT(stage.sim.take_violation(), testing::Optional(testing::HasSubstr("is emptied by")));
+}
+
 TEST(SyncReplication, EachKilledPrimaryIsReplacedWithinHalfASecond) {
   SyncStage stage(1, {.node_timeout = 15s});
   for (const std::uint32_t victim : {1U, 2U}) {
