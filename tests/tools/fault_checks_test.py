@@ -30,6 +30,13 @@ class Checks(unittest.TestCase):
                                uses_sentinel=True, most_sentinels_stopped=stopped)
             self.assertEqual(explain_loss(seen, Write(0, 90, 90)), reason)
 
+    def test_replicas_may_resync_from_a_shortened_aof_only_if_the_primary_soon_accepted_as_much(self):
+        lost = [Write(0, 98.5, 98.5), Write(0, 98.6, 98.6)]
+        for keeps_until, times, reason in (98, (106, 107), RESYNCED), (98, (106, 109), None), (80, (106, 107), None):
+            seen = Observation(False, Persistence.EVERYSEC, 0, 1, [Downtime(0, Cause.POWER_CUT, 100, 105, keeps_until)],
+                               [Write(0, each, each) for each in times], lost=lost, uses_sentinel=True)
+            self.assertEqual(explain_loss(seen, lost[0]), reason)
+
     def test_an_outage_counts_even_if_it_has_not_ended(self):
         self.assertEqual([longest_outage(times, 10, 20) for times in ([1, 11, 12], [17, 19], [])], [8, 7, 10])
 

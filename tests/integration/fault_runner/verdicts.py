@@ -21,6 +21,7 @@ SHUTDOWN_TIMEOUT = 10
 SHORTEST_OUTAGE = 0.5
 REPLICATION_LAG = 1.0
 EVERYSEC_LAG = 2.0
+SENTINEL_COMPARISON = 3.0  # How long the Sentinels may need to compare a restarted primary with its replicas.
 
 
 class Persistence(enum.StrEnum):
@@ -58,7 +59,7 @@ NO_COPY = Reason("No node kept the write", 30)
 COPY_ABSENT = Reason("Only an absent node kept the write", 8)
 NOT_REPLICATED = Reason("The replica had not received the write", 8)
 REPLACED = Reason("The Sentinels had replaced the primary", 8)
-RESYNCED = Reason("Too few Sentinels saw the primary restart, so its replicas resynced from it", 8)
+RESYNCED = Reason("The Sentinels did not replace a restarted primary, so its replicas resynced from it", 8)
 # With these reasons, docs/reference/kept-copies.md promises a copy.
 NEEDS_KEPT_COPY = (COPY_ABSENT, RESYNCED)
 
@@ -222,6 +223,13 @@ def may_discard_data(seen: Observation) -> bool:
     return bool(seen.lost) or may_resync or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
 
 
+def has_accepted_more_than_lost(seen: Observation, restart: Downtime) -> bool:
+    """Returns whether the Sentinels must keep a primary whose AOF has lost its end, because a failover would lose more."""
+    has_loaded_aof = seen.persistence == Persistence.EVERYSEC and restart.keeps_until >= restart.start - 2 * EVERYSEC_LAG
+    accepted = sum(restart.start < each.sent and each.acknowledged < restart.end + SENTINEL_COMPARISON for each in seen.writes)
+    return seen.uses_sentinel and has_loaded_aof and accepted >= len(seen.lost)
+
+
 def explain_loss(seen: Observation, write: Write) -> Reason | None:
     if not seen.downtimes or is_guaranteed(seen):
         return None
@@ -258,8 +266,9 @@ def explain_loss(seen: Observation, write: Write) -> Reason | None:
 
         if all(map(was_given_up, keepers)):
             return COPY_ABSENT
-    if seen.most_sentinels_stopped and erasures(seen.primary) and all(each.node == seen.primary for each in seen.writes):
-        return RESYNCED
+    if erasures(seen.primary) and all(each.node == seen.primary for each in seen.writes):
+        if seen.most_sentinels_stopped or any(has_accepted_more_than_lost(seen, each) for each in erasures(seen.primary)):
+            return RESYNCED
     return None
 
 
