@@ -140,14 +140,21 @@ void Replication::remember_position(DatasetPosition position) {
   remembered_ = RememberedPosition{std::move(position), parts_.keyspace.context().unsaved.total()};
 }
 
-DatasetPosition Replication::outgoing_position() {
-  const bool is_unchanged = remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total();
-  if (is_unchanged && !remembered_->has_synced) return remembered_->position;
-  ids_.update(log_.end());
-  DataStamp position = without_loaded_pings(ids_.stamp(log_.end(), log_.last_write()));
-  // Published messages, such as a Sentinel's, advance the stream but change no data.
-  if (is_unchanged && !remembered_->position.id.is_none())
+bool Replication::is_as_remembered() const {
+  return remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total();
+}
+
+DataStamp Replication::without_messages(DataStamp position) const {
+  position = without_loaded_pings(position);
+  if (is_as_remembered() && !remembered_->position.id.is_none())
     position.last_write = std::min(position.last_write, remembered_->position.last_write);
+  return position;
+}
+
+DatasetPosition Replication::outgoing_position() {
+  if (is_as_remembered() && !remembered_->has_synced) return remembered_->position;
+  ids_.update(log_.end());
+  const DataStamp position = without_messages(ids_.stamp(log_.end(), log_.last_write()));
   return has_history_ || VersionedId::decode(position.id) ? history_.position_at(position)
                                                           : DatasetPosition{};
 }
@@ -316,6 +323,12 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   ids_.on_replaced(id);
   adopt_ancestry(facts);
   remembered_.reset();
+  // A primary that has had no write since its restart has sent a prefix of its previous stream.
+  if (const auto& sent = facts.replication; sent && !is_in_cluster() && !sent->former_id.is_none() &&
+                                            facts.last_write && *facts.last_write <= sent->former_until) {
+    remember_position(DatasetPosition::of(DataStamp{id, offset, *facts.last_write},
+                                          {{sent->former_id, sent->former_until}}));
+  }
   unsealed_origin_.reset();
   primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
@@ -509,7 +522,7 @@ void Replication::describe_snapshot(RdbFacts& facts) {
   }
   if (log_.is_open()) {
     facts.replication = position;
-    facts.last_write = without_loaded_pings({position.id, position.offset, log_.last_write()}).last_write;
+    facts.last_write = without_messages({position.id, position.offset, log_.last_write()}).last_write;
   } else if (is_in_cluster()) {
     facts.unsealed_end = position;
   }

@@ -498,6 +498,17 @@ class ReplacedPrimary(Kept):
             follow(server, new)
             self.assertEqual(([], set()), (copies(server), losses(server)))
 
+    def test_a_replica_that_has_copied_it_keeps_a_copy_only_after_a_write(self):
+        for writes in 0, 1:
+            with self.subTest(writes):
+                old, new, late = self.start(3, save="3600 1"), self.start(), self.start()
+                follow(new, old)
+                new.ask("REPLICAOF", "NO", "ONE")
+                self.fill(self.again(old), writes, "late").ask("PUBLISH", "__sentinel__:hello", "message")
+                follow(late, old)
+                follow(late, self.fill(new, 5))
+                self.assertEqual(writes, len(copies(late)))
+
     def test_a_later_failover_keeps_no_copy(self):
         old, new = self.restart_replaced()
         follow(new, old)

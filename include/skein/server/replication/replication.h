@@ -182,6 +182,9 @@ class Replication final : public ReplicationActions,
   // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
   // their stream ended with pings.
   [[nodiscard]] DataStamp without_loaded_pings(DataStamp position) const;
+  // This also lowers it if the stream has since had only published messages, such as a Sentinel's.
+  [[nodiscard]] DataStamp without_messages(DataStamp position) const;
+  [[nodiscard]] bool is_as_remembered() const;
   void remember_position(DatasetPosition position);
   void adopt_ancestry(const RdbFacts& facts);
   void refresh_feed();
