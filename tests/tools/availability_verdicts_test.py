@@ -103,6 +103,13 @@ class Outages(unittest.TestCase):
         self.expect(FAILS, *faults, synchronous=False)
         self.expect(FAILS, restarted(PRIMARY, 90), absent(REPLICA), synchronous=False, serves=True, seconds_down=21)
 
+    def test_a_synchronous_recovery_may_repeat_its_wait_once(self):
+        faults = restarted(PRIMARY, cause=Cause.SHUTDOWN), absent(REPLICA)
+        self.expect(verdicts.REPEATED_WAIT, *faults, serves=True, seconds_down=11)
+        self.expect(FAILS, *faults, serves=True, seconds_down=15)
+        self.expect(FAILS, *faults, serves=True, seconds_down=11, synchronous=False)
+        self.expect(FAILS, absent(REPLICA), serves=True, seconds_down=11)
+
     def test_the_last_copy_pauses_writes_only_at_a_shutdown_with_snapshots(self):
         faults = absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN)
         fields = {"serves": True, "persistence": Persistence.SNAPSHOTS, "writes": [write(105)]}

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The fault runner's checks that a correct server rarely exercises, on evidence whose verdict is known."""
 
+import math
 import pathlib
 import sys
 import unittest
@@ -11,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from fault_runner.checks import check_last_copies, check_outages_reported  # noqa: E402
 from fault_runner.dataset import Loss  # noqa: E402
 from fault_runner.nodes import Finding  # noqa: E402
-from fault_runner.verdicts import RESYNCED, Cause, Downtime, Observation, Persistence, Write, explain_loss, longest_outage  # noqa: E402
+from fault_runner.verdicts import REPLACED, RESYNCED, Cause, Downtime, Observation, Persistence, Write, explain_loss, longest_outage  # noqa: E402
 
 
 class Checks(unittest.TestCase):
@@ -36,6 +37,12 @@ class Checks(unittest.TestCase):
             seen = Observation(False, Persistence.EVERYSEC, 0, 1, [Downtime(0, Cause.POWER_CUT, 100, 105, keeps_until)],
                                [Write(0, each, each) for each in times], lost=lost, uses_sentinel=True)
             self.assertEqual(explain_loss(seen, lost[0]), reason)
+
+    def test_a_primary_that_was_shut_down_may_lose_later_writes_only_if_it_returned_with_less_data(self):
+        for keeps_until, reason in (80, REPLACED), (math.inf, None):
+            seen = Observation(False, Persistence.CACHE, 0, 1, [Downtime(0, Cause.SHUTDOWN, 100, 101, keeps_until), Downtime(1, Cause.SHUTDOWN, 100, 101)],
+                               [Write(0, 105, 105), Write(1, 110, 110)], uses_sentinel=True)
+            self.assertEqual(explain_loss(seen, seen.writes[0]), reason)
 
     def test_an_outage_counts_even_if_it_has_not_ended(self):
         self.assertEqual([longest_outage(times, 10, 20) for times in ([1, 11, 12], [17, 19], [])], [8, 7, 10])

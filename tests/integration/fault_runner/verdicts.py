@@ -18,6 +18,7 @@ NODE_TIMEOUT = 5.0
 TOLERANCE = 2 * NODE_TIMEOUT
 NO_DATA_WAIT = 2 * NODE_TIMEOUT + 10
 SHUTDOWN_TIMEOUT = 10
+BUSY_MACHINE = 2.0
 SHORTEST_OUTAGE = 0.5
 REPLICATION_LAG = 1.0
 EVERYSEC_LAG = 2.0
@@ -53,6 +54,8 @@ LOADING = Reason("Loading", 9)
 NO_DATA = Reason("No data", 8)
 LAST_COPY = Reason("Last copy", 2)
 OUTAGE_REASONS = (NO_QUORUM, CUT_OFF, OUTDATED_REPLICA, UNPROVEN_FILES, LOADING, NO_DATA, LAST_COPY)
+# The guide lists this among the short waits. The tolerance covers both waits, but leaves no time for a busy machine.
+REPEATED_WAIT = Reason("A late record repeats the wait", 2)
 
 # The losses that docs/guide/guarantees.md allows.
 NO_COPY = Reason("No node kept the write", 30)
@@ -199,6 +202,8 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
             excess = seen.seconds_down - redis.seconds_down - TOLERANCE
             if seen.persistence == Persistence.SNAPSHOTS and seen.shut_down_alone(node) and excess <= SHUTDOWN_TIMEOUT:
                 return LAST_COPY
+            if seen.synchronous and restarted and seen.keeps_until(node) == math.inf and excess <= BUSY_MACHINE:
+                return REPEATED_WAIT
             return NO_DATA if seen.keeps_until(node) == -math.inf and excess <= NO_DATA_WAIT else None
         is_left_out = list(seen.members) == [other] if seen.synchronous else restarted and seen.owner == other
         if is_left_out and (seen.could_hand_over(node) or seen.wrote_alone(other)):
@@ -254,7 +259,9 @@ def explain_loss(seen: Observation, write: Write) -> Reason | None:
         failures = [each for each in seen.downtimes_of(write.node) if each.cause != Cause.SHUTDOWN]
         if any(write.sent < each.end + REPLICATION_LAG for each in failures):
             return NOT_REPLICATED
-        if seen.uses_sentinel and failures and write.node == seen.primary != seen.writes[-1].node:
+        # The Sentinels also replace a primary that was shut down, if it returns with less data.
+        has_failed = bool(failures) or seen.keeps_until(write.node) < math.inf
+        if seen.uses_sentinel and has_failed and write.node == seen.primary != seen.writes[-1].node:
             return REPLACED
     for erasure in (each for node in seen.nodes for each in erasures(node)):
         def was_given_up(keeper: int) -> bool:

@@ -38,6 +38,8 @@ def flush(trial: Trial, shards: Sequence[int]) -> None:
 
 
 def flush_and_restore(trial: Trial, target: Target, backup: pathlib.Path) -> None:
+    for shard in trial.topology.shards:  # A full-disk step leaves a library, and a restore needs an empty target.
+        trial.topology.at_primaries(lambda: trial.topology.primaries[shard].ask("FUNCTION", "FLUSH"))
     flush(trial, trial.topology.shards)
     run_tool("--restore", target.primary.address, backup, *target.primary.tool_arguments)
 
