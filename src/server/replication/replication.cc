@@ -516,7 +516,8 @@ DataStamp Replication::without_loaded_pings(DataStamp position) const {
 
 void Replication::describe_snapshot(RdbFacts& facts) {
   RdbFacts::Replication position{file_id(log_.end()), log_.end(), std::max(selected_db(), 0)};
-  if (!follows_primary() && history_.former) {
+  // A restarted primary can be demoted between a sync request and its snapshot.
+  if ((!follows_primary() || is_as_remembered()) && history_.former) {
     position.former_id = history_.former->id;
     position.former_until = history_.former->until;
   }

@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, reference_binary, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
-from testbed.replication import follow  # noqa: E402
+from testbed.replication import follow, wait_link_up  # noqa: E402
 
 # Ignore SIGXFSZ so that a write beyond the file size limit fails instead of killing the server.
 IGNORE_LIMIT = ["sh", "-c", "trap '' XFSZ; exec \"$@\"", "sh"]
@@ -499,14 +499,23 @@ class ReplacedPrimary(Kept):
             self.assertEqual(([], set()), (copies(server), losses(server)))
 
     def test_a_replica_that_has_copied_it_keeps_a_copy_only_after_a_write(self):
-        for writes in 0, 1:
-            with self.subTest(writes):
+        for writes, is_demoted in (0, False), (0, True), (1, False):
+            with self.subTest(writes=writes, is_demoted=is_demoted):
                 old, new, late = self.start(3, save="3600 1"), self.start(), self.start()
                 follow(new, old)
                 new.ask("REPLICAOF", "NO", "ONE")
                 self.fill(self.again(old), writes, "late").ask("PUBLISH", "__sentinel__:hello", "message")
-                follow(late, old)
-                follow(late, self.fill(new, 5))
+                for server in old, new:
+                    server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 600)
+                late.ask("REPLICAOF", old.host, old.port)
+                wait_until(lambda: old.info()["connected_slaves"] == "1", 20, "the sync request")
+                if is_demoted:
+                    old.ask("REPLICAOF", new.host, new.port)
+                old.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+                wait_link_up(late)
+                late.ask("REPLICAOF", new.host, new.port)
+                self.fill(new, 5).ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+                wait_link_up(late)
                 self.assertEqual(writes, len(copies(late)))
 
     def test_a_later_failover_keeps_no_copy(self):
