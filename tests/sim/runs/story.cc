@@ -182,20 +182,17 @@ const std::vector<Story::Step>& Story::steps() {
        }},
       {R"(clients write to all shards)",
        [](Story& story, Words) -> Outcome {
-         story.clients_.emplace(story.sim_, 5, story.first_slots());
-         story.clients_->start(8 * story.cluster_->shape().primaries, 5ms, 20ms);
+         story.replace_clients(story.first_slots()).start(8 * story.cluster_->shape().primaries, 5ms, 20ms);
          return std::nullopt;
        }},
       {R"(clients write to slot (\d+))",
        [](Story& story, Words words) -> Outcome {
-         story.clients_.emplace(story.sim_, 5,
-                                std::vector{Slot{static_cast<std::uint16_t>(parse_count(words[1]))}});
-         story.clients_->start(8, 5ms, 20ms);
+         story.replace_clients({Slot{static_cast<std::uint16_t>(parse_count(words[1]))}}).start(8, 5ms, 20ms);
          return std::nullopt;
        }},
       {R"(clients fall silent)",
        [](Story& story, Words) -> Outcome {
-         story.clients_->stop();
+         for (Clients& clients : story.clients_) clients.stop();
          story.sim_.run_for(2s);
          return std::nullopt;
        }},
@@ -549,6 +546,11 @@ std::optional<std::string> Story::tell(std::string_view text) {
     }
   }
   return std::nullopt;
+}
+
+Clients& Story::replace_clients(std::vector<Slot> slots) {
+  for (Clients& clients : clients_) clients.stop();
+  return clients_.emplace_back(sim_, 5, std::move(slots));
 }
 
 }  // namespace skein::sim

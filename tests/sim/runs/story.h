@@ -4,6 +4,7 @@
 // steps are listed in story.cc, in the words stories use.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,11 +39,12 @@ class Story {
     return cluster_->slots(Shard{static_cast<std::uint32_t>(std::stoul(shard))}).first;
   }
   [[nodiscard]] std::vector<Slot> first_slots() const;
+  Clients& replace_clients(std::vector<Slot> slots);
 
   Sim sim_;
   SlotMoves moves_;
   std::optional<Cluster> cluster_;
-  std::optional<Clients> clients_;
+  std::deque<Clients> clients_;  // Earlier ones stay, because the event queue still refers to them.
   std::map<std::string, HostId> names_;
   std::map<std::string, Dataset> backups_;
 };
