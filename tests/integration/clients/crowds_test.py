@@ -43,7 +43,8 @@ class Crowds(unittest.TestCase):
                 self.assertEqual({request_bytes("message", "news", text)}, set(self.replies()))
 
     def test_delayed_messages_do_not_add_up_to_the_output_buffer_limit(self):
-        self.start("SUBSCRIBE", "news", client_output_buffer_limit="pubsub 10000 0 0")
+        # Output that waits for a busy I/O thread does count towards the limit.
+        self.start("SUBSCRIBE", "news", client_output_buffer_limit="pubsub 10000 0 0", prefix=["env", "-u", "SKEIN_TEST_IO_THREADS"])
         self.replies()
         for _ in range(8):
             self.assertEqual(COUNT, self.admin.ask("PUBLISH", "news", "v" * 6000))

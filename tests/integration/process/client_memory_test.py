@@ -48,12 +48,17 @@ class ClientMemory(unittest.TestCase):
         before, after = (int(re.search(r"commands_processed:(\d+)", self.admin.ask_text("INFO", "stats"))[1]) for _ in range(2))
         return after == before + 1
 
+    def has_reached_limit(self):
+        info = self.server.info()
+        # I/O threads pass the requests on gradually, so each client can reach its own output limit before the total is reached.
+        return info["evicted_clients"] != "0" or (info["io_threads_active"] == "1" and info["client_output_buffer_limit_disconnections"] == "60")
+
     @contextlib.contextmanager
     def limited_to(self, limit):
         self.admin.ask("CONFIG", "SET", "maxmemory-clients", limit)
         before = self.resident("VmRSS")
         yield
-        wait_until(lambda: self.server.info("stats")["evicted_clients"] != "0", 30, "an eviction")
+        wait_until(self.has_reached_limit, 30, "an eviction")
         wait_until(self.is_idle, 30, "the pipelines to end")
         if not self.server.is_sanitized():
             self.assertLessEqual((self.resident("VmHWM") - before) / MB, limit * 4 / 3 / MB)

@@ -91,7 +91,10 @@ class Provisioning(OpenNodeTest):
         cluster = self.enterContext(sharing_cluster())
         for server in cluster.servers:
             server.ask("ACL", "SETUSER", "other", "on", ">other", "+@all")
-        for server in cluster.servers:
+        cluster.servers[0].ask(*FIRST_PASSWORD)
+        # Until that node announces its password, a new node would find an open cluster.
+        wait_until(lambda: "cluster_settings_login_needed" in cluster.servers[1].info())
+        for server in cluster.servers[1:]:
             server.ask(*FIRST_PASSWORD)
         for login, rule in ("default", ">pw"), ("admin", "off"), ("admin", "-@all"):
             with self.subTest(rule):
