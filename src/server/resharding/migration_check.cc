@@ -123,17 +123,16 @@ void MigrationCheck::check_member(CheckReport& report) const {
   parts_.role.is_replica() ? add_warning(text, report) : add_problem(text, report);
 }
 
-void MigrationCheck::check_replicas(CheckReport& report) const {
+void MigrationCheck::check_replicas(bool is_export, CheckReport& report) const {
   const Topology& topology = parts_.role.cluster().node().topology();
   const auto replicas = std::ranges::count_if(topology.replicas_of(kSelf), [&](NodeIndex replica) {
     return !topology.node(replica).has_failed();
   });
   if (parts_.replication.replicas().count() >= static_cast<std::size_t>(replicas)) return;
-  // With synchronous replication, a disconnected replica is only a warning. The migration waits only for the
-  // in-sync set, from which that replica will be removed.
+  // A synchronous source waits only for its in-sync set, from which the disconnected replica will be removed.
   const std::string_view text =
       "A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica";
-  parts_.settings.sync_replication ? add_warning(text, report) : add_problem(text, report);
+  is_export&& parts_.settings.sync_replication ? add_warning(text, report) : add_problem(text, report);
 }
 
 void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,
@@ -146,7 +145,7 @@ void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const
                          .target = is_export ? other : node.id()};
   for (const std::string& obstacle : node.migrator().check_job(job)) add_problem(obstacle, report);
   check_member(report);
-  check_replicas(report);
+  check_replicas(is_export, report);
   for (const auto& [name, library] : parts_.functions.libraries().all()) {
     if (enforced_library(parts_.settings, *library.code) != nullptr) continue;
     const std::string checksum = std::to_string(crc64(0, *library.code));

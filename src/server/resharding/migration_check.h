@@ -80,7 +80,7 @@ class MigrationCheck {
  private:
   void check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,
                         CheckReport& report) const;
-  void check_replicas(CheckReport& report) const;
+  void check_replicas(bool is_export, CheckReport& report) const;
   void check_memory(const SlotSizes& sizes, CheckReport& report) const;
   void add_problem(std::string_view text, CheckReport& report) const;
   void add_warning(std::string_view text, CheckReport& report) const;

@@ -201,6 +201,23 @@ class Operating(Rebalancing):
         for primary in self.primaries:
             fill(primary, 1, own_slots(primary)[-1:])
 
+    def test_a_new_synchronous_shard_gets_slots_only_after_its_replica_has_synced(self):
+        self.start(sync_replication="yes")
+        fill(self.source, 1)
+        added = self.add_nodes(2)
+        for server in added:
+            server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 1000)
+        self.source.ask("CLUSTER", "REBALANCE")
+        primary = wait_until(lambda: next(filter(jobs, added), None), 30, "the first job")
+        (replica,) = set(added) - {primary}
+        self.assert_wait_is_shown(primary, f"replica {replica.address}")
+        self.assertEqual([], own_slots(primary))
+        primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        self.assertEqual("done", wait_rebalanced(self.source)["state"])
+        primary.kill()
+        wait_until(lambda: own_slots(replica), 30, "the replica to be promoted")
+        wait_until(lambda: sum(server.ask("DBSIZE") for server in [*self.primaries, replica]) == 5461, 30, "all keys to exist once")
+
     def test_waits_for_saves_are_explained(self):
         self.start(replicas=0, save="3600 1")
         fill(self.source, 1, range(0, 5461, 100))
@@ -320,6 +337,19 @@ class DryRuns(Rebalancing):
         self.assert_wait_is_shown(self.source, f"replica {replica.address}")
         replica.ask("CONFIG", "SET", "masterauth", "")
         self.assertEqual("done", wait_rebalanced(self.source)["state"])
+
+    def test_a_disconnected_replica_of_a_synchronous_target(self):
+        self.start(sync_replication="yes")
+        replica = self.disconnect_replica(self.target)
+        fill(self.target, 1, own_slots(self.target)[:1])
+        wait_until(lambda: self.target.info()["sync_replicas_in_sync"] == "0", 30, "the replica to leave the in-sync set")
+        self.assertRegex(self.problems("DRAIN", "FORCE"), f"{self.target.address}.*is not connected")
+        self.source.ask("CLUSTER", "DRAIN", "FORCE")
+        wait_until(lambda: jobs(self.target), 30, "the first job")
+        self.assert_wait_is_shown(self.target, f"replica {replica.address}")
+        # The job does not wait for a replica that is marked FAIL.
+        replica.kill()
+        wait_until(lambda: len(own_slots(self.target)) > 5462, 30, "the slots to move")
 
     def test_a_target_that_cannot_write_its_data_files(self):
         self.start(replicas=0, save="3600 1")

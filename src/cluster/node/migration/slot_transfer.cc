@@ -45,12 +45,18 @@ bool SlotTransfer::is_acting_primary(MonoTime now) const {
 
 NodeIndex SlotTransfer::find_unconfirmed_replica() const {
   const insync::Record* const record = uses_.records.is_synchronous() ? uses_.records.record() : nullptr;
+  // Until it takes the slots, a target also waits for working replicas outside the in-sync set. The keys
+  // could otherwise move from a shard with several copies to a primary that has the only one.
+  const MigrationPhase phase = uses_.store.marks().phase;
+  const bool is_importing = phase == MigrationPhase::kImporting || phase == MigrationPhase::kImported;
   NodeIndex found = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const bool is_working = node.primary == kSelf && !node.has_failed();
     const bool may_be_promoted = record != nullptr && record->id.number > 0
                                      ? index != kSelf && record->find(node.id) != nullptr
-                                     : node.primary == kSelf && !node.has_failed();
-    if (may_be_promoted && uses_.store.may_keep_marks(index) && !uses_.store.is_confirmed_by(index))
+                                     : is_working;
+    const bool must_confirm = may_be_promoted || (is_importing && is_working);
+    if (must_confirm && uses_.store.may_keep_marks(index) && !uses_.store.is_confirmed_by(index))
       found = index;
   });
   return found;
