@@ -86,6 +86,12 @@ class Loader {
     if (!loaded_.config->is_on_bus() && !loaded_.config->cluster_seeds.empty())
       loaded_.warnings.push_back({set_at_[&directive("cluster-seeds")],
                                   "cluster-seeds has no effect without cluster-enabled yes or group-name"});
+    if (!loaded_.config->cluster_seeds.empty() && !loaded_.config->requirepass.empty() &&
+        loaded_.config->masterauth.empty())
+      loaded_.warnings.push_back(
+          {set_at_[&directive("requirepass")],
+           "requirepass is set, but masterauth is not. Any node can become a replica, and then needs masterauth "
+           "to log in to its primary"});
     for (const auto& row : all_directives()) {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;

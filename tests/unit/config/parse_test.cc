@@ -228,6 +228,15 @@ TEST(Parse, WarnsOnceOfWhatDoesNotActYet) {
   EXPECT_EQ(loaded.warnings[0].origin.str(), "a.conf:2");
 }
 
+TEST(Parse, WarnsOfSeedsAndAPasswordWithoutMasterauth) {
+  const std::string text = "cluster-enabled yes\ncluster-seeds 10.0.0.1:7000\nrequirepass secret\n";
+  const auto loaded = parsed(text);
+  ASSERT_EQ(loaded.warnings.size(), 1U);
+  EXPECT_TRUE(loaded.warnings[0].text.starts_with("requirepass is set, but masterauth is not"));
+  EXPECT_TRUE(parsed(text + "masterauth secret\n").warnings.empty());
+  EXPECT_TRUE(parsed("requirepass secret\n").warnings.empty());
+}
+
 TEST(Parse, ModulesStopTheStart) {
   EXPECT_THAT(refusal("loadmodule /x.so a b\n"), HasSubstr("modules cannot be loaded"));
 }

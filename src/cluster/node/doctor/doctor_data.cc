@@ -154,6 +154,12 @@ Findings no_replica(const Patient& p) {
   }
   // A node by itself is no cluster yet.
   if (p.topology.node_count() == 1) return {};
+  const auto add_node = [&](NodeIndex index) {
+    return fmt::format("redis-cli --cluster add-node <new node> {} --cluster-slave --cluster-master-id {}",
+                       own_address(p), p.topology.node(index).id.view());
+  };
+  // add-node refuses a node that has already joined through its seeds.
+  const bool joins_as_replica = !p.settings.wish.seeds.empty() && p.settings.wish.replicas > 0;
   Findings found;
   for (const auto& [kind, group] : groups) {
     if (!kind.first) {
@@ -162,14 +168,9 @@ Findings no_replica(const Patient& p) {
            fmt::format(
                "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
                list_nodes(p, group.primaries)),
-           list(
-               group.primaries,
-               [&](NodeIndex index) {
-                 return fmt::format(
-                     "redis-cli --cluster add-node <new node> {} --cluster-slave --cluster-master-id {}",
-                     own_address(p), p.topology.node(index).id.view());
-               },
-               "; ")});
+           joins_as_replica
+               ? "start an empty node with the same cluster-seeds for each of them. It becomes a replica by itself"
+               : list(group.primaries, add_node, "; ")});
     } else {
       found.push_back({Ailment::kNoReplica,
                        fmt::format("primaries with no replica that could take over: {}. Their replicas are "

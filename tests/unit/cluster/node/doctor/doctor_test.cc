@@ -420,6 +420,14 @@ TEST_F(Doctor, EqualEpochs) {
               HasSubstr("redis-cli -h 10.0.0.2 -p 7000 CLUSTER BUMPEPOCH"));
 }
 
+TEST_F(Doctor, AClusterWithSeedsGetsAReplicaWithoutAddNode) {
+  topology_.remove(at('d'));
+  settings_.wish.seeds = {{"10.0.0.1", 7000}};
+  EXPECT_THAT(found(Ailment::kNoReplica).cure, HasSubstr("start an empty node with the same cluster-seeds"));
+  settings_.wish.replicas = 0;
+  EXPECT_THAT(found(Ailment::kNoReplica).cure, HasSubstr("--cluster add-node"));
+}
+
 TEST_F(Doctor, PrimariesWithoutAReplicaOfUse) {
   topology_.remove(at('d'));
   EXPECT_THAT(found(Ailment::kNoReplica).cure,
