@@ -84,6 +84,12 @@ adapt_suite() {
     "$copy/tests/support/util.tcl"
   # Skein starts an AOF rewrite only after the current fsync has finished, so a test must wait for the child process to appear.
   sed -i 's/^ *# disable AOF and wait for the child to be killed/get_child_pid 0\n&/' "$copy/tests/unit/aofrw.tcl"
+  # key-load-delay does not slow a diskless load, so the primary must keep its child alive until the test kills it.
+  sed -i '/^test "diskless replication child being killed/,/^}/s/^ *$master config set rdbcompression no/&; $master config set rdb-key-save-delay 500/' \
+    "$copy/tests/integration/replication.tcl"
+  # The replica reports its link as up until it has noticed that the primary closed it.
+  sed -i '/^# Diskless load swapdb when async_loading/,/^}/s/^ *# Let replica finish sync with master/wait_for_condition 100 100 {[s sync_full] == 2} else {fail "No second sync"}\n&/' \
+    "$copy/tests/integration/replication.tcl"
   cat >>"$copy/tests/support/util.tcl" <<'END'
 rename get_child_pid child_pid_now
 proc get_child_pid {idx} {
