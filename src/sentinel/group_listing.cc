@@ -20,7 +20,8 @@ std::shared_ptr<Instance> list_group_node(Shard& shard, Instance::Kind kind, con
   instance->run_id = node.id.view();
   instance->is_down = node.is_down;
   instance->link = std::make_shared<Link>();
-  instance->link->requests.is_active = !node.is_down;
+  // Without the flag "disconnected", node-redis keeps connecting to a dead primary, and misses the failover.
+  instance->link->requests.is_active = node.is_connected && !node.is_down;
   instance->link->last_good = instance->link->last_answer = node.heard_at;
   instance->info_at = instance->went_down = instance->role_since = instance->hello_heard = node.heard_at;
   if (kind != Instance::Kind::kReplica) return instance;

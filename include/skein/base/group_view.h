@@ -20,8 +20,9 @@ struct GroupView {
     std::uint16_t discovery_port = 0;  // 0 if it has none.
     // A former primary is kWaiting until it replicates from its successor.
     ServingRole role = ServingRole::kWaiting;
-    bool is_down = false;     // It is marked PFAIL or FAIL.
-    bool has_failed = false;  // It is marked FAIL.
+    bool is_connected = true;  // This node has a bus link to it.
+    bool is_down = false;      // It is marked PFAIL or FAIL.
+    bool has_failed = false;   // It is marked FAIL.
     bool is_in_sync = false;
     bool may_be_promoted = true;
     bool is_announced = true;  // replica-announced

@@ -14,7 +14,7 @@ from testbed.groups import NAME, Group  # noqa: E402
 from testbed.mounts import is_permitted  # noqa: E402
 from testbed.resp import Closed, texts  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
-from testbed.sync import pause, resume, wait_info, wait_log  # noqa: E402
+from testbed.sync import configure, pause, resume, wait_info, wait_log  # noqa: E402
 from testbed.tls import usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
@@ -210,6 +210,16 @@ class Failovers(DiscoveryTest):
         old.start()
         for subscriber in subscribers:
             self.wait_event(subscriber, "-sdown", demoted)
+
+    def test_a_dead_primary_is_disconnected_before_it_is_down(self):
+        group = self.start()
+        configure(group.servers, "cluster-node-timeout", 600_000)
+        configure(group.replicas, "cluster-replica-no-failover", "yes")
+        group.primary.kill()
+        for replica in group.replicas:
+            wait_until(lambda replica=replica: fields(ask(replica, MASTER))["flags"] == "master,disconnected")
+        group.primary.start()
+        wait_until(lambda: fields(ask(group.replicas[0], MASTER))["flags"] == "master")
 
     def test_failover_through_a_primary_a_replica_and_a_witness(self):
         group = self.start(data=2, witnesses=1)

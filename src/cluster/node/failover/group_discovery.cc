@@ -29,6 +29,7 @@ GroupView::Node GroupDiscovery::describe(NodeIndex index, ClientLink client, Mon
                   : node.is_replica()      ? ServingRole::kReplica
                   : node.is_witness        ? ServingRole::kWitness
                                            : ServingRole::kWaiting,
+          .is_connected = index == kSelf || links(index).can_send(),
           .is_down = node.is_flagged(),
           .has_failed = node.has_failed(),
           .is_in_sync = record != nullptr && record->find(node.id) != nullptr,
