@@ -133,7 +133,7 @@ constexpr FindingKind kKinds[] = {
     {"kSyncLeaseUnsupported", "Older nodes do not support read leases"},
     {"kSyncStillAcceptor", "A stopping node's vote is still needed"},
     {"kReplacementWaiting", "A cache is waiting for nodes before it heals"},
-    {"kNoAof", "A synchronous shard has no AOF"},
+    {"kNoAof", "Synchronous replication runs without an AOF"},
     {"kOpenBus", "The cluster bus has no authentication"},
 
     // Findings of Sentinels.
