@@ -78,6 +78,8 @@ class Costs(unittest.TestCase):
     def test_a_configured_backlog_is_the_limit(self):
         absent = self.start(repl_backlog_size="2mb").replicas[0]
         overwrite(self.stop(absent), 4)
+        # If a replica connected before the primary knew that the group had formed, the primary keeps more for ten seconds.
+        wait_until(lambda: stream_memory(self.group.primary) < 3 * MEGABYTE, 20, "the backlog to shrink")
         self.assertEqual(self.full_syncs_to_rejoin(absent), 1)
 
     def test_an_automatic_rewrite_waits_for_that_of_another_node(self):
@@ -117,7 +119,7 @@ class Costs(unittest.TestCase):
         obstacle.rmdir()
         group.wait_healthy(without=[old]).ask("SET", "key", "new")
         self.assertEqual(stuck.ask("DEBUG", "DIGEST"), group.primary.ask("DEBUG", "DIGEST"))
-        self.assertNotIn("master_stream_paused_seconds", stuck.info())
+        wait_until(lambda: "master_stream_paused_seconds" not in stuck.info(), 10, "the report to end")
         old.kill()
 
 
