@@ -9,6 +9,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, request_bytes, wait_until  # noqa: E402
+from testbed.servers import UNFORCED  # noqa: E402
 
 COUNT = 800
 
@@ -44,7 +45,7 @@ class Crowds(unittest.TestCase):
 
     def test_delayed_messages_do_not_add_up_to_the_output_buffer_limit(self):
         # Output that waits for a busy I/O thread does count towards the limit.
-        self.start("SUBSCRIBE", "news", client_output_buffer_limit="pubsub 10000 0 0", prefix=["env", "-u", "SKEIN_TEST_IO_THREADS"])
+        self.start("SUBSCRIBE", "news", client_output_buffer_limit="pubsub 10000 0 0", prefix=UNFORCED)
         self.replies()
         for _ in range(8):
             self.assertEqual(COUNT, self.admin.ask("PUBLISH", "news", "v" * 6000))

@@ -12,9 +12,9 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Connection, Server, request_bytes, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.servers import UNFORCED  # noqa: E402
 from testbed.tls import tls_server  # noqa: E402
 
-UNFORCED = ["env", "-u", "SKEIN_TEST_IO_THREADS"]
 LARGE = os.urandom(3_000_000)
 
 

@@ -18,7 +18,7 @@ BYTES_PER_SHAPE = 1_500_000
 # With these settings, every recorded access changes the key's counter, and the child never finishes.
 LFU = {"maxmemory_policy": "allkeys-lfu", "lfu_log_factor": 0, "lfu_decay_time": 0}
 SLOW_CHILD = {"rdb_key_save_delay": 1_000_000, "repl_diskless_sync_delay": 0}
-# If the servers have I/O threads, the first reads must be enough to copy their ring buffers.
+# I/O threads dirty their ring buffers. Small rings are all dirty after the warm-up reads, and so stay out of the measurement.
 os.environ["SKEIN_TEST_IO_RING_BYTES"] = "16384"
 
 

@@ -48,24 +48,26 @@ class ClientMemory(unittest.TestCase):
         before, after = (int(re.search(r"commands_processed:(\d+)", self.admin.ask_text("INFO", "stats"))[1]) for _ in range(2))
         return after == before + 1
 
-    def has_reached_limit(self):
-        info = self.server.info()
-        # I/O threads pass the requests on gradually, so each client can reach its own output limit before the total is reached.
-        return info["evicted_clients"] != "0" or (info["io_threads_active"] == "1" and info["client_output_buffer_limit_disconnections"] == "60")
-
     @contextlib.contextmanager
-    def limited_to(self, limit):
+    def limited_to(self, limit, unless=lambda: False):
+        """Expects an eviction, unless that condition holds, and checks the peak memory in either case."""
         self.admin.ask("CONFIG", "SET", "maxmemory-clients", limit)
         before = self.resident("VmRSS")
         yield
-        wait_until(self.has_reached_limit, 30, "an eviction")
+        wait_until(lambda: self.server.info("stats")["evicted_clients"] != "0" or unless(), 30, "an eviction")
         wait_until(self.is_idle, 30, "the pipelines to end")
         if not self.server.is_sanitized():
             self.assertLessEqual((self.resident("VmHWM") - before) / MB, limit * 4 / 3 / MB)
 
     def test_pipelines_with_an_output_buffer_limit(self):
         self.admin.ask("CONFIG", "SET", "client-output-buffer-limit", "normal 8mb 4mb 3")
-        with self.limited_to(192 * MB):
+
+        # I/O threads pass the requests on gradually, so each client can reach its own limit before the total is reached.
+        def have_all_reached_their_own_limit():
+            info = self.server.info()
+            return (info["io_threads_active"], info["client_output_buffer_limit_disconnections"]) == ("1", "60")
+
+        with self.limited_to(192 * MB, unless=have_all_reached_their_own_limit):
             self.send_together(60, LRANGE * 300)
 
     def test_pipelines_that_write(self):

@@ -26,6 +26,10 @@ def reference_binary():
     return os.environ.get("SKEIN_REFERENCE") or shutil.which("redis-server")
 
 
+# A prefix for a server that must follow io-threads even when the test suite forces I/O threads.
+UNFORCED = ["env", "-u", "SKEIN_TEST_IO_THREADS"]
+
+
 class Server:
     """One process. `options` are directives; underscores stand for dashes, a list for several values.
 

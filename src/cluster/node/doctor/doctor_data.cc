@@ -159,7 +159,8 @@ Findings no_replica(const Patient& p) {
                        own_address(p), p.topology.node(index).id.view());
   };
   // add-node refuses a node that has already joined through its seeds.
-  const bool joins_as_replica = !p.settings.wish.seeds.empty() && p.settings.wish.replicas > 0;
+  const forming::ClusterSpec& configured = p.settings.wish;
+  const bool new_nodes_become_replicas = !configured.seeds.empty() && configured.replicas > 0;
   Findings found;
   for (const auto& [kind, group] : groups) {
     if (!kind.first) {
@@ -168,7 +169,7 @@ Findings no_replica(const Patient& p) {
            fmt::format(
                "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
                list_nodes(p, group.primaries)),
-           joins_as_replica
+           new_nodes_become_replicas
                ? "start an empty node with the same cluster-seeds for each of them. It becomes a replica by itself"
                : list(group.primaries, add_node, "; ")});
     } else {
