@@ -229,7 +229,8 @@ AllocatorFigures read_allocator_figures() {
   const std::uint64_t padded =
       is_padded ? read("stats.arenas.4096.large.nmalloc") - read("stats.arenas.4096.large.ndalloc") : 0;
   return {read("stats.allocated") + padded * read("arenas.page"), read("stats.active"),
-          read("stats.resident"), read("stats.arenas.4096.pmuzzy") * read("arenas.page")};
+          read("stats.resident"), read("stats.arenas.4096.pmuzzy") * read("arenas.page"),
+          read("stats.arenas.4096.pdirty") * read("arenas.page")};
 }
 
 void give_back_in_background(bool on) {

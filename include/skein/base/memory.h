@@ -75,6 +75,7 @@ struct AllocatorFigures {
   std::uint64_t active = 0;
   std::uint64_t resident = 0;
   std::uint64_t muzzy = 0;  // Unused pages that the kernel may reclaim.
+  std::uint64_t dirty = 0;  // Unused pages that have not been returned to the kernel.
 };
 // jemalloc's own statistics, refreshed; zeros in sanitizer builds. Microseconds of work.
 [[nodiscard]] AllocatorFigures read_allocator_figures();

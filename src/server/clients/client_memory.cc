@@ -26,11 +26,6 @@ std::size_t growth_between_checks(std::size_t limit) {
   return std::max(limit / 32, kMinStep);
 }
 
-std::size_t resident_but_unused() {
-  const AllocatorFigures figures = read_allocator_figures();
-  return figures.resident - std::min(figures.active, figures.resident);
-}
-
 }  // namespace
 
 std::size_t client_memory_limit(const Settings& settings) {
@@ -87,9 +82,7 @@ void ClientMemory::purge_if_due() {
   const std::size_t step = growth_between_checks(limit_);
   if (grown_ < step || held_ < step) return;
   grown_ = 0;
-  if (held_ + resident_but_unused() <= limit_ + step + allocator_metadata_) return;
-  give_back_unused_memory();
-  allocator_metadata_ = resident_but_unused();
+  if (held_ + read_allocator_figures().dirty > limit_ + step) give_back_unused_memory();
 }
 
 void ClientMemory::count_all() {

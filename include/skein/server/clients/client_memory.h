@@ -51,8 +51,6 @@ class ClientMemory {
   std::size_t held_ = 0;
   // Clients have grown by this many bytes since purge_if_due last queried the allocator.
   std::size_t grown_ = 0;
-  // This many bytes were resident but unused even after the last purge.
-  std::size_t allocator_metadata_ = 0;
   // This is true if the last eviction pass could not reach the limit and no evictable client has grown since.
   bool none_evictable_ = false;
   std::uint64_t evicted_ = 0;
