@@ -12,6 +12,7 @@ from testbed import Server, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.migration import MigrationTest, Router, fill, hidden_keys, jobs, own_slots, start_migration, wait_finished  # noqa: E402
+from testbed.node_views import shards_entry  # noqa: E402
 from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.sync import pause, request, resume, wait_reply  # noqa: E402
 
@@ -149,9 +150,12 @@ class Durability(MigrationTest):
     def test_nodes_that_change_shards_keep_no_copy_of_keys_that_are_still_served(self):
         self.start_with_saved_keys(replicas=1)
         third = self.primaries[2]
-        fill(third, 1)
         moved = self.replica_of[third]
-        wait_until(lambda: moved.ask("DBSIZE") == third.ask("DBSIZE"), 30, "the keys")
+        # The replica keeps a copy if a bus link to its primary is newer than the last data that its cluster module has noticed.
+        wait_until(lambda: str(moved.ask("CLUSTER", "LINKS")).count(own_id(third)) == 2, 30, "bus links in both directions")
+        fill(third, 1)
+        offset = int(third.info()["master_repl_offset"])
+        wait_until(lambda: shards_entry(self.target, own_id(moved))["replication-offset"] >= offset, 30, "the replica to announce its offset")
         moved.ask("CONFIG", "SET", "cluster-allow-replica-migration", "no")
         moved.ask("CLUSTER", "REPLICATE", own_id(self.target))
         slots = sorted(own_slots(self.source))

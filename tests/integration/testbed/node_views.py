@@ -26,11 +26,16 @@ def zone_of(client, node):
     return named(slots_entry(client, node)[3]).get("availability-zone")
 
 
+def shards_entry(client, node):
+    """Returns the fields of a node in CLUSTER SHARDS."""
+    members = (named(member) for shard in texts(client.ask("CLUSTER", "SHARDS")) for member in named(shard)["nodes"])
+    return next(member for member in members if member["id"] == node)
+
+
 def addresses_of(client, node, key, port_field):
     """Returns the address of the primary of `key` in each kind of reply. `client` is connected to another shard."""
     host, port, *_ = slots_entry(client, node)
-    members = [named(member) for shard in texts(client.ask("CLUSTER", "SHARDS")) for member in named(shard)["nodes"]]
-    member = next(member for member in members if member["id"] == node)
+    member = shards_entry(client, node)
     line = next(line for line in client.ask_text("CLUSTER", "NODES").splitlines() if line.startswith(node))
     return {"MOVED": parse_reply(client.request("GET", key))[1].decode().split()[-1],
             "SLOTS": f"{host}:{port}",
