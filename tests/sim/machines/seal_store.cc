@@ -13,6 +13,14 @@ constexpr std::string_view kSealFileName = "nodes.conf.seal";
 
 DataStamp stamp_of_file(const Dataset& file) { return {file.history(), file.offset(), file.offset()}; }
 
+// Writes that were acknowledged without a version get one when the node takes a generation. A seal covers
+// them if it reaches the data that is in memory then.
+void assign_version(std::map<insync::Incarnation, std::optional<DataVersion>>& acknowledged, Host& host) {
+  const auto found = acknowledged.find(host.node().sync.sync_identity().incarnation);
+  if (found != acknowledged.end() && !found->second)
+    found->second = insync::version_to_seal(host.data().stamp());
+}
+
 }  // namespace
 
 void SealStore::on_start() {
@@ -36,6 +44,7 @@ void SealStore::after_disk_wait(std::function<void()> action) {
 }
 
 void SealStore::update() {
+  assign_version(acknowledged_, host_);
   ClusterNode& node = *host_.node_;
   insync::SealStatus status{host_.data().stamp(), std::nullopt};
   if (is_fsync_always_ && !is_downgraded_) status.fsynced = stamp_of_file(host_.files_.fsynced());
@@ -81,6 +90,7 @@ void SealStore::finish(const Result<void>& outcome) {
 void SealStore::on_clean_stop() {
   const auto seal = host_.node().sync.final_seal(host_.data().stamp());
   if (!seal || is_downgraded_ || fault_ != Fault::kNone) return;
+  assign_version(acknowledged_, host_);
   write(seal);
   fsync();
 }
