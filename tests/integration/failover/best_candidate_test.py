@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, Server, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.node_views import shards_entry  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.sync import OK, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
@@ -69,6 +70,9 @@ class Elections(ShardTest):
     def test_a_dump_without_an_offset_does_not_overwrite_a_running_replica(self):
         primary, replica = self.start([None, None])
         self.write("new", primary, replica)
+        # The replica's cluster module learns of the first sync with its next tick or bus packet.
+        offset = int(primary.info()["master_repl_offset"])
+        wait_until(lambda: shards_entry(self.voters[0], own_id(replica))["replication-offset"] >= offset, 30, "the replica to announce its offset")
         primary.ask("CLUSTER", "SAVECONFIG")
         with Server() as standalone:
             standalone.ask("SET", "b", "old")
