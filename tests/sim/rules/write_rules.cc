@@ -55,6 +55,13 @@ bool claims_slot(const Host& host, Slot slot) {
   return saved && saved->is_primary && saved->slots.has(slot);
 }
 
+// Whether the host's shard has taken the slot in an atomic migration that is still open. Its primary may
+// then have served the slot, although no other node has received the claim.
+bool has_taken_slot(const Host& host, Slot slot) {
+  const MigrationMarks& marks = host.node().migrator().marks();
+  return marks.phase == MigrationPhase::kTaken && marks.slots.has(slot);
+}
+
 }  // namespace
 
 NodeId WriteRules::shard_of(const Host& host) const {
@@ -210,8 +217,13 @@ void WriteRules::exempt_missing_writes(const Host& host, Exemption reason) {
   }
   const WriteLedger::Set held = ledger_.held_in(host.data().data());
   for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    const Slot slot = ledger_.at(value).slot;
-    if (in_shard[value] && !held[value] && (claims_slot(host, slot) || migrations_.contains(slot)))
+    if (!in_shard[value] || held[value]) continue;
+    const WriteLedger::Write& write = ledger_.at(value);
+    // A replica that is promoted during a handover claims the slot later. It must have the source's writes,
+    // because they precede the mark in the replication stream.
+    const bool follows_handover = reason == exemption::kNotReplicated && has_taken_slot(host, write.slot) &&
+                                  shard_of(*write.host) == shard_of(host);
+    if (claims_slot(host, write.slot) || migrations_.contains(write.slot) || follows_handover)
       ledger_.exempt(value, reason);
   }
 }
