@@ -128,8 +128,19 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       // R5 lets a dataset win that writes have emptied. It can be the newest after the election of an empty
       // replica.
       const Dataset& own = host.data().data();
-      const bool may_win =
-          host.settings().replica_validity_factor == 0 && own.stamp().last_write != ReplOffset{};
+      // A restarted replica counts the pings in its file as writes. That may cost only keys which the
+      // promotion of its primary has already given up.
+      const auto is_given_up = [&](const auto& known) {
+        const auto& [id, other] = known;
+        const Dataset& data = other->data().data();
+        if (!other->is_up() || data.total_keys() == 0) return true;
+        if (place_of(other->followed().is_none() ? id : other->followed()) != place) return true;
+        return overruled_[hosts_.at(former)].contains(id) && version_of(data) < version_of(own);
+      };
+      const bool counts_as_emptied =
+          own.stamp().last_write != ReplOffset{} ||
+          (own.offset() != ReplOffset{} && std::ranges::all_of(hosts_, is_given_up));
+      const bool may_win = host.settings().replica_validity_factor == 0 && counts_as_emptied;
       for (const auto& [id, other] : hosts_) {
         if (may_win && version_of(other->data().data()) < version_of(own)) overruled.insert(id);
       }
