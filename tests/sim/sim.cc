@@ -80,6 +80,7 @@ Sim::Sim(Seed seed, Witness::Depth depth)
       witness_(journal_, data_witness_, depth),
       network_(queue_, journal_, Random(random_.next())),
       watches_isolation_(depth == Witness::Depth::kFull) {
+  data_witness_.writes().set_network(network_);
   queue_.after(kLookAround, [this] { look_around(); });
 }
 

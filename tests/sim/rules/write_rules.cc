@@ -62,6 +62,16 @@ bool has_taken_slot(const Host& host, Slot slot) {
   return marks.phase == MigrationPhase::kTaken && marks.slots.has(slot);
 }
 
+bool can_open_bus_link(const Network& network, const Host& from, const Host& to) {
+  return network.can_connect(from.machine(), to.ip(), static_cast<std::uint16_t>(to.settings().port + 10000));
+}
+
+bool knows_claim(const Host& host, Slot slot, Epoch epoch) {
+  const Topology& topology = host.node().topology();
+  const NodeIndex owner = topology.owner(slot);
+  return !owner.is_none() && topology.node(owner).config_epoch >= epoch;
+}
+
 }  // namespace
 
 NodeId WriteRules::shard_of(const Host& host) const {
@@ -141,6 +151,7 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     if (!later.winner->is_up() && !later.has_acknowledged &&
         after >= rejoin_delay(host.settings().node_timeout))
       later.has_timed_out = true;
+    if (!later.has_acknowledged && has_waited_for_claim(host, slot, later)) later.has_timed_out = true;
 
     const Exemption reason = explain_second_writer(host, slot, later);
     if (reason.empty()) {
@@ -187,6 +198,20 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
     return exemption::kRedisVoters;
   if (!later.is_saved) return exemption::kUnsavedPromotion;
   return {};
+}
+
+// Whether `host` is the replaced primary, has run for the rejoin delay since the promotion, and can reach
+// neither the winner nor another node that knows its claim. It cannot tell such a winner from one that is
+// down.
+bool WriteRules::has_waited_for_claim(const Host& host, Slot slot, const Promotion& later) const {
+  const nanoseconds delay = rejoin_delay(host.settings().node_timeout);
+  const nanoseconds waited = queue_.now() - std::max(later.at, host.started_at());
+  if (later.replaced != host.node_id() || waited < delay - delay / kDriftDivisor) return false;
+  return std::ranges::none_of(cluster_.hosts(), [&](const auto& entry) {
+    const Host& other = *entry.second;
+    return &other != &host && other.is_running() && knows_claim(other, slot, later.epoch) &&
+           (can_open_bus_link(*network_, host, other) || can_open_bus_link(*network_, other, host));
+  });
 }
 
 // FORCE and TAKEOVER replace a voter that still has its lease. If only one of two nodes counts that voter,

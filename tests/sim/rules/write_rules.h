@@ -22,6 +22,9 @@ class WriteRules {
   WriteRules(const DataWitness& cluster, const EventQueue& queue, Journal& journal)
       : cluster_(cluster), queue_(queue), journal_(journal) {}
 
+  // Must be called before the first write. The network decides which nodes a primary can reach.
+  void set_network(const Network& network) { network_ = &network; }
+
   // Returns the value to store.
   KeyValue on_write(const Host& host, Slot slot, KeyNumber key);
   void on_acknowledged(const Host& host, KeyValue value);
@@ -66,7 +69,7 @@ class WriteRules {
     WorldTime at;
     bool is_saved = false;  // A restart undoes a promotion that is not saved.
     bool has_acknowledged = false;
-    bool has_timed_out = false;  // The winner was down for the whole rejoin delay.
+    bool has_timed_out = false;  // After the rejoin delay, the winner was down or its claim out of reach.
     const Host* overridden_by = nullptr;
   };
   // Slots that a node claimed on an operator's command, for as long as a second node claims them too.
@@ -93,6 +96,7 @@ class WriteRules {
   void check_single_writer(const Host& host, KeyValue value);
   // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty one.
   [[nodiscard]] Exemption explain_second_writer(const Host& host, Slot slot, const Promotion& later) const;
+  [[nodiscard]] bool has_waited_for_claim(const Host& host, Slot slot, const Promotion& later) const;
   [[nodiscard]] bool voters_differ_by_operator(const Host& host, const Promotion& election) const;
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
@@ -108,6 +112,7 @@ class WriteRules {
   const DataWitness& cluster_;
   const EventQueue& queue_;
   Journal& journal_;
+  const Network* network_ = nullptr;
   WriteLedger ledger_;
   std::vector<Promotion> promotions_;
   std::vector<Conflict> conflicts_;
