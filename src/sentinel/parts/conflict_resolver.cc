@@ -126,7 +126,9 @@ void ConflictResolver::note(Instance& server, const InfoReport& report) {
     past.was_replaced = past.was_replaced || past.replaced_id == report.history->id;
     std::string id = past.was_replaced ? report.history->id : "";
     // Keep the ID if the server has only restarted with the data that it had when it was replaced.
-    if (id.empty() && past.replaced_id == report.history->previous_id) id = past.replaced_id;
+    const History& history = *report.history;
+    const std::string& loaded_id = history.previous_id.empty() ? history.origin_id : history.previous_id;
+    if (id.empty() && past.replaced_id == loaded_id) id = past.replaced_id;
     if (std::exchange(past.replaced_id, id) != id) state_.save_soon();
   }
   server.history = report.history;

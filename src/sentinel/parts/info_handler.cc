@@ -53,6 +53,14 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys, b
   return has_what_is_gone || has_lost_writes(replica, has_just_started);
 }
 
+// Returns whether the server is a primary that a failover has replaced. If it has restarted and accepted
+// writes since then, it does not count, because an operator may have sent clients to it.
+bool is_only_replaced(const Instance& server) {
+  if (server.past.was_replaced) return true;
+  if (server.past.replaced_id.empty() || !server.history) return false;
+  return server.history->is_untouched || !server.history->has_grown();
+}
+
 // Detects data loss in a primary restart that this Sentinel did not observe. Data was lost if all replicas
 // were disconnected before the primary's process started, and one of the last to be disconnected has more
 // data than the primary. Returns the time of the last disconnect in that case, and nullopt otherwise.
@@ -68,7 +76,9 @@ std::optional<MonoTime> find_unseen_loss(const Shard& shard, bool has_just_start
   std::optional<MonoTime> last;
   for (const auto& replica : shard.replicas) {
     // Leave a manually promoted replica to ConflictResolver, because a failover might select another one.
-    if (replica->role == Role::kPrimary || replica->link_is_up) return std::nullopt;
+    // A replaced primary has to compete with the replicas, which may have the writes of its successor.
+    if (replica->role == Role::kPrimary && !is_only_replaced(*replica)) return std::nullopt;
+    if (replica->link_is_up) return std::nullopt;
     last = std::max(last, cut_off_at(*replica));
   }
   if (!primary.history || !last || *last > primary.started + kRounding) return std::nullopt;

@@ -50,7 +50,9 @@ void FailoverChecker::on_event(std::size_t machine, const sentinel::Event& event
       timeline.data_when_elected.push_back(world_.server(server).last_write());
     on_elected(machine);
   } else if (event.type == "+promoted-slave") {
-    never_replaced_.erase(world_.machine_of(*world_.shard(machine).primary));
+    const std::size_t replaced = world_.machine_of(*world_.shard(machine).primary);
+    never_replaced_.erase(replaced);
+    replaced_at_[replaced] = world_.now();
   }
 }
 
@@ -235,6 +237,16 @@ bool FailoverChecker::is_left_to_operator(std::size_t machine, std::size_t serve
          });
 }
 
+// Returns whether the Sentinel may report the replaced primary `server` because a successor has lost data. A
+// later failover does not bring that data back, so the successor need not be the primary any more. In that
+// case, both the loss and the Sentinel's restart must have come after the server was replaced.
+bool FailoverChecker::has_successor_lost_data(std::size_t machine, std::size_t server) const {
+  if (world_.losses().has_lost_in_restart(world_.primary())) return true;
+  const auto replaced = replaced_at_.find(server);
+  return replaced != replaced_at_.end() && world_.losses().last_primary_loss() > replaced->second &&
+         world_.started_at(machine) > replaced->second;
+}
+
 void FailoverChecker::on_second_primary(std::size_t server) {
   const std::size_t primary = world_.primary();
   const bool has_diverged = !world_.losses().has_all_writes(primary, server);
@@ -242,7 +254,7 @@ void FailoverChecker::on_second_primary(std::size_t server) {
     const bool is_reported =
         std::ranges::count(world_.findings(machine - world_.servers()), "kTwoPrimaries") > 0;
     if (is_reported && has_diverged &&
-        (never_replaced_.contains(server) || world_.losses().has_lost_in_restart(primary))) {
+        (never_replaced_.contains(server) || has_successor_lost_data(machine, server))) {
       ++exceptions_[sentinel_exception::kUnannouncedFailover];
       return;
     }

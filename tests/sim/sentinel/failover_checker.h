@@ -86,6 +86,7 @@ class FailoverChecker {
   [[nodiscard]] std::optional<Exemption> explain_slow_leader(std::size_t leader);
   [[nodiscard]] bool is_left_to_operator(std::size_t machine, std::size_t server) const;
   [[nodiscard]] bool is_unrecognized(std::size_t machine, std::size_t server) const;
+  [[nodiscard]] bool has_successor_lost_data(std::size_t machine, std::size_t server) const;
   [[nodiscard]] bool is_informed(std::size_t leader, std::size_t better, std::size_t chosen);
   [[nodiscard]] bool knows(std::size_t leader, std::size_t server) const;
 
@@ -96,6 +97,7 @@ class FailoverChecker {
   std::map<std::size_t, Knowledge> knowledge_;
   // When a Sentinel promoted each server that no later failover has replaced.
   std::map<std::size_t, WorldTime> never_replaced_;
+  std::map<std::size_t, WorldTime> replaced_at_;  // When a failover last replaced each server.
   ExceptionCounts exceptions_;
 };
 

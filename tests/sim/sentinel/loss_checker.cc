@@ -51,6 +51,7 @@ void LossChecker::on_started(std::size_t server) {
   if (!tree_.contains(loaded, term.last_write)) {
     term.lost_in_restarts.push_back(term.last_write);
     term.last_loss = world_.now();
+    if (server == current_) last_primary_loss_ = world_.now();
   }
   term.last_write = loaded;
 }

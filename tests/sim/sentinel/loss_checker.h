@@ -48,6 +48,8 @@ class LossChecker {
   [[nodiscard]] bool has_lost_in_restart(std::size_t server) {
     return !terms_[server].lost_in_restarts.empty();
   }
+  // Returns when a server last lost writes in a restart while it was the current primary.
+  [[nodiscard]] WorldTime last_primary_loss() const { return last_primary_loss_; }
   // Returns when a full sync from `source` last replaced the data of `server`.
   [[nodiscard]] WorldTime flushed_at(std::size_t server, std::size_t source) {
     return flushes_[{server, source}];
@@ -77,6 +79,7 @@ class LossChecker {
   // The primary of the highest confirmed config epoch, or the one that an operator has chosen since.
   std::size_t current_ = 0;
   std::uint64_t epoch_ = 0;
+  WorldTime last_primary_loss_{};
   // The config epoch of the last Sentinel that told each server to replicate.
   std::map<std::size_t, std::uint64_t> demoted_in_;
   std::map<std::size_t, WorldTime> switched_at_;  // by Sentinel
