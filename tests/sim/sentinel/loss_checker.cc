@@ -18,9 +18,13 @@ bool LossChecker::has_all_writes(std::size_t server, std::size_t other) const {
 
 void LossChecker::on_event(std::size_t machine, const sentinel::Event& event) {
   if (event.type == "+switch-master") switched_at_[machine] = world_.now();
-  if (event.type != "+promoted-slave") return;
+}
+
+// A promotion counts once the leader has saved it. If the leader crashes before it logs +promoted-slave, it
+// still announces the new config epoch after its restart.
+void LossChecker::on_saved(std::size_t machine) {
   const sentinel::Shard& shard = world_.shard(machine);
-  if (shard.config_epoch.value <= epoch_) return;
+  if (shard.step < sentinel::FailoverStep::kReconfigureReplicas || shard.config_epoch.value <= epoch_) return;
   epoch_ = shard.config_epoch.value;
   on_decision(world_.machine_of(*shard.promoted));
 }

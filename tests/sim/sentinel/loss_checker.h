@@ -29,6 +29,8 @@ class LossChecker {
   // Returns the number of a write that `server` is acknowledging.
   Write on_write(std::size_t server);
   void on_event(std::size_t machine, const sentinel::Event& event);
+  // A Sentinel has written its configuration file.
+  void on_saved(std::size_t machine);
   void on_became_primary(std::size_t server);
   void on_killed(std::size_t server);
   void on_started(std::size_t server);

@@ -189,6 +189,7 @@ void SentinelWorld::carry_out(std::size_t machine, sentinel::Effects effects) {
       this->send(machine, std::move(*send));
     } else if (std::holds_alternative<sentinel::Save>(effect)) {
       one.disk = one.process->generate_lines();
+      losses_.on_saved(machine);
     } else if (const auto* event = std::get_if<sentinel::Event>(&effect)) {
       check_event(machine, *event);
     } else if (const auto* say = std::get_if<sentinel::Say>(&effect)) {
