@@ -266,9 +266,17 @@ void Failovers::choose(Shard& shard) {
 
 void Failovers::promote(Shard& shard) {
   const Instance& primary = *shard.primary;
-  const bool answers = !primary.is_down && primary.role == Role::kPrimary && primary.link->is_open();
-  // Abort if the primary is back, because a failover would lose the writes that it has accepted since.
-  if (answers && !shard.is_forced) return cancel(shard, "-failover-abort-master-is-back");
+  const bool is_up = !primary.is_down && primary.role == Role::kPrimary;
+  const bool answers = is_up && primary.link->is_open();
+  // Abort if the primary is back, because a failover would lose the writes that it has accepted since. That
+  // holds even if the connection to it has broken again.
+  if (is_up && !shard.is_forced) return cancel(shard, "-failover-abort-master-is-back");
+  // Select again if the primary was up during the selection, because the ranking then assumed that the
+  // replica would get the primary's data in a handover.
+  if (!shard.is_forced && primary.went_down > shard.step_since) {
+    shard.promoted->is_promoted = false;
+    return start_selection(shard);
+  }
   // Select again if the connection to the replica was lost since the selection, because the replica may have
   // restarted without its data.
   const Link::Connection& connection = shard.promoted->link->requests;
