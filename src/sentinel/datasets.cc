@@ -125,6 +125,14 @@ bool continues_known_history(const Shard& shard, const History& history) {
                              });
 }
 
+bool shares_known_history(const Shard& shard, const History& history) {
+  const auto own = trace_lineage(shard, stream_until(history.id, history.end));
+  return std::ranges::any_of(shard.histories, [&](const std::string& id) {
+    const auto known = trace_lineage(shard, stream_until(id, kUnbounded.value));
+    return std::ranges::find_first_of(own, known, {}, &Ancestor::id, &Ancestor::id) != own.end();
+  });
+}
+
 DatasetOrder compare_servers(const Instance& server, const Instance& other) {
   return compare_datasets(position_of(server), position_of(other));
 }

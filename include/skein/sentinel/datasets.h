@@ -18,6 +18,9 @@ void note_history(Instance& server, bool is_primary);
 [[nodiscard]] bool is_known_history(const Shard& shard, const std::string& id);
 // Returns whether `history` has such an ID, or continues one.
 [[nodiscard]] bool continues_known_history(const Shard& shard, const History& history);
+// Returns whether `history` has a stream in common with such an ID. Unlike continues_known_history(), this
+// also accepts data from before the oldest ID that a primary has reported.
+[[nodiscard]] bool shares_known_history(const Shard& shard, const History& history);
 
 // Returns kUnrelated if either server reports no replication ID.
 [[nodiscard]] DatasetOrder compare_servers(const Instance& server, const Instance& other);

@@ -27,10 +27,10 @@ bool lacks_data(const Instance& replica, const InfoReport& report) {
   const auto& histories = replica.shard.histories;
   // redis-server flushes its keys before it loads a full sync, and reports offset 1 until the load completes.
   if (!*report.has_keys) return report.offset == 1 || !replica.was_in_sync;
-  // If no primary of this shard has reported the replica's replication ID, the replica's keys came from
+  // If the replica shares no history with any primary of this shard, the replica's keys came from
   // elsewhere. A replica with an AOF is exempt, because loading an AOF restores the keys but not the ID.
   return !replica.was_in_sync && !report.aof_enabled && report.history && !histories.empty() &&
-         !continues_known_history(replica.shard, *report.history);
+         !shares_known_history(replica.shard, *report.history);
 }
 
 // Returns whether the replica is empty because it synced from another server than the primary. That happens

@@ -129,6 +129,31 @@ TEST(ReplacedPrimary, LosesToAReplicaThatHasTheDataOfItsEmptySuccessor) {
   }
 }
 
+// The Sentinels restart between two failovers, so no primary reports the first replication ID to them. Only
+// the INFO of a replica has linked that ID to the later ones.
+TEST(ReplacedPrimary, ReplacesAnEmptyPrimaryWhileItWaitsForItsFirstSync) {
+  for (std::uint64_t seed = 0; seed < 10 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    SentinelWorld world(seed, {});
+    world.server(1).priority = 1;
+    world.run_for(seconds{30});
+    world.kill(0);
+    world.run_for(seconds{20});
+    for (const std::size_t machine : {1U, 3U, 4U, 5U}) world.kill(machine);
+    for (const std::size_t sentinel : {3U, 4U, 5U}) world.start(sentinel);
+    world.run_for(seconds{40});
+    ASSERT_EQ(world.primary(), 2U) << world.last_lines();
+    world.start(0);
+    ASSERT_TRUE(world.run_until([&] { return !world.server(0).is_primary(); }, seconds{30}));
+    world.run_for(seconds{2});
+    world.kill(2);
+    world.start(2, Server::Left::kNothing);
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.broken(), "");
+    EXPECT_EQ(world.primary(), 0U) << world.last_lines();
+  }
+}
+
 // After a power failure, the replaced primary boots 70 s before its successor, which restarts with `left`.
 // The Sentinels report two primaries, and then promote the third server. Returns the replaced primary.
 std::size_t fail_over_with_two_primaries(SentinelWorld& world, Server::Left left) {
