@@ -125,6 +125,9 @@ TEST(Forming, ThereIsOnePlanOrNone) {
                              .elections = false};
     // More than half of the seeds must be enough for the shards.
     set_up_seeds(sim, shape, random.one_in(3) ? std::max(2 * shape.primaries - 1, 2U) : shape.nodes());
+    // The faults can orphan a primary, and a replica that migrates to it would change the planned roles.
+    for (const auto& host : sim.hosts())
+      host->configure([](NodeSettings& settings) { settings.allow_replica_migration = false; });
     const OnePlan one_plan(sim);
     for (const auto& host : sim.hosts()) {
       if (!random.one_in(8)) sim.queue().after(draw_between(random, 0ms, 500ms), [&host] { host->start(); });
