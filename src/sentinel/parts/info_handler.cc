@@ -53,12 +53,14 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys, b
   return has_what_is_gone || has_lost_writes(replica, has_just_started);
 }
 
-// Returns whether the server is a primary that a failover has replaced. If it has restarted and accepted
-// writes since then, it does not count, because an operator may have sent clients to it.
-bool is_only_replaced(const Instance& server) {
-  if (server.past.was_replaced) return true;
-  if (server.past.replaced_id.empty() || !server.history) return false;
-  return server.history->is_untouched || !server.history->has_grown();
+// Returns whether an operator may have sent clients to this replica. That is not assumed of an empty server,
+// or of a primary that a failover has replaced, unless it has restarted and accepted writes since then.
+bool may_be_promoted_manually(const Instance& replica) {
+  if (replica.role != Role::kPrimary || replica.past.was_replaced) return false;
+  if (!replica.history) return true;
+  const History& history = *replica.history;
+  if (history.is_blank()) return false;
+  return replica.past.replaced_id.empty() || (!history.is_untouched && history.has_grown());
 }
 
 // Detects data loss in a primary restart that this Sentinel did not observe. Data was lost if all replicas
@@ -77,8 +79,7 @@ std::optional<MonoTime> find_unseen_loss(const Shard& shard, bool has_just_start
   for (const auto& replica : shard.replicas) {
     // Leave a manually promoted replica to ConflictResolver, because a failover might select another one.
     // A replaced primary has to compete with the replicas, which may have the writes of its successor.
-    if (replica->role == Role::kPrimary && !is_only_replaced(*replica)) return std::nullopt;
-    if (replica->link_is_up) return std::nullopt;
+    if (may_be_promoted_manually(*replica) || replica->link_is_up) return std::nullopt;
     last = std::max(last, cut_off_at(*replica));
   }
   if (!primary.history || !last || *last > primary.started + kRounding) return std::nullopt;

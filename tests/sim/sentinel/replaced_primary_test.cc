@@ -154,6 +154,31 @@ TEST(ReplacedPrimary, ReplacesAnEmptyPrimaryWhileItWaitsForItsFirstSync) {
   }
 }
 
+// The replaced primary has lost the replication ID that the Sentinels have saved, so they cannot recognize
+// it.
+TEST(ReplacedPrimary, DoesNotHideTheLossOfItsSuccessorIfItRestartsEmptyToo) {
+  for (std::uint64_t seed = 0; seed < 20 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    SentinelWorld world(seed, {});
+    world.server(1).priority = 1;
+    world.run_for(seconds{30});
+    world.kill(0);
+    world.run_for(seconds{40});
+    ASSERT_EQ(world.primary(), 1U);
+    for (const std::size_t machine : {1U, 3U, 4U, 5U}) world.kill(machine);
+    world.run_for(seconds{10});
+    for (const std::size_t server : {0U, 1U}) {
+      world.server(server).has_clients = false;
+      world.start(server, Server::Left::kNothing);
+    }
+    for (const std::size_t sentinel : {3U, 4U, 5U}) world.start(sentinel);
+    world.run_for(seconds{40});
+    EXPECT_EQ(world.broken(), "");
+    EXPECT_EQ(world.primary(), 2U) << world.last_lines();
+    EXPECT_EQ(world.server(2).losses, 0U) << world.last_lines();
+  }
+}
+
 // After a power failure, the replaced primary boots 70 s before its successor, which restarts with `left`.
 // The Sentinels report two primaries, and then promote the third server. Returns the replaced primary.
 std::size_t fail_over_with_two_primaries(SentinelWorld& world, Server::Left left) {
