@@ -128,14 +128,22 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       // R5 lets a dataset win that writes have emptied. It can be the newest after the election of an empty
       // replica.
       const Dataset& own = host.data().data();
+      const auto has_keys = [&](const NodeId& id, const Host& other) {
+        return other.is_up() && other.data().data().total_keys() > 0 &&
+               place_of(other.followed().is_none() ? id : other.followed()) == place;
+      };
       // A restarted replica counts the pings in its file as writes. That may cost only keys which the
       // promotion of its primary has already given up.
       const auto is_given_up = [&](const auto& known) {
         const auto& [id, other] = known;
-        const Dataset& data = other->data().data();
-        if (!other->is_up() || data.total_keys() == 0) return true;
-        if (place_of(other->followed().is_none() ? id : other->followed()) != place) return true;
-        return overruled_[hosts_.at(former)].contains(id) && version_of(data) < version_of(own);
+        return !has_keys(id, *other) || (overruled_[hosts_.at(former)].contains(id) &&
+                                         version_of(other->data().data()) < version_of(own));
+      };
+      // Later writes of the same stream have deleted these keys, as when all of them have been migrated.
+      const auto is_deleted = [&](const auto& known) {
+        const DataStamp stamp = known.second->data().data().stamp();
+        return !has_keys(known.first, *known.second) ||
+               (stamp.id == own.stamp().id && stamp.offset < own.stamp().last_write);
       };
       const bool counts_as_emptied =
           own.stamp().last_write != ReplOffset{} ||
@@ -144,7 +152,8 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       for (const auto& [id, other] : hosts_) {
         if (may_win && version_of(other->data().data()) < version_of(own)) overruled.insert(id);
       }
-      if (!overruled.contains(former)) broken(host, "takes a place and has no data for it");
+      if (!overruled.contains(former) && !std::ranges::all_of(hosts_, is_deleted))
+        broken(host, "takes a place and has no data for it");
     }
     // SyncRules checks the data of a primary that a shard record has chosen.
     const bool is_chosen = host.node().sync.shard_record(host.node_id()) != nullptr;
