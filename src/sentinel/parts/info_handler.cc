@@ -53,8 +53,8 @@ bool has_more(const Instance& replica, const Instance& primary, bool had_keys, b
   return has_what_is_gone || has_lost_writes(replica, has_just_started);
 }
 
-// Returns whether an operator may have sent clients to this replica. That is not assumed of an empty server,
-// or of a primary that a failover has replaced, unless it has restarted and accepted writes since then.
+// Returns whether an operator may have promoted this replica. An empty server never counts. A primary that a
+// failover has replaced counts only if it has restarted and accepted writes since then.
 bool may_be_promoted_manually(const Instance& replica) {
   if (replica.role != Role::kPrimary || replica.past.was_replaced) return false;
   if (!replica.history) return true;

@@ -54,7 +54,7 @@ class SealStore {
   std::optional<insync::Incarnation> proven_;
   // The file's contents at the last fsync, and all that have been written since.
   std::vector<std::optional<insync::Seal>> findable_;
-  // The version is unset after an acknowledgement of unversioned data, which no seal can cover.
+  // The version is unset from an acknowledgement of unversioned data until the node takes a generation.
   std::map<insync::Incarnation, std::optional<DataVersion>> acknowledged_;
   std::optional<std::uint64_t> acknowledged_shard_;  // The shard hash of the last acknowledged data.
 };

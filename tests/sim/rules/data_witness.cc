@@ -103,12 +103,14 @@ void DataWitness::on_holds_that_of(const Host& host, const NodeId& primary) {
     promotions_->on_synced(host, *source->second);
 }
 
+bool DataWitness::has_keys_of(const NodeId& id, const NodeId& place) const {
+  const Host& host = *hosts_.at(id);
+  if (!host.is_up() || host.data().data().total_keys() == 0) return false;
+  return place_of(host.followed().is_none() ? id : host.followed()) == place;
+}
+
 bool DataWitness::somebody_has_data_of(const NodeId& place) const {
-  return std::any_of(hosts_.begin(), hosts_.end(), [&](const auto& known) {
-    const Host& host = *known.second;
-    if (!host.is_up() || host.data().data().total_keys() == 0) return false;
-    return place_of(host.followed().is_none() ? known.first : host.followed()) == place;
-  });
+  return std::ranges::any_of(hosts_, [&](const auto& known) { return has_keys_of(known.first, place); });
 }
 
 void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
@@ -128,21 +130,17 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
       // R5 lets a dataset win that writes have emptied. It can be the newest after the election of an empty
       // replica.
       const Dataset& own = host.data().data();
-      const auto has_keys = [&](const NodeId& id, const Host& other) {
-        return other.is_up() && other.data().data().total_keys() > 0 &&
-               place_of(other.followed().is_none() ? id : other.followed()) == place;
-      };
       // A restarted replica counts the pings in its file as writes. That may cost only keys which the
       // promotion of its primary has already given up.
       const auto is_given_up = [&](const auto& known) {
         const auto& [id, other] = known;
-        return !has_keys(id, *other) || (overruled_[hosts_.at(former)].contains(id) &&
-                                         version_of(other->data().data()) < version_of(own));
+        return !has_keys_of(id, place) || (overruled_[hosts_.at(former)].contains(id) &&
+                                           version_of(other->data().data()) < version_of(own));
       };
       // Later writes of the same stream have deleted these keys, as when all of them have been migrated.
       const auto is_deleted = [&](const auto& known) {
         const DataStamp stamp = known.second->data().data().stamp();
-        return !has_keys(known.first, *known.second) ||
+        return !has_keys_of(known.first, place) ||
                (stamp.id == own.stamp().id && stamp.offset < own.stamp().last_write);
       };
       const bool counts_as_emptied =

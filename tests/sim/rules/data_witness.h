@@ -115,6 +115,7 @@ class DataWitness {
   };
 
   [[nodiscard]] bool took_over_no_slots(const Host& host) const;
+  [[nodiscard]] bool has_keys_of(const NodeId& id, const NodeId& place) const;
   [[nodiscard]] bool somebody_has_data_of(const NodeId& place) const;
 
   [[nodiscard]] bool was_heard_holding_back(const Host& primary, const Host& replica) const;
