@@ -34,12 +34,16 @@ std::vector<NodeId> choose_among(std::span<const AcceptorCandidate> candidates) 
   return spread_acceptors(eligible, count);
 }
 
-std::vector<NodeId> choose_despite_suspicion(std::span<const AcceptorCandidate> candidates) {
+// Replaces the unreachable acceptors. Those that have not failed stay if one host or zone would otherwise get
+// a majority: that host may be lost already, while a stopped or suspected node may be back soon.
+std::vector<NodeId> choose_replacements(std::span<const AcceptorCandidate> candidates) {
+  const auto may_return = [](const AcceptorCandidate& node) {
+    return node.is_current && (node.is_only_suspected || node.is_stopping);
+  };
   std::vector<NodeId> chosen = choose_among(candidates);
-  if (std::ranges::none_of(candidates, &AcceptorCandidate::is_only_suspected)) return chosen;
+  if (std::ranges::none_of(candidates, may_return)) return chosen;
   std::vector<AcceptorCandidate> trusted(candidates.begin(), candidates.end());
-  for (AcceptorCandidate& node : trusted)
-    node.is_reachable = node.is_reachable || (node.is_current && node.is_only_suspected);
+  for (AcceptorCandidate& node : trusted) node.is_reachable = node.is_reachable || may_return(node);
   std::vector<NodeId> kept = choose_among(trusted);
   for (const AcceptorDomain domain : {&AcceptorCandidate::host, &AcceptorCandidate::zone}) {
     if (measure_spread(candidates, kept, domain).second && !measure_spread(candidates, chosen, domain).second)
@@ -51,7 +55,7 @@ std::vector<NodeId> choose_despite_suspicion(std::span<const AcceptorCandidate> 
 }  // namespace
 
 std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates) {
-  std::vector<NodeId> all = choose_despite_suspicion(candidates);
+  std::vector<NodeId> all = choose_replacements(candidates);
   if (std::ranges::none_of(candidates, &AcceptorCandidate::is_stopping) || candidates.front().is_stopping)
     return all;
   std::vector<AcceptorCandidate> staying;
@@ -59,8 +63,13 @@ std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> can
                        [](const AcceptorCandidate& node) { return !node.is_stopping; });
   std::vector<NodeId> fewer = choose_among(staying);
   if (fewer.size() < kMinAcceptors) return all;
+  std::vector<NodeId> current;
+  for (const AcceptorCandidate& node : candidates) {
+    if (node.is_current) current.push_back(node.id);
+  }
+  std::ranges::sort(current);
   for (const AcceptorDomain domain : {&AcceptorCandidate::host, &AcceptorCandidate::zone}) {
-    const auto [most_before, survived] = measure_spread(candidates, all, domain);
+    const auto [most_before, survived] = measure_spread(candidates, current, domain);
     const auto [most, survives] = measure_spread(candidates, fewer, domain);
     if (most > most_before || (survived && !survives)) return all;
   }

@@ -29,8 +29,8 @@ struct AcceptorCandidate {
 // Returns the acceptors for `cluster-quorum nodes`. Forgotten nodes must not be passed. The list is as long
 // as the number of reachable candidates, or of current acceptors if that is larger, rounded down to an odd
 // number and at most kMaxAcceptors. Two nodes are both listed. Stopping nodes do not count if three acceptors
-// remain that are spread no worse (rule H7). An acceptor that is only suspected stays if one host or zone
-// would otherwise get a majority, because the first candidate may be the one that is partitioned.
+// remain that are spread no worse than the current ones (rule H7). An acceptor that is stopping or only
+// suspected stays if one host or zone would otherwise get a majority.
 [[nodiscard]] std::vector<NodeId> choose_node_acceptors(std::span<const AcceptorCandidate> candidates);
 
 }  // namespace skein::insync
