@@ -69,6 +69,8 @@ NodeIndex choose_random_ping(const Topology& topology, const HealthTable& health
 }
 
 bool is_worth_telling(const Node& node, const NodeHealth& health, bool has_link) {
+  // A node that has missed the FAIL message can learn of the failure only from gossip.
+  if (node.has_failed() && node.flags.has(NodeFlag::kNoAddress)) return !health.hearsay;
   return !node.flags.has_any(kNotToldAbout) && !health.hearsay && (node.slot_count > 0 || has_link);
 }
 
