@@ -29,7 +29,9 @@ IncomingData describe_sync(const ReceivedSync& sync) {
           .recoveries = RecoveryPoints::parse(sync.facts.recovery_points)};
 }
 
-std::string describe_loss(CopyKind kind) {
+std::string describe_loss(CopyKind kind, const OutgoingData& own) {
+  if (kind == CopyKind::kTail && own.position.id.is_none())
+    return "this node had them as a primary, and has never replicated them";
   if (kind == CopyKind::kTail)
     return "the former primary had not replicated its last writes before the failover";
   if (kind == CopyKind::kPlacedFile)
@@ -80,7 +82,8 @@ OutgoingData DiscardedData::describe_own_data() const {
   OutgoingData own{.position = parts_.replication.outgoing_position(),
                    .keys = parts_.keyspace.total_keys(),
                    .is_placed_file = parts_.loaded_files.is_placed(),
-                   .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary()};
+                   .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary(),
+                   .is_from_replica_start = parts_.loaded_files.is_from_replica_start()};
   if (!parts_.role.is_in_cluster()) return own;
   ClusterNode& node = parts_.role.cluster().node();
   // Another shard serves the keys that a slot migration has left here. They are no longer hidden if this node
@@ -98,7 +101,7 @@ std::optional<DiscardedData::Plan> DiscardedData::make_plan(const IncomingData& 
   const OutgoingData own = describe_own_data();
   const auto kind = copy_kind_for(decide_replacement(own, incoming));
   if (!kind) return std::nullopt;
-  Plan plan{*kind, Source::kNone, {own.keys, "", "", describe_loss(*kind)}};
+  Plan plan{*kind, Source::kNone, {own.keys, "", "", describe_loss(*kind, own)}};
   if (kind == CopyKind::kTail && !parts_.space.has_space_for_tail()) {
     plan.loss.error = "disk space is short";
   } else if (is_all_in_rdb()) {

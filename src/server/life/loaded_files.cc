@@ -113,8 +113,10 @@ void LoadedFiles::on_loaded() {
   changes_at_load_ = parts_.keyspace.context().unsaved.total();
   // Redis and Skein before 0.2.0 leave no trace of their own files, which have no version.
   if (is_in_new_directory_ && !VersionedId::decode(parts_.replication.stamp().id)) is_placed_ = false;
+  is_from_stopped_primary_ = needs_records() && FilesState::read(state_path()).was_primary;
+  is_from_replica_start_ =
+      (parts_.role.is_replica() || !parts_.settings.replicaof.host.empty()) && !is_from_stopped_primary_;
   if (!needs_records()) return;
-  is_from_stopped_primary_ = FilesState::read(state_path()).was_primary;
   FilesState{.is_placed = is_placed_}.write(state_path());
   // Without a record, a file that is placed before the first save would not be recognized.
   const std::string path = parts_.snapshots.path();

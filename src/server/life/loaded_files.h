@@ -46,6 +46,7 @@ class LoadedFiles {
 
   [[nodiscard]] bool is_placed() const { return is_placed_; }
   [[nodiscard]] bool is_from_stopped_primary() const { return is_from_stopped_primary_ && !has_changed(); }
+  [[nodiscard]] bool is_from_replica_start() const { return is_from_replica_start_ && !has_changed(); }
   [[nodiscard]] bool is_from_aof() const { return is_from_aof_; }
   [[nodiscard]] bool has_changed() const;
   // Returns whether the data was loaded from an RDB file that has not been replaced since.
@@ -66,6 +67,7 @@ class LoadedFiles {
   bool is_in_new_directory_ = false;
   ReplicationId recorded_id_;
   bool is_from_stopped_primary_ = false;
+  bool is_from_replica_start_ = false;
 };
 
 }  // namespace skein

@@ -276,9 +276,9 @@ class FullSyncs(Kept):
         replica = self.start(10)
         replica.ask("SAVE")
         follow(replica, self.start(10))
-        self.assertEqual(copies(replica), [])
+        self.assertEqual(losses(replica), {"kTailDiscarded"})
         follow(replica, self.start(11))
-        self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica)], [10])
+        self.assertEqual([self.keys_in(replica.folder, dbfilename=each) for each in copies(replica) if not each.endswith("-tail")], [10])
 
     def test_replica_that_missed_several_replication_ids_keeps_no_copy(self):
         primary, replica, successor = self.start(10), self.start(), self.start(save="3600 1")
@@ -552,6 +552,19 @@ class Tails(Kept):
                 self.assertEqual(bool(file), is_kept(old, b"unreplicated", "-tail"))
                 found = old.info()
                 self.assertEqual(("0", "0", file and "1"), (found["rdb_saves"], found["kept_copies"], found.get("kept_tails")))
+
+    def test_writes_without_a_history_are_a_tail_unless_a_replica_has_loaded_them(self):
+        new = self.start(10)
+        for restart in (None, "as a primary", "as a replica"):
+            with self.subTest(restart):
+                old = self.start(3, "unreplicated", appendonly="yes")
+                if restart:
+                    old.kill()
+                    old.options["replicaof"] = [new.host, new.port] if restart == "as a replica" else None
+                    old.start()
+                follow(old, new)
+                is_tail = restart != "as a replica"
+                self.assertEqual(({"kTailDiscarded"} if is_tail else set(), is_tail), (losses(old), is_kept(old, b"unreplicated", "-tail")))
 
     def start_on_small_volume(self, megabytes):
         """The server has saved 1 MB."""

@@ -68,8 +68,11 @@ Replacement decide_replacement(const OutgoingData& outgoing, const IncomingData&
   const DatasetOrder order = compare_datasets(outgoing.position, incoming.position);
   if (is_contained(order) || (order == DatasetOrder::kUnrelated && outgoing.is_held_elsewhere))
     return Replacement::kNoCopy;
-  if (outgoing.position.id.is_none())
-    return outgoing.keys > incoming.keys ? Replacement::kLastCopy : Replacement::kNoCopy;
+  if (outgoing.position.id.is_none()) {
+    if (outgoing.keys > incoming.keys) return Replacement::kLastCopy;
+    // A primary that has restarted empty takes writes until it is demoted, and no other node has those.
+    return outgoing.is_from_replica_start ? Replacement::kNoCopy : Replacement::kTail;
+  }
 
   // Find the point at which the incoming history has left this data's stream.
   const DatasetPosition written = last_written_position(outgoing, incoming);

@@ -33,6 +33,8 @@ class Replacing : public testing::Test {
 
 TEST_F(Replacing, KeyCountsDecideOnlyWithoutAHistory) {
   receive(epoch(2));
+  EXPECT_EQ(decide({}, 0), kTail);
+  own_.is_from_replica_start = true;
   EXPECT_EQ(decide({}, 0), kNoCopy);
   EXPECT_EQ(decide(unversioned(), 100), kLastCopy);
   incoming_.keys = 4;

@@ -15,6 +15,7 @@ struct OutgoingData {
   RecoveryPoints recoveries{};
   bool is_placed_file = false;           // It was loaded from a file that an operator has put in place.
   bool is_from_stopped_primary = false;  // It was loaded from the files of a primary's clean shutdown.
+  bool is_from_replica_start = false;    // It was loaded by a replica, and has not changed since.
   // It belongs to another shard, which is known to have it. This node or the slots have moved.
   bool is_held_elsewhere = false;
   bool is_outdated_cache = false;  // See StartupRank::yields_to_empty_primary.
