@@ -48,6 +48,7 @@ Safeguards safeguards_of(const Settings& settings, bool is_in_group) {
   return {.kind = settings.cluster_enabled ? Safeguards::Kind::kCluster : Safeguards::Kind::kGroup,
           .storage = storage_of(settings),
           .is_synchronous = settings.sync_replication,
+          .needs_replica = settings.min_sync_replicas > 0,
           .replicas_vote = settings.cluster_quorum == ClusterQuorum::kNodes,
           .is_cache = settings.cluster_replace_by_hostname};
 }

@@ -21,6 +21,7 @@ struct Safeguards {
   Kind kind = Kind::kStandalone;
   Storage storage = Storage::kNone;
   bool is_synchronous = false;
+  bool needs_replica = false;  // min-sync-replicas is at least 1.
   bool replicas_vote = false;
   bool is_cache = false;  // cluster-replace-by-hostname
 };
@@ -29,6 +30,7 @@ struct Safeguards {
 enum class HostLoss : std::uint8_t {
   kUnknown,  // Only the configuration is known.
   kSurvived,
+  kSurvivedWhileInSync,  // A primary may acknowledge writes that no other host has.
   kLosesWrites,
   kTooFewReplicas,
   kNoQuorum,

@@ -1,5 +1,6 @@
 #include "host_loss.h"
 
+#include <algorithm>
 #include <set>
 
 #include <skein/cluster/gossip/hosts.h>
@@ -10,6 +11,7 @@ namespace {
 
 struct RemainingNodes {
   std::vector<bool> is_up;  // By NodeIndex.
+  std::vector<bool> is_on_lost_host;
   std::size_t voters = 0;
 };
 
@@ -34,7 +36,14 @@ HostLoss predict_for_shard(const Knowledge& known, const RemainingNodes& remaini
       (failover_mode(record) != FailoverMode::kRecord && 2 * remaining.voters <= topology.voter_count()))
     return HostLoss::kNoQuorum;
   if (copies <= known.settings.min_replicas_for_writes()) return HostLoss::kTooFewReplicas;
-  return record == nullptr ? HostLoss::kLosesWrites : HostLoss::kSurvived;
+  if (record == nullptr) return HostLoss::kLosesWrites;
+  // A primary goes on without its replicas on other hosts if those on its own satisfy min-sync-replicas.
+  const auto beside_primary = std::ranges::count_if(replicas, [&](NodeIndex index) {
+    return remaining.is_on_lost_host[index.value];
+  });
+  const bool may_be_alone = remaining.is_on_lost_host[primary.value] &&
+                            static_cast<std::size_t>(beside_primary) >= known.settings.min_sync_replicas;
+  return may_be_alone ? HostLoss::kSurvivedWhileInSync : HostLoss::kSurvived;
 }
 
 }  // namespace
@@ -57,8 +66,10 @@ HostLoss predict_host_loss(const Knowledge& known, const ShardRecords& records) 
   const auto replicas = topology.replicas_of_each();
   HostLoss worst = HostLoss::kSurvived;
   for (const std::string_view lost : hosts) {
-    RemainingNodes remaining{std::vector<bool>(topology.index_limit())};
+    RemainingNodes remaining{std::vector<bool>(topology.index_limit()),
+                             std::vector<bool>(topology.index_limit())};
     for (const NodeIndex index : running) {
+      remaining.is_on_lost_host[index.value] = names.of(index) == lost;
       if (names.of(index) == lost) continue;
       remaining.is_up[index.value] = true;
       remaining.voters += topology.node(index).is_voter() ? 1 : 0;

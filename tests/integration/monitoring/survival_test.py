@@ -52,7 +52,7 @@ class Survival(unittest.TestCase):
         group = self.enterContext(Group(data=3, min_sync_replicas=1))
         primary, broken = group.primary, group.replicas[0]
         place([primary, *group.replicas], "abc")
-        wait_survival(primary, "This group survives the loss of any one host")
+        wait_survival(primary, "This group survives the loss of any one host, with every acknowledged write. ")
         broken.ask("CONFIG", "SET", "masteruser", "missing", "masterauth", "wrong")
         broken.ask("CLIENT", "KILL", "TYPE", "master")
         wait_survival(primary, "too few replicas would remain")
@@ -66,7 +66,7 @@ class Survival(unittest.TestCase):
         place(nodes, "abcddd")
         wait_survival(nodes[0], "but can lose the latest writes (sync-replication yes")
         configure(nodes, "sync-replication", "yes")
-        wait_survival(nodes[0], "This cluster survives the loss of any one host, with every")
+        wait_survival(nodes[0], "This cluster survives the loss of any one host, with every acknowledged write, as long as")
 
     def test_check_config_says_what_the_file_shows(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
@@ -78,7 +78,9 @@ class Survival(unittest.TestCase):
             "--group-name g --min-sync-replicas 2 --replica-priority 0": "at least 3 replicas.*Without cluster-seeds.*this file forbids",
             "--cluster-enabled yes --requirepass secret": "Without masterauth",
             "--cluster-enabled yes --requirepass secret --masterauth secret": "^(?!.*Without masterauth)",
-            "--group-name g --appendonly yes --appendfsync always": "this group .* every acknowledged write. A power loss on all hosts keeps",
+            "--group-name g --appendonly yes --appendfsync always": "this group .* as long as each primary has a replica in sync.* A power loss on all hosts keeps",
+            "--group-name g --min-sync-replicas 1": "this group .* every acknowledged write. A crash",
+            "--cluster-enabled yes --appendonly yes": "power loss on the hosts of one shard, which may be only two, can lose the last second",
         }.items():
             self.assertRegex(run(server_binary(), "--check-config", *options.split(), cwd=folder), pattern)
 
