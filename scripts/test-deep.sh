@@ -145,6 +145,7 @@ deep_faults() {
   SKEIN_ALL_CRASHES=1 /usr/bin/python3 tests/integration/sync/quorum_failures_test.py -k two_crashes
   run_unskipped fault_runner/run.py guarantee
   run_unskipped fault_runner/run.py sick
+  run_unskipped fault_runner/run.py lossy
   build_release 55edf33c
   SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py random
 }

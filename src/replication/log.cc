@@ -75,10 +75,12 @@ void ReplicationLog::close() {
   trim();
 }
 
-void ReplicationLog::restart(ReplOffset at) {
+void ReplicationLog::restart(ReplOffset at, std::string_view past) {
   SKEIN_ASSERT(readers_.empty());
   blocks_.clear();
-  end_ = opened_at_ = latest_start_ = no_writes_from_ = no_writes_until_ = idle_until_ = at;
+  end_ = opened_at_ = at + -static_cast<std::int64_t>(past.size());
+  append(past);
+  latest_start_ = no_writes_from_ = no_writes_until_ = idle_until_ = at;
 }
 
 void ReplicationLog::note_no_writes(ReplOffset begin, ReplOffset end) {

@@ -179,6 +179,7 @@ void Components::finish_shutdown() {
   // the new primary.
   if (stopping.handed_over) role.cluster().carry_out_effects(true);
   seal.finish();
+  if (!seal.is_stuck() && !append_only.is_stuck() && !loading.is_loading()) backlog_file.save();
   loaded_files.on_shutdown();
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");

@@ -45,6 +45,7 @@
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
+#include "life/backlog_file.h"
 #include "life/copy_space.h"
 #include "life/discarded_data.h"
 #include "life/final_save.h"
@@ -164,6 +165,7 @@ struct Components final : private ClosingListener {
   GroupGate group_gate{{config.settings(), log, role, facts, gates, turns}};
   LeaseWatch lease{{gates, turns, waiting}};
   SyncCommit sync_commit;
+  BacklogFile backlog_file{{config.settings(), log, role, keyspace, replication}};
   SealKeeper seal{{loop, config.settings(), log, role, turn, loading, replication, append_only}};
   ClientAcceptor acceptor{{loop, config, log, role, facts, access, turns, tls}};
   HttpServer http{{loop, config.settings(), log, tls},
@@ -201,7 +203,7 @@ struct Components final : private ClosingListener {
 
   // These components start, stop, configure and monitor the node.
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
-                        append_only, sentinels, loaded_files, loaded_keys, sync_file}};
+                        append_only, sentinels, loaded_files, loaded_keys, sync_file, backlog_file}};
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{

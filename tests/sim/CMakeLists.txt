@@ -7,7 +7,7 @@ file(GLOB sim_sources CONFIGURE_DEPENDS *.cc machines/*.cc rules/*.cc runs/*.cc)
 set(sim_test_sources ${sim_sources})
 list(FILTER sim_test_sources INCLUDE REGEX "_test\\.cc$")
 list(FILTER sim_sources EXCLUDE REGEX "_test\\.cc$")
-list(REMOVE_ITEM sim_test_sources ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs_test.cc)
+list(FILTER sim_test_sources EXCLUDE REGEX "/planted_[a-z_]*\\.cc$")
 
 add_library(skein_sim STATIC ${sim_sources})
 target_include_directories(skein_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -89,7 +89,7 @@ function(skein_plant program list)
   target_link_libraries(${program} PRIVATE ${objects})
 endfunction()
 
-skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc)
+skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc planted_member_bugs_test.cc)
 skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node cluster_settings replication_commit)
 
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc)

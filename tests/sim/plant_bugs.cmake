@@ -919,4 +919,55 @@ plant(cluster/forming/survey.cc
   [[if (!namesakes)]]
   [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])
 
+# The rules about members; see planted_member_bugs_test.cc.
+plant(cluster/node/sync/in_sync_set.cc
+  [=[const bool may_be_healthy =]=]
+  [=[const bool may_be_healthy = !sim::has_sick_bug("skip_path_check") &&]=])
+plant(cluster/node/sync/path_probes.cc
+  [=[const bool is_late =]=]
+  [=[if (sim::has_sick_bug("accept_late_answers")) path->prompt_answers = kAnswersAsProof;
+      const bool is_late = !sim::has_sick_bug("accept_late_answers") &&]=])
+plant(cluster/node/sync/sickness_watch.cc
+  [=[if (uses_.path_check.loses_packets()]=]
+  [=[if (!sim::has_sick_bug("hide_packet_loss") && uses_.path_check.loses_packets()]=])
+plant(cluster/node/sync/path_check.cc
+  [=[const bool repeats =]=]
+  [=[if (sim::has_sick_bug("stay_sick") && loses_packets_) return;
+  const bool repeats =]=])
+plant(cluster/node/sync/path_check.cc
+  [=[if (!is_cleared && due_since_]=]
+  [=[if (!sim::has_sick_bug("keep_member_forever") && !is_cleared && due_since_]=])
+plant(cluster/node/sync/path_probes.cc
+  [=[if (probe.asker.is_proven())]=]
+  [=[if (sim::has_sick_bug("always_blame_asker")) return kOnlyAskerFails;
+  if (probe.asker.is_proven())]=])
+plant(cluster/node/sync/path_check.cc
+  [=[!topology_.node(index).has_failed()]=]
+  [=[(sim::has_sick_bug("ask_failed_nodes") || !topology_.node(index).has_failed())]=])
+plant(cluster/node/failover/sync_source.cc
+  [=[if (silent_ticks_ < kTicksToWithdraw)]=]
+  [=[if (sim::has_sick_bug("keep_silent_link") || silent_ticks_ < (sim::has_sick_bug("trust_stale_report") ? 1 : kTicksToWithdraw))]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[if (!has_refused_read_ ||]=]
+  [=[if (sim::has_sick_bug("drop_answering_member") && has_refused_read_) return true;
+  if (sim::has_sick_bug("keep_silent_member") || !has_refused_read_ ||]=])
+plant(replication/commit/commit_machine.cc
+  [=[const bool commits_for_reads =]=]
+  [=[const bool commits_for_reads = !sim::has_sick_bug("acknowledge_with_reads") &&]=])
+plant(cluster/node/sync/succession.cc
+  [=[if (!drops_members)]=]
+  [=[if (!drops_members && !sim::has_sick_bug("drop_restarted_replicas"))]=])
+plant(cluster/node/shard_record/acceptors.cc
+  [=[node.is_only_suspected || node.is_stopping]=]
+  [=[node.is_only_suspected || (node.is_stopping && !sim::has_sick_bug("replace_stopping_acceptors"))]=])
+plant(cluster/node/failover/claims.cc
+  [=[const bool shares_record =]=]
+  [=[const bool shares_record = !sim::has_sick_bug("ignore_shared_record") &&]=])
+plant(cluster/node/sync_control.cc
+  [=[records.renew_incarnation();]=]
+  [=[if (!sim::has_sick_bug("stay_member_after_deletion")) records.renew_incarnation();]=])
+plant(cluster/gossip/judgement.cc
+  [=[if (node.has_failed() && node.flags]=]
+  [=[if (!sim::has_sick_bug("hide_failed_node") && node.has_failed() && node.flags]=])
+
 write_planted()

@@ -56,8 +56,9 @@ class ReplicationLog {
   void open();
   void close();
   [[nodiscard]] bool is_open() const { return open_; }
-  // The data comes from elsewhere and stands at `at`: an empty backlog. There must be no readers.
-  void restart(ReplOffset at);
+  // Continues the stream at `at`, for data that has come from a file or a full sync. The backlog then holds
+  // `past`, which is the stream just before that offset. There must be no readers.
+  void restart(ReplOffset at, std::string_view past = {});
   void set_backlog(std::size_t bytes);
   // Keeps this many bytes if the backlog is smaller. The excess counts as memory beyond the backlog.
   // One call frees at most 16 MiB, so repeat it periodically.

@@ -119,6 +119,9 @@ class ReplicationActions {
   virtual bool follow(std::string_view host, std::uint16_t port) = 0;
   // A caller asks for the present primary once more: the link stops waiting, whatever it waits for.
   virtual void hurry_link() {}
+  // Reports that DEBUG RELOAD NOSAVE has changed the data outside the stream. A synchronous node then leaves
+  // the in-sync set and needs a full sync.
+  virtual void on_stale_reload() {}
   // REPLICAOF NO ONE. Does nothing on a primary.
   virtual void stop_following() = 0;
 

@@ -141,7 +141,8 @@ void Member::do_housekeeping(Now now) {
 
 // This follows settle_record, so that a request that the tick has made obsolete is not repeated.
 void Member::retry_sync_requests(Now now) {
-  in_sync.tell_slow_replicas();
+  in_sync.report_to_replicas();
+  following.replace_silent_link(now.mono);
   vote_release.on_tick();
   proposals.on_tick(now);
   read_lease.on_tick(now);
@@ -248,6 +249,7 @@ void Member::settle_record(Now now) {
   // A new primary adds no member until its predecessor's lease is over, and its own lease needs all members.
   lease_grants.update(now.mono);
   port_check.update(in_sync.has_lost_members(), now);
+  path_probes.update(now);
   in_sync.update(now);
   read_lease.update(now);
   sync_report.log_record(now);

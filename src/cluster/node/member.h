@@ -81,6 +81,8 @@
 #include "state/views.h"
 #include "state/vote_release.h"
 #include "sync/candidates.h"
+#include "sync/path_check.h"
+#include "sync/path_probes.h"
 #include "sync/port_check.h"
 #include "sync/role_alignment.h"
 #include "sync/sickness_watch.h"
@@ -155,10 +157,13 @@ class Member final : private KnowledgeOwner, public Part {
   Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports, vote_release}};
   LeaseGrants lease_grants{owned, {records, record_votes, reports}};
   PortCheck port_check{owned, {proposals, records, reports}};
-  SicknessWatch sickness_watch{owned, {decisions, port_check, proposals, quorum, records, reports}};
+  PathCheck path_check{owned, {proposals, records, reports}};
+  PathProbes path_probes{owned, {proposals, reports}};
+  SicknessWatch sickness_watch{owned,
+                               {decisions, path_check, port_check, proposals, quorum, records, reports}};
   InSyncSet in_sync{owned,
                     {mf_state, proposals, records, marks, lease_grants, own_claim, quorum, data_origin,
-                     reports, seal, sickness_watch}};
+                     reports, seal, sickness_watch, path_check}};
   ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records, record_votes, reports}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   SettingsExchange settings_exchange{owned, {heartbeats}};
@@ -187,7 +192,7 @@ class Member final : private KnowledgeOwner, public Part {
                          reports, seal, sickness_watch}};
   SyncReport sync_report{owned,
                          {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
-                          reports, seal, vote_release}};
+                          reports, seal, vote_release, path_check}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, records}};

@@ -70,6 +70,7 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, removal_check, &RemovalCheck::on_answer);
   packets.on(kAnswer, exchange, &ReplicaExchange::on_answer);
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
+  packets.on(kAnswer, path_probes, &PathProbes::on_answer);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
     // Update the sender's shard ID and identity, unless the packet is a Skein broadcast, which carries
@@ -88,6 +89,7 @@ void Member::register_packet_handlers() {
   packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
   packets.on(kVerifiedHeartbeat, port_check, &PortCheck::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, path_probes, &PathProbes::on_heartbeat);
   packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);

@@ -1,5 +1,7 @@
 #include <skein/cluster/node/interface/sync_control.h>
 
+#include <skein/base/assert.h>
+
 #include "member.h"
 
 namespace skein {
@@ -16,6 +18,16 @@ ReadLeaseStatus SyncControl::read_lease() const { return member_->read_lease.sta
 ReadVerdict SyncControl::admit_command(MonoTime arrived, Now now) {
   if (member_->in_sync.on_command()) member_->settle_input(now);
   return member_->read_lease.admit(arrived, now);
+}
+
+void SyncControl::on_read_refused() { member_->in_sync.on_read_refused(); }
+
+void SyncControl::on_keys_deleted(bool bypassed_stream, Now now) {
+  member::ShardRecords& records = member_->records;
+  if (!records.is_synchronous() || (records.leads() && !bypassed_stream)) return;
+  records.renew_incarnation();
+  member_->settle_input(now);
+  SKEIN_ASSERT(!records.is_member());  // Rule 7.
 }
 
 bool SyncControl::accepts_replica(const SyncToken& token) const { return member_->succession.accepts(token); }

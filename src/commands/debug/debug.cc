@@ -141,6 +141,7 @@ void debug_reload(Call& call) {
   if (const auto done = services_of(call).snapshots.reload(how); !done) {
     call.reply.error(done.error().message());
   } else {
+    if (!how.save) services_of(call).replication.on_stale_reload();
     call.reply.ok();
   }
 }

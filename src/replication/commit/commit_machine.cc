@@ -8,8 +8,12 @@ bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_
   const bool ends_term = next.term != state_.term;
   // Postpone a change of term (a failover) while a script is running. The script has not propagated its
   // writes yet, so drop_all() would miss its client, which must be disconnected too.
-  if (ends_term && state_.is_on && in_script) return false;
-  if (ends_term && state_.is_on) drop_all();
+  // A new primary may commit its inherited data with too few replicas, in order to serve reads. That must not
+  // acknowledge the writes that it has taken in the meantime.
+  const bool commits_for_reads = !state_.offset && next.offset && next.lacks_replicas;
+  const bool drops_clients = state_.is_on && (ends_term || commits_for_reads);
+  if (drops_clients && in_script) return false;
+  if (drops_clients) drop_all();
 
   const CommitState before = std::exchange(state_, next);
   if (next.is_on != before.is_on || next.lacks_replicas != before.lacks_replicas) on_mode_changed();

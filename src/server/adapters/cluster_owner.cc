@@ -149,7 +149,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void retire_dump() override { node_->replication.overwrite_own_dump(/*keeps_old=*/true); }
 
-  void close_primary_link() override { node_->replication.close_link("the primary has restarted"); }
+  void close_primary_link() override { node_->replication.close_link("the link is stale"); }
+
+  void discard_history() override { node_->replication.discard_history(); }
 
   void pause_writers(MonoTime until) override { node_->gatekeeper.pause_for_manual_failover(until); }
 

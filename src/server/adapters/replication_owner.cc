@@ -126,6 +126,15 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
+  [[nodiscard]] bool lacks_sync_replicas() const override {
+    return node_->sync_commit.is_on() && node_->sync_commit.state().lacks_replicas;
+  }
+
+  void on_keys_replaced() override {
+    node_->role.cluster().node().sync.on_keys_deleted(/*bypassed_stream=*/true, read_clocks());
+    node_->role.cluster().carry_out_effects(false);
+  }
+
   [[nodiscard]] NodeId member_at(std::string_view ip, std::uint16_t port) const override {
     NodeId found;
     if (!node_->role.is_in_cluster() || port == 0) return found;

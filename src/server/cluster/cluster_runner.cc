@@ -407,6 +407,11 @@ void ClusterRunner::carry_out(const SlotsLost& effect) {
   if (keys == 0) return;
   owner_.log(EventLevel::kNotice, fmt::format("Deleted {} keys of {} slots that another node owns now", keys,
                                               effect.slots.size()));
+  // A promoted node still replicates until nodes.conf is saved, and its deletions then enter no stream.
+  const DataStatus before = owner_.data_facts();
+  if (before.is_replicating) owner_.discard_history();
+  SKEIN_ASSERT(!before.is_replicating || owner_.data_facts().replication_id != before.replication_id);
+  node_->sync.on_keys_deleted(before.is_replicating, read_clocks());
 }
 
 void ClusterRunner::carry_out(const ReplicateFrom& effect) {

@@ -24,6 +24,7 @@
 #include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
+#include "backlog_file.h"
 #include "loaded_files.h"
 #include "resharding/loaded_keys.h"
 #include "role.h"
@@ -104,6 +105,7 @@ void StartupLoader::finish(const std::string& dump, bool can_be_base) {
     return done_(Error(
         "cluster-witness is set, but the data files have keys. Start the witness in an empty directory. Exiting."));
   }
+  parts_.backlog_file.load();
   Result<void> outcome =
       parts_.role.is_in_cluster()
           ? claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log)

@@ -12,6 +12,7 @@ namespace skein {
 
 class Config;
 class Keyspace;
+class BacklogFile;
 class Log;
 class Replication;
 class Role;
@@ -40,6 +41,7 @@ class StartupLoader {
     LoadedFiles& loaded_files;
     LoadedKeys& loaded_keys;
     SyncFile& sync_file;
+    BacklogFile& backlog_file;
   };
   explicit StartupLoader(Parts parts) : parts_(parts) {}
 

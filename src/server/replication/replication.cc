@@ -192,10 +192,14 @@ void Replication::update_reserve() {
   // A primary notices a closed replication link before the cluster bus shows anything.
   const std::size_t unlinked = follows_primary() ? 0 : peers.count - std::min(peers.count, replicas_.count());
   std::size_t absent = std::max(peers.absent, unlinked);
+  if (restored_) {
+    const bool are_all_back = absent == 0 && (follows_primary() ? is_link_up() : replicas_.count() > 0);
+    if (are_all_back || read_boot_clock() > restored_->until) restored_.reset();
+  }
   if (absent > 0 && !parts_.config.is_default(directive("repl-backlog-size"))) absent = 0;
   const std::size_t used = absent > 0 ? allocated_bytes() : 0;
   const std::size_t bytes = reserve_.update(absent, log_.end(), used - std::min(used, log_.memory()));
-  log_.set_reserve(std::max(bytes, reserve_until_ ? kReconnectBytes : 0));
+  log_.set_reserve(std::max({bytes, reserve_until_ ? kReconnectBytes : 0, restored_ ? restored_->bytes : 0}));
 }
 
 void Replication::leave_cluster(const PrimaryAddress& primary) {
@@ -248,6 +252,27 @@ void Replication::on_history_lost() {
   remember_position(outgoing_position());
   ids_.on_replaced(make_unversioned_id(random_));
   refresh_feed();
+}
+
+void Replication::discard_history() { follows_primary() ? link_->discard_history() : on_history_lost(); }
+
+void Replication::on_stale_reload() {
+  if (!is_synchronous()) return;
+  discard_history();
+  owner_.on_keys_replaced();
+}
+
+std::optional<SavedBacklog> Replication::backlog_to_save() {
+  if (!is_synchronous() || file_id(log_.end()) != history_.id) return std::nullopt;
+  return copy_backlog(history_, log_);
+}
+
+bool Replication::restore(const SavedBacklog& saved) {
+  // The shard's other nodes may still be booting or loading their files.
+  constexpr std::chrono::minutes kLongestStart{10};
+  if (!restore_backlog(saved, history_, log_)) return false;
+  restored_ = RestoredBacklog{saved.bytes.size(), read_boot_clock() + kLongestStart};
+  return true;
 }
 
 void Replication::on_backlog_freed() { ids_.advance(log_.end()); }

@@ -63,6 +63,7 @@ SICK_HOSTS = {f"sick-{name}": step._replace(needs=[SICK_HOST_RULE, *step.needs],
     "connections": Step(sickness.use_up_connections),
     "descriptors": Step(sickness.use_up_descriptors),
     "packet-loss": Step(sickness.lose_packets),
+    "silent-links": Step(sickness.silence_links),
     "cpu": Step(sickness.starve_cpu),
     "script": Step(sickness.run_endless_script),
 }.items()}
@@ -79,6 +80,7 @@ INTERRUPTED_RESHARDS = {f"reshard-{fault}": Step(partial(migrations.interrupt_re
                         for fault in ("kill", "freeze", "failover")}
 
 FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | SICK_HOSTS | {
+    "packet-loss-then-host-lost": Step(sickness.lose_packets_then_host, [SKEIN, SICK_HOST_RULE], cuts_power=True, spreads_primaries=True),
     "kill-all": Step(restarts.kill_and_start_all),
     "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "migrate-then-blackout": Step(migrations.migrate_then_blackout, [CLUSTER, SKEIN], cuts_power=True, moves_slots=True, spreads_primaries=True),

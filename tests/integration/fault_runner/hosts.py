@@ -73,6 +73,21 @@ class Host:
         yield
         self._install([])
 
+    @contextlib.contextmanager
+    def forgetting_connections(self, peers: Sequence["Host"]) -> Iterator[None]:
+        """Drops all packets of the connections that are open to `peers`, as a firewall does that has lost its state."""
+        addresses, rules = {peer.address for peer in peers}, []
+        for line in subprocess.check_output([*self._inside, "ss", "-Htn", "state", "established"], text=True).splitlines():
+            (_, port), (peer, peer_port) = (end.rsplit(":", 1) for end in line.split()[2:4])
+            if peer in addresses:
+                rules += [f"-A INPUT -p tcp -s {peer} --sport {peer_port} --dport {port} -j DROP",
+                          f"-A OUTPUT -p tcp -d {peer} --dport {peer_port} --sport {port} -j DROP"]
+        if not rules:
+            raise AssertionError(f"{self.address} has no connection to another host")
+        self._install(rules)
+        yield
+        self._install([])
+
     def _install(self, rules: list[str]) -> None:
         text = "\n".join(["*filter", *rules, "COMMIT\n"])
         subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)

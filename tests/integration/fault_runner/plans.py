@@ -51,7 +51,8 @@ PLANS = {
     "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
                          list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
     "sick": Plan(["group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
-                 [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 780, length=len(SICK_HOSTS), rate=4, jobs=6),
+                 [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 60 * len(SICK_HOSTS), length=len(SICK_HOSTS), rate=4, jobs=6),
+    "lossy": Plan(["production-cluster"], EVERYSEC, ["packet-loss-then-host-lost"], 50, length=5, node_timeout=NODE_TIMEOUT, jobs=5),
     "queues": Plan(["production-group", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
                    runs_job_queues=True),
     # CI runs the following plans.

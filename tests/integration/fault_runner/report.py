@@ -8,7 +8,7 @@ from .plans import Plan
 from .verdicts import Persistence, Reason, allowed_uses, check_schedule
 from .worker import Result
 
-COLUMNS = ("steps", "seconds", "failovers", "outages", "ms down", "over the limit", "acknowledged", "reads", "transactions", "lost", "reads undone")
+COLUMNS = ("steps", "seconds", "failovers", "outages", "ms down", "over the limit", "acknowledged alone", "acknowledged", "reads", "transactions", "lost", "reads undone")
 
 
 def print_table(title: str, columns: Sequence[str], rows: Mapping[str, Mapping[str, float]]) -> None:

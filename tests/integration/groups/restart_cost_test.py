@@ -7,10 +7,10 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import wait_until  # noqa: E402
+from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.sync import pause  # noqa: E402
+from testbed.sync import has_input, pause, wait_reply  # noqa: E402
 
 MEGABYTE = 1 << 20
 
@@ -53,6 +53,51 @@ class Costs(unittest.TestCase):
             self.assertEqual(self.full_syncs_to_rejoin(server), 0)
             self.assertEqual(group.primary.info()["client_output_buffer_limit_disconnections"], "0")
         wait_until(lambda: max(map(stream_memory, group.servers)) < 2 * MEGABYTE, 10, "the release of the stream")
+
+    def stop_with_writes_between(self, order):
+        for server in order:
+            for each in filter(lambda each: each.running() and each.info()["role"] == "master", order):
+                before = each.info()["master_repl_offset"]
+                client = self.enterContext(each.connect())
+                client.send(request_bytes("INCR", "counter"))  # The last node cannot commit it.
+                wait_until(lambda: has_input(client) or each.info()["master_repl_offset"] != before, 10, "the write")
+            server.process.terminate()
+            server.process.wait(30)
+
+    def full_syncs_to_start_all(self):
+        self.group.start()
+        self.assertEqual(1, len({server.ask("DEBUG", "DIGEST") for server in self.group.servers}))
+        self.assertEqual([], [path for server in self.group.servers for path in server.folder.glob("*.backlog")])
+        return sum(int(server.info()["sync_full"]) for server in self.group.servers)
+
+    def test_a_clean_restart_of_all_nodes_needs_no_full_sync(self):
+        group = self.start()
+        for position in range(3):
+            self.stop_with_writes_between([*group.replicas[:position], group.primary, *group.replicas[position:]])
+            self.assertEqual(self.full_syncs_to_start_all(), 0)
+
+    def test_a_damaged_backlog_file_costs_only_full_syncs_which_are_not_delayed_while_writes_wait(self):
+        group = self.start(min_sync_replicas=1)
+        self.stop_with_writes_between([*group.replicas, group.primary])
+        path = group.primary.folder / "nodes.conf.backlog"
+        path.write_bytes(path.read_bytes()[:-1])
+        for server in group.servers:
+            server.options["repl-diskless-sync-delay"] = 3600
+        group.primary.start()
+        group.replicas[0].start()
+        group.replicas[1].start()
+        wait_reply(group.primary, "SET key 1", b"+OK")
+        self.assertIn("its checksum does not match", group.primary.log())
+        self.assertGreater(int(group.primary.info()["sync_full"]), 0)
+
+    def test_a_node_that_reloads_an_old_file_leaves_the_in_sync_set_until_it_has_synced_in_full(self):
+        group = self.start()
+        for role in ("replica", "primary"):
+            server = group.primary if role == "primary" else group.replicas[0]
+            server.ask("SAVE")
+            group.primary.ask("SET", role, 1)
+            server.ask("DEBUG", "RELOAD", "NOSAVE")
+            wait_until(lambda: group.wait_healthy() and all(each.ask("EXISTS", role) == 1 for each in group.servers), 30, "the key to return")
 
     def test_a_replica_keeps_the_stream_for_the_time_after_its_promotion(self):
         group = self.start()

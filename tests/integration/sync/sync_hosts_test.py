@@ -2,13 +2,14 @@
 """One host of a synchronous cluster is faulty. The tests run in a network namespace of their own."""
 
 import os
+import re
 import sys
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed.namespaces import run_on_hosts, unanswered_connects  # noqa: E402
-from testbed.sync import OK, SyncTest, pause, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
+from testbed.namespaces import dropped_packets, run_on_hosts, unanswered_connects  # noqa: E402
+from testbed.sync import OK, SyncTest, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
 
 class FaultyHost(SyncTest):
@@ -31,6 +32,26 @@ class FaultyHost(SyncTest):
         wait_reply(self.primary, "SET key 2", OK)
         self.kill_primary()
         wait_reply(self.replica, "INCR key", b":3")
+
+    def test_a_replica_replaces_a_link_that_a_firewall_has_silenced(self):
+        self.start(voters=2, repl_timeout=3600, min_sync_replicas=1)
+        port = re.search(r" addr=\S+:(\d+)", self.primary.ask_text("CLIENT", "LIST", "TYPE", "replica"))[1]
+        with dropped_packets([f"--sport {port} --dport {self.primary.port}", f"--sport {self.primary.port} --dport {port}"]):
+            wait_log(self.replica, "the replication link is silent")
+            wait_reply(self.primary, "SET key 2", OK)
+            wait_info(self.primary, connected_slaves=1, sync_full=1)
+
+    def test_a_new_primary_without_its_replica_serves_reads_and_refuses_writes(self):
+        self.start(voters=2, min_sync_replicas=1)
+        self.primary.ask("SET", "key", 1)
+        self.kill_primary()
+        wait_info(self.replica, role="master")
+        self.assertRegex(request(self.replica, "GET", "key"), b"^-(NOREPLICAS|CLUSTERDOWN)")
+        self.replica.ask("CONFIG", "SET", "cluster-node-timeout", 2000)
+        wait_reply(self.replica, "GET key", b"$1")
+        self.assertRegex(request(self.replica, "SET", "key", 2), b"^-NOREPLICAS")
+        self.primary.start()
+        wait_reply(self.replica, "SET key 2", OK)
 
     def test_a_primary_that_crashed_plans_to_fail_back(self):
         """The simulator covers the failback itself, which comes a minute later."""

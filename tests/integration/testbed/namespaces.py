@@ -89,12 +89,11 @@ class Namespaces:
 
 
 @contextlib.contextmanager
-def unanswered_connects(server):
-    """Drops new connections to a cluster node, as if its address had vanished. It works only under run_on_hosts()."""
+def dropped_packets(matches):
+    """Drops the incoming TCP packets that any of these iptables matches selects. It works only under run_on_hosts()."""
     if "SKEIN_NAMESPACES" not in os.environ:
         raise OSError("firewall rules need a private network namespace")
-    rules = [["INPUT", "-d", server.host, "-p", "tcp", "--syn", "--dport", str(port), "-j", "DROP"]
-             for port in (server.port, server.port + BUS_OFFSET)]
+    rules = [["INPUT", "-p", "tcp", *match.split(), "-j", "DROP"] for match in matches]
     for rule in rules:
         subprocess.run(["iptables", "-w", "-A", *rule], check=True)
     try:
@@ -102,6 +101,11 @@ def unanswered_connects(server):
     finally:
         for rule in rules:
             subprocess.run(["iptables", "-w", "-D", *rule], check=True)
+
+
+def unanswered_connects(server):
+    """Drops new connections to a cluster node, as if its address had vanished."""
+    return dropped_packets([f"-d {server.host} --syn --dport {port}" for port in (server.port, server.port + BUS_OFFSET)])
 
 
 def run_on_hosts(count, run):

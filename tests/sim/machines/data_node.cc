@@ -99,6 +99,8 @@ DataNode::Judgement DataNode::judge(const WriteRequest& request) const {
 
 void DataNode::write(WriteRequest request) {
   auto [verdict, target] = judge(request);
+  if (verdict == Verdict::kRefused && request.is_read && commit_->refuses_uncommitted_reads())
+    host_.on_read_refused();
   if (verdict == Verdict::kServe && host_.node().sync.read_lease().end != MonoTime::max()) {
     if (!request.arrived) request.arrived = host_.now().mono;
     if (const ReadVerdict lease = host_.admit_command(*request.arrived); lease != ReadVerdict::kRun)
@@ -218,6 +220,7 @@ void DataNode::erase(Slot slot, KeyNumber key) {
 
 void DataNode::lose_slots(const SlotsLost& lost) {
   if (host_.is_loading() || host_.settings().is_group()) return;
+  const std::uint64_t keys_before = data_.total_keys();
   for (const Slot slot : lost.slots) {
     end_flights([&](const Flight& flight) { return flight.slot == slot; });
     const auto keys = data_.keys(slot);
@@ -228,6 +231,9 @@ void DataNode::lose_slots(const SlotsLost& lost) {
     witness_.last_copies().on_replacing(host_, rest, decide_replacement(outgoing, {}));
     for (const auto& [key, value] : keys) erase(slot, key);
   }
+  if (data_.total_keys() == keys_before) return;
+  if (is_replica()) replication_->discard_history();
+  host_.on_keys_deleted(is_replica());
 }
 
 void DataNode::empty() {

@@ -163,6 +163,9 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   void on_sync_request(const ReplicationId& id, ReplOffset offset) override;
   void on_sync_admitted(const ReplicationId& replica_id, bool is_full) override;
   void on_acknowledged() override;
+  [[nodiscard]] bool lacks_sync_replicas() const override {
+    return commit_->is_on() && commit_->state().lacks_replicas;
+  }
   [[nodiscard]] NodeId wanted_node(const ReplicationNode::Source& source) const override;
   ReplOffset safe_offset(const SyncToken& token) override;
   [[nodiscard]] bool holds_stream(const SyncToken& token) const override;

@@ -91,6 +91,7 @@ void Host::start() {
   world_.data_witness.writes().on_restart(*this, loaded);
   is_loading_ = !is_empty && load_time_ > nanoseconds{0};
   data_.start(loaded, replication_);
+  if (const auto backlog = std::exchange(backlog_file_, std::nullopt)) data_.replication().restore(*backlog);
   data_.replication().set_loading(is_loading_);
   if (source == StartupSource::kAof) files_.save_snapshot(loaded);
   if (!is_loading_) files_.fsync(data_.data());
@@ -190,6 +191,8 @@ void Host::stop_cleanly() {
     files_.fsync(data_.data());
     if (files_.persistence() == Persistence::kSnapshots) save_snapshot();
     seal_.on_clean_stop();
+    if (const insync::Record* record = node_->sync.shard_record(); record != nullptr && record->is_on)
+      backlog_file_ = data_.replication().backlog_to_save();
   }
   kill();
 }

@@ -145,6 +145,8 @@ class Host final : public Peer {
   // A client's request reaches it after a while, or a refusal the client.
   void take_request(WriteRequest request);
   [[nodiscard]] ReadVerdict admit_command(MonoTime arrived);
+  void on_keys_deleted(bool is_replicating) { node_->sync.on_keys_deleted(is_replicating, now()); }
+  void on_read_refused() { node_->sync.on_read_refused(); }
   // Its data has gone on: a takeover may wait for that.
   void data_has_come();
   void on_sync_request(const DataPosition& position);
@@ -318,6 +320,7 @@ class Host final : public Peer {
   std::vector<std::function<void()>> when_resumed_;
   std::map<LinkId, NodeId> targets_;  // of outbound links, up or not
   DataFiles files_;
+  std::optional<SavedBacklog> backlog_file_;
   bool loads_snapshot_ = false;
   WorldTime snapshot_at_{};
   nanoseconds load_time_{0};

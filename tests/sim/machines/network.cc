@@ -106,7 +106,8 @@ void Network::try_connect(ConnectionId id, std::string ip, std::uint16_t bus_por
   const MachineId from = connection->ends[0].machine;
   const auto to = listener_at(ip, bus_port);
   const bool is_answered = to && body(*to).has_address && is_passable(from, *to) && is_passable(*to, from) &&
-                           firewall_rule(from, *to) != Firewall::kDrop;
+                           firewall_rule(from, *to) != Firewall::kDrop && !draw_loss(from, *to) &&
+                           !draw_loss(*to, from);
   if (!is_answered) {
     if (attempt + 1 == kConnectAttempts) return drop_end(id, 0);
     queue_.after(seconds{1 << attempt}, [this, id, ip = std::move(ip), bus_port, attempt] {
@@ -222,7 +223,8 @@ void Network::pump(ConnectionId id, int side) {
     drop_end(id, 0);
     return drop_end(id, 1);
   }
-  if (rule || !is_passable(from.machine, to.machine)) {
+  if (rule || !is_passable(from.machine, to.machine) || silenced_.contains(id.value) ||
+      draw_loss(from.machine, to.machine)) {
     const auto wait = kFirstRetry * (1 << std::min(flow.retries++, kMaxRetryDoublings));
     return pump_later(id, side, wait);
   }
@@ -326,10 +328,11 @@ std::vector<std::pair<MachineId, MachineId>> Network::faulty_paths() const {
   std::vector<std::pair<MachineId, MachineId>> paths;
   for (const auto& entry : cuts_) paths.push_back(entry.first);
   for (const auto& entry : firewall_) paths.push_back(entry.first);
+  for (const auto& entry : silenced_) paths.emplace_back(entry.second, entry.second);
   for (const Machine& machine : machines_) {
     const Weather& own = machine.weather;
     if (machine.disturbed_until > queue_.now() || own.most_delay > Weather{}.most_delay ||
-        own.corrupt_one_in > 0)
+        own.corrupt_one_in > 0 || own.loss_percent > 0)
       paths.emplace_back(machine.body, machine.body);
   }
   return paths;
@@ -344,6 +347,16 @@ void Network::break_links(MachineId machine) {
     drop_end(ref.connection, ref.side);
     drop_end(ref.connection, 1 - ref.side);
   }
+}
+
+void Network::silence_links(MachineId machine) {
+  for (const auto port : at(machine).ports) silence_links(port);
+  for (const auto& [link, ref] : at(machine).ends) silenced_[ref.connection.value] = at(machine).body;
+}
+
+bool Network::draw_loss(MachineId from, MachineId to) {
+  const std::uint64_t percent = std::max(body(from).weather.loss_percent, body(to).weather.loss_percent);
+  return percent > 0 && random_.below(100) < percent;
 }
 
 void Network::inject(MachineId to, std::string from_ip, PacketBytes bytes, bool is_damaged) {

@@ -50,6 +50,7 @@ struct Weather {
   std::uint64_t corrupt_one_in = 0;  // 0: never
   std::uint64_t repeat_one_in = 0;   // of new connections: the last packet of the old one again
   bool has_outliers = true;
+  std::uint64_t loss_percent = 0;  // Of the packets from and to the machine. TCP sends them again.
 };
 
 class Network {
@@ -96,6 +97,7 @@ class Network {
   void mend_all() {
     cuts_.clear();
     firewall_.clear();
+    silenced_.clear();
   }
   [[nodiscard]] bool is_cut(MachineId from, MachineId to) const { return cuts_.contains({from, to}); }
   // Whether bytes get from one machine to the other now.
@@ -108,6 +110,9 @@ class Network {
   // How long bytes from there would be on their way.
   [[nodiscard]] nanoseconds draw_delay(MachineId from);
   void break_links(MachineId machine);
+  // A firewall before the machine loses its state: the open connections carry nothing until mend_all(), and
+  // new ones work.
+  void silence_links(MachineId machine);
   // A connection from outside the cluster brings one packet and ends. `is_damaged` marks one
   // that breaks a rule of the format.
   void inject(MachineId to, std::string from_ip, PacketBytes bytes, bool is_damaged);
@@ -167,6 +172,7 @@ class Network {
   [[nodiscard]] const Machine& body(MachineId machine) const { return at(at(machine).body); }
   [[nodiscard]] std::optional<MachineId> listener_at(const std::string& ip, std::uint16_t bus_port) const;
   [[nodiscard]] std::optional<Firewall> firewall_rule(MachineId from, MachineId to) const;
+  [[nodiscard]] bool draw_loss(MachineId from, MachineId to);
   [[nodiscard]] PacketBytes flip_bits(const std::string& bytes);
 
   void try_connect(ConnectionId id, std::string ip, std::uint16_t bus_port, int attempt);
@@ -188,6 +194,7 @@ class Network {
   std::unordered_map<std::uint64_t, Connection> connections_;  // never walked: its order is no one's
   std::map<std::pair<MachineId, MachineId>, bool> cuts_;
   std::map<std::pair<MachineId, MachineId>, Firewall> firewall_;
+  std::map<std::uint64_t, MachineId> silenced_;  // By connection, the machine with the firewall.
   std::uint64_t next_connection_ = 1;
   std::uint64_t bytes_delivered_ = 0;
 };

@@ -94,6 +94,10 @@ void ReplicationNode::leave_cluster() {
   update_position();
 }
 
+std::optional<SavedBacklog> ReplicationNode::backlog_to_save() {
+  return ids_.file_id(log_.end()) == data_.ids().id ? copy_backlog(data_.ids(), log_) : std::nullopt;
+}
+
 void ReplicationNode::tick() {
   const MonoTime now = owner_.now();
   if (source_) {

@@ -13,6 +13,7 @@
 #include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
 #include <skein/replication/primary_link_machine.h>
+#include <skein/replication/saved_backlog.h>
 #include <skein/replication/sync_admission.h>
 #include <skein/resp/request_parser.h>
 
@@ -91,6 +92,7 @@ class ReplicationNode {
     }
     [[nodiscard]] virtual SyncMetadata sync_metadata() const { return {}; }
     [[nodiscard]] virtual bool pauses_writes() const { return false; }
+    [[nodiscard]] virtual bool lacks_sync_replicas() const { return false; }
     virtual void on_sync_request(const ReplicationId& /*id*/, ReplOffset /*offset*/) {}
     virtual void on_sync_admitted(const ReplicationId& /*replica_id*/, bool /*is_full*/) {}
     virtual void on_acknowledged() {}
@@ -132,6 +134,11 @@ class ReplicationNode {
   void write(std::span<const Change> changes);
   void write(const Change& change) { write({&change, 1}); }
   void request_acks();
+  // Makes this replica ask for a full sync, because its data no longer matches the stream.
+  void discard_history();
+  // These keep the backlog across a clean restart.
+  [[nodiscard]] std::optional<SavedBacklog> backlog_to_save();
+  void restore(const SavedBacklog& saved) { restore_backlog(saved, data_.ids(), log_); }
   // Starts full syncs without their delay from now on, as a shutdown does.
   void hurry_full_syncs() { settings_.full_sync.delay = {}; }
   // On a link with a token, acknowledges the safe offset if it has changed.
@@ -219,6 +226,8 @@ class ReplicationNode {
   // Executes the next command or transaction, and returns false if there is no complete one.
   bool execute_next();
   void abandon_stream();
+  void forget_id();
+  void drop_earlier_links(ConnectionNumber connection);
 
   Owner& owner_;
   Dataset& data_;

@@ -100,7 +100,10 @@ void ReplicationNode::on_requests(ConnectionNumber connection, std::string_view 
     SKEIN_ASSERT(status == RequestParser::Status::kRequest);
     bytes.remove_prefix(parser.consumed());
     if (command_[0] == "PING") return owner_.send(connection, is_loading() ? "-LOADING\r\n" : "+PONG\r\n");
-    if (command_[0] == "PSYNC") return on_psync(connection, command_[1], *parse_int64(command_[2]));
+    if (command_[0] == "PSYNC") {
+      on_psync(connection, command_[1], *parse_int64(command_[2]));
+      return drop_earlier_links(connection);
+    }
     if (command_[0] != "REPLCONF") return drop_replica(connection);
     if (command_[1] == "ACK") return on_ack(replica, command_);
     for (std::size_t i = 1; i + 1 < command_.size(); i += 2)
@@ -163,7 +166,9 @@ void ReplicationNode::on_psync(ConnectionNumber connection, std::string_view id,
 
 void ReplicationNode::advance_snapshot() {
   if (plan_.waiting() > 0) {
-    if (const auto start = plan_.next_start(owner_.now(), settings_.full_sync, false)) start_snapshot(*start);
+    FullSyncPolicy policy = settings_.full_sync;
+    if (owner_.lacks_sync_replicas()) policy.delay = {};
+    if (const auto start = plan_.next_start(owner_.now(), policy, false)) start_snapshot(*start);
   }
   if (!outgoing_ || owner_.now() < outgoing_->done_at) return;
   const bool is_stream = plan_.under_way()->kind == FullSyncPlan::Kind::kStream;
@@ -213,6 +218,17 @@ void ReplicationNode::drop_replica(ConnectionNumber connection) {
   if (std::ranges::any_of(replicas_, needs_snapshot)) return;
   outgoing_.reset();
   plan_.on_ended();
+}
+
+void ReplicationNode::drop_earlier_links(ConnectionNumber connection) {
+  const auto newest = replicas_.find(connection);
+  if (newest == replicas_.end() || newest->second.stage == ReplicaStage::kHandshake) return;
+  const SyncToken token = newest->second.token;
+  for (auto next = replicas_.begin(); next != replicas_.end() && !token.empty();) {
+    const auto& [other, replica] = *next++;
+    if (other != connection && replica.stage != ReplicaStage::kHandshake && replica.token == token)
+      drop_replica(other);
+  }
 }
 
 void ReplicationNode::drop_replicas() {

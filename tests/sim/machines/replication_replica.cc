@@ -175,10 +175,19 @@ bool ReplicationNode::execute_next() {
 
 void ReplicationNode::abandon_stream() {
   ++counters_.damaged_streams;
+  forget_id();
+  handle(link_.on_stream_broken("protocol error", owner_.now()));
+}
+
+void ReplicationNode::forget_id() {
   drop_replicas();
   ids_.on_replaced(make_unversioned_id(random_));
   update_position();
-  handle(link_.on_stream_broken("protocol error", owner_.now()));
+}
+
+void ReplicationNode::discard_history() {
+  forget_id();
+  if (!incoming_) handle(link_.on_lost("keys were deleted", owner_.now()));
 }
 
 }  // namespace skein::sim

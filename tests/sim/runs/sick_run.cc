@@ -50,14 +50,18 @@ void set_sick(Sim& sim, Host& host, SickFault fault, bool is_on) {
       host.configure([](NodeSettings& settings) { settings.sync_script_timeout = kSickScriptTimeout; });
       faults.script_since = is_on ? std::optional(sim.queue().now()) : std::nullopt;
       break;
+    case kSilentLinks:
+      if (is_on) sim.network().silence_links(host.machine());
+      break;
+    case kHeavyLoss: sim.network().weather(host.machine()).loss_percent = is_on ? 33 : 0; break;
     case kPacketLoss:
     case kStarvedCpu:
     case kCount: break;
   }
 }
 
-SickFault draw_sick_fault(Random& random) {
-  return static_cast<SickFault>(random.below(static_cast<std::uint64_t>(SickFault::kCount)));
+SickFault draw_sick_fault(Random& random, SickFault end) {
+  return static_cast<SickFault>(random.below(static_cast<std::uint64_t>(end)));
 }
 
 ClusterShape draw_sick_shape(Random& random) {
@@ -95,7 +99,7 @@ void plan_sick_hosts(Sim& sim, Random& random, nanoseconds span) {
   for (auto count = random.below(3); count > 0; --count) {
     const nanoseconds at = draw_between(random, 0s, span / 2);
     Host& host = *sim.hosts()[random.below(sim.hosts().size())];
-    const SickFault fault = draw_sick_fault(random);
+    const SickFault fault = draw_sick_fault(random, SickFault::kCount);
     sim.queue().after(at, [&sim, &host, fault, length = draw_between(random, 1s, span - at)] {
       make_sick(sim, host, fault, length);
     });
@@ -116,7 +120,7 @@ SeedRun run_sick_seed(Seed seed) {
   sim.run_for(draw_between(random, 1s, 2s));
 
   Host& victim = *sim.hosts()[random.below(random.one_in(3) ? shape.primaries : shape.nodes())];
-  const SickFault fault = draw_sick_fault(random);
+  const SickFault fault = draw_sick_fault(random, SickFault::kHeavyLoss);
   const nanoseconds limit = 2 * shape.node_timeout + 2s;
   const nanoseconds span = limit + 5s + (fault == SickFault::kHungDisk ? kAofJobTimeout : 0s);
   const nanoseconds end = sim.elapsed() + span;

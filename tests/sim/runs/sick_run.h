@@ -19,6 +19,8 @@ enum class SickFault : std::uint8_t {
   kPacketLoss,
   kStarvedCpu,
   kEndlessScript,
+  kSilentLinks,  // A firewall has lost its state.
+  kHeavyLoss,    // A third of the packets are lost. run_sick_seed() leaves this fault to run_lossy_seed().
   kCount
 };
 

@@ -126,7 +126,8 @@ bool SlotMoves::close_slot(Slot slot, Host& host) {
 }
 
 // If the source's epoch rises between the two SETSLOT NODE commands, the target gives the slot back and
-// reopens it. After the second command nobody claims it. redis-cli --cluster fix then assigns it to the node
+// reopens it. After the second command nobody claims it. The same happens if the target is replaced by a
+// replica that has not heard of the first command. redis-cli --cluster fix then assigns the slot to the node
 // that has its keys.
 void SlotMoves::assign_if_abandoned(Slot slot) {
   for (const auto& target : sim_.hosts()) {
@@ -137,8 +138,8 @@ void SlotMoves::assign_if_abandoned(Slot slot) {
       if (!source->is_running() || source->node_id() != topology.node(topology.importing_from(slot)).id)
         continue;
       const Topology& its = source->node().topology();
-      if (its.self().is_primary() && !its.owner(slot).is_none() &&
-          its.node(its.owner(slot)).id == target->node_id())
+      if (its.self().is_primary() &&
+          (its.owner(slot).is_none() || its.node(its.owner(slot)).id == target->node_id()))
         return static_cast<void>(sim_.set_slot(target->id(), slot, "node", target->id()));
     }
   }

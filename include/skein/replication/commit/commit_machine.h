@@ -64,8 +64,8 @@ class CommitMachine {
   // keys if is_on(), and disable it otherwise.
   virtual void on_mode_changed() = 0;
   virtual void release(ReplOffset committed) = 0;
-  // Disconnects all clients that wait for a commit or are about to. Called when the shard's term changes, as
-  // in a failover, before state() is updated.
+  // Disconnects all clients that wait for a commit or are about to. Called in a failover, before state() is
+  // updated.
   virtual void drop_all() = 0;
   // Disconnects the clients that started waiting at or before `since`.
   virtual void drop_overdue(MonoTime since) = 0;

@@ -45,6 +45,8 @@ class ClusterOwner {
   // Called instead when a primary without keys is reset.
   virtual void retire_dump() = 0;
   virtual void close_primary_link() = 0;
+  // Makes this replica ask for a full sync, because its data no longer matches its replication ID and offset.
+  virtual void discard_history() = 0;
 
   // Pauses writes for a manual failover, until `until` at the latest.
   virtual void pause_writers(MonoTime until) = 0;

@@ -139,6 +139,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void leave_in_sync_set();
   // Closes the link if it is streaming. It is opened again as after any other disconnect.
   void close_stream(const char* reason);
+  // Drops the replication ID, and any connection on which it could still allow a partial resync.
+  void discard_history();
   void fill(ReplicationFacts::Primary& facts, Now now) const;
   // Why full syncs were in vain lately; empty: they were not.
   [[nodiscard]] std::string sync_trouble() const;

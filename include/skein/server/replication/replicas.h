@@ -202,6 +202,8 @@ class Replicas {
   void plan_for_held(MonoTime now);
   void start_later();
   void start_due();
+  [[nodiscard]] seconds diskless_delay() const;
+  void drop_earlier_links(const Follower& follower);
   [[nodiscard]] bool begin(const FullSyncPlan::Start& start);
   [[nodiscard]] Result<void> begin_child(const FullSyncPlan::Start& start,
                                          const std::shared_ptr<SyncSnapshot>& snapshot);

@@ -15,6 +15,7 @@
 #include <skein/replication/history.h>
 #include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
+#include <skein/replication/saved_backlog.h>
 #include <skein/replication/stream_reserve.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/log/log.h>
@@ -168,6 +169,13 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool lacks_writes() const { return link_->lacks_writes(); }
   [[nodiscard]] bool has_diverged() const { return link_->has_diverged(); }
   void close_link(const char* reason) { link_->close_stream(reason); }
+  // Ends partial resyncs from and to this node, because its data has changed outside the stream.
+  void discard_history();
+  void on_stale_reload() override;
+  // Returns the backlog of a synchronous node, or nullopt if no other node could continue from it.
+  [[nodiscard]] std::optional<SavedBacklog> backlog_to_save();
+  // Restores the backlog of the previous run, and returns true, if it ends where the loaded data does.
+  bool restore(const SavedBacklog& saved);
   void leave_in_sync_set() { link_->leave_in_sync_set(); }
   void acknowledge_progress() { link_->acknowledge_progress(); }
   // The position in the stream that the data of a primary had reached when they were loaded at startup.
@@ -178,6 +186,9 @@ class Replication final : public ReplicationActions,
  private:
   [[nodiscard]] bool tells_effects() const;
   [[nodiscard]] bool is_in_cluster() const { return !owner_.own_id().is_none(); }
+  [[nodiscard]] bool is_synchronous() const {
+    return follows_primary() ? !link_->token().empty() : owner_.commits_synchronously();
+  }
   [[nodiscard]] bool has_lost_version() const { return link_->has_diverged() && !link_->token().empty(); }
   // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
   // their stream ended with pings.
@@ -213,6 +224,12 @@ class Replication final : public ReplicationActions,
   History history_;
   IdKeeper ids_{history_, random_};
   std::optional<MonoTime> reserve_until_;
+  // The log keeps the size of a restored backlog until the shard's other nodes are back, or until this time.
+  struct RestoredBacklog {
+    std::size_t bytes = 0;
+    MonoTime until;
+  };
+  std::optional<RestoredBacklog> restored_;
   StreamReserve reserve_;
   // This ID replaces the primary's in the files and reports of a synchronous replica that has diverged.
   const ReplicationId diverged_id_ = make_unversioned_id(random_);

@@ -229,12 +229,16 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   std::size_t claimed = 0;
   std::size_t taken_from_us = 0;
   const bool has_successor = !uses_.roles.find_successor().is_none();
-  const bool is_of_own_shard = (!claim.former.is_none() && claim.former == own_primary) ||
-                               claim.claimant == uses_.roles.find_successor();
+  // This node may never have seen the claimant as a replica, for example if a replaced primary has won its
+  // role back. The shard record still shows that the claimant has the same data.
+  const bool shares_record =
+      uses_.records.is_synchronous() && uses_.records.is_in_shard(topology_.node(claim.claimant).id);
+  const bool replaces_primary = shares_record || (!claim.former.is_none() && claim.former == own_primary);
+  const bool is_of_own_shard = replaces_primary || claim.claimant == uses_.roles.find_successor();
   // `redis-cli --cluster fix` gives a slot a new owner before it moves the former owner's keys there. It
   // relies on the claim not spreading in between, but a claim that needs a record spreads at once.
-  const bool keeps_keys = uses_.records.mode() == FailoverMode::kRecord && uses_.records.leads() &&
-                          !uses_.records.is_in_shard(topology_.node(claim.claimant).id);
+  const bool keeps_keys =
+      uses_.records.mode() == FailoverMode::kRecord && uses_.records.leads() && !shares_record;
   SlotBitmap::from_wire(slots).for_each([&](Slot slot) {
     ++claimed;
     const NodeIndex owner = topology_.owner(slot);
@@ -249,7 +253,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
     if (owner == kSelf && uses_.owners.is_from_former_owner(claim, slot)) {
       uses_.owners.note_returned(slot);
       open_with_keys.push_back(slot);
-    } else if (owner == kSelf && keys_.keys_in(slot) > 0) {
+    } else if (owner == kSelf && keys_.keys_in(slot) > 0 && !shares_record) {
       const bool is_open = topology_.migrating_to(slot) == claim.claimant || keeps_keys;
       (is_open ? open_with_keys : lost_with_keys).push_back(slot);
     }
@@ -262,7 +266,7 @@ void Claims::take_claim(const Claim& claim, std::string_view slots) {
   });
   uses_.moves.claim_arrived(arrived, claim.now);
   const bool lost_some = taken_from_us > 0;
-  const bool is_successor = !claim.former.is_none() && claim.former == own_primary && claimed > 0;
+  const bool is_successor = replaces_primary && claimed > 0;
   if (lost_some && is_successor) {
     uses_.roles.set_successor(claim.claimant);
     if (own_primary == kSelf && claim.now.mono >= uses_.write_lease.write_lease_end()) release_all_slots();

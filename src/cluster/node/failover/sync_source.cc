@@ -107,6 +107,26 @@ void SyncSource::note_data(MonoTime now) {
   }
 }
 
+// A firewall that has lost its state drops the packets of open connections, and admits new ones. TCP and
+// repl-timeout would need a minute to notice that.
+void SyncSource::replace_silent_link(MonoTime now) {
+  constexpr milliseconds kLinkSilence{1000};
+  // After a stall of this node, the primary needs a moment to withdraw its report.
+  constexpr int kTicksToWithdraw = 5;
+  const NodeIndex primary = self().primary;
+  const insync::LinkReport* report =
+      primary.is_none() ? nullptr : uses_.reports.links_of(topology_.node(primary).id);
+  const bool is_silent = report != nullptr && report->misses_acks && uses_.records.is_synchronous() &&
+                         health(primary).data_received > link_replaced_at_ && !source_is_pending_ &&
+                         data_.primary_link_up && data_.primary_silence > kLinkSilence;
+  silent_ticks_ = is_silent ? silent_ticks_ + 1 : 0;
+  if (silent_ticks_ < kTicksToWithdraw) return;
+  link_replaced_at_ = now;
+  log(EventLevel::kNotice,
+      "Reconnecting to the primary, because it answers on the cluster bus but the replication link is silent");
+  outbox_.push(ClosePrimaryLink{});
+}
+
 void SyncSource::on_taken(const Effects& effects) {
   if (!source_is_pending_) return;
   source_is_pending_ = std::none_of(effects.begin(), effects.end(), [&](const Effect& effect) {

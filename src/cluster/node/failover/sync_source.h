@@ -33,6 +33,8 @@ class SyncSource final : public Part {
   void refresh_replication();
   void note_data(MonoTime now);  // Called when the server has reported a new replication status.
   void on_taken(const Effects& effects);
+  // Makes this replica reconnect if neither end of its link hears the other (rule H9). Called each tick.
+  void replace_silent_link(MonoTime now);
   // Returns whether this node is a replica whose server still acts as a primary, usually because nodes.conf
   // is being saved. Its data may be empty or outdated, and no recovery protects the other replicas any more.
   [[nodiscard]] bool is_demotion_pending() const { return server_is_primary_ && self().is_replica(); }
@@ -53,6 +55,8 @@ class SyncSource final : public Part {
   // primary.
   bool source_is_pending_ = false;
   bool server_is_primary_ = false;
+  int silent_ticks_ = 0;
+  MonoTime link_replaced_at_{};
 };
 
 }  // namespace skein::member

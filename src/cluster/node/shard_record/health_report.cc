@@ -29,6 +29,10 @@ SicknessText describe(Sickness sickness) {
     case Sickness::kScript:
       return {"script-timeout", "it has been busy with a script for longer than sync-script-timeout",
               kEndScript};
+    case Sickness::kPacketLoss:
+      return {
+          "packet-loss", "its network loses packets, or it answers other nodes late",
+          "Check that node's network interface, its switch and its CPU. The node then recovers by itself"};
   }
   return {"unknown", "it reports a fault that this release does not know", "Run CLUSTER DOCTOR on that node"};
 }

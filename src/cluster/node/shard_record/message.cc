@@ -36,6 +36,9 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, LeaseRequest>) return std::tie(s.term, s.sent, s.gives_up);
   if constexpr (std::is_same_v<T, LeaseAnswer>) return std::tie(s.request, s.is_granted, s.is_confirmed);
   if constexpr (std::is_same_v<T, LeaseMessage>) return std::tie(s.request, s.answer);
+  if constexpr (std::is_same_v<T, PathRequest>) return std::tie(s.number, s.other);
+  if constexpr (std::is_same_v<T, LinkReport>)
+    return std::tie(s.request, s.answered, s.verdict, s.misses_acks);
   if constexpr (std::is_same_v<T, HealthReport>)
     return std::tie(s.sickness, s.is_stopping, s.asks_probe, s.probed, s.was_port_open, s.finds_slow,
                     s.keeps_vote);
@@ -87,6 +90,7 @@ void write_field(FieldWriter& text, const T& value) {
     if constexpr (std::is_same_v<T, Message>)
       std::apply([&](const auto&... field) { (write_field(text, field), ...); }, appended_fields_of(value));
     if constexpr (std::is_same_v<T, Message>) write_field(text, value.health);
+    if constexpr (std::is_same_v<T, HealthReport>) write_field(text, value.links);
     if constexpr (requires { value.claim; }) {
       if (text.has_claims) write_field(text, value.claim);
     }
@@ -164,6 +168,8 @@ bool read_field(FieldReader& text, T& value) {
       const auto read_rest = [&](auto&... field) { return text.empty() || (read_field(text, field) && ...); };
       ok = ok && std::apply(read_rest, appended_fields_of(value)) && read_rest(value.health);
     }
+    // The health report ends a message, and that of 0.3.0 has no link report.
+    if constexpr (std::is_same_v<T, HealthReport>) ok = ok && (text.empty() || read_field(text, value.links));
     if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);
     return ok;

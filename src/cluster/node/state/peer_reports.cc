@@ -44,10 +44,16 @@ bool PeerReports::is_stopping(const NodeId& node) const {
                            : peer(node).health.value_or(insync::HealthReport{}).is_stopping;
 }
 
+const insync::LinkReport* PeerReports::links_of(const NodeId& node) const {
+  const auto& report = peer(node).health;
+  return report && report->links ? &*report->links : nullptr;
+}
+
 insync::HealthReport PeerReports::health_for(const Peer& receiver) const {
   insync::HealthReport report = receiver.health_to_send;
   report.sickness = own_.sickness;
   report.is_stopping = data_.is_stopping;
+  report.links = receiver.links_to_send;
   return report;
 }
 

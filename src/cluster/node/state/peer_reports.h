@@ -36,6 +36,7 @@ class PeerReports final : public Part {
     insync::LeaseMessage lease_to_send;
     std::optional<insync::HealthReport> health;  // Unset for releases before 0.3.0.
     insync::HealthReport health_to_send;         // Only the fields that concern the peer.
+    insync::LinkReport links_to_send;
     insync::HealthReport told_health;
     std::uint64_t started_probe = 0;
     MonoTime probed_at{};
@@ -60,6 +61,8 @@ class PeerReports final : public Part {
     return sickness_of(node) == insync::Sickness::kNone;
   }
   [[nodiscard]] bool is_stopping(const NodeId& node) const;
+  // Returns the node's last link report, or null if its release sends none.
+  [[nodiscard]] const insync::LinkReport* links_of(const NodeId& node) const;
   [[nodiscard]] insync::HealthReport health_for(const Peer& receiver) const;
 
   void store(const NodeId& node, const insync::Message& message);

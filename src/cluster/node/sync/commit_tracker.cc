@@ -46,7 +46,9 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
   end_ = end;
   if (!inherited_) inherited_ = end;
   for (Replica& replica : replicas_) replica.is_connected = false;
+  live_links_.clear();
   for (const ReplicaAck& link : links) {
+    if (link.heard >= now - kAckSilence) live_links_.push_back(link.token.replica);
     if (link.token.source != source_ || !link.offset) continue;
     Replica& replica = find_or_add(link.token.replica, now);
     replica.is_connected = true;
@@ -109,6 +111,10 @@ bool CommitTracker::is_unheard(Incarnation replica, nanoseconds limit) const {
 bool CommitTracker::is_connected(Incarnation replica) const {
   const Replica* found = find(replica);
   return found != nullptr && found->is_connected;
+}
+
+bool CommitTracker::has_live_link(Incarnation replica) const {
+  return std::ranges::find(live_links_, replica) != live_links_.end();
 }
 
 bool CommitTracker::is_overdue(Incarnation replica, nanoseconds limit) const {

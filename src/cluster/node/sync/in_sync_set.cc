@@ -6,6 +6,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/topology/placement_rule.h>
 #include "state/mark_store.h"
 
@@ -89,10 +90,12 @@ bool InSyncSet::can_do_without(const insync::Member& slow) const {
   return is_covered && others >= settings_.min_sync_replicas;
 }
 
-void InSyncSet::tell_slow_replicas() {
+void InSyncSet::report_to_replicas() {
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
     PeerReports::Peer& replica = uses_.reports.peer(topology_.node(index).id);
     replica.health_to_send.finds_slow = replica.status && tracker_.is_slow(replica.status->incarnation);
+    replica.links_to_send.misses_acks =
+        is_serving() && replica.status && !tracker_.has_live_link(replica.status->incarnation);
   }
 }
 
@@ -190,6 +193,7 @@ void InSyncSet::update(Now now) {
     uses_.proposals.update(now);
   }
   follow_record(now.mono);
+  uses_.path_check.update(find_last_remote_member(), now);
   if (!records.leads()) return;
 
   // Choose the Paxos acceptors again when the topology or a shard record has changed. Also do so once a
@@ -254,7 +258,7 @@ void InSyncSet::follow_record(MonoTime now) {
   tracker_ = insync::CommitTracker(term == 0 ? 0 : uses_.records.token_for(uses_.records.me()).source);
   joining_.clear();
   penalties_.clear();
-  has_commands_ = false;
+  has_commands_ = has_refused_read_ = false;
   uses_.data_origin.set_loaded_position(std::nullopt);
 }
 
@@ -317,6 +321,40 @@ bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
   return !is_serving() || (!has_commands_ && shared_.last_tick - shared_.promoted < lag_limit());
 }
 
+// Rule H8: if all members on other hosts lag or seem to be down, returns the one that would be removed last.
+// Members whose problem cannot be due to this node's network do not count.
+std::optional<PathCheck::Suspect> InSyncSet::find_last_remote_member() const {
+  if (!uses_.records.leads()) return std::nullopt;
+  const auto replicas = std::span(uses_.records.record()->members).subspan(1);
+  const auto is_troubled = [&](const insync::Member& member) {
+    return failure_of(member) != Problem::kNone ||
+           (is_serving() && tracker_.is_overdue(member.incarnation, lag_limit() / 4));
+  };
+  if (std::ranges::none_of(replicas, is_troubled)) return std::nullopt;
+  const HostNames hosts(topology_, health_);
+  std::optional<PathCheck::Suspect> last;
+  Problem mildest = Problem::kNone;
+  for (const insync::Member& member : replicas) {
+    if (!may_catch_up(member) || hosts.of(topology_.find(member.node)) == hosts.of(kSelf)) continue;
+    if (!is_troubled(member)) return std::nullopt;
+    const Problem problem = failure_of(member);
+    const Problem rank = problem == Problem::kNone ? Problem::kLagging : problem;
+    if (rank <= mildest) continue;
+    mildest = rank;
+    last = {member.node, problem != Problem::kNone};
+  }
+  return last;
+}
+
+// A new primary serves no read until its members have the data that it has inherited (rule 2). Rule H5 does
+// not keep a member that will not provide that soon, once a client has been refused.
+bool InSyncSet::blocks_reads(const insync::Member& member) const {
+  const NodeIndex index = topology_.find(member.node);
+  if (!has_refused_read_ || tracker_.committed() || index.is_none()) return false;
+  return is_silent(health_.at(index), shared_.last_tick, settings_.node_timeout) ||
+         !uses_.records.is_in_shard(member.node);
+}
+
 // Removes unhealthy replicas, those that are least likely to return first. min-sync-replicas of them stay
 // (rule H5): nothing can commit without them, so they remain eligible if this node fails too.
 void InSyncSet::remove_members(insync::Record& next) const {
@@ -327,9 +365,13 @@ void InSyncSet::remove_members(insync::Record& next) const {
   }
   std::ranges::stable_sort(unhealthy, {}, &std::pair<Problem, insync::Member>::first);
   const std::size_t minimum = settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  const auto last_remote = find_last_remote_member();
   for (const auto& [problem, member] : unhealthy) {
     const bool may_succeed = problem > Problem::kDown && uses_.sickness_watch.may_be_replaced_by(member.node);
-    const bool stays = next.members.size() - 1 <= minimum || may_succeed || keeps_members_at_shutdown() ||
+    const bool is_required = next.members.size() - 1 <= minimum && !blocks_reads(member);
+    const bool may_be_healthy =
+        last_remote && last_remote->node == member.node && !uses_.path_check.allows_removal();
+    const bool stays = is_required || may_succeed || may_be_healthy || keeps_members_at_shutdown() ||
                        keeps_predecessor(member);
     if (problem == Problem::kForgotten || !stays) std::erase(next.members, member);
   }

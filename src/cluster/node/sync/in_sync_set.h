@@ -14,6 +14,7 @@
 #include "state/own_claim.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "sync/path_check.h"
 #include "sync/sickness_watch.h"
 
 namespace skein::member {
@@ -34,6 +35,7 @@ class InSyncSet final : public Part {
     PeerReports& reports;
     const OwnSeal& seal;
     const SicknessWatch& sickness_watch;
+    PathCheck& path_check;
   };
   // Why a replica is, or should be, outside the in-sync set. The more serious problems come first.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging, kSlow };
@@ -44,6 +46,7 @@ class InSyncSet final : public Part {
   void update(Now now);
   // Reports a client's command. Returns true if it is the first in this term and needs an update() to commit.
   bool on_command() { return !std::exchange(has_commands_, true) && is_serving() && !tracker_.committed(); }
+  void on_read_refused() { has_refused_read_ = true; }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
                                    MonoTime now);
 
@@ -79,8 +82,8 @@ class InSyncSet final : public Part {
   // Returns whether this primary has members, and hears none of them on a replication link.
   [[nodiscard]] bool has_lost_members() const;
   [[nodiscard]] bool awaits_replica() const;
-  // Lets each slow replica know, so that it reports that to all nodes. Called each tick.
-  void tell_slow_replicas();
+  // Lets each replica know if it is slow (rule H4) or its link is silent (rule H9). Called each tick.
+  void report_to_replicas();
   // Returns a live node that prevents turning synchronous replication on, because it is not known to support
   // the feature. Only voters and this node's replicas are considered. Returns kNoNode if there is no such
   // node.
@@ -104,6 +107,8 @@ class InSyncSet final : public Part {
   }
   [[nodiscard]] Problem failure_of(const insync::Member& member) const;
   [[nodiscard]] bool can_do_without(const insync::Member& slow) const;
+  [[nodiscard]] std::optional<PathCheck::Suspect> find_last_remote_member() const;
+  [[nodiscard]] bool blocks_reads(const insync::Member& member) const;
   void remove_members(insync::Record& next) const;
   void choose_acceptors();
   void follow_record(MonoTime now);
@@ -142,6 +147,7 @@ class InSyncSet final : public Part {
   std::uint64_t acceptors_stamp_ = 0;
   MonoTime served_at_{};
   bool has_commands_ = false;
+  bool has_refused_read_ = false;  // In this term.
 };
 
 }  // namespace skein::member

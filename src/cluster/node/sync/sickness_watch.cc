@@ -67,6 +67,7 @@ insync::Sickness SicknessWatch::find_own_sickness() const {
   if (data_.accept_fails) return kNoDescriptors;
   if (data_.disk_fails) return kDiskError;
   if (uses_.port_check.is_blocked()) return kClientPort;
+  if (uses_.path_check.loses_packets()) return kPacketLoss;
   if (cannot_save()) return outbox_.has_barrier() ? kBlockedBySave : kCannotSave;
   if (data_.is_busy) return kBusy;
   if (self().primary.is_none()) return kNone;

@@ -9,6 +9,7 @@
 #include "state/node_quorum.h"
 #include "state/peer_reports.h"
 #include "state/shard_records.h"
+#include "sync/path_check.h"
 #include "sync/port_check.h"
 #include "sync/proposals.h"
 
@@ -18,6 +19,7 @@ class SicknessWatch final : public Part {
  public:
   struct Uses {
     Decisions& decisions;
+    const PathCheck& path_check;
     const PortCheck& port_check;
     Proposals& proposals;
     const NodeQuorum& quorum;

@@ -195,9 +195,25 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
   std::erase_if(next.members, [&](const insync::Member& member) {
     return !keeps_predecessor && uses_.reports.is_leaving(member);
   });
+  if (!drops_members) keep_restarted_replicas(action, next);
   next.acceptors = choose_acceptors().value_or(next.acceptors);
   if (!uses_.proposals.undecided_since()) log_proposal(action, now);
   uses_.proposals.propose(std::move(next), is_forced, now);
+}
+
+// Rule H5: a restarted replica keeps its old entry until it has synced. Nothing can commit under that entry,
+// so its seal still proves that it has every acknowledged write if this node fails first. A failover does not
+// keep the primary that it replaces, because reads would have to wait for that node's load.
+void Succession::keep_restarted_replicas(Action action, insync::Record& next) const {
+  const ShardRecords& records = uses_.records;
+  const std::size_t minimum = settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  for (const insync::Member& member :
+       std::span(records.record()->members).subspan(action == Action::kRecover ? 0 : 1)) {
+    if (next.members.size() <= minimum && next.find(member.node) == nullptr &&
+        records.has_restarted(member) && records.is_in_shard(member.node) &&
+        !topology_.find(member.node).is_none())
+      next.members.push_back(member);
+  }
 }
 
 void Succession::log_proposal(Action action, Now now) {

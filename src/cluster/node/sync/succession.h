@@ -64,6 +64,7 @@ class Succession final : public Part {
   [[nodiscard]] Action fill_vacancy(Now now);
   [[nodiscard]] Action choose_among_members(Now now);
   [[nodiscard]] Action recover(Now now);
+  void keep_restarted_replicas(Action action, insync::Record& next) const;
   void log_proposal(Action action, Now now);
   void copy_from(const Candidate& source, Now now);
   void propose_self(Action action, bool is_forced, Now now);

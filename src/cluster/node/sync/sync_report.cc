@@ -115,6 +115,7 @@ SyncInfo SyncReport::info() const {
   const NodeIndex primary = topology_.find(record->primary().node);
   if (uses_.succession.vacant_since() || primary.is_none() || !topology_.node(primary).is_primary())
     info.state = SyncInfo::State::kNoPrimary;
+  if (!uses_.path_check.find_overdue_nodes().empty()) info.health = "checking-network";
   info.read_lease = uses_.read_lease.state_name();
   info.record_number = record->id.number;
   info.seal_state = uses_.seal.load_error().empty() ? uses_.seal.machine().state_name() : "unreadable";
@@ -313,6 +314,11 @@ void SyncReport::check_lease_support(Findings& found) const {
 std::optional<std::string> SyncReport::find_link_fault() const {
   if (const insync::Sickness own = uses_.reports.own().sickness; stops_writes(own))
     return fmt::format("This primary is sick: {}. See kSickNode", describe(own).cause);
+  if (const auto asked = uses_.path_check.find_overdue_nodes(); !asked.empty()) {
+    return fmt::format(
+        "This primary keeps its last replica on another host until a third host has found out which of the two is at fault, and writes wait meanwhile. Check the network between this node and {}",
+        names(asked));
+  }
   if (!data_.has_refused_remote_hosts || !uses_.in_sync.awaits_replica()) return std::nullopt;
   return "Protected mode refuses the replicas' connections. Set requirepass and masterauth on every node, or protected-mode no on a trusted network";
 }
@@ -347,7 +353,8 @@ void SyncReport::check_replicas(Findings& found) const {
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
              : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
     found.back().nodes = {node.id};
-    if (index != kSelf && !conditions_.is_unreachable(node.id))
+    const bool is_kept = uses_.path_check.loses_packets() || !uses_.path_check.find_overdue_nodes().empty();
+    if (index != kSelf && (is_kept || !conditions_.is_unreachable(node.id)))
       found.back().cure = find_link_fault().value_or(found.back().cure);
   });
 }

@@ -28,6 +28,7 @@ class SyncReport final : public Part {
     const PeerReports& reports;
     const OwnSeal& seal;
     const VoteRelease& vote_release;
+    const PathCheck& path_check;
   };
   SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -70,7 +70,9 @@ void SyncCommit::on_end_of_turn() {
 }
 
 bool SyncCommit::refuses_read(int db, const Command& command, std::span<const std::string_view> arguments) {
-  return refuses_uncommitted_reads() && reads_.used_by(db, command, arguments, true);
+  if (!refuses_uncommitted_reads() || !reads_.used_by(db, command, arguments, true)) return false;
+  node_->sync.on_read_refused();
+  return true;
 }
 
 void SyncCommit::report_dropped(std::size_t clients, std::string_view why) {

@@ -97,9 +97,19 @@ void Replicas::admit(Follower& follower) {
     refusal_.reset();
     refusal_log_.reset();
   }
-  if (!follower.old_protocol && may_go_on(follower))
-    return go_on(follower, ReplOffset{follower.asked_byte - 1});
-  begin_full_sync(follower);
+  !follower.old_protocol&& may_go_on(follower) ? go_on(follower, ReplOffset{follower.asked_byte - 1})
+                                               : begin_full_sync(follower);
+  drop_earlier_links(follower);
+}
+
+// A synchronous replica has only one link, but a firewall can hide that it has closed the previous one. Call
+// this function after the new link has its place in the stream, which may exist only for the previous link.
+void Replicas::drop_earlier_links(const Follower& follower) {
+  if (follower.doomed || follower.facts().token.empty()) return;
+  for (const auto& other : followers_) {
+    if (other.get() != &follower && !other->doomed && other->facts().token == follower.facts().token)
+      doom(*other);
+  }
 }
 
 void Replicas::turn_away(Follower& follower, std::string_view error) {

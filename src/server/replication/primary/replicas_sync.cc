@@ -89,8 +89,7 @@ void Replicas::plan_for(Follower& follower) {
       notice("Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC");
       return;
     case Arrival::kWaits:
-      if (parts_.config->repl_diskless_sync && replica.capable_of_eof &&
-          parts_.config->repl_diskless_sync_delay.count() > 0) {
+      if (parts_.config->repl_diskless_sync && replica.capable_of_eof && diskless_delay().count() > 0) {
         notice("Delay next BGSAVE for diskless SYNC");
       }
       start_later();
@@ -118,12 +117,18 @@ void Replicas::start_later() {
   });
 }
 
+// The delay lets further replicas share a snapshot, which is not worth refusing writes for.
+seconds Replicas::diskless_delay() const {
+  return is_hurried_ || parts_.node.lacks_sync_replicas() ? seconds{0}
+                                                          : parts_.config->repl_diskless_sync_delay;
+}
+
 void Replicas::start_due() {
   if (plan_.waiting() == 0) return;
   refuse_waiting_if_too_old();
   const Settings& settings = parts_.config.settings();
   const FullSyncPolicy policy{.diskless = settings.repl_diskless_sync || !can_write_directory(settings.dir),
-                              .delay = is_hurried_ ? seconds{0} : settings.repl_diskless_sync_delay,
+                              .delay = diskless_delay(),
                               .max_replicas =
                                   static_cast<std::size_t>(settings.repl_diskless_sync_max_replicas)};
   while (plan_.waiting() > 0) {

@@ -162,6 +162,11 @@ void PrimaryLink::close_stream(const char* reason) {
   if (link_.is_streaming()) handle(link_.on_lost(reason, read_boot_clock()));
 }
 
+void PrimaryLink::discard_history() {
+  forget_history();
+  if (!is_syncing()) handle(link_.on_lost("this node's data has changed", read_boot_clock()));
+}
+
 void PrimaryLink::acknowledge() {
   if (!link_.acknowledges() || socket_ == nullptr || socket_->unsent() > kMaxUnsent) return;
   stream_.note_executed();

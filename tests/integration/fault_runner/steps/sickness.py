@@ -214,6 +214,37 @@ def lose_packets(trial: Trial, target: Target, victims: list[Node]) -> Iterator[
 
 
 @lasting
+def silence_links(trial: Trial, target: Target, victims: list[Node]) -> Iterator[Expectation]:
+    host = victims[0].machine
+    with host.forgetting_connections([each for each in trial.topology.hosts if each is not host]):
+        yield Expectation()
+
+
+def lose_packets_then_host(trial: Trial, target: Target) -> None:
+    """A primary's host loses packets. It fails as soon as that primary has committed a write that no replica has, or else later."""
+    topology, host = trial.topology, target.primary.machine
+    victims, peers = topology.nodes_on(host), [each for each in topology.hosts if each is not host]
+    replicas = [node for node in topology.members(target.shard) if node not in victims]
+    action = f"DROP -m statistic --mode random --probability {target.rng.uniform(0.2, 0.5):.2f}"
+    log(action)
+
+    def has_only_copy() -> bool:
+        committed = int(target.primary.info("cluster").get("sync_commit_offset", 0))
+        return all(int(node.info("replication")["master_repl_offset"]) < committed for node in replicas)
+
+    with contextlib.ExitStack() as stack:
+        # Each packet is dropped where it arrives, because TCP would learn of a drop on its own host.
+        stack.enter_context(trial.injector.partitioned(host, (), action, None))
+        for peer in peers:
+            stack.enter_context(peer.firewall([host], action, None))
+        was_alone = topology.poll(has_only_copy, target.rng.uniform(1, 6) * topology.timeout)
+        trial.counts["acknowledged alone"] = int(bool(was_alone))
+    trial.injector.cut_power(host)
+    watch(trial, victims, Expectation())
+    trial.observer.observe("without the host")
+
+
+@lasting
 def starve_cpu(trial: Trial, target: Target, victims: list[Node]) -> Iterator[Expectation]:
     """The servers run for 20 ms at a time, as under a CPU quota."""
     def throttle() -> None:

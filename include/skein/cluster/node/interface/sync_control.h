@@ -35,6 +35,11 @@ class SyncControl {
   // and ask again when read_lease() changes. The lease is renewed only while this is called at least once a
   // second.
   [[nodiscard]] ReadVerdict admit_command(MonoTime arrived, Now now);
+  // Reports that a read got NOREPLICAS, because the data that it would show is not committed.
+  void on_read_refused();
+  // Reports that the server has deleted keys by itself, and whether it has left that out of its replication
+  // stream. The node leaves the in-sync set unless it is the record's primary and has propagated it (rule 7).
+  void on_keys_deleted(bool bypassed_stream, Now now);
   // Returns whether a replica with this non-empty token may sync from this node now.
   [[nodiscard]] bool accepts_replica(const SyncToken& token) const;
   // Returns whether this replica must stop applying the stream of the link with this non-empty token, because

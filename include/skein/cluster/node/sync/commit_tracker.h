@@ -32,6 +32,8 @@ class CommitTracker {
 
   // Returns whether the replica has a link on which it has finished its sync.
   [[nodiscard]] bool is_connected(Incarnation replica) const;
+  // Returns whether the replica has a link on which it has been heard lately, even if it cannot commit.
+  [[nodiscard]] bool has_live_link(Incarnation replica) const;
   // Returns whether the replica has left a write unacknowledged for longer than `limit`. A shorter limit
   // applies if the replica's link has closed.
   [[nodiscard]] bool is_overdue(Incarnation replica, nanoseconds limit) const;
@@ -68,6 +70,7 @@ class CommitTracker {
 
   std::uint64_t source_;
   std::vector<Replica> replicas_;
+  std::vector<Incarnation> live_links_;
   std::optional<ReplOffset> inherited_;
   std::optional<ReplOffset> committed_;
   ReplOffset end_;

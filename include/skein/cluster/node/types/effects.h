@@ -111,7 +111,8 @@ struct ReplicateFrom {
 // This node is a primary again.
 struct StopReplicating {};
 
-// Closes the replication link, which leads to an earlier process of the primary. The replica then reconnects.
+// Closes the replication link, which is silent or leads to an earlier process of the primary. The replica
+// then reconnects.
 struct ClosePrimaryLink {};
 
 // Throw away all keys: CLUSTER RESET on a replica.

@@ -28,7 +28,9 @@ Message sample_message() {
           Seal{0xf0, {{3, 1, 0xf1, 2}, {77}}},
           {},
           LeaseMessage{LeaseRequest{0x7e, 900, true}, LeaseAnswer{{0x7f, 800, false}, true, false}},
-          HealthReport{Sickness::kDiskError, true, 0xaa, 0xbb, true, false, true}};
+          HealthReport{Sickness::kDiskError, true, 0xaa, 0xbb, true, false, true,
+                       LinkReport{PathRequest{0xcc, repeated_id('b')}, 0xdd, PathVerdict::kOtherFails,
+                                  true}}};
 }
 
 TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
@@ -42,7 +44,7 @@ TEST(SyncMessage, ATruncationIsRejectedUnlessItIsTheMessageOfAnOlderRelease) {
   ASSERT_NE(older_size, std::string::npos);
   for (std::size_t size = 0; size < text.size(); ++size)
     EXPECT_EQ(parse_message(text.substr(0, size)).has_value(),
-              size == older_size || size == text.find("1,6,1,aa,bb,"))
+              size == older_size || size == text.find("1,6,1,aa,bb,") || size == text.find("1,1,cc,"))
         << size;
 }
 

@@ -1,0 +1,49 @@
+// Shows that the runs of runs/member_scenarios.h fail if a rule about members is left out.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "planted_bugs.h"
+#include "runs/member_scenarios.h"
+
+namespace skein::sim {
+
+TEST(PlantedMemberBug, EachIsCaught) {
+  const std::array<std::string_view, 3> omissions[] = {
+      {"skip_path_check", "primary_loses_packets", "removed its healthy replica"},
+      {"accept_late_answers", "primary_loses_packets", "removed its healthy replica"},
+      {"hide_packet_loss", "primary_loses_packets", "not replaced"},
+      {"stay_sick", "primary_loses_packets", "still named"},
+      {"keep_member_forever", "lossy_primary_has_no_successor", "did not resume"},
+      {"always_blame_asker", "replica_freezes", "waited too long"},
+      {"ask_failed_nodes", "third_host_fails_too", "did not resume"},
+      {"keep_silent_link", "firewall_loses_its_state", "did not resume"},
+      {"trust_stale_report", "idle_replica_stalls", "needless reconnect"},
+      {"keep_silent_member", "reads_follow_a_crash", "reads did not resume"},
+      {"acknowledge_with_reads", "write_precedes_the_reads", "only one copy"},
+      {"drop_answering_member", "member_answers_but_cannot_sync", "was dropped"},
+      {"drop_restarted_replicas", "restarted_primary_is_lost", "were dropped"},
+      {"replace_stopping_acceptors", "nodes_stop_after_a_host_is_lost", "most votes"},
+      {"ignore_shared_record", "replaced_primary_returns", "deleted its keys"},
+      {"stay_member_after_deletion", "member_loses_a_slot", "still a member"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(member_scenarios(), name, &SyncScenario::name);
+    ASSERT_NE(scenario, member_scenarios().end());
+    planted.sick_bug = bug;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    planted = {};
+  }
+}
+
+TEST(PlantedMemberBug, NoGossipAboutAFailedNodeWithoutAnAddress) {
+  planted.sick_bug = "hide_failed_node";
+  EXPECT_FALSE(replaces_blank_primary(Seed{1}));
+  planted = {};
+}
+
+}  // namespace skein::sim
