@@ -16,6 +16,7 @@
 #include "runs/handover_scenarios.h"
 #include "runs/host_scenarios.h"
 #include "runs/lease_scenarios.h"
+#include "runs/one_fault_run.h"
 #include "runs/promotion_run.h"
 #include "runs/quorum_scenarios.h"
 #include "runs/recovery_scenarios.h"
@@ -59,13 +60,13 @@ TEST_P(PlantedBug, IsFound) {
       const Planting mistake(GetParam().bug);
       return run_seed(Seed{seed}, false, GetParam().mixture);
     }();
-    if (!run.broken || run.broken->find(GetParam().symptom) == std::string::npos) continue;
+    if (!run.finding() || run.finding()->find(GetParam().symptom) == std::string::npos) continue;
     fmt::print("{}: found by seed {} after {} events: {}\n", GetParam().name, seed, run.tally.all_events(),
-               *run.broken);
+               *run.finding());
     // Most bugs are caught by the same few seeds, which need only one control run each.
     static std::set<std::pair<std::uint64_t, std::optional<Trouble::Mixture>>> controls;
     if (!controls.emplace(seed, GetParam().mixture).second) return;
-    EXPECT_FALSE(run_seed(Seed{seed}, false, GetParam().mixture).broken)
+    EXPECT_FALSE(run_seed(Seed{seed}, false, GetParam().mixture).finding())
         << "seed " << seed << " fails without the bug too";
     return;
   }
@@ -102,7 +103,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"reuse_election_epoch", &PlantedBugs::reuse_election_epoch}),
     [](const auto& test) { return std::string(test.param.name); });
 
-// These bugs were in released code. Finding them shows that short random runs are still effective.
+// These bugs were in released code. Finding them shows that short random runs are still effective. Each also
+// has a story, because one miss does not fail a random test.
 class PlantedPromotionBug : public testing::TestWithParam<Planted> {};
 
 TEST_P(PlantedPromotionBug, IsFoundByRandomSeeds) {
@@ -113,9 +115,9 @@ TEST_P(PlantedPromotionBug, IsFoundByRandomSeeds) {
       const Planting mistake(GetParam().bug);
       return run_promotion_seed(Seed{seed}, false);
     }();
-    if (!run.broken) continue;
-    fmt::print("{}: found after {} seeds: {}\n", GetParam().name, seed - first + 1, *run.broken);
-    EXPECT_FALSE(run_promotion_seed(Seed{seed}, false).broken)
+    if (!run.finding()) continue;
+    fmt::print("{}: found after {} seeds: {}\n", GetParam().name, seed - first + 1, *run.finding());
+    EXPECT_FALSE(run_promotion_seed(Seed{seed}, false).finding())
         << "seed " << seed << " fails without the bug too";
     return;
   }
@@ -126,12 +128,28 @@ INSTANTIATE_TEST_SUITE_P(
     Each, PlantedPromotionBug,
     testing::Values(Planted{"elect_comparing_primary", &PlantedBugs::elect_comparing_primary},
                     Planted{"elect_recovering_primary", &PlantedBugs::elect_recovering_primary},
-                    Planted{"serve_syncs_while_demoted", &PlantedBugs::serve_syncs_while_demoted},
                     Planted{"accept_higher_offset", &PlantedBugs::accept_higher_offset},
                     Planted{"elect_replaced_primary", &PlantedBugs::elect_replaced_primary},
                     Planted{"elect_by_offset", &PlantedBugs::elect_by_offset},
                     Planted{"count_foreign_offset", &PlantedBugs::count_foreign_offset}),
     [](const auto& test) { return std::string(test.param.name); });
+
+TEST(PlantedOneFaultBug, BreaksAPromise) {
+  const std::tuple<bool PlantedBugs::*, SeedRun (*)(Seed, bool), const char*> bugs[] = {
+      {&PlantedBugs::skip_data_comparison, run_asynchronous_fault_seed, "loses a write"},
+      {&PlantedBugs::empty_primary_serves, run_asynchronous_fault_seed, "loses a write"},
+      {&PlantedBugs::ignore_lease, run_asynchronous_fault_seed, "was elected with"},
+      {&PlantedBugs::commit_without_members, run_production_fault_seed, "lacks|is lost"},
+      {&PlantedBugs::commit_without_members, run_faulty_host_seed, "lacks|is lost"}};
+  for (const auto& [bug, run, symptom] : bugs) {
+    const Planting mistake(bug);
+    const testing::Matcher<std::string> is_symptom = testing::ContainsRegex(symptom);
+    std::uint64_t seed = 1;
+    while (seed <= kMostSeeds && !is_symptom.Matches(run(Seed{seed}, false).broken.value_or(""))) ++seed;
+    fmt::print("{}: seed {}\n", symptom, seed);
+    EXPECT_LE(seed, kMostSeeds) << symptom;
+  }
+}
 
 // A scenario that passes in sim_tests and must fail with the bug.
 struct Regression {
@@ -150,10 +168,10 @@ TEST_P(PlantedInScenario, IsFound) {
 
 constexpr Regression kRegressions[] = {
     {"stale_restart_refuses_a_migration", &PlantedBugs::migrate_outdated_slot, "slot 0"},
-    {"validity_factor_0_offer_to_an_empty_replica", &PlantedBugs::accept_any_offer, "has no data for it"},
+    {"validity_factor_0_offer_to_an_empty_replica", &PlantedBugs::accept_any_offer, "A owns shard 0"},
     {"first_primary_is_ahead_of_a_restarted_replica", &PlantedBugs::stand_without_data,
-     "does not hold the data"},
-    {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "does not hold the data"},
+     "before it has synced"},
+    {"data_of_another_shard", &PlantedBugs::keep_data_of_others, "still belongs to C"},
     {"stale_restart", &PlantedBugs::skip_data_comparison, "recovers from older"},
     {"stale_restart_diverged", &PlantedBugs::rank_by_offset, "A owns shard 0"},
     {"replica_missed_its_primarys_epoch", &PlantedBugs::hide_primary_epoch, "belongs to B"},
@@ -162,10 +180,10 @@ constexpr Regression kRegressions[] = {
     {"moved_replica_outlives_a_demoted_source", &PlantedBugs::trust_restarted_source, "erases the last copy"},
     {"replica_missed_its_successors_move", &PlantedBugs::follow_stale_role, "B is a replica of M"},
     {"late_answer_before_the_handover", &PlantedBugs::ignore_late_answer, "lost without a documented cause"},
-    {"successor_of_an_empty_primary", &PlantedBugs::skip_wait_without_data, "is emptied by"},
-    {"tail_is_the_newest_copy", &PlantedBugs::empty_primary_serves, "is emptied by"},
-    {"recovery_winner_restarts_empty", &PlantedBugs::accept_any_offer, "has no data for it"},
-    {"validity_factor_0_winner_restarts_empty", &PlantedBugs::ignore_former_siblings, "is emptied by"},
+    {"successor_of_an_empty_primary", &PlantedBugs::skip_wait_without_data, "A stops serving"},
+    {"tail_is_the_newest_copy", &PlantedBugs::empty_primary_serves, "belongs to A"},
+    {"recovery_winner_restarts_empty", &PlantedBugs::accept_any_offer, "A owns shard 0"},
+    {"validity_factor_0_winner_restarts_empty", &PlantedBugs::ignore_former_siblings, "belongs to C"},
     {"empty_primary_waits_for_a_first_sync", &PlantedBugs::hide_pending_sync, "belongs to B"},
     {"failover_leaves_a_tail", &PlantedBugs::replace_by_key_counts, "erases the last copy"},
     {"stale_restart_silent_replica", &PlantedBugs::every_fork_is_a_tail, "as a tail, without a failover"},
@@ -184,7 +202,7 @@ constexpr Regression kRegressions[] = {
     {"restarted_replica_with_newer_data_is_elected", &PlantedBugs::pass_over_restarted_replica,
      "is the best candidate"},
     {"report_waits_for_the_old_stream", &PlantedBugs::keep_stale_link, "belongs to B"},
-    {"demoted_empty_primary_refuses_syncs", &PlantedBugs::serve_syncs_while_demoted, "is emptied by"},
+    {"demoted_empty_primary_refuses_syncs", &PlantedBugs::serve_syncs_while_demoted, "C keeps 20 keys"},
     {"recovery_keeps_a_restore", &PlantedBugs::ignore_finished_recovery, "A owns shard 0"},
     {"recovery_ignores_other_shards", &PlantedBugs::ignore_peer_shards, "A serves"},
     {"stale_primary_waits_for_failed_predecessor", &PlantedBugs::skip_failed_predecessor,
@@ -215,8 +233,8 @@ constexpr Regression kRegressions[] = {
     {"partition_after_forced_failover", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_takeover", &PlantedBugs::ignore_lease, "was elected with"},
     {"update_replaces_old_slots", &PlantedBugs::update_keeps_old_slots, "for the owner of slot 0"},
-    {"empty_primary_and_former_sibling", &PlantedBugs::ignore_former_siblings, "is emptied by"},
-    {"empty_primary_and_sub_replica", &PlantedBugs::ignore_sub_replicas, "is emptied by"},
+    {"empty_primary_and_former_sibling", &PlantedBugs::ignore_former_siblings, "belongs to C"},
+    {"empty_primary_and_sub_replica", &PlantedBugs::ignore_sub_replicas, "belongs to C"},
     {"tied_epoch", &PlantedBugs::ignore_epoch_ties, "was elected with"},
     {"tied_epoch_after_voters_restart", &PlantedBugs::ignore_epoch_ties, "was elected with"},
     {"tied_epoch_known_to_sibling", &PlantedBugs::ignore_epoch_ties, "R is a replica of H"},
@@ -245,7 +263,7 @@ TEST(PlantedBug, AnEmptyPrimaryTiresOfHoldingBack) {
 TEST(PlantedBug, APrimaryThatWasVotedOutMakesAMajorityWithItsVoters) {
   const Planting mistake(&PlantedBugs::forget_open_votes);
   std::uint64_t seed = 1;
-  while (seed <= kMostSeeds && !split_amid_an_election(seed)) ++seed;
+  while (seed <= kMostSeeds && !split_amid_an_election(seed, false).finding()) ++seed;
   EXPECT_LE(seed, kMostSeeds) << "the story shows nothing";
 }
 
@@ -275,7 +293,7 @@ TEST(PlantedBug, AShardThatIgnoresProofIsDownWhereRedisServes) {
     const Planting mistake(bug);
     std::optional<std::string> violation;
     for (std::uint64_t seed = 2; seed <= 4 * kMostSeeds && !violation; seed += 2)
-      violation = run_availability_seed(Seed{seed}, false).broken;
+      violation = run_availability_seed(Seed{seed}, false).finding();
     EXPECT_THAT(violation, testing::Optional(testing::HasSubstr("without a documented reason")));
   }
 }
@@ -592,8 +610,8 @@ TEST(PlantedGroupBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::replica_accepts_first, "promoted_before_accepting", "before its primary"},
       {&PlantedBugs::adopt_without_all, "promoted_before_accepting", "second primary"},
       {&PlantedBugs::replica_times_out, "promoted_after_accepting", "second primary"},
-      {&PlantedBugs::resume_after_interruption, "primary_restarts_empty_before_deciding", "lost|emptied"},
-      {&PlantedBugs::recover_without_adopted, "primary_restarts_empty_after_deciding", "lost|emptied"},
+      {&PlantedBugs::resume_after_interruption, "primary_restarts_empty_before_deciding", "lost"},
+      {&PlantedBugs::recover_without_adopted, "primary_restarts_empty_after_deciding", "lost"},
       {&PlantedBugs::ignore_seed_offsets, "seeds_have_files", "lost|erases the last copy"},
       {&PlantedBugs::ignore_group_name, "seed_has_another_name", "another group"},
       {&PlantedBugs::witness_replicates, "witness_is_replaced", "is a witness"},

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "rules/promotion_rules.h"
+#include "rules/sync_rules.h"
 #include "rules/write_rules.h"
 
 namespace skein::sim {
@@ -80,7 +81,6 @@ Sim::Sim(Seed seed, Witness::Depth depth)
       witness_(journal_, data_witness_, depth),
       network_(queue_, journal_, Random(random_.next())),
       watches_isolation_(depth == Witness::Depth::kFull) {
-  data_witness_.writes().set_network(network_);
   queue_.after(kLookAround, [this] { look_around(); });
 }
 
@@ -97,9 +97,15 @@ std::optional<std::string> Sim::take_violation() {
   return journal_.broken();
 }
 
+void Sim::count_misses(bool has_overrides) {
+  const bool is_asynchronous = data_witness_.sync_rules() == nullptr;
+  journal_.set_on_miss(has_overrides && is_asynchronous ? OnMiss::kIgnore : OnMiss::kCount);
+}
+
 void Sim::look_around() {
   data_witness_.writes().review_migrations();
   data_witness_.promotions().observe(network_);
+  if (SyncRules* rules = data_witness_.sync_rules()) rules->observe_faults(hosts_, network_);
   if (watches_isolation_) isolation_.look(hosts_, network_, queue_.now(), journal_);
   // One link each way with every member, and what handshakes and reopening leave for a moment. With seeds
   // one more each way, for the questions.

@@ -141,6 +141,11 @@ class Sim {
   // Mends the network, wakes and starts everyone, and takes back what disks and clocks had.
   void heal();
 
+  // Makes this a seed of a random test, in which a best-effort miss is counted and does not end the run. With
+  // overrides (FORCE, TAKEOVER, BUMPEPOCH, validity factor 0 or Redis peers), an asynchronous seed skips the
+  // best-effort checks. Call it once the hosts are set up.
+  void count_misses(bool has_overrides = false);
+
   [[nodiscard]] const std::optional<std::string>& violation() const { return journal_.broken(); }
   // The same, and the test does not fail by it.
   std::optional<std::string> take_violation();

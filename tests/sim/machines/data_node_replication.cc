@@ -168,7 +168,7 @@ bool DataNode::holds_stream(const SyncToken& token) const { return host_.node().
 void DataNode::before_flush(const SyncPayload& incoming) {
   host_.note(fmt::format("loads a full sync: its offset goes from {} to {}", data_.offset().value,
                          incoming.data.offset().value));
-  witness_.on_full_copy(host_, replication_->source()->id, data_, incoming.data.contents());
+  witness_.on_full_copy(host_, replication_->source()->id);
   OutgoingData outgoing = replication_->outgoing_data();
   if (is_in_cluster()) {
     outgoing.recoveries = host_.node().recovery.recovery_points();

@@ -149,6 +149,13 @@ void Journal::violation(std::string what) {
   broken_ = std::move(what);
 }
 
+void Journal::miss(std::string what) {
+  if (on_miss_ == OnMiss::kFail) return violation(std::move(what));
+  if (on_miss_ == OnMiss::kIgnore || tally_.miss) return;
+  note("MISS: " + what);
+  tally_.miss = std::move(what);
+}
+
 std::string Journal::last_lines() const {
   std::string text;
   for (const auto& line : lines_) text += "  " + line + "\n";

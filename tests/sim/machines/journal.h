@@ -98,6 +98,7 @@ struct Tally {
   std::array<std::uint64_t, static_cast<std::size_t>(EventKind::kCount)> events{};
   std::array<std::uint64_t, static_cast<std::size_t>(FaultKind::kCount)> faults{};
   std::map<Exemption, std::uint64_t> exemptions;
+  std::optional<std::string> miss{};  // The first best-effort check that one run has missed.
 
   [[nodiscard]] std::uint64_t all_events() const;
   [[nodiscard]] std::uint64_t all_faults() const;
@@ -106,6 +107,13 @@ struct Tally {
   Tally& operator+=(const Tally& other);
   // "events 5120: 4000 ticks, ...; faults 7: 2 kills, ...", then a line for each exemption that applied.
   [[nodiscard]] std::string line() const;
+};
+
+// What a run does when it misses a best-effort check. tests/sim/README.md lists those checks.
+enum class OnMiss : std::uint8_t {
+  kFail,    // In a scenario, a miss is a violation.
+  kCount,   // A random test records it and continues, so that the promises are still checked.
+  kIgnore,  // An asynchronous seed with overrides checks only promise 3.
 };
 
 class Journal {
@@ -124,6 +132,9 @@ class Journal {
   [[nodiscard]] bool is_tracing() const { return tell_all_; }
   // A rule is broken. The first one stands; the run ends with it.
   void violation(std::string what);
+  // A best-effort check has failed.
+  void miss(std::string what);
+  void set_on_miss(OnMiss action) { on_miss_ = action; }
 
   [[nodiscard]] const Tally& tally() const { return tally_; }
   [[nodiscard]] const std::optional<std::string>& broken() const { return broken_; }
@@ -138,6 +149,7 @@ class Journal {
 
   const EventQueue& queue_;
   bool tell_all_;
+  OnMiss on_miss_ = OnMiss::kFail;
   Tally tally_;
   std::deque<std::string> lines_;
   std::optional<std::string> broken_;

@@ -15,24 +15,8 @@ namespace skein::sim {
 
 namespace {
 
-// For how long a primary that lost its data waits for replicas that it does not hear: see
-// rules/recovery.h.
-constexpr seconds kMostCaution{10};
 // A replica accepts an offer that is up to 2 s old, and pursues it for 4 s.
 constexpr seconds kOfferHolds{6};
-
-// Returns whether a failover has already given up every write of `data`, and `primary` has loaded a file from
-// after it.
-bool is_only_a_tail(const Dataset& data, const Host& primary, const WriteLedger& ledger) {
-  const auto version = version_of(data);
-  const auto& loaded = primary.loaded_version();
-  if (!version || !loaded || loaded->generation <= version->generation) return false;
-  const WriteLedger::Set held = ledger.held_in(data);
-  for (KeyValue value = 1; value <= ledger.last(); ++value) {
-    if (held[value] && ledger.at(value).exemption != exemption::kNotReplicated) return false;
-  }
-  return true;
-}
 
 }  // namespace
 
@@ -72,21 +56,8 @@ void DataWitness::broken(const Host& host, const std::string& what) {
 
 void DataWitness::on_started(const Host& host) {
   hosts_[host.node().id()] = &host;
-  data_of_.erase(&host);  // what it found on its disk may be long out of date
   promotions_->on_started(host);
-  emptied_by_.erase(&host);
   std::erase_if(offers_, [&](const auto& offer) { return offer.first.second == host.machine(); });
-  // An operator's order ends with the process, but the validity factor still applies after a restart.
-  if (host.settings().replica_validity_factor != 0) overruled_.erase(&host);
-}
-
-void DataWitness::on_ordered(const Host& host) {
-  const Topology& topology = host.node().topology();
-  std::set<NodeId>& silent = silent_at_order_[&host] = {};
-  topology.for_each_node([&](NodeIndex, const Node& node) {
-    const bool is_sibling = node.is_replica() && node.primary == topology.self().primary;
-    if (is_sibling && (node.is_suspected() || node.has_failed())) silent.insert(node.id);
-  });
 }
 
 NodeId DataWitness::place_of(const NodeId& node) const {
@@ -94,88 +65,25 @@ NodeId DataWitness::place_of(const NodeId& node) const {
   return found == places_.end() ? node : found->second;
 }
 
-void DataWitness::on_holds_own(const Host& host) { data_of_[&host] = place_of(host.node().id()); }
-
 void DataWitness::on_holds_that_of(const Host& host, const NodeId& primary) {
-  data_of_[&host] = place_of(primary);
   writes_->on_synced(host);
   if (const auto source = hosts_.find(primary); source != hosts_.end())
     promotions_->on_synced(host, *source->second);
-}
-
-bool DataWitness::has_keys_of(const NodeId& id, const NodeId& place) const {
-  const Host& host = *hosts_.at(id);
-  if (!host.is_up() || host.data().data().total_keys() == 0) return false;
-  return place_of(host.followed().is_none() ? id : host.followed()) == place;
-}
-
-bool DataWitness::somebody_has_data_of(const NodeId& place) const {
-  return std::ranges::any_of(hosts_, [&](const auto& known) { return has_keys_of(known.first, place); });
 }
 
 void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
   const bool may_lack_writes = kind != PromotionKind::kElected || promotions_->may_lack_writes(host);
   // Its offers belong to an earlier term, so an election that replaces it again is an ordinary one.
   std::erase_if(offers_, [&](const auto& offer) { return offer.first.first == host.node_id(); });
-  std::set<NodeId>& overruled = overruled_[&host];
-  overruled = kind == PromotionKind::kTakenOver ? silent_at_order_[&host] : std::set<NodeId>{};
   if (const NodeId& former = host.followed(); !former.is_none()) {
-    const NodeId place = place_of(former);
-    const auto holds = data_of_.find(&host);
-    // A primary that has lost its data offers its place to whoever has any. Where nobody has, an operator may
-    // choose.
-    const auto offer = offers_.find({former, host.machine()});
-    const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
-    if (is_offered && host.data().data().total_keys() == 0 && somebody_has_data_of(place)) {
-      // R5 lets a dataset win that writes have emptied. It can be the newest after the election of an empty
-      // replica.
-      const Dataset& own = host.data().data();
-      // A restarted replica counts the pings in its file as writes. That may cost only keys which the
-      // promotion of its primary has already given up.
-      const auto is_given_up = [&](const auto& known) {
-        const auto& [id, other] = known;
-        return !has_keys_of(id, place) || (overruled_[hosts_.at(former)].contains(id) &&
-                                           version_of(other->data().data()) < version_of(own));
-      };
-      // Later writes of the same stream have deleted these keys, as when all of them have been migrated.
-      const auto is_deleted = [&](const auto& known) {
-        const DataStamp stamp = known.second->data().data().stamp();
-        return !has_keys_of(known.first, place) ||
-               (stamp.id == own.stamp().id && stamp.offset < own.stamp().last_write);
-      };
-      const bool counts_as_emptied =
-          own.stamp().last_write != ReplOffset{} ||
-          (own.offset() != ReplOffset{} && std::ranges::all_of(hosts_, is_given_up));
-      const bool may_win = host.settings().replica_validity_factor == 0 && counts_as_emptied;
-      for (const auto& [id, other] : hosts_) {
-        if (may_win && version_of(other->data().data()) < version_of(own)) overruled.insert(id);
-      }
-      if (!overruled.contains(former) && !std::ranges::all_of(hosts_, is_deleted))
-        broken(host, "takes a place and has no data for it");
-    }
-    // SyncRules checks the data of a primary that a shard record has chosen.
-    const bool is_chosen = host.node().sync.shard_record(host.node_id()) != nullptr;
-    if (!is_chosen && (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated) &&
-        !is_offered && (holds == data_of_.end() || holds->second != place) &&
-        (kind != PromotionKind::kElected || !promotions_->needs_no_sync(host))) {
-      broken(host, "was elected though it does not hold the data of the place it takes");
-    }
     if (const auto replaced = hosts_.find(former); replaced != hosts_.end()) {
       const Host& primary = *replaced->second;
+      const auto offer = offers_.find({former, host.machine()});
+      const bool is_offered = offer != offers_.end() && queue_.now() - offer->second < kOfferHolds;
       if (kind == PromotionKind::kElected && !sync_) promotions_->check_election(host, primary);
-      // A successor continues its predecessor's dataset, which some nodes may not have loaded yet.
-      if (host.settings().replica_validity_factor == 0)
-        overruled.insert(overruled_[&primary].begin(), overruled_[&primary].end());
       promotions_->on_replaced(primary, host, primary.is_up() && primary.node().is_yielding(), is_offered);
     }
-    places_[host.node().id()] = place;
-    const bool is_forced = kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver;
-    if (is_forced && !is_offered && !is_chosen) overruled.insert(former);
-    // PromotionRules checks that this election has not passed over a node with data.
-    if (kind == PromotionKind::kElected && host.settings().replica_validity_factor == 0 &&
-        (host.data().data().total_keys() == 0 || holds == data_of_.end() || holds->second != place)) {
-      for (const auto& [id, other] : hosts_) overruled.insert(id);
-    }
+    places_[host.node().id()] = place_of(former);
   }
   last_copies_->on_promoted(host);
   sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind, may_lack_writes);
@@ -198,59 +106,12 @@ void DataWitness::on_full_copy_served(const Host& host) {
   if (host.node().recovery.is_holding_back()) broken(host, "serves a replica while it holds back");
 }
 
-void DataWitness::on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
-                               const std::vector<Change>& contents) {
-  const auto from = hosts_.find(primary);
-  if (sync_ && from != hosts_.end()) sync_->check_full_sync(replica, *from->second);
-  // The exemption covers only the replica's first full sync after the promotion.
-  const bool is_overruled = from != hosts_.end() && overruled_[from->second].erase(replica.node().id()) > 0;
-  emptied_by_[&replica] = from != hosts_.end() && contents.empty() ? from->second : nullptr;
-  if (from == hosts_.end() || before.total_keys() == 0 || !contents.empty()) return;
-  const Host& source = *from->second;
-  if (!source.lost_its_data()) return;
-  // A replica that was moved here from another shard is meant to drop that shard's keys.
-  const Topology& topology = replica.node().topology();
-  const auto is_foreign = [&](const auto& entry) {
-    const NodeIndex owner = topology.owner(entry.first);
-    return !owner.is_none() && place_of(topology.node(owner).id) != place_of(primary);
-  };
-  if (std::ranges::all_of(before.slots(), is_foreign))
-    return journal_.count_exemption(exemption::kEmptiedAfterMove);
-  if (is_overruled) return journal_.count_exemption(exemption::kEmptiedByOperator);
-  if (sync_ && sync_->has_given_up(source, replica))
-    return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
-  if (is_only_a_tail(before, source, writes_->ledger())) return;
-  // A member of the in-sync set need not have the writes that were never committed.
-  if (sync_ && !sync_->has_shown_write(before)) return;
-  // A successor need not wait again if the node whose empty dataset it has copied has waited.
-  const Host* const origin = emptied_by_[&source];
-  const Host& waiter = origin != nullptr && origin->started_at() < source.started_at() ? *origin : source;
-  const auto waited = queue_.now() - waiter.started_at();
-  const bool is_soon = waited < 2 * source.settings().node_timeout + kMostCaution;
-  if (!is_soon && !was_heard_holding_back(waiter, replica))
-    return journal_.count_exemption(exemption::kEmptiedAfterTimeout);
-  broken(replica, fmt::format("had {} keys and is emptied by {}, which came back without its data {} ms ago",
-                              before.total_keys(), source.name(),
-                              std::chrono::duration_cast<milliseconds>(waited).count()));
+void DataWitness::on_full_copy(const Host& replica, const NodeId& primary) {
+  if (sync_ && hosts_.contains(primary)) sync_->check_full_sync(replica, *hosts_.at(primary));
 }
 
 void DataWitness::on_offered(const Host& primary, MachineId replica) {
   offers_[{primary.node().id(), replica}] = queue_.now();
-}
-
-void DataWitness::on_heard_holding_back(const Host& host, const NodeId& sender) {
-  last_held_back_[&host] = queue_.now();
-  heard_holding_back_[{&host, sender}] = queue_.now();
-}
-
-// And held the data of its place.
-bool DataWitness::was_heard_holding_back(const Host& primary, const Host& replica) const {
-  const auto holds = data_of_.find(&replica);
-  if (holds == data_of_.end() || holds->second != place_of(primary.node().id())) return false;
-  const auto heard = heard_holding_back_.find({&primary, replica.node().id()});
-  const auto held_back = last_held_back_.find(&primary);
-  if (heard == heard_holding_back_.end() || heard->second < primary.started_at()) return false;
-  return held_back->second - heard->second < 2 * primary.settings().node_timeout + kMostCaution;
 }
 
 std::optional<WorldTime> DataWitness::last_acknowledgement(const Host& host) const {
@@ -267,7 +128,7 @@ const Host* DataWitness::last_writer(Slot slot) const {
 // TAKEOVER from a primary that has lost its slots leaves a primary with keys and no slots.
 bool DataWitness::took_over_no_slots(const Host& host) const {
   const Node& self = host.node().topology().self();
-  return self.is_primary() && self.slot_count == 0 && silent_at_order_.contains(&host);
+  return self.is_primary() && self.slot_count == 0 && got_takeover_.contains(&host);
 }
 
 std::optional<std::string> DataWitness::find_wrong_data(
@@ -300,22 +161,21 @@ std::optional<std::string> DataWitness::find_wrong_data(
                          *difference);
     }
   }
-  for (const auto& [at, value] : resting_) {
-    if (allows_key_loss_ && writes_->may_be_lost(value)) continue;
-    const Host* owner = find_owner(at.slot);
-    const KeyValue held = owner == nullptr ? 0 : owner->data().data().value(at.slot, at.key);
-    if (held != value) return fmt::format("key {} of slot {}, at rest, is lost", at.key, at.slot.value);
-  }
   return std::nullopt;
 }
 
 std::uint64_t DataWitness::count_lost_writes() const { return writes_->lost_writes().size(); }
 
 void DataWitness::check_final_data() {
-  sync_ ? sync_->check_lost_writes() : writes_->check_lost_writes();
   for (const auto& [at, value] : resting_) {
-    if (!allows_key_loss_ || !writes_->may_be_lost(value)) journal_.count(EventKind::kOldKeyChecked);
+    if (allows_key_loss_ && writes_->may_be_lost(value)) continue;
+    journal_.count(EventKind::kOldKeyChecked);
+    const Host* owner = find_owner(at.slot);
+    if (owner != nullptr && owner->data().data().value(at.slot, at.key) == value) continue;
+    const std::string loss = fmt::format("key {} of slot {}, at rest, is lost", at.key, at.slot.value);
+    sync_ ? journal_.violation(loss) : journal_.miss(loss);
   }
+  sync_ ? sync_->check_lost_writes() : writes_->check_lost_writes();
   for (const auto& [id, host] : hosts_) {
     if (host->is_up() && took_over_no_slots(*host) && host->data().total_keys() > 0)
       journal_.count_exemption(exemption::kKeysWithoutSlots);

@@ -1,15 +1,5 @@
-// Sees every acknowledged write, every promotion and every copy, and knows what must not be.
-//
-//  - A replica that stands by itself holds data of the place it stands for: of its primary, or of one who
-//    had that place before, whatever nodes it has followed and whichever of them it has reached. It has
-//    known so since its start.
-//  - A primary that lost its data does not empty a replica that has it and that it has heard lately.
-//    TAKEOVER is excepted for the replicas that its receiver takes for dead: without a majority none is
-//    ever FAIL, and an order that waited for them would never be carried out.
-//  - At the end replicas hold what their primaries hold, no key is with two primaries, and
-//    none that was at rest is lost.
-//
-// The rules for acknowledged writes are in write_rules.h.
+// Passes every acknowledged write, promotion and full sync to the rules about data, and checks the state at
+// the end of a run: replicas equal their primaries, no key is on two primaries, and the old keys still exist.
 #pragma once
 
 #include <skein/cluster/node/node.h>
@@ -61,20 +51,17 @@ class DataWitness {
 
   void on_started(const Host& host);
   // The host is about to be told TAKEOVER.
-  void on_ordered(const Host& host);
+  void on_ordered(const Host& host) { got_takeover_.insert(&host); }
   void on_promoted(const Host& host, PromotionKind kind);
-  // What it holds is what its place holds: it serves as a primary, or is in sync with the one it follows.
-  void on_holds_own(const Host& host);
+  void on_holds_own(const Host&) {}
+  void on_emptied(const Host&) {}
+  void on_heard_holding_back(const Host&, const NodeId&) {}
   void on_holds_that_of(const Host& host, const NodeId& primary);
   // A primary that holds back has asked that replica to take its place.
   void on_offered(const Host& primary, MachineId replica);
-  // A packet has come to a primary that holds back for want of data.
-  void on_heard_holding_back(const Host& host, const NodeId& sender);
-  void on_emptied(const Host& host) { data_of_.erase(&host); }
   void on_acknowledged(const Host& host, Slot slot, KeyValue value);
   void on_full_copy_served(const Host& host);
-  void on_full_copy(const Host& replica, const NodeId& primary, const Dataset& before,
-                    const std::vector<Change>& contents);
+  void on_full_copy(const Host& replica, const NodeId& primary);
   void on_key_moved() { journal_.count(EventKind::kKeyMoved); }
   [[nodiscard]] MigrationRules& migrations() { return migrations_; }
   [[nodiscard]] const MigrationRules& migrations() const { return migrations_; }
@@ -115,10 +102,6 @@ class DataWitness {
   };
 
   [[nodiscard]] bool took_over_no_slots(const Host& host) const;
-  [[nodiscard]] bool has_keys_of(const NodeId& id, const NodeId& place) const;
-  [[nodiscard]] bool somebody_has_data_of(const NodeId& place) const;
-
-  [[nodiscard]] bool was_heard_holding_back(const Host& primary, const Host& replica) const;
   void broken(const Host& host, const std::string& what);
 
   const EventQueue& queue_;
@@ -129,21 +112,15 @@ class DataWitness {
   VersionRules versions_{journal_};
   RecoveryRules recoveries_{queue_, journal_, versions_};
   std::map<NodeId, const Host*> hosts_;
-  std::map<NodeId, NodeId> places_;        // by node, named after the first that had it
-  std::map<const Host*, NodeId> data_of_;  // which place's data it holds
+  std::map<NodeId, NodeId> places_;  // by node, named after the first that had it
   std::unique_ptr<LastCopyRule> last_copies_;
   std::set<Slot> operated_;
   MigrationRules migrations_;
   std::map<SlotKey, KeyValue> resting_;
   bool allows_key_loss_ = false;
   std::map<const Host*, WorldTime> last_acknowledgement_;
-  std::map<const Host*, WorldTime> last_held_back_;
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
-  std::map<std::pair<const Host*, NodeId>, WorldTime> heard_holding_back_;
-  std::map<const Host*, std::set<NodeId>> silent_at_order_;  // the other replicas, at the last order
-  std::map<const Host*, const Host*>
-      emptied_by_;  // The source of a process's last full sync, if that was empty.
-  std::map<const Host*, std::set<NodeId>> overruled_;  // The nodes that it may empty since its promotion.
+  std::set<const Host*> got_takeover_;
   std::map<Slot, const Host*> last_writer_;
   std::uint64_t acknowledged_ = 0;
 };

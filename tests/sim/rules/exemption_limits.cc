@@ -60,4 +60,19 @@ std::string ExemptionRates::exceeded() const {
   return lines;
 }
 
+void MissRate::add_seed(std::uint64_t seed, const std::optional<std::string>& miss) {
+  ++seeds_;
+  if (!miss) return;
+  ++misses_;
+  fmt::print("Best-effort miss in seed {}: {}\n", seed, *miss);
+}
+
+bool MissRate::is_exceeded() const {
+  constexpr std::uint64_t kMisses = 10;
+  constexpr std::uint64_t kSeeds = 5000;
+  if (misses_ * kSeeds > kMisses * std::max(seeds_, kSeeds)) return true;
+  return misses_ > 0 &&
+         is_mean_above(100.0 * kMisses / kSeeds, static_cast<double>(misses_), static_cast<double>(seeds_));
+}
+
 }  // namespace skein::sim

@@ -1,4 +1,4 @@
-// Checks the limits in exemptions.h over the seeds of one random test.
+// Checks the limits in exemptions.h, and the rate of best-effort misses, over the seeds of one random test.
 //
 // A limit is a long-run average, which a few seeds can exceed by chance. It therefore counts as exceeded only
 // if the observed rate has a probability below one in a million for code that keeps to the limit. The more
@@ -40,6 +40,20 @@ class ExemptionRates {
   std::vector<Exemption> own_limits_;
   double seeds_ = 0;
   std::map<Exemption, Use> uses_;
+};
+
+// A test may miss a best-effort check in 10 of 5,000 seeds. A shorter run fails above 10 misses too, or
+// earlier if chance cannot explain its misses. scripts/run-seeds.py applies the same rate to the sum of its
+// batches.
+class MissRate {
+ public:
+  // Prints the seed's miss, if it has one, in the form that scripts/run-seeds.py reads.
+  void add_seed(std::uint64_t seed, const std::optional<std::string>& miss);
+  [[nodiscard]] bool is_exceeded() const;
+
+ private:
+  std::uint64_t seeds_ = 0;
+  std::uint64_t misses_ = 0;
 };
 
 }  // namespace skein::sim

@@ -32,16 +32,13 @@ inline constexpr Exemption kNotReplicated{"lost: not replicated before a failove
                                           {.seeds = 45, .writes = 1}};
 inline constexpr Exemption kOnlyCopy{"lost: a restart dropped the only copy", {.seeds = 96, .writes = 7}};
 inline constexpr Exemption kReplicaSilent{"lost: the replica did not answer after a restart", {.seeds = 20}};
-inline constexpr Exemption kRestartedReplica{"lost: only in the file of a restarted replica", {.seeds = 2}};
-inline constexpr Exemption kRedisPeers{"lost: the other nodes are Redis", {.seeds = 10}};
-inline constexpr Exemption kTwoPrimaries{"lost: two primaries after FORCE or TAKEOVER", {.seeds = 4}};
-inline constexpr Exemption kEpochBump{"lost: epoch raised without a lease", {.seeds = 1}};
 inline constexpr Exemption kInterruptedMigration{"lost: interrupted slot migration", {.seeds = 4}};
 
 // The same for synchronous replication.
 inline constexpr Exemption kSyncOff{"lost: sync-replication was off or pending", {.seeds = 6}};
 inline constexpr Exemption kSyncAllMembersLost{"lost: no member of the in-sync set kept its data",
                                                {.seeds = 35, .writes = 8}};
+inline constexpr Exemption kTwoCopyWindow{"lost: the two-copy window", {.seeds = 2}};
 inline constexpr Exemption kSyncRecoveryTimeout{"lost: sync-recovery-timeout has passed", {.seeds = 4}};
 inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 2}};
 inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 2}};
@@ -52,22 +49,14 @@ inline constexpr Exemption kStaleAfterTakeover{"stale: two primaries after TAKEO
 inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
-inline constexpr Exemption kForced{"second writer: FORCE or TAKEOVER", {.seeds = 12}};
-inline constexpr Exemption kVotersDiffer{"second writer: voters differ after FORCE or TAKEOVER",
-                                         {.seeds = 1}};
 inline constexpr Exemption kMigration{"second writer: other end of a migration",
                                       {.seeds = 98, .writes = 1.5}};
 inline constexpr Exemption kUnsavedPromotion{"second writer: promotion not saved", {.seeds = 1}};
-inline constexpr Exemption kClockDrift{"second writer: clock drift", {.seeds = 1}};
-inline constexpr Exemption kRedisVoters{"second writer: Redis voters", {.seeds = 1}};
 
 // Reasons why a recovery may continue from a lower version than another node has.
 inline constexpr Exemption kAbsentFromRecovery{"older version: the other node was absent", {.seeds = 15}};
 inline constexpr Exemption kOnlyUncommitted{"older version: lacks only uncommitted writes", {.seeds = 1}};
 
-inline constexpr Exemption kEmptiedByOperator{"emptied: FORCE, TAKEOVER or validity factor 0", {.seeds = 1}};
-inline constexpr Exemption kEmptiedAfterTimeout{"replica emptied: silent past the limit", {.seeds = 1}};
-inline constexpr Exemption kEmptiedAfterMove{"replica emptied: had only another shard's keys", {.seeds = 1}};
 inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 1}};
 inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 1}};
 inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 3}};

@@ -123,20 +123,15 @@ bool PromotionRules::could_have_won(const Host& other, const Host& winner) const
 void PromotionRules::check_election(const Host& winner, const Host& failed) {
   if (!may_lack_writes(winner)) {
     if (const std::size_t missing = count_extra_writes(failed, winner, winner, true); missing > 0) {
-      journal_.violation(
-          fmt::format("{} is elected before it has synced, without {} acknowledged writes of {}",
-                      winner.name(), missing, failed.name()));
+      journal_.miss(fmt::format("{} is elected before it has synced, without {} acknowledged writes of {}",
+                                winner.name(), missing, failed.name()));
     }
   }
   for (const auto& [id, other] : cluster_.hosts()) {
     if (other == &winner || !could_have_won(*other, winner) || !is_ahead(*other, winner)) continue;
-    if (!winner.settings().mark_packets && winner.data().data().offset() >= other->data().data().offset()) {
-      journal_.count_exemption(exemption::kRedisPeers);
-      continue;
-    }
-    journal_.violation(fmt::format("{} is elected although {} is the best candidate, with {} more writes",
-                                   winner.name(), other->name(),
-                                   count_extra_writes(*other, winner, winner, false)));
+    journal_.miss(fmt::format("{} is elected although {} is the best candidate, with {} more writes",
+                              winner.name(), other->name(),
+                              count_extra_writes(*other, winner, winner, false)));
   }
 }
 

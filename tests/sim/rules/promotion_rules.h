@@ -35,8 +35,6 @@ class PromotionRules {
   void on_synced(const Host& replica, const Host& source);
   void on_replaced(const Host& primary, const Host& successor, bool has_consented, bool is_recovery);
 
-  // Returns whether `winner` may be elected without having synced.
-  [[nodiscard]] bool needs_no_sync(const Host& winner) const;
   // Returns whether the writes that `winner` lacks count as not replicated.
   [[nodiscard]] bool may_lack_writes(const Host& winner) const;
   void check_election(const Host& winner, const Host& failed);
@@ -53,6 +51,8 @@ class PromotionRules {
     std::pair<ReplOffset, NodeId> seen{};
   };
 
+  // Returns whether `winner` may be elected without having synced.
+  [[nodiscard]] bool needs_no_sync(const Host& winner) const;
   // Counts the acknowledged writes to the winner's slots that `holder` has and `other` lacks.
   [[nodiscard]] std::size_t count_extra_writes(const Host& holder, const Host& other, const Host& winner,
                                                bool includes_abandoned) const;

@@ -40,7 +40,10 @@ void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVe
   if (!other.is_up() || other.started_at() > chooser.started_at() || longest_silence(chooser, other) >= limit)
     excuse = exemption::kAbsentFromRecovery;
   if (!excuse.empty()) return journal_.count_exemption(excuse);
-  journal_.violation(fmt::format("{} recovers from older data than {} has", chooser.name(), other.name()));
+  // Promise 1 lets a synchronous shard lose only the writes that its best remaining dataset lacks.
+  const std::string what =
+      fmt::format("{} recovers from older data than {} has", chooser.name(), other.name());
+  chooser.node().sync.shard_record() != nullptr ? journal_.violation(what) : journal_.miss(what);
 }
 
 }  // namespace skein::sim

@@ -24,6 +24,15 @@ bool is_in_force(const insync::Record* record) {
   return record != nullptr && record->is_on && record->id.number > 0;
 }
 
+// A simulated zone stands for one host, unless the nodes have host names.
+bool is_on_same_host(const Host& a, const Host& b) {
+  const auto host_of = [](const NodeSettings& settings) -> const std::string& {
+    return settings.host_name.empty() ? settings.availability_zone : settings.host_name;
+  };
+  return a.id() == b.id() ||
+         (!host_of(a.settings()).empty() && host_of(a.settings()) == host_of(b.settings()));
+}
+
 }  // namespace
 
 SyncRules::Outcome& SyncRules::outcome(KeyValue value) {
@@ -125,9 +134,11 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   // has.
   if (replaced_.contains(&host) && !outcome(value).is_protected) on_copies_replaced(value);
   if (!outcome(value).is_protected) protected_[{write.slot, write.key}].emplace_back(now, value);
+  const bool is_alone = host.settings().min_sync_replicas == 0 && !spans_hosts(*own);
   // A value depends on all earlier writes to its key.
   for (KeyValue at = value; at != 0 && !outcome(at).is_protected; at = ledger_.at(at).previous) {
     outcome(at).is_protected = true;
+    outcome(at).sole_holder = is_alone ? &host : nullptr;
     journal_.count(EventKind::kProtectedWrite);
   }
   const insync::Record& newest = shards_.at(own->id.shard).newest;
@@ -194,8 +205,8 @@ void SyncRules::check_full_sync(const Host& replica, const Host& source) {
     return;
   if (source.data().data().includes(start.position.history, start.position.offset) &&
       source.data().replication().log().holds(start.position.offset))
-    journal_.violation(fmt::format("{} needs a full sync, although it was not ahead of the successor {}",
-                                   replica.name(), source.name()));
+    journal_.miss(fmt::format("{} needs a full sync, although it was not ahead of the successor {}",
+                              replica.name(), source.name()));
 }
 
 void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
@@ -222,6 +233,12 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
   if (!before.has(record.primary())) review_recovery({record, shard.slots}, before);
   if (record.id < shard.newest.id) return;
   shard.newest = record;
+  if (spans_hosts(record)) {
+    for (Outcome& one : outcomes_) {
+      if (one.sole_holder != nullptr && record.primary().node == one.sole_holder->node_id())
+        one.sole_holder = nullptr;
+    }
+  }
   for (const insync::Member& member : record.members) {
     if (const Host* copy = find_running(member);
         copy != nullptr && !replaced_.contains(copy) && !is_complete(*copy, shard.slots))
@@ -262,12 +279,50 @@ bool SyncRules::has_given_up(const Host& winner, const Host& member) const {
   return given_up_.contains({&winner, winner.starts(), member.node_id()});
 }
 
-bool SyncRules::has_shown_write(const Dataset& data) {
-  const WriteLedger::Set held = ledger_.held_in(data);
-  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
-    if (held[value] && outcome(value).is_shown) return true;
+bool SyncRules::spans_hosts(const insync::Record& record) const {
+  return std::ranges::any_of(record.members, [&](const insync::Member& member) {
+    return !is_on_same_host(*cluster_.hosts().at(member.node), *cluster_.hosts().at(record.primary().node));
+  });
+}
+
+void SyncRules::observe_faults(const std::vector<std::unique_ptr<Host>>& hosts, const Network& network) {
+  for (const auto& path : network.faulty_paths()) faults_.insert(path);
+  for (const auto& host : hosts) {
+    if (host->starts() == 0) continue;
+    const HostFaults& faults = host->faults();
+    if (!host->is_running() || host->is_shutting_down() || host->has_disk_fault() || faults.refuses_writes ||
+        faults.script_since)
+      faults_.emplace(host->machine(), host->machine());
   }
-  return false;
+}
+
+// Returns whether every fault so far has hit the host of the record's primary, or a path to or from it.
+// Moving a member to another shard gives up its copy, and so counts as a fault of its host.
+bool SyncRules::was_only_faulty_host(const insync::Record& record) {
+  std::set<MachineId> own;
+  for (const auto& [id, node] : cluster_.hosts()) {
+    if (is_on_same_host(*node, *cluster_.hosts().at(record.primary().node)))
+      own.insert({node->machine(), node->data().machine()});
+    else if (!node->is_up() || node->starts() > 1 ||
+             (record.find(id) != nullptr && seen_[node].shard != record.id.shard))
+      return false;
+  }
+  return std::ranges::all_of(faults_, [&](const auto& path) {
+    return own.contains(path.first) || own.contains(path.second);
+  });
+}
+
+// No member of `before` has kept these writes. One faulty host excuses that only in the two-copy window.
+void SyncRules::exempt_lost_copies(const std::vector<KeyValue>& values, const insync::Record& before) {
+  const bool is_one_host = was_only_faulty_host(before);
+  for (const KeyValue value : values) {
+    Outcome& lost = outcome(value);
+    if (!lost.exemption.empty()) continue;
+    if (!is_one_host)
+      lost.exemption = exemption::kSyncAllMembersLost;
+    else if (lost.sole_holder != nullptr && before.find(lost.sole_holder->node_id()) != nullptr)
+      lost.exemption = exemption::kTwoCopyWindow;
+  }
 }
 
 // Writes may be given up only if no member of the previous record has kept its data, in memory or on disk.
@@ -285,7 +340,7 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
            (seen_[&host].shard == before.id.shard && is_complete(host, shard.slots));
   };
   if (std::ranges::none_of(before.members, has_kept_data))
-    return exempt_missing(*winner, shard.slots, exemption::kSyncAllMembersLost);
+    return exempt_lost_copies(missing_on(*winner, shard.slots), before);
   if (std::ranges::all_of(before.members,
                           [&](const insync::Member& member) {
                             return !has_kept_data(member) ||
@@ -305,10 +360,9 @@ void SyncRules::exempt_moved_writes(const Host& winner, const insync::Record& be
     const WriteLedger::Set held = ledger_.held_in(cluster_.hosts().at(member.node)->data().data());
     std::erase_if(missing, [&](KeyValue value) { return held[value]; });
   }
-  for (const KeyValue value : missing) {
-    if (before.find(ledger_.at(value).host->node_id()) != nullptr && outcome(value).exemption.empty())
-      outcome(value).exemption = exemption::kSyncAllMembersLost;
-  }
+  std::erase_if(missing,
+                [&](KeyValue value) { return before.find(ledger_.at(value).host->node_id()) == nullptr; });
+  exempt_lost_copies(missing, before);
 }
 
 void SyncRules::check_lost_writes() {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
 #include <tuple>
 #include <vector>
@@ -22,6 +23,7 @@
 #include <skein/cluster/topology/slot_bitmap.h>
 
 #include "machines/journal.h"
+#include "machines/network.h"
 #include "rules/claim_rules.h"
 #include "rules/write_ledger.h"
 
@@ -50,16 +52,16 @@ class SyncRules {
   void on_replaced(const Host& host) { replaced_.insert(&host); }
   void after_step(const Host& host);
   void check_lost_writes();
-  // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
-  [[nodiscard]] bool has_given_up(const Host& winner, const Host& member) const;
-  // Returns whether a client has seen any write of `data` acknowledged, or has read it.
-  [[nodiscard]] bool has_shown_write(const Dataset& data);
+  // Records which machines and paths have a fault. Called several times per simulated second.
+  void observe_faults(const std::vector<std::unique_ptr<Host>>& hosts, const Network& network);
 
  private:
   struct Outcome {
     bool is_shown = false;
     bool is_protected = false;
     bool has_asynchronous_target = false;
+    // The primary that showed the write without a member on another host, until such a member has it.
+    const Host* sole_holder = nullptr;
     Exemption exemption;
   };
   // A node's position when it learned of the term.
@@ -86,6 +88,11 @@ class SyncRules {
   void on_new_record(const Host& host, const insync::Record& record);
   void check_winner(const Host& winner, const insync::Record& before);
   void note_timeouts(const Host& winner, const insync::Record& before);
+  // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
+  [[nodiscard]] bool has_given_up(const Host& winner, const Host& member) const;
+  [[nodiscard]] bool spans_hosts(const insync::Record& record) const;
+  [[nodiscard]] bool was_only_faulty_host(const insync::Record& record);
+  void exempt_lost_copies(const std::vector<KeyValue>& values, const insync::Record& before);
   void review_recovery(const Shard& shard, const insync::Record& before);
   void exempt_moved_writes(const Host& winner, const insync::Record& before);
   [[nodiscard]] bool is_contested(const Host& host, Slot slot);
@@ -105,7 +112,8 @@ class SyncRules {
   // The winner of a recovery, its start count, and a member for which its wait has timed out.
   std::set<std::tuple<const Host*, std::uint64_t, NodeId>> given_up_;
   std::set<const Host*> replaced_;
-  SlotBitmap contested_;  // Slots that may have two primaries after a TAKEOVER.
+  std::set<std::pair<MachineId, MachineId>> faults_;  // A faulty machine is paired with itself.
+  SlotBitmap contested_;                              // Slots that may have two primaries after a TAKEOVER.
 };
 
 }  // namespace skein::sim

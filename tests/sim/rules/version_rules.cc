@@ -21,7 +21,12 @@ void VersionRules::on_id_used(const Host& primary) {
   const auto own = is_new ? VersionedId::decode(data.history()) : std::nullopt;
   if (!own || own->generation == Generation{}) return;
   const auto former = VersionedId::decode(data.former_history());
-  if (former && former->shard_hash == own->shard_hash && former->generation >= own->generation)
+  // A late claim can demote a primary briefly. It then takes the generation of its shard record again.
+  const auto former_writer = writers_.find(data.former_history());
+  const bool is_own_again = former && former->generation == own->generation &&
+                            (former_writer == writers_.end() || former_writer->second == process);
+  if (former && former->shard_hash == own->shard_hash && former->generation >= own->generation &&
+      !is_own_again)
     journal_.violation(primary.name() + " takes a generation that does not exceed its data's");
   if (own->generation.is_synchronous()) return;
   const VersionedId last = std::exchange(last_series_[&primary], *own);

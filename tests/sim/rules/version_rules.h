@@ -18,8 +18,8 @@ class VersionRules {
  public:
   explicit VersionRules(Journal& journal) : journal_(journal) {}
 
-  // Only one process extends a replication ID. Its generation exceeds that of the data which it continues,
-  // and a node never takes an asynchronous series twice.
+  // Only one process extends a replication ID. Its generation exceeds that of the data which it continues, or
+  // equals it if no other process has used that ID. A node never takes an asynchronous series twice.
   void on_id_used(const Host& primary);
   // An asynchronous primary does not lower the generation of a replica, unless that is of a later epoch.
   void on_sync_served(const Host& primary, const ReplicationId& replica_id);

@@ -27,14 +27,6 @@ SlotBitmap owned_or_importing(const Topology& topology) {
   return slots;
 }
 
-std::set<NodeId> voters_seen_by(const Host& host) {
-  std::set<NodeId> voters;
-  host.node().topology().for_each_node([&](NodeIndex, const Node& node) {
-    if (node.is_voter()) voters.insert(node.id);
-  });
-  return voters;
-}
-
 bool has_only_its_file(const Host& replica) {
   return replica.starts() > 1 && replica.data().facts().primary_silence == milliseconds::max();
 }
@@ -48,28 +40,11 @@ bool needs_recovery(const Host& primary, const Host& replica) {
                              [&](const OpenSlot& open) { return replica.data().keys_in(open.slot) > 0; });
 }
 
-// A host that is down claims the slots in its nodes.conf.
-bool claims_slot(const Host& host, Slot slot) {
-  if (host.is_up()) return host.node().topology().owner(slot) == kSelf;
-  const auto& saved = host.durable();
-  return saved && saved->is_primary && saved->slots.has(slot);
-}
-
 // Whether the host's shard has taken the slot in an atomic migration that is still open. Its primary may
 // then have served the slot, although no other node has received the claim.
 bool has_taken_slot(const Host& host, Slot slot) {
   const MigrationMarks& marks = host.node().migrator().marks();
   return marks.phase == MigrationPhase::kTaken && marks.slots.has(slot);
-}
-
-bool can_open_bus_link(const Network& network, const Host& from, const Host& to) {
-  return network.can_connect(from.machine(), to.ip(), static_cast<std::uint16_t>(to.settings().port + 10000));
-}
-
-bool knows_claim(const Host& host, Slot slot, Epoch epoch) {
-  const Topology& topology = host.node().topology();
-  const NodeIndex owner = topology.owner(slot);
-  return !owner.is_none() && topology.node(owner).config_epoch >= epoch;
 }
 
 }  // namespace
@@ -87,17 +62,15 @@ KeyValue WriteRules::on_write(const Host& host, Slot slot, KeyNumber key) {
 
 void WriteRules::on_acknowledged(const Host& host, KeyValue value) {
   ledger_.at(value).is_acknowledged = true;
-  exempt_if_contested(host, value);
   check_single_writer(host, value);
 }
 
 void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes) {
   const Topology& topology = host.node().topology();
-  const SlotBitmap slots = owned_or_importing(topology);
-  promotions_.push_back({&host, host.followed(), shard_of(host), topology.self().config_epoch, slots,
-                         voters_seen_by(host), kind, queue_.now()});
-  if (kind == PromotionKind::kForced || kind == PromotionKind::kTakenOver)
-    conflicts_.push_back({&host, slots, exemption::kTwoPrimaries});
+  // FORCE and TAKEOVER do not wait for the lease of the primary that they replace.
+  if (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated)
+    promotions_.push_back({&host, host.followed(), shard_of(host), topology.self().config_epoch,
+                           owned_or_importing(topology), queue_.now()});
   for (const OpenSlot& open : topology.importing()) on_set_slot(host, open.slot, "importing");
   for (const OpenSlot& open : topology.migrating()) on_set_slot(host, open.slot, "migrating");
   // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
@@ -105,7 +78,7 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack
   if (kind == PromotionKind::kCoordinated) {
     review_restart(*cluster_.hosts().at(host.followed()), host);
   } else if (may_lack_writes) {
-    exempt_missing_writes(host, exemption::kNotReplicated);
+    exempt_missing_writes(host);
     restarts_.erase(&host);  // This promotion has chosen the data, and no recovery follows.
   }
 }
@@ -127,11 +100,6 @@ Epoch WriteRules::epoch_before_confirmation(const Host& primary, Epoch epoch) co
   return found == confirmations_.end() ? epoch : found->second;
 }
 
-void WriteRules::on_epoch_bumped(const Host& host) {
-  exempt_missing_writes(host, exemption::kEpochBump);
-  conflicts_.push_back({&host, host.node().topology().slots_of(kSelf), exemption::kEpochBump});
-}
-
 void WriteRules::check_single_writer(const Host& host, KeyValue value) {
   const Slot slot = ledger_.at(value).slot;
   const Epoch epoch = host.node().topology().self().config_epoch;
@@ -143,41 +111,19 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     // A replica also replaces its primary if it is elected in the epoch that the primary took without votes.
     const bool is_tied = later.epoch == own && later.replaced == host.node_id();
     if (later.winner == &host || (later.epoch <= own && !is_tied)) continue;
-    if (!later.slots.has(slot) || later.overridden_by == &host) continue;
+    if (!later.slots.has(slot)) continue;
     // MigrationRules checks the writers of different shards.
     if (cluster_.migrations().is_in_use() && !cluster_.migrations().is_same_shard(host, *later.winner))
       continue;
-    const nanoseconds after = queue_.now() - later.at;
-    if (!later.winner->is_up() && !later.has_acknowledged &&
-        after >= rejoin_delay(host.settings().node_timeout))
-      later.has_timed_out = true;
-    if (!later.has_acknowledged && has_waited_for_claim(host, slot, later)) later.has_timed_out = true;
-
-    const Exemption reason = explain_second_writer(host, slot, later);
-    if (reason.empty()) {
-      return journal_.violation(
-          fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
-                      host.name(), slot.value, epoch.value, after / microseconds{1}, later.winner->name(),
-                      later.epoch.value));
+    if (const Exemption reason = explain_second_writer(host, slot, later); !reason.empty()) {
+      journal_.count_exemption(reason);
+      continue;
     }
-    journal_.count_exemption(reason);
-    if (reason == exemption::kVotersDiffer) ledger_.exempt(value, exemption::kTwoPrimaries);
-    if (reason == exemption::kVotersDiffer && epoch > later.epoch) override_promotion(later, host);
-    if (reason == exemption::kRedisVoters) ledger_.exempt(value, exemption::kRedisPeers);
-    if (reason == exemption::kClockDrift) ledger_.exempt(value, exemption::kNotReplicated);
-  }
-}
-
-// After FORCE or TAKEOVER, other voters have confirmed the old primary in a higher epoch. The winner becomes
-// its replica again, and loses the writes that it has accepted.
-void WriteRules::override_promotion(Promotion& promotion, const Host& confirmed) {
-  promotion.overridden_by = &confirmed;
-  conflicts_.push_back({&confirmed, promotion.slots, exemption::kTwoPrimaries});
-  const WriteLedger::Set held = ledger_.held_in(confirmed.data().data());
-  for (KeyValue value = ledger_.last(); value > 0 && ledger_.at(value).at >= promotion.at; --value) {
-    const WriteLedger::Write& write = ledger_.at(value);
-    if (write.host == promotion.winner && promotion.slots.has(write.slot) && !held[value])
-      ledger_.exempt(value, exemption::kTwoPrimaries);
+    const std::string what =
+        fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
+                    host.name(), slot.value, epoch.value, (queue_.now() - later.at) / microseconds{1},
+                    later.winner->name(), later.epoch.value);
+    return requires_single_writer_ ? journal_.violation(what) : journal_.miss(what);
   }
 }
 
@@ -187,51 +133,12 @@ Exemption WriteRules::explain_second_writer(const Host& host, Slot slot, const P
     const NodeId shard = shard_of(host);
     if (shard != later.shard && migration->second.shards.contains(shard)) return exemption::kMigration;
   }
-  if (later.kind == PromotionKind::kForced || later.kind == PromotionKind::kTakenOver)
-    return exemption::kForced;
-  if (voters_differ_by_operator(host, later)) return exemption::kVotersDiffer;
-  if (queue_.now() - later.at <= host.settings().node_timeout / kDriftDivisor) return exemption::kClockDrift;
-  // Redis sends no UPDATE about a claim with the same epoch, so the primary resumes after the rejoin delay.
-  const bool is_hidden = later.epoch == host.node().topology().self().config_epoch &&
-                         queue_.now() - later.at >= rejoin_delay(host.settings().node_timeout);
-  if (!host.settings().mark_packets && (later.has_timed_out || !later.is_saved || is_hidden))
-    return exemption::kRedisVoters;
-  if (!later.is_saved) return exemption::kUnsavedPromotion;
-  return {};
-}
-
-// Whether `host` is the replaced primary, has run for the rejoin delay since the promotion, and can reach
-// neither the winner nor another node that knows its claim. It cannot tell such a winner from one that is
-// down.
-bool WriteRules::has_waited_for_claim(const Host& host, Slot slot, const Promotion& later) const {
-  const nanoseconds delay = rejoin_delay(host.settings().node_timeout);
-  const nanoseconds waited = queue_.now() - std::max(later.at, host.started_at());
-  if (later.replaced != host.node_id() || waited < delay - delay / kDriftDivisor) return false;
-  return std::ranges::none_of(cluster_.hosts(), [&](const auto& entry) {
-    const Host& other = *entry.second;
-    return &other != &host && other.is_running() && knows_claim(other, slot, later.epoch) &&
-           (can_open_bus_link(*network_, host, other) || can_open_bus_link(*network_, other, host));
-  });
-}
-
-// FORCE and TAKEOVER replace a voter that still has its lease. If only one of two nodes counts that voter,
-// the lease of one and the election of the other can rest on majorities that do not overlap.
-bool WriteRules::voters_differ_by_operator(const Host& host, const Promotion& election) const {
-  const std::set<NodeId> voters = voters_seen_by(host);
-  std::map<NodeId, const Promotion*> latest;
-  for (const Promotion& promotion : promotions_) latest[promotion.winner->node_id()] = &promotion;
-  return std::ranges::any_of(latest, [&](const auto& entry) {
-    const PromotionKind kind = entry.second->kind;
-    if (kind != PromotionKind::kTakenOver && kind != PromotionKind::kForced) return false;
-    // A candidate that replaces this very node has counted it as a voter.
-    const bool is_counted = election.voters.contains(entry.first) || election.replaced == entry.first;
-    return voters.contains(entry.first) != is_counted;
-  });
+  return later.is_saved ? Exemption{} : exemption::kUnsavedPromotion;
 }
 
 // Exempts the writes that the shard still has and `host` lacks. Writes that were lost earlier stay
 // unexplained.
-void WriteRules::exempt_missing_writes(const Host& host, Exemption reason) {
+void WriteRules::exempt_missing_writes(const Host& host) {
   WriteLedger::Set in_shard = ledger_.empty_set();
   for (const auto& [id, other] : cluster_.hosts()) {
     if (shard_of(*other) != shard_of(host)) continue;
@@ -246,25 +153,10 @@ void WriteRules::exempt_missing_writes(const Host& host, Exemption reason) {
     const WriteLedger::Write& write = ledger_.at(value);
     // A replica that is promoted during a handover claims the slot later. It must have the source's writes,
     // because they precede the mark in the replication stream.
-    const bool follows_handover = reason == exemption::kNotReplicated && has_taken_slot(host, write.slot) &&
-                                  shard_of(*write.host) == shard_of(host);
-    if (claims_slot(host, write.slot) || migrations_.contains(write.slot) || follows_handover)
-      ledger_.exempt(value, reason);
-  }
-}
-
-void WriteRules::exempt_if_contested(const Host& host, KeyValue value) {
-  const Slot slot = ledger_.at(value).slot;
-  for (Conflict& conflict : conflicts_) {
-    if (!conflict.slots.has(slot)) continue;
-    const bool has_rival = std::ranges::any_of(cluster_.hosts(), [&](const auto& entry) {
-      return entry.second != &host && claims_slot(*entry.second, slot);
-    });
-    if (has_rival || !conflict.claimant->is_up()) {
-      ledger_.exempt(value, conflict.exemption);
-    } else {
-      conflict.slots.reset(slot);
-    }
+    const bool follows_handover = has_taken_slot(host, write.slot) && shard_of(*write.host) == shard_of(host);
+    if (host.node().topology().owner(write.slot) == kSelf || migrations_.contains(write.slot) ||
+        follows_handover)
+      ledger_.exempt(value, exemption::kNotReplicated);
   }
 }
 
@@ -324,7 +216,6 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                           queue_.now() - restarted.started_at() >= promised_wait(restarted, restart.is_empty);
   WriteLedger::Set anywhere = ledger_.empty_set();
   WriteLedger::Set available = ledger_.empty_set();
-  WriteLedger::Set eligible = ledger_.empty_set();
   const bool has_synced_successor = &successor != &restarted && !has_only_its_file(successor);
   const bool has_synced_replica =
       has_synced_successor || std::ranges::any_of(restart.last_pong, [&](const auto& pong) {
@@ -350,17 +241,13 @@ void WriteRules::review_restart(const Host& restarted, const Host& successor) {
                                                                   : version_of(successor.data().data()),
                                          *other);
     }
-    if (!is_passed_over) ledger_.collect(other->data().data(), eligible);
   }
   const WriteLedger::Set held = ledger_.held_in(successor.data().data());
   std::size_t unexplained = 0;
   for (const KeyValue value : restart.dropped) {
     if (held[value]) continue;
     if (!anywhere[value] || restart.unreplicated.contains(value)) ledger_.exempt(value, exemption::kOnlyCopy);
-    if (!restarted.settings().mark_packets && !restart.is_empty)
-      ledger_.exempt(value, exemption::kRedisPeers);
     if (!available[value]) ledger_.exempt(value, exemption::kReplicaSilent);
-    if (!eligible[value]) ledger_.exempt(value, exemption::kRestartedReplica);
     if (!may_be_lost(value)) ++unexplained;
   }
   if (unexplained > 0) {
@@ -464,9 +351,9 @@ void WriteRules::check_lost_writes() {
     return fmt::format("key {} of slot {} on {} at {:.3f} s", write.key, write.slot.value, write.host->name(),
                        std::chrono::duration<double>(write.at.time_since_epoch()).count());
   };
-  journal_.violation(fmt::format("{} acknowledged writes are lost without a documented cause, from {} to {}",
-                                 unexplained.size(), describe_write(unexplained.front()),
-                                 describe_write(unexplained.back())));
+  journal_.miss(fmt::format("{} acknowledged writes are lost without a documented cause, from {} to {}",
+                            unexplained.size(), describe_write(unexplained.front()),
+                            describe_write(unexplained.back())));
 }
 
 }  // namespace skein::sim

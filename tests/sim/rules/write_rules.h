@@ -1,6 +1,7 @@
-// Checks the two guarantees of docs/guide/guarantees.md about acknowledged writes:
+// Checks acknowledged writes with asynchronous replication. After several faults, both checks are best
+// effort:
 //
-//  - After a replica is promoted, no primary with an older config epoch acknowledges writes to its slots.
+//  - After a replica is elected, no primary with an older config epoch acknowledges writes to its slots.
 //  - At the end of a run, the owner of each slot has every acknowledged write.
 //
 // When a documented exception occurs, only the writes that it endangers at that moment are exempted.
@@ -22,8 +23,8 @@ class WriteRules {
   WriteRules(const DataWitness& cluster, const EventQueue& queue, Journal& journal)
       : cluster_(cluster), queue_(queue), journal_(journal) {}
 
-  // Must be called before the first write. The network decides which nodes a primary can reach.
-  void set_network(const Network& network) { network_ = &network; }
+  // Makes a second writer a violation. The one-fault tests call this, because promise 2 includes that check.
+  void require_single_writer() { requires_single_writer_ = true; }
 
   // Returns the value to store.
   KeyValue on_write(const Host& host, Slot slot, KeyNumber key);
@@ -37,11 +38,10 @@ class WriteRules {
   void on_synced(const Host& host);
 
   void on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes);
+  void on_epoch_bumped(const Host&) {}
   void on_durable(const Host& host);
   // A primary with the config epoch `own` asks the voters to confirm it in the epoch `round`.
   void on_confirmation_request(const Host& primary, Epoch own, Epoch round);
-  // An operator's command has given a new config epoch to a primary that has no write lease.
-  void on_epoch_bumped(const Host& host);
 
   // The host has accepted CLUSTER SETSLOT with this action.
   void on_set_slot(const Host& host, Slot slot, std::string_view action);
@@ -54,7 +54,7 @@ class WriteRules {
   [[nodiscard]] bool may_be_lost(KeyValue value) const { return !ledger_.at(value).exemption.empty(); }
   // Returns the acknowledged writes that the current slot owners lack.
   [[nodiscard]] std::vector<KeyValue> lost_writes() const;
-  // Counts the lost writes by cause, and reports a violation if one has none.
+  // Counts the lost writes by cause, and reports a miss if one has none.
   void check_lost_writes();
 
  private:
@@ -64,19 +64,9 @@ class WriteRules {
     NodeId shard;
     Epoch epoch;
     SlotBitmap slots;
-    std::set<NodeId> voters;  // in the winner's view
-    PromotionKind kind = PromotionKind::kElected;
     WorldTime at;
     bool is_saved = false;  // A restart undoes a promotion that is not saved.
     bool has_acknowledged = false;
-    bool has_timed_out = false;  // After the rejoin delay, the winner was down or its claim out of reach.
-    const Host* overridden_by = nullptr;
-  };
-  // Slots that a node claimed on an operator's command, for as long as a second node claims them too.
-  struct Conflict {
-    const Host* claimant = nullptr;
-    SlotBitmap slots;
-    Exemption exemption;
   };
   // Lasts from a restart that dropped writes until the node serves, hands over or syncs as a replica.
   struct Restart {
@@ -96,13 +86,9 @@ class WriteRules {
   void check_single_writer(const Host& host, KeyValue value);
   // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty one.
   [[nodiscard]] Exemption explain_second_writer(const Host& host, Slot slot, const Promotion& later) const;
-  [[nodiscard]] bool has_waited_for_claim(const Host& host, Slot slot, const Promotion& later) const;
-  [[nodiscard]] bool voters_differ_by_operator(const Host& host, const Promotion& election) const;
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
-  void exempt_missing_writes(const Host& host, Exemption reason);
-  void override_promotion(Promotion& promotion, const Host& confirmed);
-  void exempt_if_contested(const Host& host, KeyValue value);
+  void exempt_missing_writes(const Host& host);
   void review_restart(const Host& restarted, const Host& successor);
 
   void exempt_if_duplicated(const Host& host, KeyValue value);
@@ -112,10 +98,9 @@ class WriteRules {
   const DataWitness& cluster_;
   const EventQueue& queue_;
   Journal& journal_;
-  const Network* network_ = nullptr;
+  bool requires_single_writer_ = false;
   WriteLedger ledger_;
   std::vector<Promotion> promotions_;
-  std::vector<Conflict> conflicts_;
   std::map<std::pair<const Host*, Epoch>, Epoch> confirmations_;  // maps a round to the epoch before it
   std::map<const Host*, Restart> restarts_;
   std::map<Slot, Migration> migrations_;

@@ -43,7 +43,7 @@ void report_outage(Sim& sim, const AvailabilityRule& rule, Shard shard, nanoseco
   for (Host* host : rule.nodes(shard))
     host->note(rule.is_present(*host) ? "reports: " + host->node().views.doctor_text(host->now())
                                       : "is absent");
-  sim.journal().violation(
+  sim.journal().miss(
       fmt::format("shard {} has been down for {:.1f} s without a documented reason, and Redis would serve it",
                   shard.value, in_seconds(duration)));
 }
@@ -99,6 +99,7 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
   shape.persistence = static_cast<Persistence>(random.below(4));
   Sim sim(seed, Witness::Depth::kLight);
   const Cluster cluster = sim.cluster(shape);
+  sim.count_misses(shape.validity_factor == 0);
   sim.journal().note(fmt::format("node timeout {} ms, persistence {}, full coverage {}",
                                  shape.node_timeout.count(), static_cast<int>(shape.persistence),
                                  shape.has_all_slots));

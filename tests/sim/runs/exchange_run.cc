@@ -373,7 +373,8 @@ SeedRun run_exchange_seed(Seed seed, std::uint64_t& moves) {
     if (random.one_in(3)) kinds.push_back(kind);
   }
   Trouble trouble(stage.sim, random.next(), kinds);
-  trouble.allow_takeover(false);
+  shape.sync_replication ? trouble.allow_takeover(false) : trouble.forbid_overrides();
+  stage.sim.count_misses();
   exchanging::inject_faults(stage, trouble, random);
   stage.await_repair(10min);
   const std::uint64_t most_moves = 2 * hosts.size();

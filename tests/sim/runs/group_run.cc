@@ -60,11 +60,6 @@ void replace_random_node(GroupStage& stage, Random& random) {
   stage.await_group();
 }
 
-SeedRun summarize_run(Sim& sim, bool fails_test = true) {
-  return {static_cast<std::uint32_t>(sim.hosts().size()), sim.elapsed(), sim.journal().tally(),
-          fails_test ? sim.violation() : sim.take_violation(), sim.journal().fingerprint()};
-}
-
 }  // namespace
 
 SeedRun run_group_seed(Seed seed, bool fails_test) {
@@ -74,6 +69,7 @@ SeedRun run_group_seed(Seed seed, bool fails_test) {
   const auto [data_nodes, witnesses] = kSizes[random.below(std::size(kSizes))];
   GroupStage stage(seed.value, {data_nodes, witnesses, random.one_in(2) ? 1s : 2s});
   Sim& sim = stage.sim;
+  sim.count_misses();
   const bool fsyncs = random.one_in(3);
   for (const auto& host : sim.hosts()) host->seal().set_fsync_always(fsyncs);
   if (random.one_in(3)) {
@@ -129,6 +125,7 @@ SeedRun run_witness_seed(Seed seed) {
     machines.wish.seeds.push_back(*parse_seed(address_of(i) + ":6379"));
   Sim sim(seed, Witness::Depth::kLight);
   sim.set_up_hosts(machines);
+  sim.count_misses();
   // The witnesses have the lowest addresses, which a plan would otherwise prefer for primaries.
   for (std::uint32_t i = 0; i < machines.nodes() - shape.nodes(); ++i)
     sim.host({i}).configure([](NodeSettings& settings) { settings.is_witness = true; });

@@ -77,6 +77,7 @@ TEST(LostData, WhatOneMemberHasIsNotLost) {
   run_seeds(kLostDataSeeds, [&](Seed seed) {
     Random random(seed.value * 2 + 1);
     Stage stage(seed.value, draw_shape(random));
+    stage.sim.count_misses(!stage.cluster.shape().marks_packets);
     EXPECT_TRUE(stage.clients.put_to_rest(kKeysAtRest)) << "seed " << seed.value;
     for (int round = 0; round < 2; ++round) {
       stage.sim.run_for(kUntilSaved);
@@ -94,7 +95,7 @@ TEST(LostData, WhatOneMemberHasIsNotLost) {
 }
 
 // The same amid other failures.
-TEST(LostData, NoReplicaThatIsHeardIsEmptied) {
+TEST(LostData, EveryLossHasADocumentedCause) {
   const auto sum =
       run_seeds(kLostDataSeeds, [](Seed seed) { return run_seed(seed, true, Trouble::Mixture::kLostData); });
   if (!sum) return;

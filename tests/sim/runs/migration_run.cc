@@ -197,6 +197,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
                   {kKill, kPause, kPairCut, kBreakLinks, kSlow, kSlowDisk, kLaggingReplica, kReplicationCut,
                    kHandover, kPowerLoss});
   const Cluster cluster = sim.cluster(shape);
+  sim.count_misses();
   for (const auto& host : sim.hosts())
     host->configure([](NodeSettings& settings) { settings.allow_replica_migration = false; });
   if (shape.sync_replication) await_in_sync(sim);

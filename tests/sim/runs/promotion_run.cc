@@ -197,6 +197,7 @@ SeedRun run_promotion_seed(Seed seed, bool fails_test) {
   Sim sim(seed);
   if (turns_sync_on) sim.data().use_sync_rules();
   const Cluster cluster = sim.cluster(shape);
+  sim.count_misses(shape.validity_factor == 0);
   for (const auto& host : sim.hosts()) {
     host->configure([&](NodeSettings& settings) { settings.allow_replica_migration = false; });
   }

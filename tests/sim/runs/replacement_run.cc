@@ -336,6 +336,7 @@ SeedRun run_replacement_seed(Seed seed) {
   Sim& sim = stage.sim;
   Random& random = sim.random();
   const bool loses_pods = seed.value % 4 != 0;
+  sim.count_misses();
   stage.await_health();
   for (int round = 0; round < 3 && !sim.violation(); ++round) {
     if (!loses_pods || random.below(4) == 0) {

@@ -32,7 +32,7 @@ Trouble::Mixture draw_mixture(Random& random) {
   return kMixtures[random.below(3)];
 }
 
-ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
+ClusterShape draw_shape(Random& random, Trouble::Mixture mixture, bool has_overrides) {
   ClusterShape shape;
   draw_size(shape, random);
   draw_settings(shape, random);
@@ -44,7 +44,9 @@ ClusterShape draw_shape(Random& random, Trouble::Mixture mixture) {
   shape.node_timeout = kTimeouts[random.below(4)];
   if (mixture == Trouble::Mixture::kStorm) shape.node_timeout = random.one_in(8) ? 15s : 1s;
   shape.gives_epochs = !random.one_in(4);
-  shape.marks_packets = !random.one_in(8);
+  shape.marks_packets = !has_overrides || !random.one_in(3);
+  if (shape.validity_factor == 0) shape.validity_factor = 10;
+  if (has_overrides && random.one_in(2)) shape.validity_factor = 0;
   if (mixture == Trouble::Mixture::kFirewalls) shape.zones = 3;
   return shape;
 }
@@ -104,10 +106,13 @@ std::vector<Slot> busy_slots(const Cluster& cluster) {
 SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wanted) {
   Random random(seed.value * 2 + 1);
   const Trouble::Mixture mixture = wanted ? *wanted : draw_mixture(random);
-  ClusterShape shape = draw_shape(random, mixture);
+  const bool has_overrides = random.one_in(3);
+  const ClusterShape shape = draw_shape(random, mixture, has_overrides);
   Sim sim(seed);
   Trouble trouble(sim, random.next(), mixture);
+  if (!has_overrides) trouble.forbid_overrides();
   const Cluster cluster = sim.cluster(shape);
+  sim.count_misses(has_overrides);
   Clients clients(sim, random.next(), busy_slots(cluster));
   if (!clients.put_to_rest(kOldKeysPerSlot)) sim.journal().violation("the old keys could not be written");
   sim.data().allow_documented_key_loss();
@@ -137,10 +142,12 @@ SeedRun run_seed(Seed seed, bool fails_test, std::optional<Trouble::Mixture> wan
     sim.run_for(200ms);
     sim.await_data(30s + shape.replication.timeout);
   }
-  SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
-              sim.journal().fingerprint()};
-  if (!fails_test) static_cast<void>(sim.take_violation());
-  return run;
+  return summarize_run(sim, fails_test);
+}
+
+SeedRun summarize_run(Sim& sim, bool fails_test) {
+  return {static_cast<std::uint32_t>(sim.hosts().size()), sim.elapsed(), sim.journal().tally(),
+          fails_test ? sim.violation() : sim.take_violation(), sim.journal().fingerprint()};
 }
 
 std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::function<SeedRun(Seed)>& run_one,
@@ -149,6 +156,7 @@ std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::func
   const std::uint64_t first = first_seed(1);
   SeedTotals sum;
   ExemptionRates rates(std::move(own_limits));
+  MissRate misses;
   int failures = 0;
   for (; sum.seeds < seeds_wanted(default_count) && failures < kMostFailures; ++sum.seeds) {
     SeedRun run = run_one(Seed{first + sum.seeds});
@@ -157,12 +165,14 @@ std::optional<SeedTotals> run_seeds(std::uint64_t default_count, const std::func
                  run.tally.line());
     failures += run.broken ? 1 : 0;
     rates.add_seed(run.tally);
+    misses.add_seed(first + sum.seeds, run.tally.miss);
     run.tally.exemptions.clear();  // `rates` reports them.
     sum += run.tally;
   }
   fmt::print("{} seeds from {}; {}\n{}", sum.seeds, first, sum.line(), rates.report());
   if (const std::string exceeded = rates.exceeded(); !exceeded.empty())
     ADD_FAILURE() << "Exemptions applied more often than their limits allow:\n" << exceeded;
+  EXPECT_FALSE(misses.is_exceeded()) << "Too many seeds have missed a best-effort check";
   if (sum.seeds < default_count || failures > 0) return std::nullopt;
   return sum;
 }

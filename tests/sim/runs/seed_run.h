@@ -23,15 +23,21 @@ struct SeedRun {
   Tally tally{};
   std::optional<std::string> broken{};
   std::uint64_t fingerprint = 0;
+
+  // Returns the violation, or else the best-effort miss.
+  [[nodiscard]] const std::optional<std::string>& finding() const { return broken ? broken : tally.miss; }
 };
+
+// Collects the results of a finished run. Without `fails_test`, its violation does not fail the running test.
+[[nodiscard]] SeedRun summarize_run(Sim& sim, bool fails_test = true);
 
 // With `fails_test`, a broken rule fails the running test. `mixture`: the faults, else the seed draws it.
 [[nodiscard]] SeedRun run_seed(Seed seed, bool fails_test = true,
                                std::optional<Trouble::Mixture> mixture = std::nullopt);
 
-// Runs the seeds of a random test, prints their totals and checks the limits on exemptions. Returns the
-// totals if at least `default_count` seeds ran and all passed, so that the caller can check what they
-// covered.
+// Runs the seeds of a random test, prints their totals and checks the limits on exemptions and misses.
+// Returns the totals if at least `default_count` seeds ran and all passed, so that the caller can check what
+// they covered.
 struct SeedTotals : Tally {
   std::uint64_t seeds = 0;
 };

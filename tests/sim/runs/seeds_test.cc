@@ -60,11 +60,9 @@ TEST(RestartSeeds, NobodyWritesInThePlaceOfItsHeir) {
 }
 
 TEST(SplitSeeds, VotersThatMissTheOutcomeMakeNoMajorityOfTheirOwn) {
-  const std::uint64_t first = first_seed(1);
-  const std::uint64_t count = seeds_wanted(kSplitSeedsInCi);
-  for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-    EXPECT_EQ(split_amid_an_election(seed), std::nullopt) << "seed " << seed;
-  }
+  // Every seed partitions a primary that has clients.
+  run_seeds(kSplitSeedsInCi, [](Seed seed) { return split_amid_an_election(seed.value); },
+            {{exemption::kNotReplicated.name, {.seeds = 80, .writes = 3}}});
 }
 
 // Host 2 hands over to 5, and the network splits before it hears that 5 has won. Host 1 goes on writing by

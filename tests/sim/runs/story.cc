@@ -470,6 +470,19 @@ const std::vector<Story::Step>& Story::steps() {
          const auto last = story.sim_.data().last_acknowledgement(story.named(words[1]));
          return unless(!last || story.sim_.queue().now() - *last >= parse_span(words[2]), "it has");
        }},
+      {R"(then ([A-Z]) has (\d+) keys in slot (\d+))",
+       [](Story& story, Words words) -> Outcome {
+         const auto keys =
+             story.named(words[1]).data().keys_in(Slot{static_cast<std::uint16_t>(parse_count(words[3]))});
+         return unless(keys == parse_count(words[2]), fmt::format("it has {}", keys));
+       }},
+      {R"(for (\w+) ([A-Z]) keeps (\d+) keys in slot (\d+))",
+       [](Story& story, Words words) -> Outcome {
+         const DataNode& data = story.named(words[2]).data();
+         const Slot slot{static_cast<std::uint16_t>(parse_count(words[4]))};
+         const auto has_changed = [&] { return data.keys_in(slot) != parse_count(words[3]); };
+         return unless(!story.sim_.run_until(has_changed, parse_span(words[1]), 5ms), "it does not");
+       }},
       {R"(then no acknowledged write is lost)",
        [](Story& story, Words) -> Outcome {
          const auto lost = story.sim_.data().count_lost_writes();

@@ -146,6 +146,7 @@ SeedRun run_sync_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Trouble trouble(sim, random.next(), draw_sync_faults(random, shape));
   trouble.allow_takeover(random.one_in(8));
   const Cluster cluster = sim.cluster(shape);
+  sim.count_misses();
   await_in_sync(sim);
   if (random.one_in(8))
     sim.hosts().back()->configure([](NodeSettings& settings) { settings.replica_no_failover = true; });

@@ -60,14 +60,23 @@ TEST(SyncChecks, AKeyLosesItsProtectionByMovingToAnAsynchronousShard) {
   EXPECT_GT(stage.sim.journal().tally().count(EventKind::kLostWrite), 0U);
 }
 
-// The test reports a full sync that a correct node would refuse.
-TEST(SyncChecks, AnEmptyNodeMustNotEraseAWriteThatAClientHasSeen) {
-  SyncStage stage(1, {});
+// The primary removes its only replica, acknowledges one write alone and loses its data. Returns the
+// exemptions that have applied.
+std::map<Exemption, std::uint64_t> lose_the_only_member(bool is_replica_faulty) {
+  SyncStage stage(1, {.zones = 3});
+  is_replica_faulty ? stage.replica.kill() : stage.cut_replication(stage.primary, stage.replica);
+  EXPECT_TRUE(stage.write(stage.primary, 10s));
+  EXPECT_EQ(stage.members_at(stage.primary), 1U);
   stage.primary.kill();
   stage.primary.lose_data();
-  stage.primary.start();
-  stage.sim.data().on_full_copy(stage.replica, stage.primary.node_id(), stage.replica.data().data(), {});
-  EXPECT_THAT(stage.sim.take_violation(), testing::Optional(testing::HasSubstr("is emptied by")));
+  stage.finish();
+  return stage.sim.journal().tally().exemptions;
+}
+
+TEST(SyncChecks, OneFaultyHostIsExcusedOnlyByTheTwoCopyWindow) {
+  EXPECT_THAT(lose_the_only_member(false), testing::ElementsAre(testing::Pair(exemption::kTwoCopyWindow, 1)));
+  EXPECT_THAT(lose_the_only_member(true),
+              testing::ElementsAre(testing::Pair(exemption::kSyncAllMembersLost, 1)));
 }
 
 TEST(SyncReplication, EachKilledPrimaryIsReplacedWithinHalfASecond) {

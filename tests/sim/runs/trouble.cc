@@ -90,6 +90,13 @@ Trouble::Trouble(Sim& sim, std::uint64_t seed, Mixture mixture)
 Trouble::Trouble(Sim& sim, std::uint64_t seed, std::vector<FaultKind> kinds)
     : sim_(sim), random_(seed), kinds_(std::move(kinds)), moves_(sim, random_.next()) {}
 
+void Trouble::forbid_overrides() {
+  allows_force_ = allows_takeover_ = false;
+  std::erase_if(kinds_, [](FaultKind kind) {
+    return kind == FaultKind::kBumpEpochs || kind == FaultKind::kTornSave;
+  });
+}
+
 void Trouble::plan(std::uint32_t count, nanoseconds span) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const FaultKind kind = kinds_[random_.below(kinds_.size())];
@@ -484,7 +491,7 @@ void Trouble::fail_over() {
   if (!replica.is_running() || !replica.node().topology().self().is_replica()) return;
   sim_.journal().count(FaultKind::kFailover);
   constexpr std::string_view kOptions[] = {"", "", "force", "takeover"};
-  static_cast<void>(replica.fail_over(kOptions[random_.below(allows_takeover_ ? 4 : 3)]));
+  static_cast<void>(replica.fail_over(kOptions[random_.below(allows_takeover_ ? 4 : allows_force_ ? 3 : 2)]));
 }
 
 void Trouble::hand_over() {

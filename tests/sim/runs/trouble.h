@@ -28,6 +28,8 @@ class Trouble {
   // Cancels the faults and the steps of faults that are still to come, and waits for shutdowns to finish.
   void end();
   void allow_takeover(bool is_allowed) { allows_takeover_ = is_allowed; }
+  // Leaves out FORCE, TAKEOVER and the faults that use BUMPEPOCH. Call it before plan().
+  void forbid_overrides();
   [[nodiscard]] SlotMoves& moves() { return moves_; }
 
  private:
@@ -75,6 +77,7 @@ class Trouble {
   Sim& sim_;
   Random random_;
   bool prefers_primaries_ = false;
+  bool allows_force_ = true;
   bool allows_takeover_ = true;
   std::vector<FaultKind> kinds_;
   bool has_ended_ = false;

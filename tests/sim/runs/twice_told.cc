@@ -93,12 +93,13 @@ std::vector<HostId> draw_side(Stage& stage) {
 
 }  // namespace
 
-std::optional<std::string> split_amid_an_election(std::uint64_t seed) {
+SeedRun split_amid_an_election(std::uint64_t seed, bool fails_test) {
   constexpr milliseconds kTimeout = 1s;
   Stage stage(seed, {.primaries = static_cast<std::uint32_t>(3 + seed % 3),
                      .replicas_each = static_cast<std::uint32_t>(1 + seed % 2),
                      .node_timeout = kTimeout});
   Sim& sim = stage.sim;
+  sim.count_misses();
   Random& random = sim.random();
   const std::vector<HostId> side = draw_side(stage);
   const HostId first = stage.cluster.replicas(Shard{0}).front();
@@ -127,7 +128,7 @@ std::optional<std::string> split_amid_an_election(std::uint64_t seed) {
   }
   sim.run_for(8 * kTimeout);
   if (!sim.violation()) stage.end();
-  return sim.take_violation();
+  return summarize_run(sim, fails_test);
 }
 
 namespace {
@@ -152,6 +153,7 @@ void strike_end(Sim& sim, Host& end, EndFault fault) {
 
 Tally move_slots_in_trouble(std::uint64_t seed, std::span<const EndFault> faults, bool fails_test) {
   Stage stage(seed, {.primaries = 3, .replicas_each = 1, .node_timeout = 1s});
+  if (std::ranges::count(faults, EndFault::kKill) > 0) stage.sim.count_misses();
   SlotMoves moves(stage.sim, seed + 2);
   Random& random = stage.sim.random();
   std::vector<Slot> slots;

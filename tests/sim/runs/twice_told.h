@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "machines/journal.h"
+#include "runs/seed_run.h"
 
 namespace skein::sim {
 
@@ -23,8 +23,8 @@ namespace skein::sim {
 [[nodiscard]] bool serves_empty_beside_its_data(std::uint64_t seed);
 
 // The network splits around the moment at which a replica wins: its primary and some voters on one side, some
-// of which restart, and the replica on the other. The rule that is broken meanwhile, if any.
-[[nodiscard]] std::optional<std::string> split_amid_an_election(std::uint64_t seed);
+// of which restart, and the replica on the other.
+[[nodiscard]] SeedRun split_amid_an_election(std::uint64_t seed, bool fails_test = true);
 
 // What happens to an end of a slot that moves.
 enum class EndFault { kKill, kPause, kStop, kFailover };

@@ -17,6 +17,7 @@ class Story {
       : chance_(seed), servers_(size.servers), world_(seed, size), is_cut_(chance_.one_in(3)) {}
 
   ByHandRun run() {
+    world_.set_on_miss(OnMiss::kCount);
     world_.run_for(seconds{20} + span(20));
     save_some();
     lose_site();

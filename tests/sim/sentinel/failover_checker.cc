@@ -50,9 +50,7 @@ void FailoverChecker::on_event(std::size_t machine, const sentinel::Event& event
       timeline.data_when_elected.push_back(world_.server(server).last_write());
     on_elected(machine);
   } else if (event.type == "+promoted-slave") {
-    const std::size_t replaced = world_.machine_of(*world_.shard(machine).primary);
-    never_replaced_.erase(replaced);
-    replaced_at_[replaced] = world_.now();
+    never_replaced_.erase(world_.machine_of(*world_.shard(machine).primary));
   }
 }
 
@@ -65,7 +63,7 @@ void FailoverChecker::on_elected(std::size_t leader) {
     if (other == leader || !world_.runs(other) || !is_elected_leader(world_.shard(other))) continue;
     const auto exception = explain_two_leaders(other, leader);
     if (!exception)
-      return world_.fail(fmt::format("two leaders at once: {} and {}", world_.ip(other), world_.ip(leader)));
+      return world_.miss(fmt::format("two leaders at once: {} and {}", world_.ip(other), world_.ip(leader)));
     ++exceptions_[*exception];
   }
 }
@@ -148,7 +146,7 @@ void FailoverChecker::check_best_candidate(std::size_t leader, std::size_t chose
     } else if (world_.losses().flushed_at(chosen, failed) >= timelines_[leader].elected) {
       count(sentinel_exception::kResyncBeforeFailover);
     } else {
-      world_.fail(
+      world_.miss(
           fmt::format("{}: {} promotes {} although {} is ahead",
                       world_.server(chosen).is_empty() ? "empty replica promoted" : "not the best candidate",
                       world_.ip(leader), world_.ip(chosen), world_.ip(other)));
@@ -169,7 +167,7 @@ void FailoverChecker::check_wait_for_data(std::size_t leader, std::size_t chosen
     return;
   if (world_.server(chosen).has_history() && !shard.primary->has_keys)
     return count(sentinel_exception::kLeaderUninformed);
-  world_.fail(fmt::format("no wait for the data: {} promotes the empty {} before failover-timeout",
+  world_.miss(fmt::format("no wait for the data: {} promotes the empty {} before failover-timeout",
                           world_.ip(leader), world_.ip(chosen)));
 }
 
@@ -237,33 +235,16 @@ bool FailoverChecker::is_left_to_operator(std::size_t machine, std::size_t serve
          });
 }
 
-// Returns whether the Sentinel may report the replaced primary `server` because a successor has lost data. A
-// later failover does not bring that data back, so the successor need not be the primary any more. In that
-// case, both the loss and the Sentinel's restart must have come after the server was replaced.
-bool FailoverChecker::has_successor_lost_data(std::size_t machine, std::size_t server) const {
-  if (world_.losses().has_lost_in_restart(world_.primary())) return true;
-  const auto replaced = replaced_at_.find(server);
-  return replaced != replaced_at_.end() && world_.losses().last_primary_loss() > replaced->second &&
-         world_.started_at(machine) > replaced->second;
-}
-
+// Promise 3 accepts a conflict that DOCTOR reports.
 void FailoverChecker::on_second_primary(std::size_t server) {
-  const std::size_t primary = world_.primary();
-  const bool has_diverged = !world_.losses().has_all_writes(primary, server);
   for (std::size_t machine = world_.servers(); machine < world_.machines(); ++machine) {
-    const bool is_reported =
-        std::ranges::count(world_.findings(machine - world_.servers()), "kTwoPrimaries") > 0;
-    if (is_reported && has_diverged &&
-        (never_replaced_.contains(server) || has_successor_lost_data(machine, server))) {
-      ++exceptions_[sentinel_exception::kUnannouncedFailover];
-      return;
-    }
-    if (is_unrecognized(machine, server)) {
-      ++exceptions_[sentinel_exception::kUnrecognizedRestart];
-      return;
-    }
+    const std::vector<std::string> findings = world_.findings(machine - world_.servers());
+    if (std::ranges::count(findings, "kTwoPrimaries") > 0)
+      return count(sentinel_exception::kUnannouncedFailover);
+    if (std::ranges::count(findings, "kUnrelatedServer") > 0 && is_unrecognized(machine, server))
+      return count(sentinel_exception::kUnrecognizedRestart);
   }
-  world_.fail(fmt::format("two primaries remain: {} and {}", world_.ip(primary), world_.ip(server)));
+  world_.fail(fmt::format("two primaries remain: {} and {}", world_.primary_shown(), world_.ip(server)));
 }
 
 void FailoverChecker::on_late_failover() {
@@ -272,7 +253,7 @@ void FailoverChecker::on_late_failover() {
     const sentinel::Shard& shard = world_.shard(machine);
     if (shard.step != FailoverStep::kWaitStart || !vote_for(machine, machine) ||
         shard.failover_epoch.value != votes_.rbegin()->first)
-      return world_.fail("late failover without a split vote");
+      return world_.miss("late failover without a split vote");
   }
   ++exceptions_[sentinel_exception::kSplitVote];
 }

@@ -39,7 +39,7 @@ inline constexpr seconds kRediscoveryTime{3};
 // How often each exception applied.
 using ExceptionCounts = std::map<Exemption, std::uint64_t>;
 
-// Sentinels and servers are identified by machine number. Violations go to SentinelWorld::fail().
+// Sentinels and servers are identified by machine number. Findings go to SentinelWorld::fail() and miss().
 class FailoverChecker {
  public:
   explicit FailoverChecker(SentinelWorld& world) : world_(world) {}
@@ -86,7 +86,6 @@ class FailoverChecker {
   [[nodiscard]] std::optional<Exemption> explain_slow_leader(std::size_t leader);
   [[nodiscard]] bool is_left_to_operator(std::size_t machine, std::size_t server) const;
   [[nodiscard]] bool is_unrecognized(std::size_t machine, std::size_t server) const;
-  [[nodiscard]] bool has_successor_lost_data(std::size_t machine, std::size_t server) const;
   [[nodiscard]] bool is_informed(std::size_t leader, std::size_t better, std::size_t chosen);
   [[nodiscard]] bool knows(std::size_t leader, std::size_t server) const;
 
@@ -97,7 +96,6 @@ class FailoverChecker {
   std::map<std::size_t, Knowledge> knowledge_;
   // When a Sentinel promoted each server that no later failover has replaced.
   std::map<std::size_t, WorldTime> never_replaced_;
-  std::map<std::size_t, WorldTime> replaced_at_;  // When a failover last replaced each server.
   ExceptionCounts exceptions_;
 };
 

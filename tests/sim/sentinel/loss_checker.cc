@@ -9,7 +9,7 @@
 namespace skein::sim {
 
 LossChecker::Write LossChecker::on_write(std::size_t server) {
-  return terms_[server].last_write = tree_.add(world_.server(server).last_write());
+  return terms_[server].last_write = tree_.add(world_.server(server).last_write(), server);
 }
 
 bool LossChecker::has_all_writes(std::size_t server, std::size_t other) const {
@@ -55,7 +55,6 @@ void LossChecker::on_started(std::size_t server) {
   if (!tree_.contains(loaded, term.last_write)) {
     term.lost_in_restarts.push_back(term.last_write);
     term.last_loss = world_.now();
-    if (server == current_) last_primary_loss_ = world_.now();
   }
   term.last_write = loaded;
 }
@@ -93,14 +92,16 @@ void LossChecker::on_flush(std::size_t server, Write incoming, Replacement verdi
   if (source == current_) check_resync(server, incoming);
   if (server != current_ || tree_.contains(incoming, terms_[server].last_write)) return;
   if (demoted_in_[server] >= epoch_)
-    return world_.fail(fmt::format("lost writes: the primary {} is overwritten", world_.ip(server)));
+    return world_.miss(fmt::format("lost writes: the primary {} is overwritten", world_.ip(server)));
   world_.checker().count(sentinel_exception::kUnannouncedFailover);
   terms_[server].last_write = incoming;
 }
 
 void LossChecker::check_last_copy(std::size_t server, Write incoming, Replacement verdict) {
   const Write old = world_.server(server).last_write();
-  const bool is_tail = promoted_with_.contains(tree_.last_common(old, incoming));
+  // Writes without a replication history have no fork point, and are reported as a tail.
+  const bool is_tail =
+      !world_.server(server).has_history() || promoted_with_.contains(tree_.last_common(old, incoming));
   if (verdict != Replacement::kNoCopy && (verdict != Replacement::kTail || is_tail)) kept_.insert(old);
   if (std::ranges::any_of(kept_, [&](Write copy) { return tree_.contains(copy, old); })) return;
   for (std::size_t other = 0; other < world_.servers(); ++other) {
@@ -139,14 +140,14 @@ void LossChecker::check_resync(std::size_t replica, Write incoming) {
         !world_.checker().can_relate(machine, replica, term.killed_id))
       continue;
     if (!world_.shard(machine).primary->is_down)
-      world_.fail(fmt::format("lost writes: {} has not noticed that {} restarted with less data than {}",
+      world_.miss(fmt::format("lost writes: {} has not noticed that {} restarted with less data than {}",
                               world_.ip(machine), world_.ip(current_), world_.ip(replica)));
   }
 }
 
 void LossChecker::on_agreed() {
   if (!tree_.contains(world_.server(world_.primary()).last_write(), terms_[current_].last_write))
-    world_.fail(
+    world_.miss(
         fmt::format("lost writes: {} lacks writes of {}", world_.primary_shown(), world_.ip(current_)));
 }
 

@@ -19,7 +19,7 @@ namespace skein::sim {
 
 class SentinelWorld;
 
-// Sentinels and servers are identified by machine number. Violations go to SentinelWorld::fail().
+// Sentinels and servers are identified by machine number. Findings go to SentinelWorld::fail() and miss().
 class LossChecker {
  public:
   using Write = WriteTree::Write;
@@ -47,11 +47,7 @@ class LossChecker {
   // the primary `failed`.
   [[nodiscard]] bool is_ahead(Write data, std::size_t chosen, std::size_t failed);
   [[nodiscard]] bool has_all_writes(std::size_t server, std::size_t other) const;
-  [[nodiscard]] bool has_lost_in_restart(std::size_t server) {
-    return !terms_[server].lost_in_restarts.empty();
-  }
-  // Returns when a server last lost writes in a restart while it was the current primary.
-  [[nodiscard]] WorldTime last_primary_loss() const { return last_primary_loss_; }
+  [[nodiscard]] const WriteTree& tree() const { return tree_; }
   // Returns when a full sync from `source` last replaced the data of `server`.
   [[nodiscard]] WorldTime flushed_at(std::size_t server, std::size_t source) {
     return flushes_[{server, source}];
@@ -81,7 +77,6 @@ class LossChecker {
   // The primary of the highest confirmed config epoch, or the one that an operator has chosen since.
   std::size_t current_ = 0;
   std::uint64_t epoch_ = 0;
-  WorldTime last_primary_loss_{};
   // The config epoch of the last Sentinel that told each server to replicate.
   std::map<std::size_t, std::uint64_t> demoted_in_;
   std::map<std::size_t, WorldTime> switched_at_;  // by Sentinel

@@ -179,9 +179,9 @@ TEST(ReplacedPrimary, DoesNotHideTheLossOfItsSuccessorIfItRestartsEmptyToo) {
   }
 }
 
-// After a power failure, the replaced primary boots 70 s before its successor, which restarts with `left`.
+// After a power failure, the replaced primary boots 70 s before its successor, which restarts empty.
 // The Sentinels report two primaries, and then promote the third server. Returns the replaced primary.
-std::size_t fail_over_with_two_primaries(SentinelWorld& world, Server::Left left) {
+std::size_t fail_over_with_two_primaries(SentinelWorld& world) {
   const std::size_t successor = (world.primary() + 1) % 3;
   const std::size_t third = (successor + 1) % 3;
   world.server(successor).priority = 1;
@@ -190,7 +190,7 @@ std::size_t fail_over_with_two_primaries(SentinelWorld& world, Server::Left left
   world.start(replaced);
   world.server(replaced).write();
   world.run_for(seconds{70});
-  world.start(successor, left);
+  world.start(successor, Server::Left::kNothing);
   world.server(successor).write();
   world.start(third);
   for (const std::size_t sentinel : {3U, 4U, 5U}) world.start(sentinel);
@@ -202,56 +202,15 @@ std::size_t fail_over_with_two_primaries(SentinelWorld& world, Server::Left left
   return replaced;
 }
 
-// Returns whether the checker accepts `server` as a second primary, which the Sentinels must be reporting.
-bool is_exempted(SentinelWorld& world, std::size_t server) {
-  EXPECT_EQ(world.broken(), "");
-  EXPECT_TRUE(world.server(server).is_primary()) << world.last_lines();
-  EXPECT_FALSE(world.losses().has_all_writes(world.primary(), server));
-  EXPECT_EQ(std::ranges::count(world.findings(0), "kTwoPrimaries"), 1) << world.last_lines();
-  world.checker().on_second_primary(server);
-  return world.broken().empty();
-}
-
 TEST(ReplacedPrimary, StaysProtectedWhenTheSuccessorThatLostDataIsReplaced) {
   SentinelWorld world(1, {});
-  const std::size_t replaced = fail_over_with_two_primaries(world, Server::Left::kNothing);
-  EXPECT_TRUE(is_exempted(world, replaced));
+  const std::size_t replaced = fail_over_with_two_primaries(world);
+  EXPECT_EQ(world.broken(), "");
+  EXPECT_TRUE(world.server(replaced).is_primary()) << world.last_lines();
+  EXPECT_FALSE(world.losses().has_all_writes(world.primary(), replaced));
+  EXPECT_EQ(std::ranges::count(world.findings(0), "kTwoPrimaries"), 1) << world.last_lines();
   world.decide(replaced, 2);
   expect_primary(world, 2);
-}
-
-// Only its head start protects the server here, so the checker must not apply the exception for lost data.
-TEST(ReplacedPrimary, IsNotExemptedByALossBeforeItWasReplaced) {
-  SentinelWorld world(1, {});
-  world.run_for(seconds{30});
-  world.kill(0);
-  world.start(0, Server::Left::kNothing);
-  ASSERT_EQ(world.losses().last_primary_loss(), world.now());
-  world.run_for(seconds{60});
-  EXPECT_FALSE(is_exempted(world, fail_over_with_two_primaries(world, Server::Left::kAll)));
-}
-
-// Only a manual promotion protects the server here, because no Sentinel has restarted.
-TEST(ReplacedPrimary, IsNotExemptedByALossThatRunningSentinelsSaw) {
-  SentinelWorld world(1, {});
-  world.server(1).priority = 1;
-  world.run_for(seconds{30});
-  world.kill(0);
-  world.run_for(seconds{20});
-  world.start(0);
-  expect_primary(world, 1);
-  world.run_for(seconds{15});
-  isolate(world, 0);
-  world.promote_by_hand(0);
-  world.run_for(seconds{15});
-  world.kill(1);
-  world.start(1, Server::Left::kNothing);
-  ASSERT_EQ(world.losses().last_primary_loss(), world.now());
-  world.run_for(seconds{60});
-  ASSERT_EQ(world.primary(), 2U) << world.last_lines();
-  world.mend_all();
-  world.run_for(seconds{60});
-  EXPECT_FALSE(is_exempted(world, 0));
 }
 
 TEST(EmptyPrimary, YieldsToAManualPromotionAfterLoadingAnEmptySnapshot) {

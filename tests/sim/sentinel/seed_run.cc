@@ -114,6 +114,7 @@ SentinelWorld::Size draw_size(Random& chance) {
 void draw_servers(SentinelWorld& world, Random& chance) {
   const bool has_aof = chance.one_in(2);
   const bool has_redis = !has_aof && chance.one_in(2);
+  world.set_on_miss(has_redis ? OnMiss::kIgnore : OnMiss::kCount);
   for (std::size_t i = 0; i < world.servers(); ++i) {
     Server& server = world.server(i);
     server.has_aof = has_aof;
@@ -127,7 +128,8 @@ void draw_servers(SentinelWorld& world, Random& chance) {
 
 SentinelRun summarize(SentinelWorld& world, std::optional<std::string> broken) {
   std::string last_lines = broken ? world.last_lines() : "";
-  return {world.failovers(), world.checker().exceptions(), std::move(broken), std::move(last_lines)};
+  return {world.failovers(), world.checker().exceptions(), std::move(broken), std::move(last_lines),
+          world.first_miss()};
 }
 
 SentinelRun run_sentinels(std::uint64_t seed) {

@@ -3,8 +3,11 @@
 
 #include <string>
 
+#include <fmt/format.h>
+
 #include "by_hand_run.h"
 #include "failover_scenarios.h"
+#include "one_fault_run.h"
 #include "runs/seed_run.h"
 #include "seed_run.h"
 #include "sentinel_bugs.h"
@@ -31,12 +34,13 @@ TEST_P(SentinelBug, IsFound) {
   const std::uint64_t last = seed + kMostSeeds;
   for (; seed <= last; ++seed) {
     sentinel_bugs.*GetParam().bug = true;
-    const auto broken = GetParam().run(seed).broken;
+    const auto broken = GetParam().run(seed).finding();
     sentinel_bugs = {};
     if (broken && broken->find(GetParam().violation) != std::string::npos) break;
   }
   ASSERT_LE(seed, last) << "nobody has noticed";
-  EXPECT_FALSE(GetParam().run(seed).broken) << "seed " << seed << " is broken without it, too";
+  fmt::print("{}: found by seed {}\n", GetParam().name, seed);
+  EXPECT_FALSE(GetParam().run(seed).finding()) << "seed " << seed << " is broken without it, too";
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -84,8 +88,12 @@ INSTANTIATE_TEST_SUITE_P(
                 "has not noticed"},
         Planted{"compare_after_pause", &SentinelBugs::compare_after_pause, run_stalled_comparison,
                 "lacks some of its writes"},
-        Planted{"keep_replaced_primary", &SentinelBugs::keep_replaced_primary, run_sentinels,
-                "two primaries remain"},
+        Planted{"keep_replaced_primary", &SentinelBugs::keep_replaced_primary, run_sentinel_fault_seed,
+                "is not healthy"},
+        Planted{"ignore_aof_offset_after_one_fault", &SentinelBugs::ignore_aof_offset,
+                run_sentinel_fault_seed, "loses write"},
+        Planted{"hide_loss_by_writes_after_one_fault", &SentinelBugs::hide_loss_by_writes,
+                run_sentinel_fault_seed, "loses write"},
         Planted{"protect_first_to_boot", &SentinelBugs::protect_first_to_boot,
                 run_replaced_primary_boots_first, "not demoted"},
         Planted{"trust_stale_successor", &SentinelBugs::trust_stale_successor, run_replaced_primary_is_needed,

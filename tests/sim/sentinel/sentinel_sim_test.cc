@@ -8,6 +8,7 @@
 
 #include "by_hand_run.h"
 #include "failover_scenarios.h"
+#include "one_fault_run.h"
 #include "rules/exemption_limits.h"
 #include "runs/seed_run.h"
 #include "seed_run.h"
@@ -20,9 +21,11 @@ namespace {
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kFailovers = 100;
 constexpr std::uint64_t kByHandSeeds = 30;
+constexpr std::uint64_t kOneFaultSeeds = 10;
 #else
 constexpr std::uint64_t kFailovers = 1000;
 constexpr std::uint64_t kByHandSeeds = 300;
+constexpr std::uint64_t kOneFaultSeeds = 100;
 #endif
 
 // Fails the test for each broken run, and adds up how often the documented exceptions applied.
@@ -32,17 +35,20 @@ struct RunTotals {
     ++seeds;
     failovers += run.failovers;
     rates.add_seed({.exemptions = run.exceptions});
+    misses.add_seed(seed, run.miss);
   }
   void print() const { fmt::print("{} failovers in {} seeds\n{}", failovers, seeds, rates.report()); }
   // The limits apply to random faults. A scenario may provoke one exception in every seed.
   void check_limits() const {
     print();
     EXPECT_EQ(rates.exceeded(), "") << "Exceptions applied more often than their limits allow";
+    EXPECT_FALSE(misses.is_exceeded()) << "Too many seeds have missed a best-effort check";
   }
 
   std::uint64_t seeds = 0;
   std::uint64_t failovers = 0;
   ExemptionRates rates;
+  MissRate misses;
 };
 
 void expect_scenario_passes(SentinelRun (*scenario)(std::uint64_t), std::uint64_t seeds = 10) {
@@ -384,6 +390,14 @@ TEST(Sentinels, ComeToOneViewAfterFaults) {
   for (std::uint64_t seed = first;
        count == 0 ? totals.failovers < kFailovers && !HasFailure() : totals.seeds < count; ++seed)
     totals.add(seed, run_sentinels(seed));
+  totals.check_limits();
+}
+
+TEST(OneFault, SentinelLosesOnlyUnreplicatedWrites) {
+  const std::uint64_t first = first_seed(1);
+  RunTotals totals;
+  for (std::uint64_t seed = first; seed < first + seeds_wanted(kOneFaultSeeds); ++seed)
+    totals.add(seed, run_sentinel_fault_seed(seed));
   totals.check_limits();
 }
 

@@ -1,6 +1,7 @@
 #include "world.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include <fmt/format.h>
@@ -102,6 +103,13 @@ void SentinelWorld::fail(std::string violation) {
   if (!broken_.empty()) return;
   for (std::size_t i = 0; i < servers(); ++i) note(i, servers_[i]->describe());
   broken_ = std::move(violation);
+}
+
+void SentinelWorld::miss(std::string what) {
+  if (on_miss_ == OnMiss::kFail) return fail(std::move(what));
+  if (on_miss_ == OnMiss::kIgnore || first_miss_) return;
+  note(0, "MISS: " + what);
+  first_miss_ = std::move(what);
 }
 
 bool SentinelWorld::runs(std::size_t machine) const {
@@ -388,9 +396,11 @@ void SentinelWorld::tick_servers() {
 
 void SentinelWorld::note(std::size_t machine, const std::string& line) {
   if (!broken_.empty()) return;
+  static const bool kIsTracing = std::getenv("SKEIN_SIM_TRACE") != nullptr;
   lines_.push_back(fmt::format("{:10.3f} {} {}",
                                std::chrono::duration<double>(queue_.now().time_since_epoch()).count(),
                                ip(machine), line));
+  if (kIsTracing) fmt::print("{}\n", lines_.back());
   if (lines_.size() > kLinesKept) lines_.pop_front();
 }
 
@@ -460,7 +470,7 @@ void SentinelWorld::check_order(std::size_t server, const std::string& primary) 
   if (!heir || !servers_[server]->is_primary()) return;
   if (!by_hand_.contains(server) && !by_hand_.contains(*heir)) return;
   if (!losses_.has_all_writes(*heir, server))
-    broken_ = fmt::format("{} is to follow {}, which lacks some of its writes", ip(server), primary);
+    miss(fmt::format("{} is to follow {}, which lacks some of its writes", ip(server), primary));
 }
 
 void SentinelWorld::run_for(nanoseconds span) {

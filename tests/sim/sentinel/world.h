@@ -19,6 +19,7 @@
 #include "failover_checker.h"
 #include "loss_checker.h"
 #include "machines/event_queue.h"
+#include "machines/journal.h"
 #include "replication_links.h"
 #include "server.h"
 
@@ -45,6 +46,10 @@ class SentinelWorld {
   std::optional<std::size_t> run_until_step(sentinel::FailoverStep step, nanoseconds most);
   // Records a violation and stops the simulation. Only the first one is kept.
   void fail(std::string violation);
+  // A best-effort check has failed. That is a violation, unless a random test has called set_on_miss().
+  void miss(std::string what);
+  void set_on_miss(OnMiss action) { on_miss_ = action; }
+  [[nodiscard]] const std::optional<std::string>& first_miss() const { return first_miss_; }
   // Until all who run agree on one primary that all servers copy from. Why not, when the time is over.
   [[nodiscard]] std::optional<std::string> run_until_agreed(nanoseconds most);
 
@@ -195,6 +200,8 @@ class SentinelWorld {
   std::uint64_t crash_one_in_ = 0;
   std::deque<std::string> lines_;
   std::string broken_;
+  OnMiss on_miss_ = OnMiss::kFail;
+  std::optional<std::string> first_miss_;
 };
 
 }  // namespace skein::sim

@@ -13,10 +13,14 @@ class WriteTree {
   // Later writes have higher numbers. 0 stands for an empty dataset.
   using Write = KeyValue;
 
-  Write add(Write previous) {
+  Write add(Write previous, std::size_t server) {
+    writers_.push_back(server);
     previous_.push_back(previous);
     return previous_.size() - 1;
   }
+  [[nodiscard]] Write last() const { return previous_.size() - 1; }
+  [[nodiscard]] Write previous(Write write) const { return previous_[write]; }
+  [[nodiscard]] std::size_t writer(Write write) const { return writers_[write]; }
   // Returns the last write that both datasets have.
   [[nodiscard]] Write last_common(Write one, Write other) const {
     while (one != other) {
@@ -35,6 +39,7 @@ class WriteTree {
 
  private:
   std::vector<Write> previous_{0};
+  std::vector<std::size_t> writers_{0};
 };
 
 }  // namespace skein::sim

@@ -19,6 +19,7 @@ until then C keeps asking A for a sync.
     the disk of A needs 300ms for each step
     the disk of C needs 1000ms for each step
     start A without its data
-    within 40s A is a replica of B
+    for 15s C keeps 20 keys in slot 7
+    within 25s A is a replica of B
     within 60s all agree
     within 30s all data is where it belongs

@@ -15,4 +15,4 @@ As with Redis, the shard loses the writes that the replica has not received.
     within 5s A is a replica of B
     mend all cuts
     8s pass
-    then the exemption 'emptied: FORCE, TAKEOVER or validity factor 0' has applied
+    then A has 0 keys in slot 7

@@ -33,4 +33,4 @@ which it counts as writes after its restart. Its generation is the highest, so i
     within 15s slot 0 belongs to A
     within 60s all agree
     within 30s all data is where it belongs
-    then the exemption 'emptied: FORCE, TAKEOVER or validity factor 0' has applied
+    then C has 0 keys in slot 0

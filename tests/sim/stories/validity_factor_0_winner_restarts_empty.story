@@ -1,8 +1,7 @@
 Validity factor 0 does not let a restarted winner empty its replicas
 ====================================================================
 
-B is elected with the shard's data and then loses it. The exemption for validity factor 0 covers only
-a node that was elected without data, so B must wait for C.
+B is elected with the shard's data and then loses it. It must wait for C, which has the only copy.
 
     a cluster of 3 primaries with 2 replicas each, node timeout 2s
     A is the primary of shard 0
