@@ -1,11 +1,15 @@
 #!/usr/bin/python3
-"""Runs fresh seeds of the simulators' random tests, with equal CPU time for each test, until enough have passed in a row.
+"""Runs fresh seeds of the simulators' random tests until enough have passed without a breach of a promise.
 
   scripts/run-seeds.py                      continues the count in build/deep/seeds.json, up to 50,000 seeds
   scripts/run-seeds.py --restart 'Sync*'    first forgets the count of the matching tests, as after a fix of code that they run
 
+The synchronous tests get two thirds of the CPU time. No test counts for more than a tenth of the goal, because some seeds are very cheap.
 The state is saved after each batch, so the run can be interrupted. A test that fails loses its count, and runs no further seeds until
-a later run finds that the failed batch passes. No test counts for more than a tenth of the goal, because some seeds are very cheap.
+a later run finds that the failed batch passes.
+
+A best-effort miss is printed with its seed, and does not restart the count. A test with more than 10 misses in 5,000 seeds fails until
+it is restarted.
 """
 
 import argparse
@@ -18,12 +22,16 @@ import pathlib
 import random
 import re
 import resource
+import statistics
 import subprocess
 import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PROGRAMS = {"runs": "sim_tests", "sentinel": "sentinel_sim_tests", "rewrite": "sim_rewrite"}
+SYNCHRONOUS_SUITES = {"GroupSeeds", "ProductionSeeds", "QuorumSeeds", "SickSeeds", "SyncSeeds", "WitnessSeeds"}
+# The same rate as MissRate in tests/sim/rules/exemption_limits.h, which sees only one batch.
+MAX_MISSES, PER_SEEDS = 10, 5000
 # Some tests run several seeds for each one that is requested, so the next batch starts this many times further on.
 SEED_STRIDE = 10
 FIRST_BATCH = 10
@@ -37,6 +45,23 @@ class Progress:
     cpu_seconds: float = 0  # For those seeds.
     failed_batch: list[int] | None = None  # The first seed and the count.
     failures: int = 0
+    misses: list[str] = dataclasses.field(default_factory=list)  # Among the seeds that have passed.
+
+    def restart(self) -> None:
+        self.passed, self.cpu_seconds, self.misses = 0, 0, []
+
+    def has_too_many_misses(self) -> bool:
+        return len(self.misses) * PER_SEEDS > MAX_MISSES * max(self.passed, PER_SEEDS)
+
+
+@dataclasses.dataclass
+class PassedBatch:
+    cpu_seconds: float
+    misses: list[str]
+
+
+def is_synchronous(test: str) -> bool:
+    return test.partition(".")[0] in SYNCHRONOUS_SUITES
 
 
 def find_random_tests(sources: pathlib.Path) -> dict[str, str]:
@@ -50,18 +75,19 @@ def find_random_tests(sources: pathlib.Path) -> dict[str, str]:
     return found
 
 
-def run_batch(program: pathlib.Path, test: str, batch: list[int], log: pathlib.Path) -> float | None:
-    """Returns the CPU time, or None if the batch failed. Only then does its log remain."""
+def run_batch(program: pathlib.Path, test: str, batch: list[int], log: pathlib.Path) -> PassedBatch | None:
+    """Returns None if the batch failed. Only then does its log remain."""
     environment = os.environ | {"SKEIN_SIM_FIRST_SEED": str(batch[0]), "SKEIN_SIM_SEEDS": str(batch[1])}
     with log.open("w") as output:
         process = subprocess.Popen([program, f"--gtest_filter={test}"], env=environment, stdout=output, stderr=subprocess.STDOUT)
         resource.prlimit(process.pid, resource.RLIMIT_CPU, (MAX_CPU_SECONDS, MAX_CPU_SECONDS))
         _, status, usage = os.wait4(process.pid, 0)
     process.returncode = status
-    if status != 0 or "[  PASSED  ] 1 test." not in log.read_text(errors="replace"):
+    text = log.read_text(errors="replace")
+    if status != 0 or "[  PASSED  ] 1 test." not in text:
         return None
     log.unlink()
-    return float(usage.ru_utime + usage.ru_stime)
+    return PassedBatch(usage.ru_utime + usage.ru_stime, re.findall(r"(?m)^Best-effort miss in (seed \d+: .*)", text))
 
 
 class Count:
@@ -77,36 +103,74 @@ class Count:
         temporary.write_text("{\n" + ",\n".join(lines) + "\n}\n")
         temporary.replace(self.file)
 
+    def limit(self) -> int:
+        """Returns the most seeds that one test counts for."""
+        return max(self.goal // 10, -(-self.goal // len(self.tests)))
+
     def total(self) -> int:
-        limit = max(self.goal // 10, -(-self.goal // len(self.tests)))
-        return sum(min(each.passed, limit) for each in self.tests.values())
+        return sum(min(each.passed, self.limit()) for each in self.tests.values())
+
+    def synchronous_deficit(self) -> float:
+        """Returns the CPU time that the synchronous tests lack for their two thirds."""
+        return sum((-1 if is_synchronous(test) else 2) * each.cpu_seconds for test, each in self.tests.items())
+
+    def is_due(self, test: str) -> bool:
+        progress = self.tests[test]
+        if progress.has_too_many_misses():
+            return False
+        if progress.failed_batch or progress.passed == 0:
+            return True
+        # Each batch of another test adds twice its time to the deficit, so a few batches of it remain at the end of any run.
+        if is_synchronous(test) and self.synchronous_deficit() > (0 if self.total() < self.goal else 4 * self.batch_seconds):
+            return True
+        if progress.passed >= self.limit():
+            return False
+        # Once the goal is reached, only a test that is far behind its peers continues, as after a restart.
+        peers = [each.cpu_seconds for other, each in self.tests.items() if is_synchronous(other) == is_synchronous(test)]
+        return self.total() < self.goal or progress.cpu_seconds < statistics.mean(peers) / 2 - self.batch_seconds
 
     def choose_test(self, excluded: set[str]) -> str | None:
-        """Returns the test that has had the least time. Once the goal is reached, tests only catch up with the others."""
-        most = max(each.cpu_seconds for each in self.tests.values())
-        due = [test for test, each in self.tests.items() if test not in excluded and (
-            each.failed_batch or each.passed == 0 or self.total() < self.goal or each.cpu_seconds < most - 2 * self.batch_seconds)]
-        return min(due, key=lambda test: self.tests[test].cpu_seconds) if due else None
+        """Returns a test that has no seeds yet, or else the one with the least time of the kind that is behind its share."""
+        wants_synchronous = self.synchronous_deficit() > 0
+        due = [test for test in self.tests if test not in excluded and self.is_due(test)]
+        due.sort(key=lambda test: (self.tests[test].passed > 0, is_synchronous(test) != wants_synchronous, self.tests[test].cpu_seconds))
+        return due[0] if due else None
 
     def plan_batch(self, test: str) -> list[int]:
         progress = self.tests[test]
         if progress.failed_batch:
             return progress.failed_batch
-        fitting = round(self.batch_seconds * progress.passed / max(progress.cpu_seconds, 0.001))
-        return [progress.next_seed, min(max(fitting, 1), 100 * progress.passed) if progress.passed else FIRST_BATCH]
+        if progress.passed == 0:
+            return [progress.next_seed, FIRST_BATCH]
+        fitting = min(round(self.batch_seconds * progress.passed / max(progress.cpu_seconds, 0.001)), 100 * progress.passed)
+        missing = self.limit() - progress.passed
+        return [progress.next_seed, max(min(fitting, missing) if missing > 0 else fitting, 1)]
 
-    def record(self, test: str, batch: list[int], cpu_seconds: float | None) -> None:
+    def record(self, test: str, batch: list[int], result: PassedBatch | None) -> None:
         progress = self.tests[test]
         is_fresh = progress.failed_batch is None
-        progress.failed_batch = batch if cpu_seconds is None else None
+        progress.failed_batch = batch if result is None else None
         if is_fresh:
             progress.next_seed += SEED_STRIDE * batch[1]
-            if cpu_seconds is None:
-                progress.passed, progress.cpu_seconds, progress.failures = 0, 0, progress.failures + 1
+            if result is None:
+                progress.restart()
+                progress.failures += 1
             else:
                 progress.passed += batch[1]
-                progress.cpu_seconds = round(progress.cpu_seconds + cpu_seconds, 3)
+                progress.cpu_seconds = round(progress.cpu_seconds + result.cpu_seconds, 3)
+                progress.misses += result.misses
         self.save()
+
+    def print_summary(self) -> None:
+        for test, each in self.tests.items():
+            verdict = "  FAILED" if each.failed_batch else "  TOO MANY MISSES" if each.has_too_many_misses() else ""
+            print(f"{each.passed:9,} seeds {each.cpu_seconds:6.0f} s  {test}{verdict}")
+            for miss in each.misses:
+                print(f"{'':26}best-effort miss in {miss}")
+        synchronous = sum(each.cpu_seconds for test, each in self.tests.items() if is_synchronous(test))
+        total = sum(each.cpu_seconds for each in self.tests.values())
+        print(f"{self.total():,} of {self.goal:,} seeds have passed without a breach of a promise. "
+              f"The synchronous tests had {synchronous:.0f} of {total:.0f} CPU seconds.")
 
 
 def main() -> int:
@@ -118,7 +182,7 @@ def main() -> int:
     parser.add_argument("--sources", type=pathlib.Path, default=ROOT / "tests/sim", help="their sources")
     parser.add_argument("--restart", action="append", default=[], metavar="PATTERN")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
-    parser.add_argument("--batch-seconds", type=float, default=20, help="the CPU time of a batch")
+    parser.add_argument("--batch-seconds", type=float, default=10, help="the CPU time of a batch")
     parser.add_argument("--minutes", type=float, default=float("inf"), help="starts no batch after this time")
     args = parser.parse_args()
     programs = {test: args.programs / name for test, name in find_random_tests(args.sources).items()}
@@ -133,12 +197,12 @@ def main() -> int:
         if not (matches := fnmatch.filter(programs, pattern)):
             parser.error(f"no random test matches {pattern}")
         for match in matches:
-            count.tests[match].passed, count.tests[match].cpu_seconds = 0, 0
+            count.tests[match].restart()
     count.save()
 
     deadline = time.monotonic() + 60 * args.minutes
     failed: set[str] = set()
-    running: dict[concurrent.futures.Future[float | None], tuple[str, list[int], pathlib.Path]] = {}
+    running: dict[concurrent.futures.Future[PassedBatch | None], tuple[str, list[int], pathlib.Path]] = {}
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         while True:
             test = count.choose_test(failed | {each[0] for each in running.values()})
@@ -151,15 +215,17 @@ def main() -> int:
                 break
             done = next(concurrent.futures.as_completed(running))
             test, batch, log = running.pop(done)
-            count.record(test, batch, done.result())
-            if done.result() is None:
+            result = done.result()
+            count.record(test, batch, result)
+            for miss in result.misses if result else []:
+                print(f"MISS: {test}, {miss}", flush=True)
+            if result is None:
                 failed.add(test)
                 print(f"FAILED: {test} with {batch[1]} seeds from {batch[0]}. See {log}", flush=True)
 
-    for test, each in count.tests.items():
-        print(f"{each.passed:9,} seeds {each.cpu_seconds:6.0f} s  {test}{'  FAILED' if each.failed_batch else ''}")
-    print(f"{count.total():,} of {count.goal:,} seeds have passed in a row.")
-    return int(bool(failed) or count.choose_test(set()) is not None)
+    count.print_summary()
+    has_too_many_misses = any(each.has_too_many_misses() for each in count.tests.values())
+    return int(bool(failed) or has_too_many_misses or count.choose_test(set()) is not None)
 
 
 if __name__ == "__main__":

@@ -1,13 +1,15 @@
 #!/usr/bin/python3
-"""scripts/run-seeds.py counts only fresh seeds that have passed in a row. A shell script stands in for the simulator."""
+"""scripts/run-seeds.py counts only fresh seeds without a breach, and adds up their misses. A shell script stands in for the simulator."""
 
 import json
 import pathlib
+import runpy
 import subprocess
 import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+SCRIPT = runpy.run_path(str(ROOT / "scripts/run-seeds.py"))
 SOURCE = """
 TEST(First, Random) { run_seeds(1, run); }
 TEST(Fixed, Scenario) { run(1); }
@@ -20,6 +22,7 @@ cd "$(dirname "$0")"
 test=${1#*=}
 echo "$test $SKEIN_SIM_FIRST_SEED $SKEIN_SIM_SEEDS" >>batches
 [ ! -e "$test.missing" ] || exit 0
+[ ! -e "$test.misses" ] || seq -f "Best-effort miss in seed %.0f: a worse choice" "$(cat "$test.misses")"
 echo "[  PASSED  ] 1 test."
 [ ! -e "$test.fails" ]
 """
@@ -66,6 +69,41 @@ class RunSeeds(unittest.TestCase):
         self.assertEqual(failed, [failed[0]] * 3)
         self.assertGreater(fresh.start, failed[0][-1])
         self.assertEqual(self.passed()["First.Random"], 10)
+
+    def test_misses_add_up_across_batches_and_do_not_restart_the_count(self):
+        (self.folder / "First.Random.misses").write_text("5")
+        for seeds in (20, 40):
+            result = self.run_seeds(seeds)
+            self.assertIn("MISS: First.Random, seed 5: a worse choice", result.stdout)
+            self.assertEqual((result.returncode, self.passed()["First.Random"]), (0, seeds // 2))
+        (self.folder / "First.Random.misses").write_text("1")
+        for _ in range(2):
+            result = self.run_seeds(60)
+            self.assertIn("First.Random  TOO MANY MISSES", result.stdout)
+            self.assertEqual((result.returncode, self.passed()["First.Random"]), (1, 30))
+        self.assertEqual(self.run_seeds(60, "--restart=First*").returncode, 0)
+
+    def test_a_long_count_allows_misses_in_proportion(self):
+        progress = SCRIPT["Progress"](next_seed=1, passed=10_000, misses=["miss"] * 20)
+        self.assertFalse(progress.has_too_many_misses())
+        progress.misses.append("miss")
+        self.assertTrue(progress.has_too_many_misses())
+
+    def test_synchronous_tests_get_two_thirds_of_the_time_also_after_a_restart(self):
+        tests = [f"SyncSeeds.Test{i}" for i in range(4)] + [f"Seeds.Test{i}" for i in range(26)]
+        count = SCRIPT["Count"](self.folder / "state.json", tests, goal=20_000, batch_seconds=10)
+        for _ in range(2):
+            while test := count.choose_test(set()):
+                batch = count.plan_batch(test)
+                count.record(test, batch, SCRIPT["PassedBatch"](batch[1] * (0.2 if test.startswith("Sync") else 0.05), []))
+            seconds = [count.tests[test].cpu_seconds for test in tests]
+            self.assertAlmostEqual(sum(seconds[:4]) / sum(seconds), 2 / 3, delta=0.02)
+            self.assertTrue(20_000 <= count.total() < 20_500, count.total())
+            count.tests[tests[0]].restart()
+
+    def test_each_synchronous_suite_has_a_random_test(self):
+        suites = {test.partition(".")[0] for test in SCRIPT["find_random_tests"](ROOT / "tests/sim")}
+        self.assertLessEqual(SCRIPT["SYNCHRONOUS_SUITES"], suites)
 
     def test_a_filter_that_selects_nothing_is_a_failure(self):
         (self.folder / "Second.Random.missing").touch()
