@@ -331,8 +331,12 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
   const Host* winner = find_running(shard.newest.primary());
   if (winner == nullptr) return;
   check_winner(*winner, before);
-  // Only a recovery with proof keeps other members in the record, and it must lose nothing.
-  if (shard.newest.members.size() > 1) return;
+  // Only a recovery with proof keeps silent members in the record, and it must lose nothing. Any recovery
+  // keeps min-sync-replicas entries of restarted nodes (rule H5).
+  const auto is_intact = [&](const insync::Member& member) { return find_running(member) != nullptr; };
+  if (shard.newest.members.size() > 1 + winner->settings().min_sync_replicas ||
+      std::ranges::count_if(shard.newest.members, is_intact) > 1)
+    return;
   note_timeouts(*winner, before);
   const auto has_kept_data = [&](const insync::Member& member) {
     const Host& host = *cluster_.hosts().at(member.node);
