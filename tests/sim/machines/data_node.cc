@@ -237,21 +237,12 @@ void DataNode::lose_slots(const SlotsLost& lost) {
 }
 
 void DataNode::empty() {
-  witness_.on_emptied(host_);
   if (!replication_) data_ = {};
   for (const Change& key : data_.contents()) erase(key.slot, key.key);
 }
 
-void DataNode::note_own_data() {
-  const ClusterNode& node = host_.node();
-  if (!is_replica() && node.topology().self().is_voter() && !node.recovery.is_holding_back() && may_write()) {
-    witness_.on_holds_own(host_);
-  }
-}
-
 void DataNode::tick() {
   const MonoTime now = host_.now().mono;
-  note_own_data();
   migration_.tick();
   replication_->tick();
   end_flights([&](const Flight& flight) { return now > flight.give_up_at && !flight.is_answered; });

@@ -55,8 +55,6 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   void start(Dataset saved, const ReplicationSettings& settings);
   void end();
   void tick();
-  // A primary that serves holds what its place holds, however soon it stops again.
-  void note_own_data();
   // Something the host's member decided may let waiting requests and replies go on.
   void look_again();
 

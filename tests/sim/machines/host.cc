@@ -84,12 +84,8 @@ void Host::start() {
                            data_.data().offset().value)
              : "starts");
   started_at_ = world_.queue.now();
-  const bool is_empty = loaded.total_keys() == 0;
-  had_keys_ = had_keys_ || data_.total_keys() > 0;
-  lost_its_data_ = had_keys_ && is_empty;
-  loaded_version_ = version_of(loaded);
   world_.data_witness.writes().on_restart(*this, loaded);
-  is_loading_ = !is_empty && load_time_ > nanoseconds{0};
+  is_loading_ = loaded.total_keys() > 0 && load_time_ > nanoseconds{0};
   data_.start(loaded, replication_);
   if (const auto backlog = std::exchange(backlog_file_, std::nullopt)) data_.replication().restore(*backlog);
   data_.replication().set_loading(is_loading_);
@@ -285,11 +281,7 @@ bool Host::assign_slots(bool bumps_epoch, Command&& command) {
   const bool holds_lease = now().mono < node_->write_lease_end();
   if (!node_->commands.may_assign_slots(holds_lease, now().mono)) return false;
   if (bumps_epoch && !node_->commands.prepare_epoch_bump()) return false;
-  const Epoch before = node_->topology().self().config_epoch;
-  if (!operate(std::forward<Command>(command))) return false;
-  if (!holds_lease && node_->topology().self().config_epoch > before)
-    world_.data_witness.writes().on_epoch_bumped(*this);
-  return true;
+  return operate(std::forward<Command>(command));
 }
 
 bool Host::set_slot(Slot slot, std::string_view action, const NodeId& other) {
@@ -459,8 +451,6 @@ void Host::receive(const Arrival& arrival) {
   if (!arrival.link.is_inbound() && !targets_.contains(arrival.link)) return;
   world_.witness.before_packet(*this, arrival);
   give_data_facts();
-  if (node_->recovery.is_holding_back())
-    world_.data_witness.on_heard_holding_back(*this, PacketView{*arrival.bytes}.sender_id());
   const bool is_signed = settings_store_ && settings_store_->is_bus_signed;
   node_->on_packet({arrival.link, arrival.remote_ip, arrival.local_ip, is_signed}, *arrival.bytes, now());
   note_new_id();
@@ -562,7 +552,6 @@ void Host::carry_out(const MessageHeard& effect) { note(fmt::format("hears {}", 
 
 void Host::carry_out(const StateChanged& effect) {
   note(effect.state == ClusterState::kOk ? "serves" : "stops serving");
-  if (effect.state == ClusterState::kOk) data_.note_own_data();
 }
 
 void Host::carry_out(const LogEvent& effect) {

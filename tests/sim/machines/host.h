@@ -132,9 +132,6 @@ class Host final : public Peer {
   [[nodiscard]] const NodeId& node_id() const { return node_id_; }
   [[nodiscard]] std::uint64_t starts() const { return starts_; }
   [[nodiscard]] WorldTime started_at() const { return started_at_; }
-  // It was started with an empty disk after it had had keys.
-  [[nodiscard]] bool lost_its_data() const { return lost_its_data_; }
-  [[nodiscard]] const std::optional<DataVersion>& loaded_version() const { return loaded_version_; }
   [[nodiscard]] bool is_rewriting_aof() const { return files_.is_rewriting_aof(); }
   // Runs now, or when the process is resumed; never once it has ended.
   void when_running(std::function<void()> action);
@@ -325,9 +322,6 @@ class Host final : public Peer {
   WorldTime snapshot_at_{};
   nanoseconds load_time_{0};
   bool is_loading_ = false;
-  bool had_keys_ = false;
-  bool lost_its_data_ = false;
-  std::optional<DataVersion> loaded_version_;
   std::uint64_t ticks_ = 0;
   bool is_in_takeover_ = false;      // CLUSTER FAILOVER TAKEOVER is being executed
   bool is_manual_election_ = false;  // according to its last vote request

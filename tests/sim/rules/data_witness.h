@@ -53,9 +53,6 @@ class DataWitness {
   // The host is about to be told TAKEOVER.
   void on_ordered(const Host& host) { got_takeover_.insert(&host); }
   void on_promoted(const Host& host, PromotionKind kind);
-  void on_holds_own(const Host&) {}
-  void on_emptied(const Host&) {}
-  void on_heard_holding_back(const Host&, const NodeId&) {}
   void on_holds_that_of(const Host& host, const NodeId& primary);
   // A primary that holds back has asked that replica to take its place.
   void on_offered(const Host& primary, MachineId replica);

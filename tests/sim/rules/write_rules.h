@@ -38,7 +38,6 @@ class WriteRules {
   void on_synced(const Host& host);
 
   void on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes);
-  void on_epoch_bumped(const Host&) {}
   void on_durable(const Host& host);
   // A primary with the config epoch `own` asks the voters to confirm it in the epoch `round`.
   void on_confirmation_request(const Host& primary, Epoch own, Epoch round);
