@@ -26,7 +26,6 @@ inline constexpr Exemption kLeaderStalled{"leader stalled", {.seeds = 2}};
 inline constexpr Exemption kReplicaUnreachable{"replica unreachable", {.seeds = 1}};
 inline constexpr Exemption kSlowElection{"slow election", {.seeds = 1}};
 inline constexpr Exemption kLeaderUninformed{"leader uninformed", {.seeds = 3}};
-inline constexpr Exemption kNoHistory{"no history", {.seeds = 12}};
 inline constexpr Exemption kResyncBeforeFailover{"resync before failover", {.seeds = 35}};
 inline constexpr Exemption kUnrecognizedRestart{"unrecognized restart", {.seeds = 2}};
 inline constexpr Exemption kUnannouncedFailover{"unannounced failover", {.seeds = 2}};

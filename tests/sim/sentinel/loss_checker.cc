@@ -107,7 +107,6 @@ void LossChecker::check_last_copy(std::size_t server, Write incoming, Replacemen
   for (std::size_t other = 0; other < world_.servers(); ++other) {
     if (other != server && has_all_writes(other, server)) return;
   }
-  if (!world_.server(server).has_history()) return world_.checker().count(sentinel_exception::kNoHistory);
   world_.fail(fmt::format("last copy erased: {} discards write {} {}", world_.ip(server), old,
                           verdict == Replacement::kTail ? "as a tail" : "silently"));
 }
