@@ -55,6 +55,40 @@ SentinelRun run_competing_election(std::uint64_t seed, std::size_t second_candid
 
 }  // namespace
 
+SentinelRun run_slow_best_replica(std::uint64_t seed) {
+  SentinelWorld world(seed, {});
+  world.server(2).latency = milliseconds{120};
+  world.run_for(seconds{20});
+  // A partition delays the stream, so server 2 receives the last writes just before the election.
+  world.cut(0, 2, true);
+  world.run_for(seconds{1});
+  world.cut(0, 1, true);
+  world.run_for(seconds{1});
+  world.server(0).has_clients = false;
+  for (std::size_t machine = world.servers(); machine < world.machines(); ++machine)
+    world.cut(0, machine, true);
+  world.run_for(milliseconds{1800 + (20 * (seed % 10))});
+  world.cut(0, 2, false);
+  world.run_for(seconds{10});
+  return heal_and_finish(world);
+}
+
+SentinelRun run_disconnected_best_replica(std::uint64_t seed) {
+  SentinelWorld world(seed, {});
+  world.server(1).priority = 1;
+  world.run_for(seconds{20});
+  world.cut(1, 2, true);
+  world.kill(0);
+  world.run_for(seconds{40});
+  world.cut(0, 2, true);
+  world.start(0, Server::Left::kNothing);
+  world.server(0).write();
+  world.run_for(seconds{2});
+  world.kill(1);
+  world.run_for(seconds{10});
+  return heal_and_finish(world);
+}
+
 SentinelRun run_stalled_leader(std::uint64_t seed) {
   SentinelWorld world(seed, {});
   world.server(1).priority = 1;

@@ -27,6 +27,10 @@ void boot_first(SentinelWorld& world, std::size_t server, nanoseconds head_start
 [[nodiscard]] SentinelRun run_empty_sync_during_selection(std::uint64_t seed);
 // A replica that was down returns during TILT, and the primary restarts empty just before TILT ends.
 [[nodiscard]] SentinelRun run_empty_restart_during_tilt(std::uint64_t seed);
+// The replica with the most data answers INFO slowly.
+[[nodiscard]] SentinelRun run_slow_best_replica(std::uint64_t seed);
+// A replica that has long been disconnected has more data than a former primary that has restarted empty.
+[[nodiscard]] SentinelRun run_disconnected_best_replica(std::uint64_t seed);
 // While a leader waits for its replica, a second candidate asks the leader's voter for a vote.
 [[nodiscard]] SentinelRun run_second_candidate(std::uint64_t seed);
 // As above, but the voter is itself the second candidate.

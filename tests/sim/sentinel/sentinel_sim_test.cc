@@ -109,6 +109,12 @@ TEST(Sentinels, IgnoreAnInfoReplyFromBeforeTheSelection) {
   expect_scenario_passes(run_empty_sync_during_selection);
 }
 
+TEST(Sentinels, WaitForTheInfoOfASlowReplica) { expect_scenario_passes(run_slow_best_replica); }
+
+TEST(Sentinels, PromoteADisconnectedReplicaThatHasMoreData) {
+  expect_scenario_passes(run_disconnected_best_replica);
+}
+
 TEST(Sentinels, NoticeAnEmptyRestartDuringTilt) { expect_scenario_passes(run_empty_restart_during_tilt); }
 
 TEST(Sentinels, RefuseASecondCandidateAfterVoting) { expect_scenario_passes(run_second_candidate); }
