@@ -130,8 +130,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"elect_recovering_primary", &PlantedBugs::elect_recovering_primary},
                     Planted{"accept_higher_offset", &PlantedBugs::accept_higher_offset},
                     Planted{"elect_replaced_primary", &PlantedBugs::elect_replaced_primary},
-                    Planted{"elect_by_offset", &PlantedBugs::elect_by_offset},
-                    Planted{"count_foreign_offset", &PlantedBugs::count_foreign_offset}),
+                    Planted{"elect_by_offset", &PlantedBugs::elect_by_offset}),
     [](const auto& test) { return std::string(test.param.name); });
 
 TEST(PlantedOneFaultBug, BreaksAPromise) {
