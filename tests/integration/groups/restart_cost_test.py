@@ -7,10 +7,10 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import request_bytes, wait_until  # noqa: E402
+from testbed import wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.sync import has_input, pause, wait_reply  # noqa: E402
+from testbed.sync import pause, request, wait_reply  # noqa: E402
 
 MEGABYTE = 1 << 20
 
@@ -56,11 +56,8 @@ class Costs(unittest.TestCase):
 
     def stop_with_writes_between(self, order):
         for server in order:
-            for each in filter(lambda each: each.running() and each.info()["role"] == "master", order):
-                before = each.info()["master_repl_offset"]
-                client = self.enterContext(each.connect())
-                client.send(request_bytes("INCR", "counter"))  # The last node cannot commit it.
-                wait_until(lambda: has_input(client) or each.info()["master_repl_offset"] != before, 10, "the write")
+            if server is not order[-1]:  # The last node has no quorum.
+                wait_until(lambda: any(request(each, "INCR", "counter").startswith(b":") for each in order if each.running()), 30, "a write")
             server.process.terminate()
             server.process.wait(30)
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "rules/write_rules.h"
 #include "runs/sync_run.h"
 
 namespace skein::sim {
@@ -149,7 +150,9 @@ void idle_replica_stalls(SyncStage& stage) {
   const auto link = [&] { return stage.primary.data().replication().replicas().rbegin()->first; };
   const ConnectionNumber newest = link();
   stage.replica.pause();
-  stage.sim.run_for(1800ms);
+  stage.sim.run_for(1900ms);
+  stage.sim.network().weather(
+      stage.replica.machine()) = {.least_delay = 150ms, .most_delay = 151ms, .has_outliers = false};
   stage.replica.resume();
   stage.sim.run_for(5s);
   require(stage, link() == newest, "a needless reconnect");
@@ -264,8 +267,9 @@ void replaced_primary_returns(SyncStage& stage) {
 void member_loses_a_slot(SyncStage& stage) {
   constexpr Slot kLostSlot{1};
   stage.sim.data().on_operated(kLostSlot);
-  // No client has written this key, so that the checks accept its loss.
-  stage.primary.data().replication().write(Change{1'000'000, 0, kLostSlot});
+  // No client sees this write, so that the checks accept its loss.
+  const KeyValue value = stage.sim.data().writes().on_write(stage.primary, kLostSlot, KeyNumber{});
+  stage.primary.data().replication().write(Change{value, KeyNumber{}, kLostSlot});
   stage.sim.run_for(100ms);
   promote_without_saving(stage);
   const insync::Member before = stage.replica.node().sync.sync_identity();
