@@ -14,8 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A marker file older than this is ignored, because by then clients have asked the Sentinels for the new
-// primary.
+// A marker file older than this is ignored unless it names the new primary. One that does is always valid,
+// because a Sentinel that was stopped with this host can still send clients here after any length of time.
 constexpr seconds kMaxMarkerAge{60};
 // Another leader has promoted its replica within this time.
 constexpr seconds kOtherLeaderDelay{3};
@@ -57,7 +57,8 @@ void WriteFence::load() {
   std::ifstream file(path_);
   file >> promoted_.port >> promoted_.host;
   for (sentinel::Address next; file >> next.port >> next.host;) candidates_.push_back(next);
-  if (std::chrono::abs(fs::file_time_type::clock::now() - armed_at) > kMaxMarkerAge) disarm();
+  if (promoted_.port == 0 && std::chrono::abs(fs::file_time_type::clock::now() - armed_at) > kMaxMarkerAge)
+    disarm();
 }
 
 bool WriteFence::is_over(std::span<const sentinel::Address> replicas, MonoTime now) const {

@@ -1,7 +1,7 @@
 // Makes a primary refuse writes for a while after it has asked a Sentinel for a failover.
 //
-// The primary may have been replaced, but its configuration does not say so. If it keeps running or restarts
-// at once, clients could write to it until the Sentinels demote it, and those writes would be lost. A marker
+// The primary may have been replaced, but its configuration does not say so. If it keeps running or restarts,
+// clients could write to it until the Sentinels demote it, and those writes would be lost. A marker
 // file in `dir` carries the state across a restart.
 //
 // The node does not make itself a replica of the new primary, because if both were restarted with their
@@ -40,7 +40,7 @@ class WriteFence {
   // Removes the marker file and allows writes. It is called when no failover happened or this node's role has
   // been decided.
   void disarm();
-  // Reads the marker file at startup. A file older than a minute is deleted and has no effect.
+  // Reads the marker file at startup. A file older than a minute is deleted, unless it names the new primary.
   void load();
   [[nodiscard]] bool is_armed() const { return !path_.empty(); }
 

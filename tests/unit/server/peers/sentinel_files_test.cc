@@ -147,6 +147,12 @@ TEST_F(ResignationOfPrimary, OneOlderThanAMinuteIsRemoved) {
   EXPECT_FALSE(std::filesystem::exists(".resigned-7001"));
 }
 
+TEST_F(ResignationOfPrimary, OneThatNamesTheNewPrimaryDoesNotExpire) {
+  write_fence_.arm(heir_[0]);
+  date_back(seconds{86'400});
+  EXPECT_TRUE(at_next_start().is_armed());
+}
+
 TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount) {
   write_fence_.arm();
   date_back(seconds{-3600});
@@ -156,8 +162,11 @@ TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount)
 TEST_F(ResignationOfPrimary, IsRenewedAfterALongSaveWithItsHeir) {
   write_fence_.renew();
   EXPECT_FALSE(at_next_start().is_armed());
-  write_fence_.arm(heir_[0]);
+  write_fence_.arm();
   date_back(seconds{61});
+  write_fence_.renew();
+  EXPECT_TRUE(at_next_start().is_armed());
+  write_fence_.arm(heir_[0]);
   write_fence_.renew();
   EXPECT_TRUE(at_next_start().is_over(heir_, read_boot_clock()));
 }
