@@ -1,6 +1,7 @@
 // A replica's files when its primary's data set takes the place of what they hold, and what a start says of
 // data that it does not load.
 #include <optional>
+#include <regex>
 #include <string>
 #include <vector>
 
@@ -40,7 +41,8 @@ TEST_F(ReplacingData, TheNewDataGetFilesOfTheirOwnAndTheStreamGoesOnInThem) {
   fs::remove("dump.rdb");
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("own a d"), "- 1 4");
-  EXPECT_EQ(kept().size(), 0U);
+  ASSERT_EQ(kept().size(), 1U);
+  EXPECT_TRUE(kept().front().ends_with("-tail"));  // No other node has the writes `own` and `more`.
 }
 
 TEST_F(ReplacingData, AKillBeforeThatLoadsTheDumpThatCameAndNotTheOldFiles) {
@@ -49,7 +51,7 @@ TEST_F(ReplacingData, AKillBeforeThatLoadsTheDumpThatCameAndNotTheOldFiles) {
   EXPECT_EQ(values("own a"), "- 1");
   EXPECT_TRUE(has_logged("Loading the RDB file instead."));
   await_files();
-  EXPECT_EQ(names_in("appendonlydir"),
+  EXPECT_EQ(std::regex_replace(names_in("appendonlydir"), std::regex(R"(\S+-tail\S+ )"), ""),
             "appendonly.aof.2.base.rdb appendonly.aof.2.incr.aof appendonly.aof.manifest");
   ASSERT_EQ(say("SET d 4"), kOk);
   ASSERT_TRUE(start_appending());
