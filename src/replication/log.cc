@@ -149,6 +149,7 @@ void ReplicationLog::trim() {
   ReplOffset needed = end_;
   for (const Reader* reader : readers_) needed = std::min(needed, reader->at_);
   if (open_) needed = std::min(needed, end_ + -static_cast<std::int64_t>(std::max(backlog_, reserve_)));
+  if (open_ && kept_from_) needed = std::min(needed, std::max(*kept_from_, end_ + -kMaxUncommitted));
   while (!blocks_.empty() && blocks_.front().size == kBlock && blocks_.front().start + kBlock <= needed) {
     blocks_.pop_front();
   }

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,6 +64,10 @@ class ReplicationLog {
   // Keeps this many bytes if the backlog is smaller. The excess counts as memory beyond the backlog.
   // One call frees at most 16 MiB, so repeat it periodically.
   void set_reserve(std::size_t bytes);
+  // Also keeps the stream from `offset` on, up to kMaxUncommitted bytes. A synchronous primary passes its
+  // commit offset, because a member that disconnects loses the writes that were still on their way to it.
+  void keep_from(std::optional<ReplOffset> offset) { kept_from_ = offset; }
+  static constexpr std::int64_t kMaxUncommitted = std::int64_t{64} << 20;
 
   [[nodiscard]] ReplOffset end() const { return end_; }
   // The first byte kept for those who come back, as an offset before it; `end` when there is none.
@@ -128,6 +133,7 @@ class ReplicationLog {
   bool open_ = false;
   ReplOffset end_;
   ReplOffset opened_at_;  // nothing before it is in the backlog
+  std::optional<ReplOffset> kept_from_;
   ReplOffset latest_start_;
   ReplOffset no_writes_from_;
   ReplOffset no_writes_until_;

@@ -126,6 +126,10 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
 
   [[nodiscard]] bool commits_synchronously() const override { return node_->sync_commit.is_on(); }
 
+  [[nodiscard]] std::optional<ReplOffset> commit_offset() const override {
+    return node_->sync_commit.is_on() ? node_->sync_commit.state().offset : std::nullopt;
+  }
+
   [[nodiscard]] bool lacks_sync_replicas() const override {
     return node_->sync_commit.is_on() && node_->sync_commit.state().lacks_replicas;
   }

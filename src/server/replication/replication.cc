@@ -202,6 +202,10 @@ void Replication::update_reserve() {
   log_.set_reserve(std::max({bytes, reserve_until_ ? kReconnectBytes : 0, restored_ ? restored_->bytes : 0}));
 }
 
+void Replication::keep_uncommitted() {
+  log_.keep_from(replicas_.count() > 0 ? owner_.commit_offset() : std::nullopt);
+}
+
 void Replication::leave_cluster(const PrimaryAddress& primary) {
   if (primary.host.empty()) {
     stop_following();
@@ -428,12 +432,14 @@ bool Replication::stream_is_held() const { return handover_.is_under_way() || ow
 
 void Replication::on_end_of_turn() {
   if (!parts_.keyspace.context().owed.removals.empty()) tell_owed_removals();
+  if (replicas_.count() > 0) keep_uncommitted();
   replicas_.flush();
 }
 
 void Replication::on_cron(Now now) {
   if (reserve_until_ && now.mono >= *reserve_until_) reserve_until_.reset();
   update_reserve();
+  keep_uncommitted();
   link_->on_cron(now);
   replicas_.on_cron(now);
   if (handover_.is_under_way()) judge_failover(now.mono);

@@ -7,7 +7,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import wait_until  # noqa: E402
+from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.sync import pause, request, wait_reply  # noqa: E402
@@ -72,6 +72,16 @@ class Costs(unittest.TestCase):
         for position in range(3):
             self.stop_with_writes_between([*group.replicas[:position], group.primary, *group.replicas[position:]])
             self.assertEqual(self.full_syncs_to_start_all(), 0)
+
+    def test_a_replica_that_dies_with_more_than_the_backlog_on_its_way_needs_no_full_sync(self):
+        group = self.start()
+        replica = group.replicas[0]
+        pause(replica)
+        with group.primary.connect() as client:
+            client.send(request_bytes("SET", "key", "x" * 3 * MEGABYTE))
+            wait_until(lambda: group.replicas[1].ask("EXISTS", "key"), 10, "the write")
+            replica.kill()
+        self.assertEqual(self.full_syncs_to_rejoin(replica), 0)
 
     def test_a_damaged_backlog_file_costs_only_full_syncs_which_are_not_delayed_while_writes_wait(self):
         group = self.start(min_sync_replicas=1)

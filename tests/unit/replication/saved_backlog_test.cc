@@ -37,6 +37,18 @@ TEST(SavedBacklog, ReplicasContinueAfterARestart) {
   EXPECT_EQ(copy_backlog(history, log), example_backlog());
 }
 
+TEST(SavedBacklog, IncludesTheUncommittedWritesUpToALimit) {
+  ReplicationLog log(1024);
+  log.open();
+  log.keep_from(ReplOffset{0});
+  const std::string megabyte(std::size_t{1} << 20, 'x');
+  for (int i = 0; i < 64; ++i) log.append(megabyte);
+  EXPECT_TRUE(log.holds(ReplOffset{0}));
+  log.append(megabyte);
+  EXPECT_FALSE(log.holds(ReplOffset{0}));
+  EXPECT_EQ(copy_backlog({}, log).value_or(SavedBacklog{}).bytes.size(), SavedBacklog::kMaxBytes);
+}
+
 TEST(SavedBacklog, OtherDataDoesNotGetIt) {
   for (const auto& [digit, offset] : {std::pair('d', 100'000), std::pair('c', 99'999)}) {
     History history{.id = backlog_id(digit), .former = std::nullopt};

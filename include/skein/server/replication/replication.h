@@ -199,6 +199,7 @@ class Replication final : public ReplicationActions,
   void remember_position(DatasetPosition position);
   void adopt_ancestry(const RdbFacts& facts);
   void refresh_feed();
+  void keep_uncommitted();
   void end_failover(std::string_view why);
   void judge_failover(MonoTime now);
 

@@ -98,6 +98,8 @@ class ReplicationOwner {
   // Returns whether synchronous replication is on. Writes must then advance the replication offset even if no
   // replica is connected.
   [[nodiscard]] virtual bool commits_synchronously() const = 0;
+  // Returns the offset that all members have reached, if this node is a synchronous primary that knows it.
+  [[nodiscard]] virtual std::optional<ReplOffset> commit_offset() const = 0;
   // Returns whether this synchronous primary refuses writes until another replica is in sync.
   [[nodiscard]] virtual bool lacks_sync_replicas() const = 0;
   // Called when the keys of a synchronous node have been replaced outside the stream.
