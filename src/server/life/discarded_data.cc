@@ -31,7 +31,7 @@ IncomingData describe_sync(const ReceivedSync& sync) {
 
 std::string describe_loss(CopyKind kind, const OutgoingData& own) {
   if (kind == CopyKind::kTail && own.position.id.is_none())
-    return "this node had them as a primary, and has never replicated them";
+    return "this node had data without a replication history, which its primary may never have had";
   if (kind == CopyKind::kTail)
     return "the former primary had not replicated its last writes before the failover";
   if (kind == CopyKind::kPlacedFile)
