@@ -969,5 +969,11 @@ plant(cluster/node/sync_control.cc
 plant(cluster/gossip/judgement.cc
   [=[if (node.has_failed() && node.flags]=]
   [=[if (!sim::has_sick_bug("hide_failed_node") && node.has_failed() && node.flags]=])
+plant(cluster/node/state/peer_reports.cc
+  [=[if (sickness != insync::Sickness::kPacketLoss]=]
+  [=[if (sim::has_sick_bug("trust_lossy_neighbor") || sickness != insync::Sickness::kPacketLoss]=])
+plant(cluster/node/sync/path_probes.cc
+  [=[kExtensionFactor * duration()]=]
+  [=[(sim::has_sick_bug("blame_after_one_stall") ? 1 : kExtensionFactor) * duration()]=])
 
 write_planted()

@@ -15,8 +15,10 @@ TEST(PlantedMemberBug, EachIsCaught) {
   const std::array<std::string_view, 3> omissions[] = {
       {"skip_path_check", "primary_loses_packets", "removed its healthy replica"},
       {"accept_late_answers", "primary_loses_packets", "removed its healthy replica"},
+      {"blame_after_one_stall", "member_stalls_during_the_check", "removed its healthy replica"},
       {"hide_packet_loss", "primary_loses_packets", "not replaced"},
       {"stay_sick", "primary_loses_packets", "still named"},
+      {"trust_lossy_neighbor", "lossy_host_would_fail_back", "got a primary"},
       {"keep_member_forever", "lossy_primary_has_no_successor", "did not resume"},
       {"always_blame_asker", "replica_freezes", "waited too long"},
       {"ask_failed_nodes", "third_host_fails_too", "did not resume"},

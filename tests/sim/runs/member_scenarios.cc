@@ -90,6 +90,36 @@ void primary_loses_packets(SyncStage& stage) {
           "it is still named");
 }
 
+// The healthy member answers late too, until just after the first probe would have ended.
+void member_stalls_during_the_check(SyncStage& stage) {
+  set_loss(stage, 0, 20);
+  stage.cut_replication(stage.primary, stage.replica);
+  stage.write(stage.primary, 400ms);
+  for (int stall = 0; stall < 7; ++stall) {
+    stage.replica.pause();
+    stage.sim.run_for(290ms);
+    stage.replica.resume();
+    stage.sim.run_for(10ms);
+  }
+  write_until(
+      stage, [&] { return is_replaced(stage) || leads_alone(stage.primary); }, 25s);
+  require(stage, !leads_alone(stage.primary), "the primary has removed its healthy replica");
+}
+
+// Both nodes of the host stay in sync under the remaining loss, but only the former primary reports it.
+void lossy_host_would_fail_back(SyncStage& stage) {
+  set_loss(stage, 0, 25);
+  stage.cut_replication(stage.primary, stage.replica);
+  write_until(
+      stage, [&] { return is_replaced(stage); }, 25s);
+  set_loss(stage, 0, 0);
+  stage.sim.network().weather(stage.primary.machine()).loss_percent = 20;
+  stage.sim.network().mend_all();
+  const Host& neighbor = *nodes_on(stage, 0)[1];
+  stage.sim.run_until([&] { return neighbor.node().topology().self().is_primary(); }, 80s);
+  require(stage, neighbor.node().topology().self().is_replica(), "the lossy host got a primary");
+}
+
 // The member may not be promoted, so only the time limit ends the wait.
 void lossy_primary_has_no_successor(SyncStage& stage) {
   stage.replica.configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
@@ -322,6 +352,8 @@ std::span<const SyncScenario> member_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"primary_loses_packets", kProductionCluster, primary_loses_packets},
       {"lossy_primary_has_no_successor", kProductionCluster, lossy_primary_has_no_successor},
+      {"lossy_host_would_fail_back", kProductionCluster, lossy_host_would_fail_back},
+      {"member_stalls_during_the_check", kProductionCluster, member_stalls_during_the_check},
       {"replica_loses_packets", kProductionCluster, replica_loses_packets},
       {"replica_freezes", kProductionCluster, replica_freezes},
       {"replica_dies", kProductionCluster, replica_dies},

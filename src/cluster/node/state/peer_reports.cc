@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <skein/cluster/gossip/hosts.h>
+
 namespace skein::member {
 
 const PeerReports::Peer& PeerReports::peer(const NodeId& node) const {
@@ -39,6 +41,20 @@ insync::Sickness PeerReports::sickness_of(const NodeId& node) const {
   return node == self().id ? own_.sickness : peer(node).health.value_or(insync::HealthReport{}).sickness;
 }
 
+bool PeerReports::is_healthy(const NodeId& node) const {
+  if (sickness_of(node) != insync::Sickness::kNone) return false;
+  const NodeIndex index = topology_.find(node);
+  const auto is_lossy_neighbor = [&](const NodeId& other, insync::Sickness sickness) {
+    if (sickness != insync::Sickness::kPacketLoss || index.is_none() || conditions_.is_down(other))
+      return false;
+    const HostNames hosts(topology_, health_);
+    return hosts.of(topology_.find(other)) == hosts.of(index);
+  };
+  return !is_lossy_neighbor(self().id, own_.sickness) && std::ranges::none_of(peers_, [&](const auto& entry) {
+    return entry.second.health && is_lossy_neighbor(entry.first, entry.second.health->sickness);
+  });
+}
+
 bool PeerReports::is_stopping(const NodeId& node) const {
   return node == self().id ? data_.is_stopping
                            : peer(node).health.value_or(insync::HealthReport{}).is_stopping;
@@ -66,7 +82,8 @@ void PeerReports::store(const NodeId& node, const insync::Message& message) {
   if (message.health && message.health->is_stopping != is_stopping(node)) ++revision_;
   // The sender may share this node's disk. This node must find that out before the sender's failover needs a
   // save, during which it can report nothing.
-  if (message.health && message.health->sickness >= insync::Sickness::kCannotSave && is_healthy(node))
+  if (message.health && message.health->sickness >= insync::Sickness::kCannotSave &&
+      sickness_of(node) == insync::Sickness::kNone)
     save_lazily();
   sender.status = message.status;
   sender.health = message.health;

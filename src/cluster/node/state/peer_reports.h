@@ -57,9 +57,8 @@ class PeerReports final : public Part {
 
   // Returns what the node, which may be this one, last reported. An older release counts as healthy.
   [[nodiscard]] insync::Sickness sickness_of(const NodeId& node) const;
-  [[nodiscard]] bool is_healthy(const NodeId& node) const {
-    return sickness_of(node) == insync::Sickness::kNone;
-  }
+  // Also returns false if another node on the same host reports packet loss, which only a primary finds.
+  [[nodiscard]] bool is_healthy(const NodeId& node) const;
   [[nodiscard]] bool is_stopping(const NodeId& node) const;
   // Returns the node's last link report, or null if its release sends none.
   [[nodiscard]] const insync::LinkReport* links_of(const NodeId& node) const;

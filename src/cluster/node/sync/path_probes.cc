@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include <skein/cluster/gossip/judgement.h>
 
 namespace skein::member {
@@ -13,6 +15,9 @@ constexpr milliseconds kLateAnswer{150};
 constexpr int kAnswersAsProof = 64;
 constexpr milliseconds kShortestPathProbe{300};
 constexpr milliseconds kLongestPathProbe{1000};
+// If both nodes have answered late, the probe goes on, so that one stall of a healthy member does not count
+// as much as the primary's packet loss.
+constexpr int kExtensionFactor = 4;
 
 }  // namespace
 
@@ -70,7 +75,8 @@ insync::PathVerdict PathProbes::decide(const Probe& probe, MonoTime now) const {
     return kOtherFails;
   if (now - probe.started_at < duration()) return kUnknown;
   if (probe.asker.is_reliable(now)) return kAskerAnswers;
-  return probe.other.is_reliable(now) ? kOnlyAskerFails : kOtherFails;
+  if (probe.other.is_reliable(now)) return kOnlyAskerFails;
+  return now - probe.started_at < kExtensionFactor * duration() ? kUnknown : kOtherFails;
 }
 
 void PathProbes::update(Now now) {
@@ -78,6 +84,9 @@ void PathProbes::update(Now now) {
     const auto& [asker, probe] = entry;
     const insync::PathVerdict verdict = decide(probe, now.mono);
     if (verdict == insync::PathVerdict::kUnknown) return false;
+    log(EventLevel::kVerbose,
+        fmt::format("Path check for {}: its last {} answers were prompt, and the last {} of {}", asker.view(),
+                    probe.asker.prompt_answers, probe.other.prompt_answers, probe.other.node.view()));
     insync::LinkReport& report = uses_.reports.peer(asker).links_to_send;
     report.answered = probe.request;
     report.verdict = verdict;

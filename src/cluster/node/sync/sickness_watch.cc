@@ -66,8 +66,9 @@ insync::Sickness SicknessWatch::find_own_sickness() const {
     return kScript;
   if (data_.accept_fails) return kNoDescriptors;
   if (data_.disk_fails) return kDiskError;
-  if (uses_.port_check.is_blocked()) return kClientPort;
+  // Packet loss also makes some checks of the port fail.
   if (uses_.path_check.loses_packets()) return kPacketLoss;
+  if (uses_.port_check.is_blocked()) return kClientPort;
   if (cannot_save()) return outbox_.has_barrier() ? kBlockedBySave : kCannotSave;
   if (data_.is_busy) return kBusy;
   if (self().primary.is_none()) return kNone;
