@@ -247,16 +247,17 @@ run_unskipped() {
 deep_upgrade() {
   local commit status=0
   build release skein-server
-  for commit in 55edf33c d17807b4 413ed43c; do
+  for commit in ee09a142 55edf33c d17807b4 413ed43c; do
     build_release $commit
     export SKEIN_PREVIOUS=$root/build/releases/$commit/skein-server
     echo "== $commit: $("$SKEIN_PREVIOUS" --version)"
-    run_unskipped failover/best_candidate_test.py MixedShards || status=1
+    # Since 0.3.0, an election needs no fallback to offsets.
+    [ $commit = ee09a142 ] || run_unskipped failover/best_candidate_test.py MixedShards || status=1
     run_unskipped replicas/newer_writes_test.py || status=1
     [ $commit != 55edf33c ] || run_unskipped modules/json_paths_test.py Versions || status=1
     [ $commit != 55edf33c ] || run_unskipped persistence/previous_release_test.py || status=1
     [ $commit != 55edf33c ] || run_unskipped fault_runner/run.py downgrade || status=1
-    [ $commit = 55edf33c ] || run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
+    [[ $commit == @(ee09a142|55edf33c) ]] || run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
