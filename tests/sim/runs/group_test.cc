@@ -18,6 +18,11 @@ TEST(GroupSeeds, FormingAdoptingAndDissolvingLoseNothing) {
   EXPECT_GE(sum->count(EventKind::kWrite), sum->seeds * 50);
 }
 
+// In this run a partition delays a request with the group's first plan until after the dissolution.
+TEST(DissolvedGroup, FormsAgainAfterADelayedRequestWithItsOldPlan) {
+  EXPECT_EQ(run_group_seed(Seed{171866972}, false).finding(), std::nullopt);
+}
+
 TEST(WitnessSeeds, AWitnessVotesAndHoldsNothing) {
   const auto sum = run_seeds(kGroupSeedsInCi / 5, run_witness_seed);
   if (!sum) return;

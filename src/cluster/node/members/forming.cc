@@ -134,6 +134,9 @@ void Forming::save_state(forming::FormingState memory) {
 }
 
 void Forming::vote(const forming::Question& question, MonoTime now) {
+  // Rule D5. A delayed request can carry the plan of a group that has since been dissolved. If this node
+  // accepted it, every later planner would propose that plan, whose node IDs no longer exist.
+  if (question.plan.index_of(shared_.group.dissolved_by)) return;
   forming::FormingState memory = state_;
   if (settings_.is_group()) {
     memory = forming::vote_on_group_plan(own_status(), self().id, question);
