@@ -58,7 +58,6 @@ inline constexpr Exemption kAbsentFromRecovery{"older version: the other node wa
 inline constexpr Exemption kOnlyUncommitted{"older version: lacks only uncommitted writes", {.seeds = 1}};
 
 inline constexpr Exemption kKeysWithoutSlots{"stray keys: TAKEOVER of no slots", {.seeds = 1}};
-inline constexpr Exemption kQueuedClaim{"unsaved claim: sent after demotion", {.seeds = 1}};
 inline constexpr Exemption kEpochCollision{"shared epoch: left to the collision rule", {.seeds = 3}};
 
 // Reasons why a shard may be down while faults remain. The first two stop Redis as well.

@@ -223,25 +223,16 @@ void Witness::check_promises(const Host& host, const PacketView& packet) {
     broken(host, fmt::format("votes in epoch {} while its disk remembers a vote in {}",
                              packet.current_epoch().value, disk->last_vote_epoch.value));
   }
-  // A packet held back for one save may leave after the next, by which it may have become a replica: an older
-  // claim than the disk has had is as harmless as one that was long on its way.
+  // Saves are merged, so a packet can leave after a save that has already given up its claim. That is as
+  // harmless as a delayed packet.
   const Claim& held = record(host).durable;
-  SKEIN_ASSERT(!disk->is_primary || held.epoch == disk->config_epoch);
   if (!packet.is_from_primary() || packet.config_epoch() < held.epoch) return;
   static constexpr SlotBitmap kNoSlots;
-  const bool claims_any = packet.slots() != kNoSlots.wire();
-  if (claims_any && packet.config_epoch() > held.epoch && packet.config_epoch() > record(host).given_up) {
+  if (packet.slots() == kNoSlots.wire()) return;
+  if (packet.config_epoch() > held.epoch) {
     broken(host, fmt::format("claims slots with config epoch {} while its disk has had {}",
                              packet.config_epoch().value, held.epoch.value));
-  }
-  if (claims_any && packet.config_epoch() == held.epoch && !is_subset(packet.slots(), held.slots)) {
-    // The node gained a slot and was replaced between two saves, so it claims nothing after a restart.
-    const insync::Record* shard = node.sync.shard_record();
-    const bool is_replaced_by_record = shard != nullptr && shard->primary().node != node.id() &&
-                                       shard->claim && shard->claim->epoch > held.epoch;
-    if (disk->is_primary ? is_replaced_by_record && disk->slots.empty()
-                         : packet.config_epoch() <= record(host).given_up)
-      return journal_.count_exemption(exemption::kQueuedClaim);
+  } else if (!is_subset(packet.slots(), held.slots)) {
     broken(host, "claims slots that its disk does not have");
   }
 }
@@ -323,7 +314,7 @@ std::optional<ConfFacts> Witness::on_save(const Host& host, const UnsavedState& 
     if (facts->current_epoch < disk->current_epoch) broken(host, "saves an older current epoch");
     if (facts->last_vote_epoch < disk->last_vote_epoch) broken(host, "saves an older vote");
   }
-  if (!facts->is_primary) record(host).given_up_unsaved = record(host).stood_with;
+  record(host).saving = record(host).in_memory;
   // The parser visits every slot, which for each save would be half of a run's time. Every start parses as
   // well.
   constexpr std::uint64_t kParsedOneIn = 7;
@@ -336,18 +327,17 @@ std::optional<ConfFacts> Witness::on_save(const Host& host, const UnsavedState& 
 void Witness::on_durable(const Host& host) {
   if (!host.durable()) return;
   const ConfFacts& disk = *host.durable();
-  // A replica's shows its primary's epoch.
-  if (!disk.is_primary) {
-    record(host).given_up = record(host).given_up_unsaved;
-    return;
-  }
   Claim& held = record(host).durable;
-  std::string slots(disk.slots.wire());
-  if (held.epoch == disk.config_epoch && !held.slots.empty()) {
-    for (std::size_t i = 0; i < slots.size(); ++i) slots[i] = static_cast<char>(slots[i] | held.slots[i]);
-  }
-  held = {disk.config_epoch, std::move(slots)};
+  held.add(record(host).saving.epoch, record(host).saving.slots);
+  if (!disk.is_primary) return;  // A replica's file has its primary's epoch.
+  held.add(disk.config_epoch, disk.slots.wire());
   data_.writes().on_durable(host);
+}
+
+void Witness::Claim::add(Epoch claim_epoch, std::string_view claimed) {
+  if (claimed.empty()) return;
+  if (std::exchange(epoch, claim_epoch) != claim_epoch || slots.empty()) slots = claimed;
+  for (std::size_t i = 0; i < slots.size(); ++i) slots[i] = static_cast<char>(slots[i] | claimed[i]);
 }
 
 void Witness::after_step(const Host& host) {
@@ -371,7 +361,9 @@ void Witness::after_step(const Host& host) {
   const bool is_taken_over = is_promoted && host.promotion_kind() == PromotionKind::kTakenOver;
   if (is_taken_over || (grew && !is_promoted)) epochs_without_votes_.insert(self.config_epoch);
   memory.own_epoch = self.config_epoch;
-  if (self.is_primary()) memory.stood_with = self.config_epoch;
+  if (self.is_primary() && (self.config_epoch != memory.in_memory.epoch ||
+                            node.topology().slots_revision() != memory.slots_revision))
+    memory.in_memory.add(self.config_epoch, node.topology().slots_of(kSelf).wire());
   if (is_promoted) check_promotion(host);
   memory.was_replica = self.is_replica();
   if (node.topology().revision() != memory.revision) check_table(host);

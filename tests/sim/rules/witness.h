@@ -74,6 +74,8 @@ class Witness {
   struct Claim {
     Epoch epoch;
     std::string slots;
+    // Adds the slots if the epoch is the same, and otherwise replaces the claim.
+    void add(Epoch claim_epoch, std::string_view claimed);
   };
   using ClaimedEpochs = std::array<Epoch, kSlotCount>;
   // What one member has heard and shown. All but `shown` begins anew with its process.
@@ -94,14 +96,11 @@ class Witness {
     NodeId former_id;
     Epoch own_epoch;
     std::map<NodeId, MonoTime> last_ping;  // of each other member
-    // What its disk has held as a primary's with one config epoch: packets that waited for a save may leave
-    // after the next, which gave some of it up.
+    // All slots that the node has owned with its latest config epoch: until now, until the running save
+    // began, and until the last completed save began.
+    Claim in_memory;
+    Claim saving;
     Claim durable;
-    // As which it stood last as a primary; which of them the state that is being saved has given up, and
-    // which the one on its disk. Where nothing was saved between, the disk has never held them.
-    Epoch stood_with;
-    Epoch given_up_unsaved;
-    Epoch given_up;
     Epoch shown_epoch;  // the newest current epoch in any packet it ever sent
   };
   // What a packet that must change nothing found.

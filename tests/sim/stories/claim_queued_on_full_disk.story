@@ -20,6 +20,5 @@ is as harmless as a delayed packet, and the check of unsaved claims must accept 
 
     the disk of B has space again
     3s pass
-    then the exemption 'unsaved claim: sent after demotion' has applied
     an operator repairs what is left open
     within 30s all agree
