@@ -975,5 +975,11 @@ plant(cluster/node/state/peer_reports.cc
 plant(cluster/node/sync/path_probes.cc
   [=[kExtensionFactor * duration()]=]
   [=[(sim::has_sick_bug("blame_after_one_stall") ? 1 : kExtensionFactor) * duration()]=])
+plant(cluster/node/sync/succession.cc
+  [=[const bool has_caught_up =]=]
+  [=[const bool has_caught_up = sim::has_sick_bug("end_restore_early") ||]=])
+plant(cluster/node/restart_guard/failover_offers.cc
+  [=[const bool is_behind =]=]
+  [=[const bool is_behind = !sim::has_sick_bug("end_restore_early") &&]=])
 
 write_planted()

@@ -42,6 +42,17 @@ TEST(PlantedMemberBug, EachIsCaught) {
   }
 }
 
+TEST(PlantedMemberBug, ARestoreEndsWhenThePartialResyncIsAccepted) {
+  planted.sick_bug = "end_restore_early";
+  for (const bool is_synchronous : {true, false}) {
+    bool is_caught = false;
+    for (std::uint64_t seed = 1; seed <= 20 && !is_caught; ++seed)
+      is_caught = !restores_every_write(Seed{seed}, is_synchronous);
+    EXPECT_TRUE(is_caught) << "synchronous: " << is_synchronous;
+  }
+  planted = {};
+}
+
 TEST(PlantedMemberBug, NoGossipAboutAFailedNodeWithoutAnAddress) {
   planted.sick_bug = "hide_failed_node";
   EXPECT_FALSE(replaces_blank_primary(Seed{1}));

@@ -371,6 +371,29 @@ std::span<const SyncScenario> member_scenarios() {
   return kScenarios;
 }
 
+bool restores_every_write(Seed seed, bool is_synchronous) {
+  Sim sim(seed);
+  const Cluster cluster = sim.cluster({.sync_replication = is_synchronous, .has_all_slots = false});
+  Host& primary = sim.host(cluster.primary(Shard{0}));
+  Host& replica = sim.host(cluster.replicas(Shard{0}).front());
+  replica.configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
+  if (is_synchronous && !await_in_sync(sim)) return false;
+  const auto offset_of = [](Host& host) { return host.data().data().offset(); };
+  Clients clients(sim, seed.value, {Slot{0}});
+  clients.start(2);
+  sim.run_for(milliseconds{3500});
+  clients.stop();
+  sim.run_for(milliseconds{20});
+  const auto written = offset_of(replica);
+  primary.lose_power();
+  sim.network().weather(replica.machine()) = {milliseconds{1}, milliseconds{300}};
+  primary.start();
+  const auto is_restoring = [&] { return primary.data().facts().is_replicating; };
+  if (!sim.run_until(is_restoring, seconds{20})) return false;
+  const bool has_ended = sim.run_until([&] { return !is_restoring(); }, seconds{20}, milliseconds{1});
+  return !sim.take_violation() && has_ended && offset_of(primary) >= written;
+}
+
 bool replaces_blank_primary(Seed seed) {
   Sim sim(seed);
   const Cluster cluster = sim.cluster({});

@@ -18,4 +18,8 @@ namespace skein::sim {
 // replica is elected afterwards.
 [[nodiscard]] bool replaces_blank_primary(Seed seed);
 
+// A primary loses its last writes in a power cut, and restores them over a slow network from a replica that
+// may not be promoted. Returns whether it has them all when it stops replicating.
+[[nodiscard]] bool restores_every_write(Seed seed, bool is_synchronous);
+
 }  // namespace skein::sim

@@ -18,6 +18,13 @@ TEST(Members, EachScenarioPasses) {
   }
 }
 
+TEST(Members, ARestoreFromAReplicaWaitsForTheMissingWrites) {
+  for (std::uint64_t seed = 1; seed <= seeds_up_to(20); ++seed) {
+    EXPECT_TRUE(restores_every_write(Seed{seed}, true)) << "synchronous, seed " << seed;
+    EXPECT_TRUE(restores_every_write(Seed{seed}, false)) << "asynchronous, seed " << seed;
+  }
+}
+
 TEST(Members, AReplicaThatHasMissedTheFailMessageReplacesABlankPrimary) {
   for (std::uint64_t seed = 1; seed <= seeds_up_to(4); ++seed)
     EXPECT_TRUE(replaces_blank_primary(Seed{seed}));

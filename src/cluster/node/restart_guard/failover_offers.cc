@@ -54,8 +54,11 @@ NodeIndex RestartGuard::copies_from() const {
 // Ends recovery when the sync is complete. Abandons the sync if its source is gone or does not send anything,
 // so that another replica can supply the data or take over.
 void RestartGuard::update_restore(Copies copies, Now now) {
+  // After a partial resynchronization, the link is up before the missing writes have arrived.
+  const std::optional<DataPosition>& goal = peers_[copies_from_].position;
+  const bool is_behind = goal && goal->history == data_.stamp.id && data_.stamp.offset < goal->offset;
   // The server reports a finite `primary_silence` only while this node is replicating.
-  if (data_.primary_link_up && data_.is_whole && data_.primary_silence != milliseconds::max()) {
+  if (data_.primary_link_up && data_.is_whole && data_.primary_silence != milliseconds::max() && !is_behind) {
     uses_.decisions.decide(EventLevel::kNotice, "kCopied",
                            "This node has restored its lost data from a replica and starts serving its slots",
                            now);

@@ -76,10 +76,13 @@ Succession::Action Succession::fill_vacancy(Now now) {
   uses_.candidates.announce(now.mono);
   uses_.proposals.ping_shard(now);
   if (copy_source_) {
-    if (self().is_primary() && uses_.data_origin.synced_token() == records.token_for(*copy_source_) &&
-        data_.is_whole)
-      return records.record()->has(*copy_source_) ? Action::kFailOver : Action::kRecover;
     const auto source = uses_.candidates.candidate(copy_source_->node);
+    if (source && source->member == *copy_source_) copy_offset_ = std::max(copy_offset_, source->data.offset);
+    // A partial resynchronization delivers the token before the missing writes.
+    const bool has_caught_up = data_.offset >= copy_offset_;
+    if (self().is_primary() && uses_.data_origin.synced_token() == records.token_for(*copy_source_) &&
+        data_.is_whole && has_caught_up)
+      return records.record()->has(*copy_source_) ? Action::kFailOver : Action::kRecover;
     if (self().is_primary() && source && source->member == *copy_source_ && !source->data.can_be_elected &&
         !conditions_.is_down(source->member.node))
       return Action::kWait;
@@ -157,6 +160,7 @@ void Succession::copy_from(const Candidate& source, Now now) {
       !records.has_restarted(records.record()->primary()) || conditions_.is_down(source.member.node))
     return;
   copy_source_ = source.member;
+  copy_offset_ = source.data.offset;
   uses_.decisions.decide(
       EventLevel::kNotice, "kSyncCopy",
       fmt::format(

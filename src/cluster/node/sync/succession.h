@@ -75,6 +75,7 @@ class Succession final : public Part {
   std::optional<insync::Term> proven_term_;
   std::optional<Recovery> recovery_;
   std::optional<insync::Member> copy_source_;
+  ReplOffset copy_offset_;  // The highest offset that copy_source_ has reported.
 };
 
 }  // namespace skein::member
