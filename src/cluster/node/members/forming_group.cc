@@ -92,6 +92,8 @@ void Forming::enter_planned_group(bool was_interrupted, Now now) {
       node.address = reply != nullptr ? reply->address
                                       : NodeAddress{planned.address.host, planned.address.port, 0,
                                                     planned.address.bus_port, settings_.tls_cluster};
+      // The hostname identifies the node's replacement, even if the node never sends a heartbeat.
+      if (reply != nullptr) node.hostname = reply->hostname;
       node.config_epoch = i == 0 ? plan.first_epoch : Epoch{};
       node.primary = is_replica ? primary : kNoNode;
       node.flags = is_replica ? NodeFlag::kReplica : NodeFlag::kPrimary;
