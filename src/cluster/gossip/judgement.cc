@@ -69,9 +69,11 @@ NodeIndex choose_random_ping(const Topology& topology, const HealthTable& health
 }
 
 bool is_worth_telling(const Node& node, const NodeHealth& health, bool has_link) {
-  // A node that has missed the FAIL message can learn of the failure only from gossip.
-  if (node.has_failed() && node.flags.has(NodeFlag::kNoAddress)) return !health.hearsay;
-  return !node.flags.has_any(kNotToldAbout) && !health.hearsay && (node.slot_count > 0 || has_link);
+  if (health.hearsay) return false;  // This node knows it only from gossip.
+  // A failed node is included even without an address, because a peer that has missed the FAIL message can
+  // learn of the failure only from gossip.
+  if (node.has_failed() && node.flags.has(NodeFlag::kNoAddress)) return true;
+  return !node.flags.has_any(kNotToldAbout) && (node.slot_count > 0 || has_link);
 }
 
 std::vector<NodeIndex> choose_gossip(const Topology& topology, HealthTable& health, const HasLink& has_link,

@@ -6,12 +6,12 @@ namespace skein {
 
 bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_script) {
   const bool ends_term = next.term != state_.term;
-  // Postpone a change of term (a failover) while a script is running. The script has not propagated its
-  // writes yet, so drop_all() would miss its client, which must be disconnected too.
   // A new primary may commit its inherited data with too few replicas, in order to serve reads. That must not
   // acknowledge the writes that it has taken in the meantime.
   const bool commits_for_reads = !state_.offset && next.offset && next.lacks_replicas;
   const bool drops_clients = state_.is_on && (ends_term || commits_for_reads);
+  // Postpone the change while a script is running. The script has not propagated its writes yet, so
+  // drop_all() would miss its client, which must be disconnected too.
   if (drops_clients && in_script) return false;
   if (drops_clients) drop_all();
 

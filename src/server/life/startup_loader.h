@@ -10,9 +10,9 @@
 
 namespace skein {
 
+class BacklogFile;
 class Config;
 class Keyspace;
-class BacklogFile;
 class Log;
 class Replication;
 class Role;

@@ -90,7 +90,7 @@ void RestartGuard::offer_failover(const NodeId& winner, Now now) {
     return uses_.decisions.decide(
         EventLevel::kNotice, "kCopy",
         fmt::format(
-            "Restoring this node's lost data with a full sync from replica {}, which cannot take over because cluster-replica-no-failover is set",
+            "Restoring this node's lost data from replica {}, which cannot take over because cluster-replica-no-failover is set",
             name_node(node)),
         now);
   }

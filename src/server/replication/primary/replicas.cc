@@ -97,8 +97,11 @@ void Replicas::admit(Follower& follower) {
     refusal_.reset();
     refusal_log_.reset();
   }
-  !follower.old_protocol&& may_go_on(follower) ? go_on(follower, ReplOffset{follower.asked_byte - 1})
-                                               : begin_full_sync(follower);
+  if (!follower.old_protocol && may_go_on(follower)) {
+    go_on(follower, ReplOffset{follower.asked_byte - 1});
+  } else {
+    begin_full_sync(follower);
+  }
   drop_earlier_links(follower);
 }
 

@@ -54,7 +54,7 @@ enum class PathVerdict : std::uint8_t {
   kOtherFails,      // The other node does not answer reliably.
 };
 
-// What the sender has found out about its connections with the receiver.
+// The part of a heartbeat that carries path checks (rule H8) and reports a silent replication link (rule H9).
 struct LinkReport {
   std::optional<PathRequest> request{};
   std::uint64_t answered = 0;  // The receiver's last request that the sender has carried out.
