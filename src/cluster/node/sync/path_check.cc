@@ -51,7 +51,11 @@ void PathCheck::update(const std::optional<Suspect>& suspect, Now now) {
   if (suspect && suspect->is_due && !due_since_) due_since_ = now.mono;
   read_answers();
   const bool repeats = verdict_ == kOnlyAskerFails && now.mono >= asked_at_ + kPathCheckInterval;
-  if (asked_.empty() && (verdict_ == kUnknown || repeats)) ask(other, now);
+  if (asked_.empty() && (verdict_ == kUnknown || repeats)) {
+    ask(other, now);
+  } else if (!asked_.empty() && std::exchange(extended_in_tick_, shared_.ticks) != shared_.ticks) {
+    add_observers(other, now);
+  }
   apply_verdict(now.mono);
 }
 
@@ -107,9 +111,15 @@ std::vector<NodeId> PathCheck::choose_observers(const NodeId& other) const {
 void PathCheck::ask(const NodeId& other, Now now) {
   asked_at_ = now.mono;
   request_ = random_.next() | 1;
-  asked_ = choose_observers(other);
+  add_observers(other, now);
   if (asked_.empty()) verdict_ = insync::PathVerdict::kOtherFails;
-  for (const NodeId& id : asked_) {
+}
+
+// The nodes that were asked first may have failed, while others have only just learned of this shard.
+void PathCheck::add_observers(const NodeId& other, Now now) {
+  for (const NodeId& id : choose_observers(other)) {
+    if (std::ranges::count(asked_, id) > 0) continue;
+    asked_.push_back(id);
     uses_.reports.peer(id).links_to_send.request = insync::PathRequest{request_, other};
     uses_.proposals.ping(topology_.find(id), now);
   }

@@ -44,6 +44,7 @@ class PathCheck final : public Part {
   [[nodiscard]] bool can_answer(const NodeId& node) const;
   [[nodiscard]] std::vector<NodeId> choose_observers(const NodeId& other) const;
   void ask(const NodeId& other, Now now);
+  void add_observers(const NodeId& other, Now now);
   void read_answers();
   void withdraw_request();
   void apply_verdict(MonoTime now);
@@ -53,6 +54,7 @@ class PathCheck final : public Part {
   std::vector<NodeId> asked_;    // Empty unless an answer is still to come.
   std::uint64_t request_ = 0;
   MonoTime asked_at_{};
+  std::uint64_t extended_in_tick_ = 0;
   insync::PathVerdict verdict_ = insync::PathVerdict::kUnknown;
   std::optional<MonoTime> due_since_;
   MonoTime cleared_at_{};

@@ -337,8 +337,11 @@ void SyncReport::check_replicas(Findings& found) const {
   }
   if (!uses_.records.is_synchronous() || uses_.succession.vacant_since()) return;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.is_replica() || (index != kSelf && node.primary != kSelf) || state_of(node.id) == kInSyncState)
-      return;
+    const bool is_kept = uses_.path_check.loses_packets() || !uses_.path_check.find_overdue_nodes().empty();
+    // A replaced primary is still shown as a primary while it is down.
+    const bool is_kept_member = is_kept && index != kSelf && uses_.records.record()->find(node.id) != nullptr;
+    const bool is_own_replica = node.is_replica() && (index == kSelf || node.primary == kSelf);
+    if ((!is_own_replica && !is_kept_member) || state_of(node.id) == kInSyncState) return;
     const bool is_forgotten = index == kSelf && is_forgotten_by_primary();
     found.push_back(
         {"kSyncReplicaOut", in_sync == 0 ? Severity::kWarning : Severity::kNotice,
@@ -353,7 +356,6 @@ void SyncReport::check_replicas(Findings& found) const {
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
              : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
     found.back().nodes = {node.id};
-    const bool is_kept = uses_.path_check.loses_packets() || !uses_.path_check.find_overdue_nodes().empty();
     if (index != kSelf && (is_kept || !conditions_.is_unreachable(node.id)))
       found.back().cure = find_link_fault().value_or(found.back().cure);
   });
