@@ -289,6 +289,7 @@ class Problems(Backups):
             self.source.kill()
             self.source.start()
             wait_until(lambda: self.source.info()["recovery_state"] == "open", 60, "the primary to stop waiting")
+            wait_until(lambda: "cluster_state:ok" in self.source.ask_text("CLUSTER", "INFO"), 60, "the primary to save its generation")
             self.assertIn("still recovering", run_tool("--backup", self.source.address, self.backup / name, status=status))
             (self.source.folder / "dump.rdb").unlink(missing_ok=True)
         # The empty primary has the higher generation, but no client has written to it.
