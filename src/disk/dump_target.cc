@@ -179,7 +179,7 @@ void DumpTarget::mark_as_own(const std::string& path) const {
   if (file && file->write(marker)) (void)file->commit(marker_path(file_));
 }
 
-bool DumpTarget::is_marked(const std::string& target) const {
+std::string DumpTarget::read_markers(const std::string& target) const {
   std::array<char, 256> bytes{};
   const ssize_t size =
       ::getxattr(parent_of(name_).c_str(), marker_attribute().c_str(), bytes.data(), bytes.size());
@@ -191,8 +191,16 @@ bool DumpTarget::is_marked(const std::string& target) const {
     if (!file) continue;
     if (const auto got = file->read_at(0, bytes)) markers.append(bytes.data(), *got);
   }
+  return markers;
+}
+
+bool DumpTarget::is_marked(const std::string& target) const {
   const std::string stamp = stamp_of(target);
-  return !stamp.empty() && markers.find(stamp) != std::string::npos;
+  return !stamp.empty() && read_markers(target).find(stamp) != std::string::npos;
+}
+
+bool DumpTarget::has_marked_other_file(const std::string& target) const {
+  return !read_markers(target).empty() && !is_marked(target);
 }
 
 }  // namespace skein

@@ -16,6 +16,8 @@ constexpr unsigned kMissingNode = kSilent | kUnsynced | kNoQuorum | kAbsence | k
 constexpr FindingKind kKinds[] = {
     // Faults of one node.
     {"kDiskFull", "A disk is full", kNone, kStorage | kUnsynced, kNode, kAnnounced},
+    {"kDirectoryUnwritable", "A data directory is not writable", kNone, kStorage | kUnsynced, kNode,
+     kAnnounced},
     {"kAppendOnlyFails", "The AOF cannot be written", kStorage, kStorage | kUnsynced, kNode, kAnnounced},
     {"kSnapshotsFail", "Failed snapshots block writes", kStorage, kStorage, kNode, kAnnounced},
     {"kClusterStateUnsaved", "The cluster configuration cannot be saved", kStorage, kNone, kNode, kAnnounced},
@@ -26,6 +28,8 @@ constexpr FindingKind kKinds[] = {
     {"kLoginRejected", "A replica cannot log in to its primary", kNone, kUnsynced | kOutage, kNode,
      kAnnounced},
     {"kMemoryFull", "Memory is full", kNone, kNone, kNode, kAnnounced},
+    {"kWouldNotStart", "The configuration would not start the server", kStorage, kNone, kNode, kAnnounced},
+    {"kDirectoryNotSaved", "A restart would use another directory", kNone, kNone, kNode, kAnnounced},
     {"kOtherNodeFault", "Another node has a problem"},
     {"kFullOfClients", "The client limit is reached"},
     {"kSlowScript", "A script is blocking clients"},
@@ -68,6 +72,7 @@ constexpr FindingKind kKinds[] = {
     {"kShardDown", "A shard is down", kOutage},
     {"kStateFail", "Clients are refused", kOutage, kNone, kVoters},
     {"kNoReplica", "A primary has no usable replica", kAbsence},
+    {"kCannotTakeOver", "A node is not fit to take over", kStorage},
     {"kAwaitingReplica", "A shutdown is waiting for a replica", kAbsence, kNone, kShard},
     {"kSyncReplicaOut", "A replica is not in the in-sync set", kUnsynced},
     {"kReplicaWithoutData", "A replica has no data", kUnsynced},

@@ -133,7 +133,19 @@ std::optional<Problem> replica_lacks_module(const NodeCondition& node) {
                  "upgrade that server, or remove it and run CONFIG SET oldest-peer none here"};
 }
 
+std::optional<Problem> cannot_take_over(const NodeCondition& node) {
+  if (!node.flawed_replicas.empty()) {
+    const auto& [ip, port, obstacle] = node.flawed_replicas.front();
+    return Problem{describe_flaw(fmt::format("{}:{}", ip, port), obstacle),
+                   std::string(describe(obstacle).fix)};
+  }
+  if (!node.has_last_promotable_replica) return std::nullopt;
+  return Problem{describe_forbidden_primary(fmt::format("on port {}", node.port)),
+                 "run CONFIG SET replica-priority 100 here, or add a replica"};
+}
+
 constexpr Check kReplicationChecks[] = {
+    {"kCannotTakeOver", Severity::kWarning, cannot_take_over},
     {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
     {"kLoginRejected", Severity::kWarning, login_rejected},
     {"kResigned", Severity::kWarning, resigned},

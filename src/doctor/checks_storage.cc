@@ -177,7 +177,33 @@ std::optional<Problem> synchronous_without_aof(const NodeCondition& node) {
       "CONFIG SET appendonly yes on every data node, then CONFIG REWRITE"};
 }
 
+std::optional<Problem> directory_is_unwritable(const NodeCondition& node) {
+  if (node.unwritable_path.empty()) return std::nullopt;
+  return Problem{fmt::format("{} is not writable, so a save, a full sync or a restart can fail",
+                             node.unwritable_path),
+                 "give the server's user permission to write there, or mount the file system read-write"};
+}
+
+std::optional<Problem> would_not_start(const NodeCondition& node) {
+  if (node.start_error.empty()) return std::nullopt;
+  return Problem{
+      "this server would not start with its present configuration files: " + node.start_error,
+      "correct the files before the next restart; skein-server --check-config FILE shows the error"};
+}
+
+std::optional<Problem> directory_is_not_saved(const NodeCondition& node) {
+  if (node.configured_folder.empty()) return std::nullopt;
+  return Problem{
+      fmt::format("this server saves its data in {}, but a restart would load the files in {}", node.folder,
+                  node.configured_folder),
+      "after CONFIG SET dir, run CONFIG REWRITE, or change dir in the command line. After an edit of the "
+      "file, move the data files when the server has stopped"};
+}
+
 constexpr Check kStorageChecks[] = {
+    {"kDirectoryUnwritable", Severity::kWarning, directory_is_unwritable},
+    {"kWouldNotStart", Severity::kWarning, would_not_start},
+    {"kDirectoryNotSaved", Severity::kWarning, directory_is_not_saved},
     {"kDiskFull", Severity::kWarning, disk_is_full},
     {"kAppendOnlyFails", Severity::kCritical, append_only_fails},
     {"kSnapshotsFail", Severity::kCritical, snapshots_fail},

@@ -20,43 +20,6 @@ HostLoss best_outcome(const Safeguards& node) {
   return node.needs_replica ? HostLoss::kSurvived : HostLoss::kSurvivedWhileInSync;
 }
 
-std::string describe_host_loss(const Safeguards& node, HostLoss loss) {
-  if (node.kind == Safeguards::Kind::kStandalone) {
-    return "This server survives the loss of its host only if Sentinel or an operator promotes a replica, which can "
-           "lack the latest writes (a replica group, with group-name and cluster-seeds, would keep them)";
-  }
-  const std::string_view kind = node.kind == Safeguards::Kind::kGroup ? "group" : "cluster";
-  const auto survives = [&](HostLoss outcome) {
-    return fmt::format("{} survives the loss of any one host, {}", kind, describe_writes(outcome));
-  };
-  const auto stops = [&](std::string_view reason) {
-    return fmt::format("The loss of one host can stop this {}, because {}", kind, reason);
-  };
-  switch (loss) {
-    case HostLoss::kUnknown:
-      return "If its copies and votes are spread over three or more hosts, this " +
-             survives(best_outcome(node));
-    case HostLoss::kSurvived:
-    case HostLoss::kSurvivedWhileInSync:
-    case HostLoss::kLosesWrites: return "This " + survives(loss);
-    case HostLoss::kTooFewReplicas:
-      return stops(
-          "too few replicas would remain (repair or add one, or lower min-sync-replicas or min-replicas-to-write)");
-    case HostLoss::kNoQuorum:
-      return stops(
-          node.replicas_vote
-              ? "too few votes would remain (add a node with cluster-witness yes on another host)"
-              : "too few votes would remain (spread the primaries over three hosts, or use cluster-quorum nodes)");
-    case HostLoss::kNoCopy:
-      return stops(
-          "a primary has no replica on another host that could take over (add one there, or check replica-priority and cluster-replica-no-failover)");
-    case HostLoss::kOneHost:
-      return stops("all its running nodes are on that host (spread them over three hosts)");
-    case HostLoss::kNotServing: break;
-  }
-  return fmt::format("This {} is not serving all keys now, as far as this node can see", kind);
-}
-
 std::string describe_restart(const Safeguards& node) {
   using enum Safeguards::Storage;
   const auto power_loss = [&](std::string_view writes, std::string_view fix) {
@@ -86,8 +49,59 @@ std::string describe_restart(const Safeguards& node) {
 
 }  // namespace
 
-std::string describe_survival(const Safeguards& safeguards, HostLoss loss) {
-  return fmt::format("{}. {}.", describe_host_loss(safeguards, loss), describe_restart(safeguards));
+std::string describe_loss(const Safeguards& safeguards, const LossPrediction& loss) {
+  if (safeguards.kind == Safeguards::Kind::kStandalone) {
+    return "This server survives the loss of its host only if Sentinel or an operator promotes a replica, which can "
+           "lack the latest writes (a replica group, with group-name and cluster-seeds, would keep them)";
+  }
+  const std::string_view kind = safeguards.kind == Safeguards::Kind::kGroup ? "group" : "cluster";
+  const std::string_view unit = loss.is_zone ? "zone" : "host";
+  const std::string_view on = loss.is_zone ? "in" : "on";
+  const auto survives = [&](HostLoss outcome) {
+    return fmt::format("{} survives the loss of any one {}, {}", kind, unit, describe_writes(outcome));
+  };
+  const auto stops = [&](std::string_view reason, std::string_view fix) {
+    return fmt::format("The loss of one {} can stop this {}, because {} ({})", unit, kind, reason, fix);
+  };
+  switch (loss.outcome) {
+    case HostLoss::kUnknown:
+      return "If its copies and votes are spread over three or more hosts, this " +
+             survives(best_outcome(safeguards));
+    case HostLoss::kSurvived:
+    case HostLoss::kSurvivedWhileInSync:
+    case HostLoss::kLosesWrites: return "This " + survives(loss.outcome);
+    case HostLoss::kNoRestart:
+      return fmt::format(
+          "This {} would not recover from the loss of one {}, because {} would not restart with its data (see CLUSTER DOCTOR there)",
+          kind, unit, loss.node);
+    case HostLoss::kTooFewReplicas:
+      return stops("too few replicas would remain",
+                   "repair or add one, or lower min-sync-replicas or min-replicas-to-write");
+    case HostLoss::kNoQuorum:
+      return stops("too few votes would remain",
+                   safeguards.replicas_vote
+                       ? fmt::format("add a node with cluster-witness yes {} another {}", on, unit)
+                       : fmt::format("spread the primaries over three {}s, or use cluster-quorum nodes",
+                                     unit));
+    case HostLoss::kObstacle:
+      return stops(fmt::format("{} is not fit to take over: {}", loss.node, describe(loss.obstacle).cause),
+                   describe(loss.obstacle).fix);
+    case HostLoss::kNoCopy:
+      return stops(fmt::format("a primary has no replica {} another {} that could take over", on, unit),
+                   "add one there, or check replica-priority and cluster-replica-no-failover");
+    case HostLoss::kOneHost:
+      return stops(fmt::format("all its running nodes are {} that {}", on, unit),
+                   fmt::format("spread them over three {}s", unit));
+    case HostLoss::kNodeAway:
+      return fmt::format("The loss of another {} can stop this {} while {} is unreachable (bring it back)",
+                         unit, kind, loss.node);
+    case HostLoss::kNotServing: break;
+  }
+  return fmt::format("This {} is not serving all keys now, as far as this node can see", kind);
+}
+
+std::string describe_survival(const Safeguards& safeguards, const LossPrediction& loss) {
+  return fmt::format("{}. {}.", describe_loss(safeguards, loss), describe_restart(safeguards));
 }
 
 }  // namespace skein

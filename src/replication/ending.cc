@@ -30,9 +30,10 @@ Ending::Step Ending::on_not_handed_over(const EndingFacts& facts, MonoTime now) 
   return wait_or_end(facts, now);
 }
 
-bool Ending::wait_as_acceptor(const EndingFacts& facts, MonoTime now) {
-  if (!facts.is_needed_as_acceptor || request_.now || request_.force || now >= deadline_) return false;
-  stage_ = Stage::kWaitingAsAcceptor;
+bool Ending::wait_for_duty(const EndingFacts& facts, MonoTime now) {
+  if (facts.duty == EndingFacts::Duty::kNone || request_.now || request_.force || now >= deadline_)
+    return false;
+  stage_ = Stage::kWaitingForDuty;
   has_expected_replica_ = false;
   return true;
 }
@@ -40,8 +41,8 @@ bool Ending::wait_as_acceptor(const EndingFacts& facts, MonoTime now) {
 Ending::Step Ending::judge(const EndingFacts& facts, MonoTime now) {
   switch (stage_) {
     case Stage::kNone: return Step::kNothing;
-    case Stage::kWaitingAsAcceptor:
-      return facts.is_needed_as_acceptor && now < deadline_ ? Step::kNothing : Step::kEnd;
+    case Stage::kWaitingForDuty:
+      return facts.duty != EndingFacts::Duty::kNone && now < deadline_ ? Step::kNothing : Step::kEnd;
     case Stage::kHandingOver:
       if (!facts.can_hand_over && !facts.can_ask_sentinel && !replica_has_left_) {
         replica_has_left_ = true;

@@ -154,9 +154,9 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
     request_text::append(bytes, {"REPLCONF", "ip-address", settings_.announced_ip});
     open.push_back(Question::kIp);
   }
-  request_text::append(bytes,
-                       {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability,
-                        "capa", std::string(wire_words::kModulesAre) + ModuleSet::all().names()});
+  request_text::append(bytes, {"REPLCONF", "capa", "eof", "capa", "psync2", "capa",
+                               wire_words::kSkeinCapability, "capa", wire_words::kSuccessorCheck, "capa",
+                               std::string(wire_words::kModulesAre) + ModuleSet::all().names()});
   open.push_back(Question::kCapabilities);
   if (!source_.is_none()) {
     request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str(),

@@ -14,11 +14,10 @@ StartupSource choose_startup_source(const StartupFiles& files) {
   return files.aof == AofState::kAbandoned ? StartupSource::kAof : StartupSource::kNothing;
 }
 
-StartupRank decide_startup_rank(const LoadedFile& file) {
-  PositionUse position = file.is_whole ? file.position : PositionUse::kNone;
-  if (file.has_unsent_expiry && !file.as_replica) position = std::min(position, PositionUse::kRank);
-  return {.position = position,
-          .yields_to_empty_primary = file.as_replica && file.is_outdated_sync_file && !file.has_persistence};
+PositionUse decide_position_use(const LoadedFile& file) {
+  if (!file.is_whole) return PositionUse::kNone;
+  return file.has_unsent_expiry && !file.as_replica ? std::min(file.position, PositionUse::kRank)
+                                                    : file.position;
 }
 
 }  // namespace skein

@@ -204,8 +204,11 @@ class ShardDoctor {
         add("kUnrelatedServer", false, describe_unrelated(*replica), advice_for_unrelated(*replica));
       } else if (replica->is_down) {
         down.push_back(replica);
-      } else if (!shard_.primary->is_down && replica->link_down > shard_.settings.down_after) {
+      } else if (!shard_.primary->is_down && replica->unlinked_for() > shard_.settings.down_after) {
         cut_off.push_back(replica);
+      } else if (is_flaw(replica->obstacle) && replica->priority != 0) {
+        add("kCannotTakeOver", false, describe_flaw(endpoint(replica->address), replica->obstacle),
+            std::string(describe(replica->obstacle).fix));
       }
     }
     if (shard_.replicas.empty()) {

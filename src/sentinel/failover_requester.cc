@@ -131,8 +131,11 @@ FailoverRequester::Step FailoverRequester::on_replicas(const Reply& reply) {
         silence > kUnfitAfter)
       continue;
     if (silence > kSilentAfter) return ask(Question::kReplicas);
-    return refuse(
-        fmt::format("it might promote {}:{}, which has not caught up", endpoint.host, endpoint.port));
+    const bool is_flawed = std::ranges::any_of(primary_.flawed, [&](const Address& one) {
+      return one.is_same_endpoint(endpoint);
+    });
+    return refuse(fmt::format("it might promote {}:{}, which {}", endpoint.host, endpoint.port,
+                              is_flawed ? "is not fit to take over" : "has not caught up"));
   }
   if (known_replicas_ > reply.parts.size() + unlisted.size())
     return refuse("it might promote a replica with 'replica-announced no', which has not caught up");

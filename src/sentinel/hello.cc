@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kGoodbye = "skein-goodbye,";
 constexpr std::string_view kStay = "skein-stay,";
+constexpr std::string_view kWithdrawal = "skein-withdraw,";
 
 std::string_view strip_prefix(std::string_view word, std::string_view text) {
   return text.starts_with(word) ? text.substr(word.size()) : std::string_view();
@@ -41,6 +42,18 @@ std::string_view read_goodbye(std::string_view text) { return strip_prefix(kGood
 std::string write_stay(std::string_view run_id) { return fmt::format("{}{}", kStay, run_id); }
 
 std::string_view read_stay(std::string_view text) { return strip_prefix(kStay, text); }
+
+std::string write_withdrawal(const Withdrawal& withdrawal) {
+  return fmt::format("{}{},{},{}", kWithdrawal, withdrawal.run_id, withdrawal.epoch.value, withdrawal.shard);
+}
+
+std::optional<Withdrawal> read_withdrawal(std::string_view text) {
+  text = strip_prefix(kWithdrawal, text);
+  const std::string_view run_id = take_until(',', text);
+  const auto epoch = parse_uint64(take_until(',', text));
+  if (!is_run_id(run_id) || !epoch) return std::nullopt;
+  return Withdrawal{std::string(run_id), {*epoch}, std::string(text)};
+}
 
 std::optional<Hello> read_hello(std::string_view text) {
   std::array<std::string_view, 8> words;

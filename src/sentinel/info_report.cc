@@ -32,6 +32,15 @@ void read_replica(std::string_view value, InfoReport& report) {
     report.replicas.push_back({std::string(host), static_cast<int>(leading_number(port))});
 }
 
+// Parses "ip=10.0.0.1,port=6379,reason=maxmemory", which follows the replica entries.
+void read_unfit_replica(std::string_view value, InfoReport& report) {
+  for (InfoReport::Listed& replica : report.replicas) {
+    if (replica.host == value_after(value, "ip=") &&
+        replica.port == leading_number(value_after(value, "port=")))
+      replica.obstacle = parse_obstacle(value_after(value, "reason="));
+  }
+}
+
 void read_field_of_replica(std::string_view name, std::string_view value, InfoReport& report) {
   if (name == "master_host") {
     report.primary_host = value;
@@ -105,6 +114,8 @@ void read_field(std::string_view name, std::string_view value, InfoReport& repor
     report.has_keys = true;
   } else if (is_replicas_name(name)) {
     read_replica(value, report);
+  } else if (is_numbered(name, "unfit_replica")) {
+    read_unfit_replica(value, report);
   } else if (report.role == Role::kReplica) {
     read_field_of_replica(name, value, report);
   }
@@ -116,6 +127,7 @@ InfoReport read_info(std::string_view info) {
   InfoReport report;
   History history;
   int unwritten = 0;  // Counts how many of rdb_changes_since_last_save and rdb_saves are 0.
+  bool is_outdated = false;
   while (!info.empty()) {
     const std::size_t end = std::min(info.find("\r\n"), info.size());
     const std::string_view line = info.substr(0, end);
@@ -123,6 +135,7 @@ InfoReport read_info(std::string_view info) {
     if (line == "# Keyspace") report.has_keys = false;
     if (line == "loading:1") report.is_loading = true;
     if (line == "aof_last_write_status:err" || line == "rdb_last_bgsave_status:err") report.disk_fails = true;
+    if (line == "dataset_outdated:1") is_outdated = true;
     if (line == "aof_enabled:1") report.aof_enabled = true;
     if (line == "rdb_changes_since_last_save:0" || line == "rdb_saves:0") ++unwritten;
     if (const std::size_t colon = line.find(':'); colon != std::string_view::npos) {
@@ -130,6 +143,8 @@ InfoReport read_info(std::string_view info) {
       read_history(line.substr(0, colon), line.substr(colon + 1), history);
     }
   }
+  // A promotion would discard the keys that the server has loaded from the outdated file of a full sync.
+  if (is_outdated) report.has_keys = false;
   if (report.is_loading) report.has_keys.reset();
   report.restart_loses_id = report.restart_loses_id || report.aof_enabled;
   history.is_untouched = unwritten == 2;

@@ -19,6 +19,9 @@ bool ranks_before(const Instance& replica, const Instance& other) {
   if (was_emptied(replica, other) || was_emptied(other, replica)) return replica.has_keys;
   if (replica.priority != other.priority) return replica.priority < other.priority;
   if (!replica.shard.primary->is_down && replica.disk_fails != other.disk_fails) return other.disk_fails;
+  if (is_flaw(replica.obstacle) != is_flaw(other.obstacle) &&
+      (!replica.shard.primary->is_down || (has_all_writes(replica, other) && has_all_writes(other, replica))))
+    return is_flaw(other.obstacle);
   if (has_better_data(replica, other)) return true;
   if (has_better_data(other, replica)) return false;
   const auto tie_breaker = [](const Instance& one) {
@@ -109,7 +112,7 @@ Eligibility check_replica(const Instance& replica, const Periods& periods, MonoT
   const bool was_away_unseen =
       primary.away_since && primary.lost_data && *primary.lost_data + shard.settings.failover_timeout > now;
   if (primary.is_down) most_cut_off += now - (was_away_unseen ? *primary.away_since : primary.went_down);
-  if (replica.link_down > most_cut_off) return Eligibility::kLinkDownTooLong;
+  if (replica.unlinked_for() > most_cut_off) return Eligibility::kLinkDownTooLong;
   if (replica.is_loading) return Eligibility::kLoading;
   if (replica.lacks_data) return Eligibility::kLacksData;
   return Eligibility::kEligible;

@@ -1,5 +1,6 @@
 #include <skein/sentinel/sentinel.h>
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -103,6 +104,7 @@ Effects Sentinel::tick(Now now) {
     for (const auto& shard : state.shards) parts_->failovers.on_tilt(*shard);
   }
   last_tick_ = now.mono;
+  if (std::ranges::any_of(state.shards, &Shard::in_failover)) state.led_at = now.mono;
   for (const auto& shard : state.shards) watch(*shard);
   for (const auto& shard : state.shards) {
     if (shard->step == FailoverStep::kUpdateConfig) parts_->failovers.end(*shard);
@@ -110,6 +112,19 @@ Effects Sentinel::tick(Now now) {
   if (std::exchange(state.is_save_due, false)) state.save();
   state.scripts.tick(state.periods, now.mono, state.effects);
   return take_effects();
+}
+
+void Sentinel::set_stopping(bool is_stopping, MonoTime now) {
+  std::optional<MonoTime>& since = state_->stopping_since;
+  since = is_stopping ? std::optional(since.value_or(now)) : std::nullopt;
+}
+
+bool Sentinel::leads_failover(MonoTime now) const {
+  // The first limit exceeds that of the primary's FAILOVER command. The second lets the result spread.
+  constexpr seconds kLongestStop{6};
+  constexpr milliseconds kTimeToAnnounce{250};
+  if (state_->in_tilt() || now - state_->stopping_since.value_or(now) > kLongestStop) return false;
+  return std::ranges::any_of(state_->shards, &Shard::in_failover) || now - state_->led_at < kTimeToAnnounce;
 }
 
 bool Sentinel::update_tilt() {
@@ -133,7 +148,7 @@ void Sentinel::watch(Shard& shard) {
   if (!state_->in_tilt()) {
     parts_->detector.update_odown(shard);
     parts_->resolver.update(shard);
-    if (!parts_->detector.awaits_handover(shard) &&
+    if (!state_->stopping_since && !parts_->detector.awaits_handover(shard) &&
         (parts_->failovers.begin_if_needed(shard) || parts_->resolver.begin_if_needed(shard)))
       parts_->detector.ask_others(shard, true);
     // A forced failover runs as many steps as possible in one tick, because writes may be paused on the
@@ -231,6 +246,7 @@ void Sentinel::on_ping_answered(Instance& instance, const Reply& reply) {
     link.ping_since.reset();
     link.refusal.clear();
     parts_->detector.on_pong(instance);
+    if (instance.has_info()) instance.note_if_in_sync(state_->now.mono);
     if (word == "PONG") instance.restarted.reset();
   } else if (word == "BUSY" && instance.is_down && !instance.membership.is_excluded() &&
              !std::exchange(instance.has_killed_script, true)) {
@@ -269,6 +285,10 @@ Effects Sentinel::on_script_ended(ScriptId script, int signal, int code, Now now
 
 Effects Sentinel::on_hello(std::string_view text, Now now) {
   state_->now = now;
+  // A withdrawal counts only here, because any client of a monitored server can publish there.
+  if (const auto withdrawal = read_withdrawal(text)) {
+    if (Shard* const shard = find(withdrawal->shard)) parts_->elections.on_withdrawal(*shard, *withdrawal);
+  }
   parts_->hellos.on_hello(text);
   return take_effects();
 }
@@ -337,6 +357,7 @@ Result<void> Sentinel::fail_over(Shard& shard, Now now, Effects& effects) {
   // SENTINEL FAILOVER may replace an attempt that is still waiting for votes, because those may never arrive.
   const bool waits_for_votes = shard.step == FailoverStep::kWaitStart && !shard.is_forced;
   if (shard.in_failover() && !waits_for_votes) return Error(std::string(wire_words::kFailoverInProgress));
+  if (state_->stopping_since) return Error("ERR This Sentinel is shutting down");
   // Set `is_forced` before selecting a replica: a forced failover does not wait for the primary's data, and
   // accepts a manually promoted replica that has diverged.
   shard.is_forced = true;

@@ -33,7 +33,9 @@ struct State {
   std::vector<std::unique_ptr<Shard>> shards;
   ScriptQueue scripts;
 
-  std::optional<MonoTime> tilt_since;  // When TILT mode was entered; unset outside TILT.
+  std::optional<MonoTime> tilt_since;      // When TILT mode was entered; unset outside TILT.
+  std::optional<MonoTime> stopping_since;  // When this Sentinel's shutdown began.
+  MonoTime led_at{};                       // The last tick that began during a failover of this Sentinel.
   bool is_save_due = false;
   LocalProblems own;
   std::set<std::string> unresolved;  // Hostnames whose failed lookup has already been logged.

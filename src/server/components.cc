@@ -66,7 +66,8 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       settings_effects({config, log, process, role, acceptor, http, commands, stats, sessions, facts, access,
                         replication, append_only, memory_limit, tuning, certificates},
                        {std::move(loaded.as_read), loaded.renamed_commands, loaded.files},
-                       [this](const SettingsChange& change) { on_settings_applied(change); }) {
+                       [this](const SettingsChange& change) { on_settings_applied(change); }),
+      restart_check({config.settings(), log, process, role, replication, settings_effects}, loaded.files) {
   const auto bind_all = [this](auto&... adapter) { (adapter->bind(*this), ...); };
   bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions, resharding);
   gatekeeper.set(GateCause::kInCluster, config->cluster_enabled);
@@ -161,7 +162,8 @@ Result<void> Components::add_sentinel() {
                                 [this](std::string text) {
                                   return access.users().have_changed() ? settings_effects.with_users(text)
                                                                        : std::move(text);
-                                }});
+                                },
+                            .is_stopping = [this] { return stopping.ending.is_under_way(); }});
   sentinel->sentinel().settings().default_auth_pass = process.command_line.password;
   if (auto read = sentinel->read(std::move(sentinel_lines)); !read) return read;
   services.sentinel = sentinel.get();
@@ -172,8 +174,11 @@ Result<void> Components::add_sentinel() {
   return {};
 }
 
+bool Components::leads_failover() const {
+  return sentinel != nullptr && sentinel->sentinel().leads_failover(read_boot_clock());
+}
+
 void Components::finish_shutdown() {
-  if (!sync_commit.is_on()) sync_file.before_exit();
   notify_supervisor(process.supervised, "STOPPING=1\n");
   // If a replica has taken over, save nodes.conf before exiting, so that this node restarts as a replica of
   // the new primary.

@@ -51,6 +51,7 @@
 #include "life/final_save.h"
 #include "life/group_gate.h"
 #include "life/loaded_files.h"
+#include "life/replica_checks.h"
 #include "life/role.h"
 #include "life/role_changes.h"
 #include "life/seal_keeper.h"
@@ -78,6 +79,7 @@
 #include "settings/open_node_guard.h"
 #include "settings/process_tuning.h"
 #include "settings/record_keeper.h"
+#include "settings/restart_check.h"
 #include "settings/retired_settings.h"
 #include "settings/setting_effects.h"
 #include "settings/shared_applier.h"
@@ -176,12 +178,12 @@ struct Components final : private ClosingListener {
   Certificates certificates{{loop, config, log, jobs}};
   FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
   Gatekeeper gatekeeper;
+  SyncFile sync_file{{config, log, keyspace, snapshots, replication}};
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
-                            replication, sentinels, gatekeeper, stopping}};
+                            replication, sentinels, gatekeeper, stopping, sync_file}};
 
   // These components keep copies of data that the node discards.
   LoadedFiles loaded_files{{config.settings(), keyspace, role, snapshots, replication, append_only}};
-  SyncFile sync_file{{config, log, keyspace, role, snapshots}};
   CopySpace copy_space{{config.settings(), log, snapshots, append_only}};
   DiscardedData discarded_data{{config.settings(), log, keyspace, role, snapshots, replication, append_only,
                                 loaded_files, sync_file, copy_space}};
@@ -208,10 +210,12 @@ struct Components final : private ClosingListener {
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{
       {config.settings(), log, keyspace, role, replication, gatekeeper, final_save, stopping}};
+  ReplicaChecks replica_checks{{loop, config.settings(), log, role, replication, sentinels}};
   HandoverInCluster cluster_handover{
-      {loop, config, log, role, gatekeeper, role_changes, replica_wait, stopping}};
-  HandoverViaSentinel sentinel_handover{
-      {config, log, process, channels, replication, sentinels, role_changes, replica_wait, stopping}};
+      {loop, config, log, role, gatekeeper, role_changes, replica_wait, stopping, replica_checks}};
+  HandoverViaSentinel sentinel_handover{{config, log, process, channels, replication, sentinels, role_changes,
+                                         replica_wait, stopping, replica_checks,
+                                         [this] { return leads_failover(); }}};
   Shutdown shutdown{{loop, log, waiting, turns, turn, role, cluster_handover, sentinel_handover, replica_wait,
                      final_save, stopping},
                     [this] { finish_shutdown(); }};
@@ -221,6 +225,7 @@ struct Components final : private ClosingListener {
       {loop, config, keyspace, access, commands, [this] { turns.resume_later(SuspendReason::kSeeds); }}};
   RecordKeeper settings_record{{loop, config.settings(), log, turn}};
   SettingEffects settings_effects;
+  RestartCheck restart_check;
   LibraryLoader library_loader{{config.settings(), keyspace, scripts.functions, role, facts, dispatcher}};
   OpenNodeGuard open_node_guard{{config.settings(), log, keyspace, commands, sessions, access, fingerprints}};
   SharedApplier shared_applier{{config, log, commands, facts, turn, sessions, access, settings_effects,
@@ -254,6 +259,7 @@ struct Components final : private ClosingListener {
  private:
   void add_periodic_tasks();
   void finish_shutdown();
+  [[nodiscard]] bool leads_failover() const;
   void update_role_causes();
   // Copies limits and thresholds from the settings into the components. It is cheap and safe to repeat.
   void apply_limits();

@@ -59,9 +59,9 @@ std::string describe_configured_survival(const Settings& settings) {
                               settings.min_replicas_max_lag.count() > 0 ? settings.min_replicas_to_write : 0);
   // Only a cluster that forms from seeds has its number of replicas in the file.
   if (settings.cluster_enabled && !settings.cluster_seeds.empty() && settings.cluster_replicas <= needed)
-    return describe_survival(safeguards,
-                             settings.cluster_replicas == 0 ? HostLoss::kNoCopy : HostLoss::kTooFewReplicas);
-  std::string text = describe_survival(safeguards, HostLoss::kUnknown);
+    return describe_survival(safeguards, {settings.cluster_replicas == 0 ? HostLoss::kNoCopy
+                                                                         : HostLoss::kTooFewReplicas});
+  std::string text = describe_survival(safeguards);
   if (needed > 0)
     text +=
         fmt::format(" To survive the loss of a host, each primary needs at least {} replicas.", needed + 1);

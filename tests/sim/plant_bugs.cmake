@@ -119,8 +119,8 @@ plant(cluster/node/state/datasets.cc
   [[return is_foreign ?]]
   [[return is_foreign && !sim::planted.count_foreign_offset ?]])
 plant(cluster/node/state/datasets.cc
-  [[if (!data_.is_whole) return {};]]
-  [[if (!data_.is_whole || (sim::planted.count_foreign_offset && !uses_.versions.own())) return {};]])
+  [[if (!data_.is_whole || data_.has_outdated_file) return {};]]
+  [[if (!data_.is_whole || data_.has_outdated_file || (sim::planted.count_foreign_offset && !uses_.versions.own())) return {};]])
 plant(cluster/node/state/datasets.cc
   [[= !is_migrating]]
   [[= !sim::planted.pass_over_restarted_replica && !is_migrating]])
@@ -582,8 +582,8 @@ plant(cluster/node/rules/recovery.cc
   [[if (survey.skips_load(copy))]]
   [[if (survey.skips_load(copy) && !sim::planted.await_load_despite_replica)]])
 plant(cluster/node/restart_guard/restart_guard.cc
-  [[if (!awaits_header_ ||]]
-  [[if (sim::planted.ignore_own_header || !awaits_header_ ||]])
+  [[if (!uses_.versions.own()) return;]]
+  [[if (sim::planted.ignore_own_header || !uses_.versions.own()) return;]])
 plant(cluster/node/commands/failover_command.cc
   [[uses_.guard.stop_waiting(now)]]
   [[!sim::planted.takeover_keeps_waiting && uses_.guard.stop_waiting(now)]])

@@ -38,6 +38,8 @@ inline constexpr std::string_view kSourceIs = "source=";
 inline constexpr std::string_view kNodeIs = "node=";  // The replica's own cluster node ID.
 // A cluster replica with this capability gets, after the ID in +CONTINUE, the offset at which that ID began.
 inline constexpr std::string_view kIdOffsetCapability = "id-offset";
+// A replica with this capability answers the REPLCONF option of the same name with a SuccessorReport.
+inline constexpr std::string_view kSuccessorCheck = "successor-check";
 // A primary sends its slot migration marks to its replicas after this prefix.
 inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
 

@@ -43,6 +43,7 @@ class DumpTarget {
   // Call this before renaming the file to file().
   void mark_as_own(const std::string& path) const;
   [[nodiscard]] bool is_marked(const std::string& target) const;
+  [[nodiscard]] bool has_marked_other_file(const std::string& target) const;
 
   // Returns the path of the complete copy from which a bind-mounted RDB file is repaired after an interrupted
   // save.
@@ -54,6 +55,7 @@ class DumpTarget {
  private:
   [[nodiscard]] std::string marker_path(const std::string& target) const;
   [[nodiscard]] std::string marker_attribute() const;
+  [[nodiscard]] std::string read_markers(const std::string& target) const;
 
   std::string name_;
   std::string file_;

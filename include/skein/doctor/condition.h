@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <skein/base/link_rejection.h>
+#include <skein/base/successor_check.h>
 #include <skein/base/time.h>
 #include <skein/doctor/finding.h>
 #include <skein/doctor/survival.h>
@@ -40,6 +41,11 @@ struct NodeCondition {
   bool last_snapshot_failed = false;      // True if rdb_last_bgsave_status is err.
   bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
   bool is_disk_full = false;              // A file could not be written for lack of space.
+
+  // Reasons why a restart would not bring this node back with its data. Each is empty unless it applies.
+  std::string start_error;
+  std::string unwritable_path;
+  std::string configured_folder;  // The next start would use this directory instead of `folder`.
 
   std::vector<std::string> kept_copies;  // Paths or path prefixes of backups of replaced data files.
   // The error from writing a backup of loaded keys whose slots this shard has lost, or empty.
@@ -114,6 +120,10 @@ struct NodeCondition {
   std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.
   std::uint64_t replicas_syncing = 0;  // Replicas with a full sync in progress.
   std::uint64_t replicas_wanted = 0;   // The value of min-replicas-to-write while it is not met, otherwise 0.
+
+  // These two are set only under Sentinel.
+  std::vector<FlawedReplica> flawed_replicas;
+  bool has_last_promotable_replica = false;  // This primary has replica-priority 0.
 
   // Compatibility with replicas that run older Redis versions.
   struct LoweredPeer {

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include <skein/base/successor_check.h>
+
 namespace skein {
 
 // Holds the settings of one node that decide which failures it survives.
@@ -32,13 +34,28 @@ enum class HostLoss : std::uint8_t {
   kSurvived,
   kSurvivedWhileInSync,  // A primary may acknowledge writes that no other host has.
   kLosesWrites,
+  kNoRestart,  // A node would not return after a restart.
   kTooFewReplicas,
   kNoQuorum,
+  kObstacle,
   kNoCopy,
   kOneHost,
+  kNodeAway,  // The loss would stop the deployment, but a node is already unreachable.
   kNotServing
 };
 
-[[nodiscard]] std::string describe_survival(const Safeguards& safeguards, HostLoss loss = HostLoss::kUnknown);
+struct LossPrediction {
+  HostLoss outcome = HostLoss::kUnknown;
+  std::string node{};  // The node that kNoRestart, kObstacle or kNodeAway concerns.
+  Obstacle obstacle = Obstacle::kNone;
+  std::string lost{};    // The host or zone whose loss has this outcome, if it is a particular one.
+  bool is_zone = false;  // The prediction is for the loss of a zone.
+
+  [[nodiscard]] bool is_survived() const { return outcome <= HostLoss::kLosesWrites; }
+};
+
+// Returns the first sentence, without its full stop.
+[[nodiscard]] std::string describe_loss(const Safeguards& safeguards, const LossPrediction& loss);
+[[nodiscard]] std::string describe_survival(const Safeguards& safeguards, const LossPrediction& loss = {});
 
 }  // namespace skein

@@ -28,8 +28,14 @@ struct EndingFacts {
   milliseconds timeout{};     // shutdown-timeout; zero: wait for nobody
   // A cluster primary has no replica to hand over to, but a spare or a replica may connect soon.
   bool expects_replica = false;
-  // This node is no longer a primary, but another shard still needs its vote for synchronous replication.
-  bool is_needed_as_acceptor = false;
+  // What the node still has to do before its final save.
+  enum class Duty : std::uint8_t {
+    kNone,
+    kVote,          // It is no longer a primary, but a synchronous shard still needs its vote.
+    kRemoveMember,  // It must remove a member that would replace it, but that clients cannot reach.
+    kFailover,      // It is a Sentinel, and leads a failover.
+  };
+  Duty duty = Duty::kNone;
 };
 
 // Whether the node may end though the disk has not taken all of its data: whoever asked for the end said so,
@@ -38,7 +44,7 @@ struct EndingFacts {
 
 class Ending {
  public:
-  enum class Stage : std::uint8_t { kNone, kHandingOver, kWaitingForReplicas, kWaitingAsAcceptor };
+  enum class Stage : std::uint8_t { kNone, kHandingOver, kWaitingForReplicas, kWaitingForDuty };
   enum class Step : std::uint8_t { kNothing, kHandOver, kWait, kEnd };
 
   // Returns the first step. The stage stays kNone with kEnd.
@@ -48,8 +54,8 @@ class Ending {
   // As time goes and replicas tell how far they are. kWait: the handover has come to nothing. kHandOver:
   // there was nobody to hand over to, and now there is.
   [[nodiscard]] Step judge(const EndingFacts& facts, MonoTime now);
-  // Returns whether the last step must wait until no shard needs this node's vote. judge() ends that wait.
-  [[nodiscard]] bool wait_as_acceptor(const EndingFacts& facts, MonoTime now);
+  // Returns whether the last step must wait until the node has no duty. judge() ends that wait.
+  [[nodiscard]] bool wait_for_duty(const EndingFacts& facts, MonoTime now);
   // The ending is over, or called off.
   void end() { *this = {}; }
 

@@ -37,17 +37,8 @@ struct LoadedFile {
   bool is_whole = true;  // No unsupported key was skipped.
   // Expired keys were dropped while loading, and the backlog has no space for all their DEL commands.
   bool has_unsent_expiry = false;
-  bool has_persistence = true;  // The server has save points or an AOF.
-  // A full sync left this RDB file, and the server's data changed afterwards.
-  bool is_outdated_sync_file = false;
 };
 
-struct StartupRank {
-  PositionUse position = PositionUse::kNone;
-  // If set, an empty primary that has restarted too stays empty instead of handing over to this replica.
-  bool yields_to_empty_primary = false;
-};
-
-[[nodiscard]] StartupRank decide_startup_rank(const LoadedFile& file);
+[[nodiscard]] PositionUse decide_position_use(const LoadedFile& file);
 
 }  // namespace skein

@@ -57,7 +57,8 @@ class FailoverRequester {
   struct Primary {
     std::string run_id;
     std::string password;           // The primary's requirepass, which its Sentinels usually share.
-    std::vector<Address> complete;  // The replicas that have received every write.
+    std::vector<Address> complete;  // The replicas that have received every write, and are fit to take over.
+    std::vector<Address> flawed{};  // The replicas that must not be promoted; see is_flaw().
   };
   FailoverRequester(std::string shard, Primary primary)
       : shard_(std::move(shard)), primary_(std::move(primary)) {}

@@ -41,4 +41,13 @@ struct Hello {
 [[nodiscard]] std::string write_stay(std::string_view run_id);
 [[nodiscard]] std::string_view read_stay(std::string_view text);
 
+// A Sentinel sends this directly to the others when it gives up a failover without having promoted a replica.
+struct Withdrawal {
+  std::string run_id;
+  Epoch epoch;
+  std::string shard;
+};
+[[nodiscard]] std::string write_withdrawal(const Withdrawal& withdrawal);
+[[nodiscard]] std::optional<Withdrawal> read_withdrawal(std::string_view text);
+
 }  // namespace skein::sentinel

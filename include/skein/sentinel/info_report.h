@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/successor_check.h>
 #include <skein/base/time.h>
 #include <skein/sentinel/history.h>
 
@@ -18,6 +19,7 @@ struct InfoReport {
   struct Listed {
     std::string host;
     int port = 0;
+    Obstacle obstacle = Obstacle::kNone;
   };
   std::string run_id;  // Empty if INFO has no run_id.
   std::optional<Role> role;

@@ -122,7 +122,10 @@ struct Instance : std::enable_shared_from_this<Instance> {
   int primary_port = 0;
   MonoTime primary_since{};
   bool link_is_up = false;
-  bool was_linked = false;   // The replication link has been up since the server started.
+  bool was_linked = false;  // The replication link has been up since the server started.
+  // When this Sentinel last saw the server as the primary, or as a replica whose link was up.
+  std::optional<MonoTime> in_sync_at;
+  Obstacle obstacle = Obstacle::kNone;  // The flaw that the primary has last reported for this replica.
   bool was_in_sync = false;  // The replica has completed a sync, and has not restarted empty since.
   bool lacks_data = false;   // The replica has no complete copy of its primary's dataset.
   MonoTime got_data{};       // When the replica first reported a complete dataset after lacking one.
@@ -173,6 +176,15 @@ struct Instance : std::enable_shared_from_this<Instance> {
   // Returns whether the server has replied to INFO on the current connection. An older reply may have come
   // from a different process.
   [[nodiscard]] bool has_info() const { return info_at && *info_at >= link->requests.since; }
+  void note_if_in_sync(MonoTime now) {
+    if (role == Role::kReplica ? link_is_up : kind == Kind::kPrimary) in_sync_at = now;
+  }
+  // Returns for how long the replica had been without a link at its last INFO. A server that has restarted or
+  // was demoted since reports no time, so this Sentinel's own observation counts, if it has one.
+  [[nodiscard]] nanoseconds unlinked_for() const {
+    return !was_linked && in_sync_at && info_at > in_sync_at ? *info_at - *in_sync_at
+                                                             : nanoseconds(link_down);
+  }
   [[nodiscard]] bool is_server() const { return kind != Kind::kSentinel; }
 };
 

@@ -52,6 +52,12 @@ class Sentinel final : public Listing {
   Effects tick(Now now);
   [[nodiscard]] milliseconds until_next_tick();
 
+  // A stopping Sentinel starts no failover. It finishes one that it leads, or withdraws it if the promotion
+  // has not been sent after a second. Its voters would otherwise wait twice failover-timeout for the result.
+  void set_stopping(bool is_stopping, MonoTime now);
+  // Returns whether a shutdown should still wait for that.
+  [[nodiscard]] bool leads_failover(MonoTime now) const;
+
   Effects on_closed(LinkId link, Channel channel, Now now);
   // Handles a command reply or a Pub/Sub message.
   Effects on_reply(LinkId link, Channel channel, const Reply& reply, Now now);

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/successor_check.h>
 #include <skein/base/time.h>
 #include <skein/stats/hot_keys.h>
 
@@ -91,6 +92,8 @@ struct InfoFacts {
   std::uint64_t lazyfreed = 0;
   std::string kept_copy_error;
   bool keeps_copy_if_demoted = false;
+  bool has_outdated_dataset = false;
+  std::vector<FlawedReplica> flawed_replicas;
   std::uint64_t cluster_links_memory = 0;
   std::uint64_t uncounted_memory = 0;  // by maxmemory
   // Stats.

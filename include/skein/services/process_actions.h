@@ -37,8 +37,8 @@ class ProcessActions {
   // A Sentinel that watches this server can be asked for a failover when it ends.
   virtual void on_sentinel_hello(std::string_view /*text*/) {}
 
-  // REPLICAOF NO ONE, also where it is one already.
-  virtual void on_told_to_be_primary() {}
+  // Called after REPLICAOF NO ONE, also on a primary, and when a forced CLUSTER FAILOVER is accepted.
+  virtual void on_told_to_be_primary(bool /*by_sentinel*/) {}
 
   // Frees `count` flushed keys or scripts on another thread. `data` must be their only owner. If `waiter` is
   // a client, its replies and further commands wait until the memory is free.
@@ -51,6 +51,7 @@ class ProcessActions {
   virtual void reset_statistics() = 0;
   // What CLUSTER DOCTOR examines of the node itself.
   [[nodiscard]] virtual NodeCondition condition() { return {}; }
+  [[nodiscard]] virtual SuccessorReport successor_report() { return {}; }
   // Returns the reply to CLUSTER SUMMARY.
   [[nodiscard]] virtual std::string node_summary() { return "{}"; }
   // Asks the other nodes for the hashes that drift detection lacks. If this returns true, a command can wait

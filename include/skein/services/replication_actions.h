@@ -70,6 +70,9 @@ struct ReplicationFacts {
     std::int64_t lag_seconds = 0;
     bool is_online = false;     // is sent the stream: what ROLE lists
     bool has_data_set = false;  // ReplicaSession::has_data_set
+    bool is_checkable = false;
+    NodeId node{};  // Its cluster node ID, if it has sent one.
+    MonoTime acknowledged_at{};
   };
   std::vector<Replica> replicas;
   std::uint64_t good_replicas = 0;  // min_slaves_good_slaves

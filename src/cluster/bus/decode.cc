@@ -217,7 +217,8 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
                                 .is_ahead = (flags & wire::kDataIsAhead) != 0,
                                 .is_loading = (flags & wire::kDataIsLoading) != 0,
                                 .keys = wire::number(held.keys),
-                                .is_placed = (flags & wire::kDataIsPlaced) != 0};
+                                .is_placed = (flags & wire::kDataIsPlaced) != 0,
+                                .is_overdue = (flags & wire::kDataIsOverdue) != 0};
     if ((flags & wire::kDataHasLastWrite) != 0)
       packet.held_data->last_write = ReplOffset{static_cast<std::int64_t>(wire::number(held.last_write))};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kDataPosition)) {
@@ -260,6 +261,12 @@ bool check_extension(std::uint64_t type, std::string_view value, Packet& packet,
     const auto& discovery = wire::view<wire::Discovery>(value);
     packet.identity.discovery_port = static_cast<std::uint16_t>(wire::number(discovery.port));
     packet.identity.is_unlisted = wire::number(discovery.is_unlisted) != 0;
+  } else if (type == static_cast<std::uint16_t>(wire::Extension::kFitness)) {
+    if (value.size() < sizeof(wire::Fitness)) return false;
+    const auto& fitness = wire::view<wire::Fitness>(value);
+    packet.fitness = {{decode_obstacle(wire::number(fitness.obstacle)),
+                       wire::number(fitness.would_not_restart) != 0},
+                      decode_obstacle(wire::number(fitness.obstacle_of_receiver))};
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kOutage)) {
     packet.outage = value.substr(0, std::min(value.find('\0'), kMaxOutageBytes));
   } else if (type == static_cast<std::uint16_t>(wire::Extension::kFault)) {

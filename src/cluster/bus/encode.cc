@@ -273,6 +273,14 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
     append_placement(bytes, *extensions.placement);
     ++count;
   }
+  if (extensions.fitness) {
+    wire::Fitness value{};
+    wire::set_number(value.obstacle, static_cast<std::uint8_t>(extensions.fitness->sender.obstacle));
+    wire::set_number(value.would_not_restart, extensions.fitness->sender.would_not_restart ? 1U : 0U);
+    wire::set_number(value.obstacle_of_receiver, static_cast<std::uint8_t>(extensions.fitness->receiver));
+    append_extension_of(bytes, wire::Extension::kFitness, value);
+    ++count;
+  }
   if (!extensions.valkey_zone.empty()) {
     append_extension(bytes, wire::Extension::kValkeyZone, std::string(extensions.valkey_zone) + '\0');
     ++count;
@@ -296,7 +304,7 @@ std::size_t append_extensions(std::string& bytes, const Extensions& extensions) 
         (held.is_lost ? wire::kDataIsLost : 0u) | (held.is_whole ? wire::kDataIsWhole : 0u) |
         (held.is_current ? wire::kDataIsCurrent : 0u) | (held.is_ahead ? wire::kDataIsAhead : 0u) |
         (held.is_loading ? wire::kDataIsLoading : 0U) | (held.last_write ? wire::kDataHasLastWrite : 0U) |
-        (held.is_placed ? wire::kDataIsPlaced : 0U);
+        (held.is_placed ? wire::kDataIsPlaced : 0U) | (held.is_overdue ? wire::kDataIsOverdue : 0U);
     wire::set_number(value.last_write,
                      static_cast<std::uint64_t>(held.last_write.value_or(ReplOffset{}).value));
     wire::set_number(value.flags, flags);

@@ -140,6 +140,12 @@ struct HeldData {
 };
 static_assert(sizeof(HeldData) == 16);
 
+struct Fitness {
+  Bytes<1> obstacle;
+  Bytes<1> would_not_restart;
+  Bytes<1> obstacle_of_receiver;
+};
+
 struct DataPosition {
   Bytes<40> history;
   Bytes<8> offset;
@@ -251,6 +257,7 @@ enum class Extension : std::uint16_t {
   kDataset = 0x5314,
   kOutage = 0x5310,
   kFault = 0x5320,
+  kFitness = 0x5321,
   kDiscovery = 0x5311
 };
 
@@ -285,6 +292,7 @@ inline constexpr std::uint8_t kDataIsAhead = 8;
 inline constexpr std::uint8_t kDataIsLoading = 16;
 inline constexpr std::uint8_t kDataHasLastWrite = 32;
 inline constexpr std::uint8_t kDataIsPlaced = 64;
+inline constexpr std::uint8_t kDataIsOverdue = 128;
 // Bits of Dataset's flags.
 inline constexpr std::uint8_t kIsFromPrimary = 1;
 inline constexpr std::uint8_t kIsCandidate = 2;

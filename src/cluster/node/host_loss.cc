@@ -4,10 +4,14 @@
 #include <set>
 
 #include <skein/cluster/gossip/hosts.h>
+#include <skein/cluster/gossip/judgement.h>
+#include <skein/cluster/node/doctor/doctor.h>
 
 namespace skein::member {
 
 namespace {
+
+constexpr milliseconds kOverdueAnswer{500};
 
 struct RemainingNodes {
   std::vector<bool> is_up;  // By NodeIndex.
@@ -15,69 +19,137 @@ struct RemainingNodes {
   std::size_t voters = 0;
 };
 
-HostLoss predict_for_shard(const Knowledge& known, const RemainingNodes& remaining, NodeIndex primary,
-                           std::span<const NodeIndex> replicas, const insync::Record* record) {
-  const Topology& topology = known.topology();
-  bool has_primary = remaining.is_up[primary.value];
-  std::size_t copies = has_primary ? 1 : 0;
-  for (const NodeIndex index : replicas) {
+struct ShardNodes {
+  NodeIndex primary;
+  std::span<const NodeIndex> replicas;
+  const insync::Record* record = nullptr;
+};
+
+Obstacle obstacle_in(const Knowledge& known, const ShardNodes& shard, NodeIndex replica) {
+  const Obstacle obstacle = PeerConditions(known).obstacle_of(replica);
+  if (obstacle >= Obstacle::kForbidden) return obstacle;
+  const bool is_in_sync = shard.record != nullptr
+                              ? shard.record->find(known.topology().node(replica).id) != nullptr
+                              : obstacle != Obstacle::kNotInSync;
+  return is_in_sync ? Obstacle::kNone : Obstacle::kNotInSync;
+}
+
+// Returns why the shard would have no working primary, if so.
+std::optional<LossPrediction> predict_succession(const Knowledge& known, const RemainingNodes& remaining,
+                                                 const ShardNodes& shard) {
+  if (remaining.is_up[shard.primary.value]) return std::nullopt;
+  const auto blame = [&](NodeIndex index, Obstacle obstacle) {
+    return LossPrediction{HostLoss::kObstacle, name_node(known.topology().node(index)), obstacle};
+  };
+  LossPrediction failure{HostLoss::kNoCopy};
+  bool has_successor = false;
+  std::size_t promotable = 0;
+  for (const NodeIndex index : shard.replicas) {
+    const Obstacle obstacle = obstacle_in(known, shard, index);
+    if (obstacle == Obstacle::kForbidden) continue;
+    ++promotable;
     if (!remaining.is_up[index.value]) continue;
-    const Node& replica = topology.node(index);
-    if (record != nullptr && record->find(replica.id) == nullptr) continue;  // It is not in sync.
-    ++copies;
-    has_primary = has_primary || !replica.flags.has(NodeFlag::kNoFailover);
+    // An asynchronous replica wins in spite of its flaw if it has the newest data.
+    if (is_flaw(obstacle) && shard.record == nullptr) return blame(index, obstacle);
+    if (obstacle != Obstacle::kNone) failure = blame(index, obstacle);
+    has_successor = has_successor || obstacle == Obstacle::kNone;
   }
-  if (!has_primary) return HostLoss::kNoCopy;
+  if (!has_successor) return failure;
+  // After this failover, or just a restart, the shard would not survive the next one.
+  if (promotable == 1 && PeerConditions(known).obstacle_of(shard.primary) == Obstacle::kForbidden)
+    return blame(shard.primary, Obstacle::kForbidden);
+  return std::nullopt;
+}
+
+LossPrediction predict_for_shard(const Knowledge& known, const RemainingNodes& remaining,
+                                 const ShardNodes& shard) {
+  if (auto failure = predict_succession(known, remaining, shard)) return std::move(*failure);
+  const Topology& topology = known.topology();
+  const insync::Record* const record = shard.record;
   const auto can_vote = [&](const NodeId& id) {
     const NodeIndex index = topology.find(id);
     return !index.is_none() && remaining.is_up[index.value];
   };
   if ((record != nullptr && !record->is_quorum(can_vote)) ||
       (failover_mode(record) != FailoverMode::kRecord && 2 * remaining.voters <= topology.voter_count()))
-    return HostLoss::kNoQuorum;
-  if (copies <= known.settings.min_replicas_for_writes()) return HostLoss::kTooFewReplicas;
-  if (record == nullptr) return HostLoss::kLosesWrites;
+    return {HostLoss::kNoQuorum};
+  const auto synced = std::ranges::count_if(shard.replicas, [&](NodeIndex index) {
+    return remaining.is_up[index.value] &&
+           (record != nullptr ? record->find(topology.node(index).id) != nullptr
+                              : obstacle_in(known, shard, index) != Obstacle::kNotInSync);
+  });
+  const std::size_t copies =
+      static_cast<std::size_t>(synced) + (remaining.is_up[shard.primary.value] ? 1 : 0);
+  if (copies <= known.settings.min_replicas_for_writes()) return {HostLoss::kTooFewReplicas};
+  if (record == nullptr) return {HostLoss::kLosesWrites};
   // A primary goes on without its replicas on other hosts if those on its own satisfy min-sync-replicas.
-  const auto beside_primary = std::ranges::count_if(replicas, [&](NodeIndex index) {
+  const auto beside_primary = std::ranges::count_if(shard.replicas, [&](NodeIndex index) {
     return remaining.is_on_lost_host[index.value];
   });
-  const bool may_be_alone = remaining.is_on_lost_host[primary.value] &&
+  const bool may_be_alone = remaining.is_on_lost_host[shard.primary.value] &&
                             static_cast<std::size_t>(beside_primary) >= known.settings.min_sync_replicas;
-  return may_be_alone ? HostLoss::kSurvivedWhileInSync : HostLoss::kSurvived;
+  return {may_be_alone ? HostLoss::kSurvivedWhileInSync : HostLoss::kSurvived};
+}
+
+LossPrediction predict_for_running(const Knowledge& known, const ShardRecords& records,
+                                   std::span<const NodeIndex> running, bool of_zone) {
+  const Topology& topology = known.topology();
+  const HostNames names(topology, known.health);
+  const auto domain_of = [&](NodeIndex index) { return of_zone ? names.zone_of(index) : names.of(index); };
+  std::set<std::string_view> domains;
+  for (const NodeIndex index : running) domains.insert(domain_of(index));
+  if (domains.size() == 1) return {HostLoss::kOneHost};
+
+  const auto replicas = topology.replicas_of_each();
+  std::vector<ShardNodes> shards;
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.is_voter()) shards.push_back({index, replicas[index.value], records.record_of(node.id)});
+  });
+  LossPrediction worst{HostLoss::kSurvived};
+  for (const std::string_view lost : domains) {
+    const auto consider = [&](LossPrediction prediction) {
+      if (prediction.outcome <= worst.outcome) return;
+      worst = std::move(prediction);
+      worst.lost = lost;
+    };
+    RemainingNodes remaining{std::vector<bool>(topology.index_limit()),
+                             std::vector<bool>(topology.index_limit())};
+    for (const NodeIndex index : running) {
+      const bool is_lost = domain_of(index) == lost;
+      remaining.is_on_lost_host[index.value] = is_lost;
+      remaining.is_up[index.value] = !is_lost;
+      remaining.voters += !is_lost && topology.node(index).is_voter() ? 1 : 0;
+      if (is_lost && known.health.at(index).fitness.would_not_restart)
+        consider({HostLoss::kNoRestart, name_node(topology.node(index))});
+    }
+    for (const ShardNodes& shard : shards) consider(predict_for_shard(known, remaining, shard));
+  }
+  return worst;
 }
 
 }  // namespace
 
-HostLoss predict_host_loss(const Knowledge& known, const ShardRecords& records) {
+LossPrediction predict_loss(const Knowledge& known, const ShardRecords& records, bool of_zone) {
   const Topology& topology = known.topology();
-  if (known.state != ClusterState::kOk || topology.census().failed_owners > 0) return HostLoss::kNotServing;
-  const HostNames names(topology, known.health);
-  std::set<std::string_view> hosts;
+  bool is_serving = known.state == ClusterState::kOk && topology.census().failed_owners == 0;
   std::vector<NodeIndex> running;
-  std::vector<std::pair<NodeIndex, const insync::Record*>> shards;
+  NodeIndex away = kNoNode;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.is_voter()) shards.emplace_back(index, records.record_of(node.id));
-    if (node.in_handshake() || PeerConditions(known).is_unreachable(node.id)) return;
-    running.push_back(index);
-    hosts.insert(names.of(index));
+    if (node.in_handshake()) return;
+    const NodeHealth& heard = known.health.at(index);
+    if (node.is_voter() && !heard.outage.empty()) is_serving = false;
+    const bool is_up =
+        !PeerConditions(known).is_unreachable(node.id) && !known.links[index.value].out_failing_since;
+    if (is_up) running.push_back(index);
+    if (!is_up || (index != kSelf && is_silent(heard, known.last_tick, kOverdueAnswer))) away = index;
   });
-  if (hosts.size() == 1) return HostLoss::kOneHost;
-
-  const auto replicas = topology.replicas_of_each();
-  HostLoss worst = HostLoss::kSurvived;
-  for (const std::string_view lost : hosts) {
-    RemainingNodes remaining{std::vector<bool>(topology.index_limit()),
-                             std::vector<bool>(topology.index_limit())};
-    for (const NodeIndex index : running) {
-      remaining.is_on_lost_host[index.value] = names.of(index) == lost;
-      if (names.of(index) == lost) continue;
-      remaining.is_up[index.value] = true;
-      remaining.voters += topology.node(index).is_voter() ? 1 : 0;
-    }
-    for (const auto& [primary, record] : shards)
-      worst = std::max(worst, predict_for_shard(known, remaining, primary, replicas[primary.value], record));
-  }
-  return worst;
+  LossPrediction prediction = is_serving ? predict_for_running(known, records, running, of_zone)
+                                         : LossPrediction{HostLoss::kNotServing};
+  const bool is_flawed = prediction.outcome == HostLoss::kNoRestart || is_flaw(prediction.obstacle);
+  if (is_serving && !prediction.is_survived() && !is_flawed && !away.is_none())
+    prediction = {HostLoss::kNodeAway, name_node(topology.node(away))};
+  prediction.is_zone = of_zone;
+  return prediction;
 }
 
 }  // namespace skein::member

@@ -1,4 +1,5 @@
-// Predicts what the loss of one host would do to the cluster, given its current roles, records and failures.
+// Predicts what the loss of one host or zone would do to the cluster, given its current roles, records and
+// failures.
 #pragma once
 
 #include <skein/doctor/survival.h>
@@ -7,6 +8,6 @@
 
 namespace skein::member {
 
-[[nodiscard]] HostLoss predict_host_loss(const Knowledge& known, const ShardRecords& records);
+[[nodiscard]] LossPrediction predict_loss(const Knowledge& known, const ShardRecords& records, bool of_zone);
 
 }  // namespace skein::member

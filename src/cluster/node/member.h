@@ -197,8 +197,8 @@ class Member final : private KnowledgeOwner, public Part {
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, records}};
   Claims claims{owned,
-                {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks,
-                 records}};
+                {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks, records,
+                 guard}};
   SyncSource following{owned,
                        {guard, guard_state, mf_state, views, write_lease, records, succession, data_origin,
                         reports}};
@@ -253,8 +253,8 @@ class Member final : private KnowledgeOwner, public Part {
                                roll_call, seeds}};
   NodeFindings findings{owned,
                         {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
-                         settings_exchange, spare_search, sync_report, transfer, sickness_watch,
-                         replacement}};
+                         settings_exchange, spare_search, sync_report, transfer, sickness_watch, replacement,
+                         shard_watch}};
   GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   FailureDetector detector{owned,
                            {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records,

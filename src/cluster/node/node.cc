@@ -42,6 +42,11 @@ std::vector<MigrationStep> ClusterNode::advance_migration(const MigrationOwnerSt
 }
 
 void ClusterNode::announce_fault(const Diagnosis* fault) { member_->outages.set_own_fault(fault); }
+
+void ClusterNode::set_replica_obstacles(std::span<const std::pair<NodeId, Obstacle>> connected) {
+  member_->shard_watch.set_replica_obstacles(connected);
+}
+
 UnsavedState ClusterNode::unsaved_state(Now now) const { return member_->unsaved_state(now); }
 
 const Topology& ClusterNode::topology() const { return member_->knowledge().topology(); }

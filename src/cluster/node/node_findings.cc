@@ -11,7 +11,7 @@ std::vector<Diagnosis> NodeFindings::collect(MonoTime now) const {
        {uses_.drift.findings(now), uses_.settings_exchange.findings(now), uses_.outages.findings(now),
         uses_.sickness_watch.findings(), uses_.sync_report.findings(now), uses_.transfer.findings(now),
         uses_.migration_jobs.findings(now), uses_.spare_search.findings(now), uses_.forming.findings(),
-        uses_.replacement.findings()}) {
+        uses_.replacement.findings(), uses_.shard_watch.findings()}) {
     all.insert(all.end(), more.begin(), more.end());
   }
   return all;

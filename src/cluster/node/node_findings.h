@@ -11,6 +11,7 @@
 #include "outages.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
+#include "shard_watch.h"
 #include "state/decisions.h"
 #include "state/member_part.h"
 #include "sync/sickness_watch.h"
@@ -34,6 +35,7 @@ class NodeFindings final : public Part {
     const SlotTransfer& transfer;
     const SicknessWatch& sickness_watch;
     const NodeReplacement& replacement;
+    const ShardWatch& shard_watch;
   };
   NodeFindings(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

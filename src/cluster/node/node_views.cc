@@ -36,8 +36,8 @@ std::string NodeViews::doctor_text(Now now) const { return format_report(diagnos
 
 ShardOutages NodeViews::shard_outages(MonoTime now) const { return member_->findings.shard_outages(now); }
 
-HostLoss NodeViews::host_loss() const {
-  return member::predict_host_loss(member_->knowledge(), member_->records);
+LossPrediction NodeViews::predict_loss(bool of_zone) const {
+  return member::predict_loss(member_->knowledge(), member_->records, of_zone);
 }
 
 std::uint64_t NodeViews::replacement_takeovers() const { return member_->replacement.takeovers(); }

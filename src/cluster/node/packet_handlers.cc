@@ -91,6 +91,7 @@ void Member::register_packet_handlers() {
   packets.on(kVerifiedHeartbeat, port_check, &PortCheck::on_heartbeat);
   packets.on(kVerifiedHeartbeat, path_probes, &PathProbes::on_heartbeat);
   packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);
+  packets.on(kVerifiedHeartbeat, shard_watch, &ShardWatch::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);
   packets.on(kVerifiedHeartbeat, marks, &MarkStore::on_heartbeat);

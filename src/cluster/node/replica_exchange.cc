@@ -78,7 +78,7 @@ ExchangeStatus::State ReplicaExchange::shard_state() const {
                                     : data_.replicas_in_sync.value_or(replicas.size());
   bool are_in_sync = connected >= replicas.size();
   for (const NodeIndex index : replicas) {
-    if (topology_.node(index).flags.has(NodeFlag::kNoFailover)) return State::kExcluded;
+    if (conditions_.obstacle_of(index) >= skein::Obstacle::kForbidden) return State::kExcluded;
     are_in_sync = are_in_sync && health_.at(index).exchange.state == State::kReady;
   }
   return are_in_sync ? State::kReady : State::kSyncing;

@@ -1,8 +1,17 @@
 #include "shard_watch.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "doctor/doctor_parts.h"
+
 namespace skein::member {
+
+namespace {
+
+constexpr int kFitnessPingsPerTick = 8;
+
+}  // namespace
 
 // A primary that has handed over and exited is still shown as a primary.
 bool ShardWatch::is_peer(NodeIndex index) const {
@@ -35,7 +44,79 @@ ShardPeers ShardWatch::peers() const {
   return found;
 }
 
+void ShardWatch::set_replica_obstacles(std::span<const std::pair<NodeId, Obstacle>> connected) {
+  each_other([&](NodeIndex index) {
+    const Node& node = topology_.node(index);
+    std::optional<Obstacle>& checked = health(index).checked;
+    if (!checked) return;
+    const auto found = std::ranges::find(connected, node.id, &std::pair<NodeId, Obstacle>::first);
+    const Obstacle obstacle = found == connected.end() ? Obstacle::kNotInSync : found->second;
+    if (std::exchange(checked, obstacle) != obstacle && node.primary == kSelf &&
+        std::ranges::count(unaware_, node.id) == 0)
+      unaware_.push_front(node.id);
+  });
+}
+
+// A broadcast has neither the placement nor the fitness, and withdraws nothing.
+void ShardWatch::on_heartbeat(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  if (!packet.placement && packet.marked) return;
+  const FitnessReport report = packet.fitness.value_or(FitnessReport{});
+  NodeHealth& sender = health(arrival.sender);
+  sender.fitness = report.sender;
+  sender.checked =
+      packet.fitness ? std::optional(sender.checked.value_or(Obstacle::kNotInSync)) : std::nullopt;
+  if (self().primary != arrival.sender) return;
+  const Fitness own = health(kSelf).fitness;
+  set_own_fitness({update_obstacle(own.obstacle, report.receiver), own.would_not_restart});
+}
+
+void ShardWatch::set_own_fitness(const Fitness& fitness) {
+  const Fitness before = std::exchange(health(kSelf).fitness, fitness);
+  // The other nodes do not tell an unchecked replica from a fit one.
+  const auto announced = [](Fitness one) {
+    if (one.obstacle == Obstacle::kUnchecked) one.obstacle = Obstacle::kNone;
+    return one;
+  };
+  if (announced(before) == announced(fitness) || !settings_.checks_replicas) return;
+  unaware_.clear();
+  each_other([&](NodeIndex index) {
+    unaware_.insert(is_peer(index) ? unaware_.begin() : unaware_.end(), topology_.node(index).id);
+  });
+}
+
+std::vector<Diagnosis> ShardWatch::findings() const {
+  std::vector<Diagnosis> found;
+  const auto add = [&](const Node& node, std::string text, Obstacle obstacle) {
+    if (found.size() == doctor::kNamed) return;
+    found.push_back({"kCannotTakeOver",
+                     Severity::kWarning,
+                     std::move(text),
+                     std::string(describe(obstacle).fix),
+                     {node.id}});
+  };
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    const Obstacle obstacle = conditions_.obstacle_of(index);
+    if (obstacle < Obstacle::kForbidden || conditions_.is_unreachable(node.id)) return;
+    if (node.is_replica() && is_flaw(obstacle)) add(node, describe_flaw(name_node(node), obstacle), obstacle);
+    if (!node.is_voter() || obstacle != Obstacle::kForbidden) return;
+    const auto promotable = std::ranges::count_if(topology_.replicas_of(index), [&](NodeIndex replica) {
+      return conditions_.obstacle_of(replica) != Obstacle::kForbidden;
+    });
+    if (promotable == 1) add(node, describe_forbidden_primary(name_node(node)), obstacle);
+  });
+  return found;
+}
+
 void ShardWatch::on_tick(Now now) {
+  set_own_fitness(
+      {self().is_replica() ? health(kSelf).fitness.obstacle : Obstacle::kNone, data_.would_not_restart});
+  for (int sent = 0; sent < kFitnessPingsPerTick && !unaware_.empty(); ++sent) {
+    const NodeIndex index = topology_.find(unaware_.front());
+    unaware_.pop_front();
+    if (!index.is_none() && health(index).checked && links(index).can_send())
+      uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
+  }
   if (std::exchange(was_rewriting_, data_.rewrites_aof) == data_.rewrites_aof) return;
   each_other([&](NodeIndex index) {
     if (is_peer(index) && health(index).marks_packets && links(index).can_send())

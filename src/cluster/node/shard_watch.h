@@ -1,7 +1,12 @@
-// Tells the server which nodes of its shard are absent or rewrite their AOF, and announces its own rewrites.
+// Exchanges with the other nodes what only their servers know: who rewrites its AOF, and who is fit to take
+// over or to restart (docs/internals/successors.md). It also tells the server which nodes of its shard are
+// absent.
 #pragma once
 
+#include <deque>
+
 #include <skein/base/shard_peers.h>
+#include <skein/doctor/finding.h>
 
 #include "links/heartbeats.h"
 #include "state/member_part.h"
@@ -20,14 +25,20 @@ class ShardWatch final : public Part {
   ShardWatch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
+  void on_heartbeat(const Arrival& arrival);
+  // A replica that is not listed has no replication link.
+  void set_replica_obstacles(std::span<const std::pair<NodeId, Obstacle>> connected);
   [[nodiscard]] ShardPeers peers() const;
+  [[nodiscard]] std::vector<Diagnosis> findings() const;
 
  private:
   [[nodiscard]] bool is_peer(NodeIndex index) const;
   [[nodiscard]] bool is_absent(NodeIndex index) const;
+  void set_own_fitness(const Fitness& fitness);
 
   const Uses uses_;
   bool was_rewriting_ = false;
+  std::deque<NodeId> unaware_;  // The nodes to ping, because they have an outdated report.
 };
 
 }  // namespace skein::member

@@ -18,10 +18,6 @@ bool ShutdownControl::awaits_replacement(MonoTime now) const {
   return member_->spare_search.awaits_replacement(now);
 }
 
-bool ShutdownControl::has_just_replaced_stopped_primary() const {
-  return member_->spare_search.has_just_replaced_stopped_primary();
-}
-
 void ShutdownControl::begin_handover(Now now, std::span<const AcknowledgedOffset> replicas) {
   member_->primary_handover.begin_handover(now, replicas);
   member_->settle_input(now);
@@ -34,6 +30,10 @@ void ShutdownControl::abandon_handover(Now now) {
 
 bool ShutdownControl::is_needed_as_acceptor() const {
   return !member_->vote_release.find_dependents().empty();
+}
+
+bool ShutdownControl::has_only_closed_successors() const {
+  return member_->in_sync.has_only_closed_successors();
 }
 
 }  // namespace skein

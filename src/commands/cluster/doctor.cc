@@ -33,7 +33,7 @@ void cluster_doctor(Call& call) {
     return;
   }
   DoctorReport report = diagnose(own, services.cluster->views.doctor_report(call.now));
-  report.survival = describe_survival(own.safeguards, services.cluster->views.host_loss());
+  report.survival = describe_survival(own.safeguards, services.cluster->views.predict_loss());
   answer(call, report);
 }
 

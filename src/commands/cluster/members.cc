@@ -29,7 +29,9 @@ void failover(Call& call, ClusterNode& member) {
     refuse_extra_arguments(call);
     return;
   }
-  conclude(call, member.commands.failover(own_arguments(call), call.now));
+  const auto accepted = member.commands.failover(own_arguments(call), call.now);
+  if (accepted && call.size() == 3) services_of(call).process.on_told_to_be_primary(false);
+  conclude(call, accepted);
 }
 
 void forget(Call& call, ClusterNode& member) {

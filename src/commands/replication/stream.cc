@@ -7,6 +7,7 @@
 #include <skein/base/wire_words.h>
 #include <skein/command/handling/blocking.h>
 #include <skein/commands/replication/specs.h>
+#include <skein/services/process_actions.h>
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
 #include <skein/services/slot_migration_actions.h>
@@ -67,6 +68,7 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.is_word(at, "eof")) introduced(call).capable_of_eof = true;
   if (call.is_word(at, "psync2")) introduced(call).capable_of_psync2 = true;
   if (call.is_word(at, wire_words::kSkeinCapability)) introduced(call).is_skein = true;
+  if (call.is_word(at, wire_words::kSuccessorCheck)) introduced(call).is_checkable = true;
   if (call.is_word(at, wire_words::kIdOffsetCapability)) introduced(call).wants_id_offset = true;
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =
@@ -198,6 +200,10 @@ Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "rdb-filter-only")) return read_filter(call, at + 1);
   if (call.is_word(at, "sync-token")) return read_sync_token(call, at + 1);
   if (call.is_word(at, "version")) return read_version(call, at + 1);
+  if (call.is_word(at, wire_words::kSuccessorCheck)) {
+    call.reply.status(services_of(call).process.successor_report().encode());
+    return Option::kEndsCall;
+  }
   // Redis 8 would do without compression and checksum, and takes a snapshot that has them.
   if (call.is_word(at, "rdb-no-compress") || call.is_word(at, "rdb-no-checksum"))
     return read_switch(call, at + 1) ? Option::kTaken : Option::kRefused;

@@ -92,6 +92,11 @@ void write_replicas(const InfoSource& from, const ReplicationFacts& facts, InfoT
              concat({"ip=", replica.ip, ",port=", replica.port, ",state=", replica.state,
                      ",offset=", replica.offset.value, ",lag=", replica.lag_seconds}));
   }
+  for (std::size_t i = 0; i < from.facts.flawed_replicas.size(); ++i) {
+    const auto& [ip, port, obstacle] = from.facts.flawed_replicas[i];
+    to.field(concat({"unfit_replica", i}),
+             concat({"ip=", ip, ",port=", port, ",reason=", describe(obstacle).name}));
+  }
 }
 
 void write_peers(const InfoSource& from, const ReplicationFacts& facts, InfoText& to) {

@@ -125,6 +125,7 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   if (const std::string& error = from.facts.kept_copy_error; !error.empty())
     to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
   if (from.facts.keeps_copy_if_demoted) to.field("keeps_copy_if_demoted", 1);
+  if (from.facts.has_outdated_dataset) to.field("dataset_outdated", 1);
   if (!from.services.config->is_on_bus()) {
     const ReplicationFacts stream = from.services.replication.replication_facts();
     to.field("dataset_last_write_offset", stream.last_write.value);

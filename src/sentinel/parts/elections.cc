@@ -68,6 +68,16 @@ void Elections::expire_vote(Shard& shard) {
   if (!shard.vote.empty()) state_.save_soon();
 }
 
+void Elections::on_withdrawal(Shard& shard, const Withdrawal& withdrawal) {
+  if (!equals_ignore_case(shard.vote, withdrawal.run_id) || shard.vote_epoch > withdrawal.epoch ||
+      shard.in_failover() || !shard.last_attempt)
+    return;
+  state_.warn(fmt::format("Sentinel {} has withdrawn its failover of '{}'", withdrawal.run_id, shard.name));
+  shard.last_attempt.reset();
+  shard.voted_at.reset();
+  state_.save_soon();
+}
+
 // Returns whether this Sentinel, or another one that it recently voted for, is about to promote a replica.
 // Voting for `candidate` in a newer epoch could then elect a second leader.
 bool Elections::has_other_leader(const Shard& shard, const std::string& candidate) const {

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <skein/sentinel/hello.h>
+
 #include "state.h"
 
 namespace skein::sentinel {
@@ -31,6 +33,9 @@ class Elections {
   void learn_epoch(Epoch epoch, const Shard& shard);
   // Removes a vote from the configuration file once it no longer keeps other candidates from being elected.
   void expire_vote(Shard& shard);
+
+  // Ends the wait for a leader that this Sentinel has voted for.
+  void on_withdrawal(Shard& shard, const Withdrawal& withdrawal);
 
  private:
   void grant(Shard& shard, const std::string& candidate, bool is_own);

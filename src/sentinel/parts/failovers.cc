@@ -24,6 +24,8 @@ constexpr milliseconds kHandoverTime{5000};
 constexpr milliseconds kHandoverEnd{1000};
 // How long the selection waits for the INFO replies of all replicas.
 constexpr milliseconds kSlowestInfo{500};
+// A stopping Sentinel waits this long for the promotion to be sent, and again for the replicas to follow.
+constexpr milliseconds kWaitWhileStopping{1000};
 
 milliseconds handover_time(const Shard& shard) {
   return std::min(kHandoverTime, std::max(shard.settings.failover_timeout / 2, milliseconds{1}));
@@ -154,10 +156,25 @@ void Failovers::begin(Shard& shard, bool is_forced) {
 
 void Failovers::cancel(Shard& shard, std::string_view event) {
   state_.emit(Level::kWarning, event, *shard.primary);
+  // A host's shutdown can stop this Sentinel just after the primary has asked it for a failover. If it has
+  // yielded to another leader instead, the voters must keep waiting.
+  const bool has_led = shard.is_forced && shard.step > FailoverStep::kWaitStart;
+  if (shard.step <= FailoverStep::kSendPromotion &&
+      (has_led || is_stop_due() || (state_.stopping_since && !shard.is_forced))) {
+    const std::string text = write_withdrawal({state_.run_id, state_.current_epoch, shard.name});
+    for (const auto& other : shard.sentinels) {
+      if (other->link->is_open())
+        links_.ask(*other, ReplyUse::kNone, {"PUBLISH", std::string(kHelloChannel), text});
+    }
+  }
   enter(shard, FailoverStep::kNone);
   shard.is_forced = shard.is_handed_over = false;
   if (shard.promoted != nullptr) shard.promoted->is_promoted = false;
   shard.promoted.reset();
+}
+
+bool Failovers::is_stop_due() const {
+  return state_.stopping_since && state_.since(*state_.stopping_since) > kWaitWhileStopping;
 }
 
 void Failovers::on_tilt(Shard& shard) {
@@ -175,6 +192,11 @@ void Failovers::on_tilt_end(const Shard& shard) {
 
 void Failovers::advance(Shard& shard) {
   SKEIN_ASSERT(!state_.in_tilt());  // Invariant 3.
+  if (shard.in_failover() && shard.step <= FailoverStep::kSendPromotion && is_stop_due()) {
+    state_.warn(
+        fmt::format("Withdrawing the failover of '{}' because this Sentinel is shutting down", shard.name));
+    return cancel(shard, "-failover-abort-not-elected");
+  }
   switch (shard.step) {
     case FailoverStep::kNone:
     case FailoverStep::kDemotePrimary:  // ConflictResolver performs this step.
@@ -400,7 +422,8 @@ void Failovers::reconfigure_replicas(Shard& shard) {
 }
 
 void Failovers::end_if_done(Shard& shard) {
-  const bool is_late = state_.since(shard.step_since) > shard.settings.failover_timeout;
+  const bool is_late = state_.since(shard.step_since) >
+                       (state_.stopping_since ? kWaitWhileStopping : shard.settings.failover_timeout);
   // If the promoted replica is down, wait for it until failover-timeout. Then end this failover, so that a
   // new failover can promote another replica.
   if (shard.promoted->is_down && !is_late) return;

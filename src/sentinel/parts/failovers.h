@@ -40,6 +40,7 @@ class Failovers {
   void cancel(Shard& shard, std::string_view event);
 
  private:
+  [[nodiscard]] bool is_stop_due() const;
   void log_retry_delay(Shard& shard);
   void log_data_wait(Shard& shard);
   void enter(Shard& shard, FailoverStep step);

@@ -107,6 +107,7 @@ void InfoHandler::on_info(Instance& server, const std::string& text) {
   resolver_.note(server, report);
   note(server, report);
   if (report.role) note_role(server, *report.role);
+  server.note_if_in_sync(state_.now.mono);
   update_lost_data(server.shard);
   note_unseen_restart(server.shard);
   if (state_.in_tilt() || !report.role) return;
@@ -166,8 +167,10 @@ void InfoHandler::note(Instance& server, const InfoReport& report) {
         state_.emit(Level::kNotice, "+slave", *replica);
         state_.save();
       }
-      if (const auto known = members_.find_replica(server.shard, *address))
+      if (const auto known = members_.find_replica(server.shard, *address)) {
         known->last_listed = state_.now.mono;
+        known->obstacle = listed.obstacle;
+      }
     }
   }
   server.link_down = report.link_down;

@@ -229,6 +229,7 @@ void Members::switch_primary(Shard& shard, Address to) {
   for (const auto& one : known) {
     if (const auto replica = find_replica(shard, one->address); replica != nullptr) {
       replica->past = one->past;
+      replica->in_sync_at = one->in_sync_at;
       replica->membership = one->membership;
       // Keep the run ID of a server that does not belong to the shard, so that its next INFO reply shows
       // whether the same process still has this address.
@@ -238,6 +239,7 @@ void Members::switch_primary(Shard& shard, Address to) {
   for (const auto& one : replaced) {
     const auto former = one == nullptr ? nullptr : find_replica(shard, one->address);
     if (former == nullptr) continue;
+    former->in_sync_at = one->in_sync_at;
     former->past = {};
     former->past.was_replaced = true;
     if (one->history) former->past.replaced_id = one->history->id;

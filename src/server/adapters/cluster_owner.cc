@@ -107,7 +107,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
     facts.stamp = stamp;
     facts.is_placed_file = node_->loaded_files.is_placed() && !node_->loaded_files.has_changed();
-    facts.yields_to_empty_primary = node_->sync_file.yields_to_empty_primary();
+    facts.has_outdated_file = node_->sync_file.has_outdated_data();
     facts.is_replicating = node_->replication.follows_primary();
     facts.save_fails = node_->cluster != nullptr && !node_->cluster->save_error().empty();
     facts.rewrites_aof = node_->snapshots.is_rewriting();
@@ -120,6 +120,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
         node_->acceptor.protected_refusals() > 0 && node_->access.is_protected_mode_active();
     facts.is_failing_over = node_->replication.is_failing_over();
     facts.is_stopping = node_->stopping.ending.is_under_way() || node_->stopping.is_final;
+    facts.stops_with_data =
+        facts.is_stopping && node_->replica_wait.may_keep_role(node_->stopping.ending.request());
+    facts.would_not_restart = !node_->restart_check.would_restart();
     facts.uses_granted_id = node_->replication.uses_granted_id();
     facts.has_client_writes = node_->replication.stream().has_client_writes();
     // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.

@@ -19,7 +19,10 @@ class NodeActions final : public Adapter<ProcessActions> {
   void on_sentinel_hello(std::string_view text) override {
     node_->sentinels.watchers().on_hello(text, node_->facts.now.mono);
   }
-  void on_told_to_be_primary() override { node_->role_changes.end_resignation(); }
+  void on_told_to_be_primary(bool by_sentinel) override {
+    node_->role_changes.end_resignation();
+    by_sentinel ? node_->sync_file.on_promoted() : node_->sync_file.accept_data();
+  }
   void free_later(std::shared_ptr<void> data, std::size_t count, Session* waiter) override {
     // Flushes finish in order, so their sequence numbers serve as offsets.
     const ReplOffset number{++flushes_};
@@ -36,7 +39,20 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->keyspace_report.reset_statistics();
     node_->durability_report.reset_statistics();
   }
-  NodeCondition condition() override { return collect<NodeCondition>(); }
+  NodeCondition condition() override {
+    auto node = collect<NodeCondition>();
+    node_->restart_check.fill(node);
+    return node;
+  }
+  SuccessorReport successor_report() override {
+    const Settings& settings = node_->config.settings();
+    const std::size_t allocated = allocated_bytes();
+    return {.maxmemory = settings.maxmemory,
+            .used_memory = allocated - std::min(allocated, node_->memory_limit.uncounted()),
+            .can_write = node_->restart_check.can_write() && !node_->gates.shuts(gate::kDisk),
+            // In a cluster or group, the heartbeats say that.
+            .is_forbidden = !node_->role.is_in_cluster() && settings.replica_priority == 0};
+  }
   std::string node_summary() override { return node_->dashboard.own_summary(); }
   bool fetch_password_hashes() override { return node_->fingerprints.fetch_passwords(); }
   std::optional<std::uint32_t> password_hash_for(const Session& client) override {
@@ -78,6 +94,7 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->keyspace_report.fill(report, wanted...);
     node_->network_report.fill(report, wanted...);
     node_->durability_report.fill(report);
+    node_->replica_checks.fill(report);
     return report;
   }
 

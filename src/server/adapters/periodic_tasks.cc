@@ -26,6 +26,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEverySecond, [this](MonoTime) { apply_limits(); });
   cron.add(kEverySecond, [this](MonoTime) { log.log_suppressed(); });
   cron.add(kEverySecond, [this](MonoTime now) { certificates.on_cron(now); });
+  cron.add(kEverySecond, [this](MonoTime now) { restart_check.update(now); });
   cron.add(kEverySecond, [this](MonoTime) {
     if (cluster != nullptr) cluster->node().announce_fault(find_announced(examine(actions->condition())));
   });
@@ -57,6 +58,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime) { shared_applier.update(); });
   cron.add(kEveryTick, [this](MonoTime) { retired_settings.update(); });
   cron.add(kEveryTick, [this](MonoTime) { open_node_guard.update(); });
+  cron.add(kEveryTick, [this](MonoTime) { replica_checks.update(); });
   cron.add(kEveryTick, [this](MonoTime) { shutdown.update(); });
   cron.add(kEveryTick, [this](MonoTime) { role_changes.update_write_fence(); });
   cron.add(kEveryTick, [this](MonoTime) {

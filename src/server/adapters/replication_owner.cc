@@ -10,9 +10,8 @@ namespace {
 class ReplicationAdapter final : public Adapter<ReplicationOwner> {
  public:
   void on_replication_changed() override {
-    if (!node_->role.is_replica() ||
-        (node_->replication.follows_primary() && node_->replication.is_link_up()))
-      node_->sync_file.stop_yielding();
+    if (node_->replication.follows_primary() && node_->replication.is_link_up())
+      node_->sync_file.accept_data();
     node_->refresh_gates();
   }
 

@@ -63,6 +63,7 @@ void Components::on_settings_applied(const SettingsChange& change) {
   refresh_gates();
   if (role.is_on_bus()) role.cluster().apply_settings();
   replication.apply_settings();
+  replica_checks.check_again();
   discovery.update();
   // Notify the cluster state machine at once if this replica has become writable. Under synchronous
   // replication, the replica must leave the in-sync set before it accepts a client's write.

@@ -33,6 +33,8 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     node_->gates.set(GateCause::kSnapshotsFail, node_->snapshots.refuses_writes());
   }
 
+  void on_sync_file_written() override { node_->sync_file.watch(node_->keyspace.context().unsaved.count()); }
+
   void close_later(Descriptor file) override {
     if (file.is_open()) node_->jobs.submit([descriptor = file.release()] { ::close(descriptor); });
   }

@@ -9,7 +9,6 @@
 
 #include <skein/base/clock.h>
 #include <skein/server/process/process.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 
@@ -57,8 +56,8 @@ void AofLock::write(bool sync) {
 }
 
 void AofLock::adopt_rdb() {
-  if (!has_record_) snapshots_.dumps().note(snapshots_.path());
-  if (record_.dump) snapshots_.dumps().note(*record_.dump);
+  if (!has_record_) snapshots_.dumps().claim(snapshots_.path());
+  if (record_.dump) snapshots_.dumps().claim(snapshots_.path(), *record_.dump);
   record_.dump = snapshots_.dumps().last();
   write(record_.replaced.has_value());
 }

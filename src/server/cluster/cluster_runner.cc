@@ -188,6 +188,7 @@ Result<void> ClusterRunner::follow_directory() {
 NodeSettings ClusterRunner::member_settings() const {
   NodeSettings settings = node_settings(config_.settings(), bus_port_);
   settings.bound_ips = bound_ips_;
+  settings.checks_replicas = true;
   asio::error_code no_name;
   settings.machine_name = asio::ip::host_name(no_name);
   settings.machine_ips = listening_ips({"*", "::*"});

@@ -76,7 +76,7 @@ bool DiscardedData::is_all_in_rdb() const {
   return file && file == parts_.snapshots.dumps().last();
 }
 
-bool DiscardedData::is_outdated_cache() const { return parts_.sync_file.yields_to_empty_primary(); }
+bool DiscardedData::is_outdated_cache() const { return parts_.sync_file.has_outdated_data(); }
 
 OutgoingData DiscardedData::describe_own_data() const {
   OutgoingData own{.position = parts_.replication.outgoing_position(),
@@ -84,6 +84,7 @@ OutgoingData DiscardedData::describe_own_data() const {
                    .is_placed_file = parts_.loaded_files.is_placed(),
                    .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary(),
                    .is_from_replica_start = parts_.loaded_files.is_from_replica_start()};
+  own.is_outdated_cache = is_outdated_cache();
   if (!parts_.role.is_in_cluster()) return own;
   ClusterNode& node = parts_.role.cluster().node();
   // Another shard serves the keys that a slot migration has left here. They are no longer hidden if this node
@@ -92,7 +93,6 @@ OutgoingData DiscardedData::describe_own_data() const {
   if (!own.is_placed_file)
     migrated.for_each([&](Slot slot) { own.keys -= parts_.keyspace.db(0).count_in_slot(slot); });
   own.recoveries = node.recovery.recovery_points();
-  own.is_outdated_cache = is_outdated_cache();
   own.is_held_elsewhere = node.recovery.is_data_held_elsewhere();
   return own;
 }

@@ -9,7 +9,6 @@
 #include <skein/server/log/log.h>
 #include <skein/server/process/process.h>
 #include <skein/server/replication/replication.h>
-#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/loading.h>
 #include <skein/server/snapshots/snapshots.h>
 
@@ -37,6 +36,12 @@ bool FinalSave::wants_rdb(const ShutdownRequest& request) const {
 
 bool FinalSave::relies_on_rdb(const ShutdownRequest& request) const {
   return wants_rdb(request) && !parts_.config->appendonly;
+}
+
+bool FinalSave::keeps_data(const ShutdownRequest& request) const {
+  const Settings& settings = parts_.config.settings();
+  if (settings.appendonly) return parts_.append_only.write_error().empty();
+  return wants_rdb(request) && parts_.snapshots.last_error().empty() && can_write_directory(settings.dir);
 }
 
 void FinalSave::save_in_advance() {

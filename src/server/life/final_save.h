@@ -43,6 +43,8 @@ class FinalSave {
 
   // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN.
   [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+  // Returns whether `save` can be expected to leave all data on the disk.
+  [[nodiscard]] bool keeps_data(const ShutdownRequest& request) const;
   // Whether recent writes reach the disk only through the RDB file that `save` writes.
   [[nodiscard]] bool relies_on_rdb(const ShutdownRequest& request) const;
   // Schedules a background save, in case the process is killed before it gets to `save`.

@@ -62,7 +62,8 @@ void LoadedFiles::before_rdb_loads() {
   const FilesState state = FilesState::read(state_path());
   // An operator who removes the AOF wants to return to the RDB file, even if this server has written it.
   const bool replaces_aof = parts_.settings.appendonly && parts_.append_only.extent() < state.aof;
-  is_placed_ = find_dump_origin(path) == DumpOrigin::kPlaced || state.is_placed || replaces_aof;
+  is_placed_ =
+      parts_.snapshots.dumps().origin_of(path) == DumpOrigin::kPlaced || state.is_placed || replaces_aof;
   // A cluster primary whose directory has no trace of this file may have been restored onto a new volume.
   is_in_new_directory_ = !is_placed_ && parts_.role.is_in_cluster() && !parts_.role.is_replica() &&
                          read_save_record(path).empty() && !DumpTarget(path).is_marked(path);
@@ -118,18 +119,15 @@ void LoadedFiles::on_loaded() {
       (parts_.role.is_replica() || !parts_.settings.replicaof.host.empty()) && !is_from_stopped_primary_;
   if (!needs_records()) return;
   FilesState{.is_placed = is_placed_}.write(state_path());
-  // Without a record, a file that is placed before the first save would not be recognized.
-  const std::string path = parts_.snapshots.path();
-  if (!parts_.settings.dbfilename.empty() && (!FileStamp::of(path) || read_save_record(path).empty()))
-    record_dump(path, DumpOrigin::kSave);
+  if (!parts_.settings.dbfilename.empty()) DumpOrigins::start_record(parts_.snapshots.path());
 }
 
 void LoadedFiles::adopt() {
   is_from_stopped_primary_ = false;
   if (std::exchange(is_placed_, false)) {
     const std::string path = parts_.snapshots.path();
-    if (is_rdb_in_place() && find_dump_origin(path) == DumpOrigin::kPlaced)
-      record_dump(path, DumpOrigin::kSave);
+    if (is_rdb_in_place() && parts_.snapshots.dumps().origin_of(path) == DumpOrigin::kOwn)
+      parts_.snapshots.dumps().record(path, DumpOrigin::kOwn);
     FilesState{}.write(state_path());
   }
   rdb_.reset();

@@ -23,6 +23,10 @@ bool ReplicaWait::expects_replica(const ShutdownRequest& request) const {
                                                                parts_.final_save.relies_on_rdb(request));
 }
 
+bool ReplicaWait::may_keep_role(const ShutdownRequest& request) const {
+  return !request.failover && parts_.final_save.keeps_data(request);
+}
+
 void ReplicaWait::pause_writes(bool on) { parts_.gatekeeper.pause_writes(GateCause::kShutdown, on); }
 
 ShutdownReplicas ReplicaWait::replicas() const {

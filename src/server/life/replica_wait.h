@@ -32,6 +32,8 @@ class ReplicaWait {
   void require_current_offset();
   [[nodiscard]] ShutdownReplicas replicas() const;
   [[nodiscard]] milliseconds timeout() const;
+  // Returns whether the primary may stop without a handover if its replicas are flawed.
+  [[nodiscard]] bool may_keep_role(const ShutdownRequest& request) const;
   // Returns whether the primary should wait for a replica that may connect soon.
   [[nodiscard]] bool expects_replica(const ShutdownRequest& request) const;
   void pause_writes(bool on);

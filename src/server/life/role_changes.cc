@@ -20,10 +20,12 @@
 #include "role.h"
 #include "shutdown_state.h"
 #include "slots_with_keys.h"
+#include "sync_file.h"
 
 namespace skein {
 
 void RoleChanges::begin() {
+  if (parts_.role.is_in_cluster() && !parts_.role.is_replica()) parts_.sync_file.on_promoted();
   guard_against_data_loss();
   has_begun_ = true;
   if (parts_.role.is_sentinel()) return;
@@ -68,6 +70,7 @@ void RoleChanges::follow_cluster() {
         (void)claim_slots_with_keys(parts_.role.cluster(), parts_.keyspace, parts_.facts.now, parts_.log);
     });
   }
+  if (!parts_.role.is_replica() && !parts_.replication.follows_primary()) parts_.sync_file.on_promoted();
 }
 
 bool RoleChanges::follow_group_state() {
@@ -145,7 +148,8 @@ void RoleChanges::update_write_fence() {
   std::vector<sentinel::Address> replicas;
   for (const auto& replica : parts_.replication.replication_facts().replicas)
     replicas.push_back({replica.ip, {}, replica.port});
-  if (write_fence.is_over(replicas, parts_.facts.now.mono)) end_resignation();
+  const MonoTime now = parts_.facts.now.mono;
+  if (write_fence.is_over(replicas, parts_.sentinels.watchers().recent(now), now)) end_resignation();
 }
 
 void RoleChanges::withdraw_resignation() {

@@ -20,6 +20,7 @@ class Log;
 class Replication;
 class Role;
 class SentinelHandover;
+class SyncFile;
 struct ShutdownState;
 struct NodeFacts;
 
@@ -39,6 +40,7 @@ class RoleChanges {
     SentinelHandover& sentinels;
     Gatekeeper& gatekeeper;
     const ShutdownState& stopping;
+    SyncFile& sync_file;
   };
   explicit RoleChanges(Parts parts) : parts_(parts) {}
 

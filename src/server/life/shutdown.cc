@@ -90,12 +90,21 @@ Result<void> Shutdown::take_step(Ending::Step step) {
       handover().begin();
       return {};
     case Ending::Step::kWait: parts_.wait.begin(); return {};
-    case Ending::Step::kEnd:
-      if (!parts_.stopping.ending.wait_as_acceptor(ending_facts(), read_boot_clock()))
-        return end(parts_.stopping.ending.request());
-      parts_.log.notice(
-          "Waiting until the other shards no longer need this node's vote before shutting down.");
-      return {};
+    case Ending::Step::kEnd: break;
+  }
+  const EndingFacts facts = ending_facts();
+  if (!parts_.stopping.ending.wait_for_duty(facts, read_boot_clock()))
+    return end(parts_.stopping.ending.request());
+  if (facts.duty == EndingFacts::Duty::kRemoveMember) {
+    parts_.wait.pause_writes(true);
+    parts_.log.warning(
+        "Removing the replica with the unreachable client port from the in-sync set before shutting down, so that "
+        "it does not replace this primary. The shard is down until this node returns.");
+  } else {
+    parts_.log.notice(
+        facts.duty == EndingFacts::Duty::kVote
+            ? "Waiting until the other shards no longer need this node's vote before shutting down."
+            : "Finishing the failover that this Sentinel leads before shutting down.");
   }
   return {};
 }
@@ -112,8 +121,8 @@ void Shutdown::take_step_later(Ending::Step step) {
 }
 
 void Shutdown::update() {
-  const bool is_acceptor = parts_.stopping.ending.stage() == Ending::Stage::kWaitingAsAcceptor;
-  if (!parts_.stopping.ending.is_under_way() || (parts_.stopping.has_new_primary() && !is_acceptor)) return;
+  const bool has_duty = parts_.stopping.ending.stage() == Ending::Stage::kWaitingForDuty;
+  if (!parts_.stopping.ending.is_under_way() || (parts_.stopping.has_new_primary() && !has_duty)) return;
   parts_.wait.update();
   const bool hands_over = parts_.stopping.is_handing_over();
   const Ending::Step step = parts_.stopping.ending.judge(ending_facts(), read_boot_clock());

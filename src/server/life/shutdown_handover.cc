@@ -12,6 +12,7 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 
 #include "process_info.h"
+#include "replica_checks.h"
 #include "role.h"
 #include "role_changes.h"
 
@@ -22,8 +23,12 @@ bool HandoverInCluster::owns_slots() const {
 }
 
 void HandoverInCluster::fill(EndingFacts& facts, const ShutdownRequest& request) const {
-  facts.is_needed_as_acceptor =
-      parts_.role.is_in_cluster() && parts_.role.cluster().node().shutdown.is_needed_as_acceptor();
+  if (parts_.role.is_in_cluster()) {
+    const ShutdownControl& shutdown = parts_.role.cluster().node().shutdown;
+    if (shutdown.is_needed_as_acceptor()) facts.duty = EndingFacts::Duty::kVote;
+    if (shutdown.has_only_closed_successors() && parts_.wait.may_keep_role(request))
+      facts.duty = EndingFacts::Duty::kRemoveMember;
+  }
   if (!(parts_.config->cluster_handover_on_shutdown || request.failover) || !owns_slots()) return;
   ClusterNode& node = parts_.role.cluster().node();
   const bool is_up = node.state() == ClusterState::kOk;
@@ -35,10 +40,10 @@ void HandoverInCluster::fill(EndingFacts& facts, const ShutdownRequest& request)
                           parts_.wait.expects_replica(request);
 }
 
-// Starts the handover after the current event loop iteration, so that all executed writes are in the
-// replication stream by then.
+// Starts the handover once the replicas have been checked again. That is after the current event loop
+// iteration, so all executed writes are in the replication stream by then.
 void HandoverInCluster::begin() {
-  asio::post(parts_.loop, [this] {
+  parts_.checks.check_again([this] {
     if (!parts_.stopping.is_handing_over()) return;
     handover_begun_ = true;
     parts_.role.cluster().tell_data();
@@ -124,6 +129,7 @@ void HandoverInCluster::cancel() {
 // Reports whether this primary can ask a Sentinel for a failover. If the write fence is armed, the node has
 // already asked and may have been replaced, so it must not ask again.
 void HandoverViaSentinel::fill(EndingFacts& facts, const ShutdownRequest& /*request*/) const {
+  if (parts_.leads_failover()) facts.duty = EndingFacts::Duty::kFailover;
   const bool may_ask = parts_.config->sentinel_handover_on_shutdown &&
                        !parts_.replication.follows_primary() && !parts_.sentinels.write_fence().is_armed();
   facts.can_ask_sentinel =
@@ -133,13 +139,28 @@ void HandoverViaSentinel::fill(EndingFacts& facts, const ShutdownRequest& /*requ
 
 void HandoverViaSentinel::begin() {
   parts_.wait.pause_writes(true);
-  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(parts_.process.run_id));
-  is_announced_ = true;
+  parts_.checks.check_again([this] {
+    if (parts_.stopping.is_handing_over()) ask_sentinels();
+  });
+}
+
+void HandoverViaSentinel::ask_sentinels() {
   sentinel::FailoverRequester::Primary self{parts_.process.run_id, parts_.config->requirepass, {}};
+  const bool may_keep_role = parts_.wait.may_keep_role(parts_.stopping.ending.request());
+  std::string refusal = "no replica has caught up";
   const ShutdownReplicas replicas = parts_.wait.replicas();
   for (const auto& replica : replicas.all()) {
-    if (replicas.has_everything(replica)) self.complete.push_back({replica.ip, {}, replica.port});
+    if (const Obstacle obstacle = parts_.checks.obstacle_of(replica); may_keep_role && is_flaw(obstacle)) {
+      refusal = fmt::format("replica {}:{} is not fit to take over: {}", replica.ip, replica.port,
+                            describe(obstacle).cause);
+      self.flawed.push_back({replica.ip, {}, replica.port});
+    } else if (replicas.has_everything(replica)) {
+      self.complete.push_back({replica.ip, {}, replica.port});
+    }
   }
+  if (self.complete.empty()) return on_done(Error(refusal));
+  (void)parts_.channels.publish(sentinel::kHelloChannel, sentinel::write_goodbye(parts_.process.run_id));
+  is_announced_ = true;
   parts_.sentinels.begin(std::move(self), read_boot_clock(),
                          [this](const Result<sentinel::Address>& promoted) {
                            on_sentinel_answered(promoted);

@@ -15,6 +15,7 @@ namespace skein {
 
 class Channels;
 class Config;
+class ReplicaChecks;
 class RoleChanges;
 class SentinelHandover;
 class TakeoverRequest;
@@ -50,6 +51,7 @@ class HandoverInCluster final : public ShutdownHandover {
     RoleChanges& role_changes;
     ReplicaWait& wait;
     ShutdownState& stopping;
+    ReplicaChecks& checks;
   };
   explicit HandoverInCluster(Parts parts) : parts_(parts) {}
 
@@ -84,8 +86,10 @@ class HandoverViaSentinel final : public ShutdownHandover {
     RoleChanges& role_changes;
     ReplicaWait& wait;
     ShutdownState& stopping;
+    ReplicaChecks& checks;
+    std::function<bool()> leads_failover;  // This process is a Sentinel, and leads a failover.
   };
-  explicit HandoverViaSentinel(Parts parts) : parts_(parts) {}
+  explicit HandoverViaSentinel(Parts parts) : parts_(std::move(parts)) {}
 
   void fill(EndingFacts& facts, const ShutdownRequest& request) const override;
   void begin() override;
@@ -95,6 +99,7 @@ class HandoverViaSentinel final : public ShutdownHandover {
   void after_final_save() override;
 
  private:
+  void ask_sentinels();
   void on_sentinel_answered(const Result<sentinel::Address>& promoted);
   void retract_announcement();
 

@@ -21,7 +21,6 @@
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
-#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
 #include "backlog_file.h"
@@ -63,7 +62,8 @@ void StartupLoader::load(Done done) {
   parts_.append_only.load(has_rdb, [this, rdb, begun](const AppendOnly::Loaded& loaded) {
     switch (loaded.source) {
       case StartupSource::kNothing: return finish({});
-      case StartupSource::kRdb: return load_rdb(rdb);
+      case StartupSource::kRdb:
+        return parts_.sync_file.admit_at_startup(starts_as_replica()) ? load_rdb(rdb) : finish({});
       case StartupSource::kAof: return on_aof_loaded(loaded, begun);
     }
   });
@@ -73,12 +73,10 @@ void StartupLoader::load(Done done) {
 void StartupLoader::restore_position(RdbFacts facts, LoadedFile file) {
   if (facts.position()) file.position = facts.replication ? PositionUse::kResume : PositionUse::kRank;
   file.as_replica = starts_as_replica();
-  file.has_persistence = parts_.config->appendonly || !parts_.config->save.empty();
-  const StartupRank rank = decide_startup_rank(file);
-  if (rank.yields_to_empty_primary) parts_.sync_file.yield_to_empty_primary();
-  if (rank.position == PositionUse::kRank && facts.replication)
+  const PositionUse use = decide_position_use(file);
+  if (use == PositionUse::kRank && facts.replication)
     facts.unsealed_end = std::exchange(facts.replication, std::nullopt);
-  if (rank.position != PositionUse::kNone) parts_.replication.on_loaded(facts, file.as_replica);
+  if (use != PositionUse::kNone) parts_.replication.on_loaded(facts, file.as_replica);
 }
 
 void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime begun) {
@@ -100,7 +98,11 @@ void StartupLoader::on_aof_loaded(const AppendOnly::Loaded& loaded, MonoTime beg
 // Completes loading and opens the AOF for new writes. `dump` is the RDB file that was loaded, or empty if
 // none was.
 void StartupLoader::finish(const std::string& dump, bool can_be_base) {
-  if (parts_.keyspace.total_keys() == 0) warn_unloaded_data(dump);
+  if (parts_.keyspace.total_keys() == 0) {
+    // SyncFile has already explained why an outdated file was not loaded.
+    const std::string path = parts_.snapshots.path();
+    warn_unloaded_data(parts_.snapshots.dumps().origin_of(path) == DumpOrigin::kOutdatedSync ? path : dump);
+  }
   if (parts_.keyspace.total_keys() > 0 && parts_.config->cluster_witness) {
     return done_(Error(
         "cluster-witness is set, but the data files have keys. Start the witness in an empty directory. Exiting."));
@@ -134,7 +136,7 @@ void StartupLoader::warn_unloaded_data(const std::string& dump) {
 // operator may have copied that file into `dir`, expecting it to be restored.
 void StartupLoader::warn_unloaded_rdb() {
   const std::string dump = parts_.snapshots.path();
-  if (parts_.config->dbfilename.empty() || parts_.snapshots.dumps().check(dump) != OldDump::kForeign) return;
+  if (parts_.config->dbfilename.empty() || !parts_.snapshots.dumps().is_foreign(dump)) return;
   parts_.log.warning(fmt::format(
       "{} was not loaded. It was copied here, or saved by another server or with the AOF off, but with "
       "'appendonly yes' the data is loaded from '{}'. To load the RDB file instead, run "
@@ -225,12 +227,10 @@ void StartupLoader::on_loaded(const std::string& dump, const Loading::Loaded& lo
   // Mark the RDB file as safe to overwrite, unless all its keys had expired or it has a lot of trailing data.
   // In those cases the next save keeps a backup copy, which the operator can inspect.
   if (!has_only_expired_keys(loaded) && loaded.scraps <= RdbLoadOptions::kFewScraps)
-    parts_.snapshots.dumps().note(dump);
+    parts_.snapshots.dumps().claim(dump);
   auto& owed = parts_.keyspace.context().owed.removals;
   parts_.sync_file.watch();
-  restore_position(loaded.facts, {.is_whole = is_whole,
-                                  .has_unsent_expiry = owed.size() != loaded.expired,
-                                  .is_outdated_sync_file = parts_.sync_file.is_outdated()});
+  restore_position(loaded.facts, {.is_whole = is_whole, .has_unsent_expiry = owed.size() != loaded.expired});
   if (is_whole && !parts_.config->appendonly) parts_.append_only.on_rdb_loaded();
   starts_as_replica() ? owed.clear() : parts_.replication.tell_owed_removals();
   parts_.log.notice(fmt::format("DB loaded from disk: {:.3f} seconds",

@@ -1,51 +1,58 @@
 #include "sync_file.h"
 
-#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
 
 #include <skein/config/config.h>
-#include <skein/disk/save_record.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
+#include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/snapshots.h>
-
-#include "role.h"
 
 namespace skein {
 
-bool SyncFile::is_cache() const {
-  return parts_.role.is_in_cluster() && parts_.config->save.empty() && !parts_.config->appendonly;
-}
+bool SyncFile::is_cache() const { return parts_.config->save.empty() && !parts_.config->appendonly; }
 
-bool SyncFile::is_outdated() const {
-  return find_dump_origin(parts_.snapshots.path()) == DumpOrigin::kOutdatedSync;
+void SyncFile::watch(std::uint64_t missing) {
+  changes_ = parts_.keyspace.context().unsaved.total() - missing;
 }
-
-void SyncFile::watch() { changes_ = parts_.keyspace.context().unsaved.total(); }
 
 void SyncFile::check_changes() {
   if (parts_.keyspace.context().unsaved.total() == changes_) return;
   changes_.reset();
   const std::string path = parts_.snapshots.path();
-  if (is_cache() && find_dump_origin(path) == DumpOrigin::kFullSync)
-    record_dump(path, DumpOrigin::kOutdatedSync);
+  DumpOrigins& dumps = parts_.snapshots.dumps();
+  if (is_cache() && dumps.origin_of(path) == DumpOrigin::kFullSync)
+    dumps.record(path, DumpOrigin::kOutdatedSync);
 }
 
-void SyncFile::yield_to_empty_primary() {
-  yields_ = true;
-  parts_.log.notice(
-      "The RDB file is left over from an earlier full sync, and this replica has no persistence. With asynchronous "
-      "replication, it does not replace a primary that has restarted empty");
+bool SyncFile::admit_at_startup(bool as_replica) {
+  const std::string path = parts_.snapshots.path();
+  if (!is_cache() || parts_.snapshots.dumps().origin_of(path) != DumpOrigin::kOutdatedSync) return true;
+  has_outdated_data_ = as_replica;
+  if (as_replica) {
+    parts_.log.notice(fmt::format(
+        "{} is left over from a full sync, and is outdated because this replica has no persistence. It is loaded "
+        "for a partial resync, but an automatic failover would discard its keys",
+        path));
+    return true;
+  }
+  parts_.snapshots.dumps().claim(path);
+  parts_.log.warning(fmt::format(
+      "Not loading {}: it is left over from a full sync, and is outdated because this server has no persistence. "
+      "To serve its keys, which may have been changed or deleted since, start the server with --save '3600 1'",
+      path));
+  return false;
 }
 
-void SyncFile::before_exit() {
-  if (!is_cache() || !is_outdated() ||
-      !parts_.role.cluster().node().shutdown.has_just_replaced_stopped_primary())
-    return;
-  parts_.log.notice(
-      "Removing the outdated RDB file of an earlier full sync, because this node has no persistence");
-  std::error_code ignored;
-  std::filesystem::remove(parts_.snapshots.path(), ignored);
+void SyncFile::on_promoted() {
+  if (!std::exchange(has_outdated_data_, false)) return;
+  parts_.log.warning(fmt::format(
+      "Discarding the {} keys from the outdated {}, because this node has become a primary before it has synced. "
+      "The file is not changed",
+      parts_.keyspace.total_keys(), parts_.snapshots.path()));
+  parts_.replication.flush_dataset();
 }
 
 }  // namespace skein

@@ -1,8 +1,8 @@
-// Tracks the RDB file that a full sync leaves on a cluster node without persistence.
+// Tracks the RDB file that a full sync leaves on a node without persistence.
 //
-// Nothing ever updates that file. Redis serves it only if the node restarts as a primary, but a recovery or a
-// shutdown handover would promote it in more cases, and so bring back keys that were deleted long ago. The
-// save record tells the next process where the file came from, and whether it is outdated.
+// Nothing ever updates that file, so serving it would bring back keys that were deleted long ago. Once the
+// file is outdated, the node does not become or stay a primary with it, unless an operator promotes the node.
+// A replica still loads the file, which may spare it a full sync. See docs/internals/files.md.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace skein {
 class Config;
 class Keyspace;
 class Log;
-class Role;
+class Replication;
 class Snapshots;
 
 class SyncFile {
@@ -22,26 +22,26 @@ class SyncFile {
     const Config& config;
     Log& log;
     const Keyspace& keyspace;
-    const Role& role;
-    const Snapshots& snapshots;
+    Snapshots& snapshots;
+    Replication& replication;
   };
   explicit SyncFile(Parts parts) : parts_(parts) {}
 
-  // Call this when the RDB file has the current data, because it has been loaded or received.
-  void watch();
+  // Call this when the RDB file has been loaded, received or written. It lacks the last `missing` changes.
+  void watch(std::uint64_t missing = 0);
   // Marks the file as outdated once the dataset has changed.
   void update() {
     if (changes_) check_changes();
   }
-  // Deletes an outdated file if this node is a primary only because its own primary was stopped just before.
-  // Call this only with asynchronous replication.
-  void before_exit();
-  [[nodiscard]] bool is_outdated() const;
 
-  // These hold StartupRank::yields_to_empty_primary until the node has synced or has been promoted.
-  void yield_to_empty_primary();
-  void stop_yielding() { yields_ = false; }
-  [[nodiscard]] bool yields_to_empty_primary() const { return yields_; }
+  // Returns whether startup loads the RDB file, and logs why if it does not.
+  [[nodiscard]] bool admit_at_startup(bool as_replica);
+  // Returns whether the dataset is still that of an outdated file.
+  [[nodiscard]] bool has_outdated_data() const { return has_outdated_data_; }
+  // Call this when the replica has synced, or an operator promotes it.
+  void accept_data() { has_outdated_data_ = false; }
+  // Empties the dataset if it is outdated. Call this when the node has become a primary.
+  void on_promoted();
 
  private:
   [[nodiscard]] bool is_cache() const;
@@ -49,7 +49,7 @@ class SyncFile {
 
   Parts parts_;
   std::optional<std::uint64_t> changes_;  // The dataset's change count, while the data matches the file.
-  bool yields_ = false;
+  bool has_outdated_data_ = false;
 };
 
 }  // namespace skein

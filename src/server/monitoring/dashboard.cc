@@ -215,9 +215,16 @@ std::string Dashboard::status() {
                        {"stale_after_ms", (2 * interval + seconds{3}).count()},
                        {"failovers", DashboardJson::array()}};
   if (services.sentinel == nullptr) {
-    status["survival"] =
-        describe_survival(safeguards_of(services.settings, services.settings.follows_group),
-                          cluster != nullptr ? cluster->views.host_loss() : HostLoss::kUnknown);
+    const Safeguards safeguards = safeguards_of(services.settings, services.settings.follows_group);
+    const LossPrediction of_host = cluster != nullptr ? cluster->views.predict_loss() : LossPrediction{};
+    status["survival"] = describe_survival(safeguards, of_host);
+    const auto describe = [&](const LossPrediction& loss) {
+      return DashboardJson{{"is_survived", loss.is_survived()},
+                           {"text", describe_loss(safeguards, loss)},
+                           {"lost", loss.lost}};
+    };
+    if (cluster != nullptr)
+      status["loss"] = {{"host", describe(of_host)}, {"zone", describe(cluster->views.predict_loss(true))}};
   }
   for (const NodeHistory::Failover& failover : parts_.history.failovers())
     status["failovers"].push_back(

@@ -12,7 +12,6 @@
 #include <skein/disk/file_stamp.h>
 #include <skein/disk/retired_file.h>
 #include <skein/server/clients/turn.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 
@@ -470,17 +469,21 @@ void Replication::tell_removal_of(Slot slot) {
 }
 
 void Replication::discard_data() {
+  discards_after_loading_ = follows_primary();
+  flush_dataset();
+  if (!discards_after_loading_) overwrite_own_dump();
+}
+
+void Replication::flush_dataset() {
   static constexpr std::string_view kFlushKeys[] = {"FLUSHALL"};
   static constexpr std::string_view kFlushFunctions[] = {"FUNCTION", "FLUSH"};
   owner_.free_later(parts_.keyspace.flush(-1));
-  discards_after_loading_ = follows_primary();
-  if (discards_after_loading_) return;
+  if (follows_primary()) return;
   parts_.dispatcher.tell(0, kFlushKeys, nullptr);
   if (!parts_.keyspace.libraries().all().empty()) {
     parts_.keyspace.libraries().clear();
     parts_.dispatcher.tell(0, kFlushFunctions, nullptr);
   }
-  overwrite_own_dump();
 }
 
 // A full sync leaves an RDB file even without save points, and the next start would load it. A file that an
@@ -488,8 +491,7 @@ void Replication::discard_data() {
 void Replication::overwrite_own_dump(bool keeps_old) {
   if (parts_.snapshots.is_saving()) parts_.snapshots.kill_child();
   const std::string dump = parts_.snapshots.path();
-  if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) ||
-      parts_.snapshots.dumps().check(dump) == OldDump::kForeign)
+  if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) || parts_.snapshots.dumps().is_foreign(dump))
     return;
   if (keeps_old) {
     const auto retired = retire_file(dump);

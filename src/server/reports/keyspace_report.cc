@@ -68,6 +68,7 @@ void KeyspaceReport::fill_memory(InfoFacts& facts) {
 void KeyspaceReport::fill(InfoFacts& facts, unsigned wanted) {
   facts.kept_copy_error = parts_.loaded_keys.error();
   facts.keeps_copy_if_demoted = parts_.discarded_data.keeps_copy_if_demoted();
+  facts.has_outdated_dataset = parts_.discarded_data.is_outdated_cache();
   if ((wanted & info_part::kMemory) != 0) fill_memory(facts);
   if ((wanted & (info_part::kMemory | info_part::kStats)) == 0) return;
   facts.defrag = parts_.defrag.figures();

@@ -49,12 +49,12 @@ void SentinelHandover::ask_next() {
 
 void SentinelHandover::take(sentinel::FailoverRequester::Step step) {
   if (step.promoted) {
-    write_fence_.arm(*step.promoted);
+    write_fence_.on_promoted(*step.promoted);
     return end(*step.promoted);
   }
   if (may_be_granted() != write_fence_.is_armed())
-    may_be_granted() ? write_fence_.arm() : write_fence_.disarm();
-  if (step.request.empty() && may_be_granted()) write_fence_.on_aborted(primary_.complete);
+    may_be_granted() ? write_fence_.arm(remaining_.front().run_id, primary_.complete) : write_fence_.disarm();
+  if (step.request.empty() && may_be_granted()) write_fence_.on_aborted();
   if (step.request.empty()) return skip_sentinel(step.refusal);
   if (!step.is_repeated) return connection_->send(std::move(step.request));
   later(kHandoverPollInterval, [this, request = std::move(step.request)] {

@@ -63,6 +63,7 @@ void SentinelRunner::tick_later() {
 
 void SentinelRunner::tick() {
   collect_scripts();
+  sentinel_.set_stopping(hooks_.is_stopping(), read_boot_clock());
   carry_out(sentinel_.tick(read_clocks()));
   tick_later();
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/clock.h>
 #include <skein/disk/new_file.h>
 
 namespace skein {
@@ -18,7 +19,11 @@ namespace fs = std::filesystem;
 // because a Sentinel that was stopped with this host can still send clients here after any length of time.
 constexpr seconds kMaxMarkerAge{60};
 // Another leader has promoted its replica within this time.
-constexpr seconds kOtherLeaderDelay{3};
+constexpr milliseconds kOtherLeaderDelay{1500};
+// A Sentinel has had the reply to its PING this long after its hello message.
+constexpr milliseconds kPromotionDelay{500};
+// Earlier releases stop reading at this word, so they do not take the failover for aborted.
+constexpr std::string_view kAskedMark = "asked";
 
 }  // namespace
 
@@ -27,18 +32,33 @@ std::string WriteFence::file_path() const {
   return (fs::path(settings_.dir) / fmt::format(".resigned-{}", settings_.main_port())).string();
 }
 
-void WriteFence::arm(const sentinel::Address& promoted) {
+void WriteFence::write() {
   if (path_.empty()) path_ = file_path();
-  promoted_ = promoted;
   auto file = NewFile::create(path_ + ".new", false);
-  std::string text = fmt::format("{} {}\n", promoted.port, promoted.host.empty() ? "-" : promoted.host);
+  std::string text = fmt::format("{} {}\n", promoted_.port, promoted_.host.empty() ? "-" : promoted_.host);
+  if (!sentinel_id_.empty()) text += fmt::format("{} {}\n", kAskedMark, sentinel_id_);
   for (const auto& candidate : candidates_) text += fmt::format("{} {}\n", candidate.port, candidate.host);
   if (file && file->write(text)) (void)file->commit(path_);
 }
 
-void WriteFence::on_aborted(std::vector<sentinel::Address> candidates) {
+void WriteFence::arm(std::string sentinel_id, std::vector<sentinel::Address> candidates) {
+  promoted_ = {};
+  sentinel_id_ = std::move(sentinel_id);
   candidates_ = std::move(candidates);
-  renew();
+  write();
+}
+
+void WriteFence::on_promoted(const sentinel::Address& promoted) {
+  promoted_ = promoted;
+  sentinel_id_.clear();
+  candidates_.clear();
+  write();
+}
+
+void WriteFence::on_aborted() {
+  sentinel_id_.clear();
+  settled_at_ = read_boot_clock() + kOtherLeaderDelay;
+  write();
 }
 
 void WriteFence::disarm() {
@@ -55,20 +75,27 @@ void WriteFence::load() {
   if (none) return;
   path_ = file_path();
   std::ifstream file(path_);
-  file >> promoted_.port >> promoted_.host;
+  file >> promoted_.port >> promoted_.host >> std::ws;
+  if (std::string mark; file.peek() == kAskedMark.front()) file >> mark >> sentinel_id_;
   for (sentinel::Address next; file >> next.port >> next.host;) candidates_.push_back(next);
-  if (promoted_.port == 0 && std::chrono::abs(fs::file_time_type::clock::now() - armed_at) > kMaxMarkerAge)
-    disarm();
+  const auto age = fs::file_time_type::clock::now() - armed_at;
+  settled_at_ = read_boot_clock() + kOtherLeaderDelay - std::clamp<nanoseconds>(age, {}, kOtherLeaderDelay);
+  if (promoted_.port == 0 && std::chrono::abs(age) > kMaxMarkerAge) disarm();
 }
 
-bool WriteFence::is_over(std::span<const sentinel::Address> replicas, MonoTime now) const {
+bool WriteFence::is_over(std::span<const sentinel::Address> replicas, std::span<const sentinel::Hello> heard,
+                         MonoTime now) {
   const auto is_replica = [&](const sentinel::Address& server) {
     return std::ranges::any_of(replicas,
                                [&](const auto& replica) { return server.is_same_endpoint(replica); });
   };
-  if (promoted_.port != 0 && is_replica(promoted_)) return true;
-  const bool was_not_replaced = !candidates_.empty() && std::ranges::all_of(candidates_, is_replica);
-  return until_ && now >= (was_not_replaced ? *until_ - kRefusesFor + kOtherLeaderDelay : *until_);
+  if ((promoted_.port != 0 && is_replica(promoted_)) || (until_ && now >= *until_)) return true;
+  if (std::ranges::count(heard, sentinel_id_, &sentinel::Hello::run_id) > 0) {
+    sentinel_id_.clear();
+    settled_at_ = std::max(settled_at_, now + kPromotionDelay);
+  }
+  return sentinel_id_.empty() && now >= settled_at_ && !candidates_.empty() &&
+         std::ranges::all_of(candidates_, is_replica);
 }
 
 }  // namespace skein

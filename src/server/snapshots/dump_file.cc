@@ -12,7 +12,6 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/disk/kept_copies.h>
-#include <skein/disk/save_record.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/loading.h>
 
@@ -35,8 +34,8 @@ std::vector<std::string> DumpFile::kept_copies() const {
 }
 
 Result<void> DumpFile::make_room(const std::string& path) {
-  if (keeper_.check(path) == OldDump::kReplaceable) return {};
-  if (auto kept = keeper_.make_room(path); !kept) return kept;
+  if (!origins_.is_foreign(path)) return {};
+  if (auto kept = origins_.make_room(path); !kept) return kept;
   log_copies(path, "which a full sync replaces, was not written by this server");
   return {};
 }
@@ -104,15 +103,14 @@ void DumpFile::repair_mounted_dump() {
   const DumpTarget place(path());
   if (!place.is_half_written()) return;
   const auto mended = place.copy_in();
-  keeper_.note(path());
+  origins_.claim(path());
   if (!mended)
     log_.warning(fmt::format("Cannot repair the incomplete {}: {}", path(), mended.error().message()));
 }
 
-void DumpFile::note_saved(const std::string& path) {
-  keeper_.note(path);
+void DumpFile::note_saved(const std::string& path, DumpOrigin origin) {
   // `dbfilename` may have changed while a child was saving.
-  record_dump(DumpTarget(this->path()).file() == path ? this->path() : path, DumpOrigin::kSave);
+  origins_.record(DumpTarget(this->path()).file() == path ? this->path() : path, origin);
   log_copies(path,
              "which a save has replaced, was not written by this server or contained only expired keys");
 }

@@ -15,11 +15,11 @@
 
 #include <skein/append_only/base_writer.h>
 #include <skein/disk/descriptor.h>
+#include <skein/disk/dump_origins.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
 #include <skein/server/process/stop_signals.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 
@@ -116,7 +116,7 @@ Result<void> write_in_child(const SnapshotPlan& plan, ByteSink& to, ChildReport&
 Result<void> commit(NewFile& file, const SnapshotPlan& plan, const std::string& path) {
   if (plan.place == nullptr) return file.commit(path);
   if (auto synced = file.sync(); !synced) return synced;
-  if (auto ready = plan.keeper->make_room(path); !ready) return ready;
+  if (auto ready = plan.origins->make_room(path); !ready) return ready;
   return plan.place->put(file);
 }
 

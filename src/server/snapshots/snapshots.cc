@@ -22,7 +22,6 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>
-#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/loading.h>
 
 namespace skein {
@@ -62,6 +61,7 @@ struct Snapshots::Job {
   bool is_save = false;      // of everything, to dbfilename
   bool is_base = false;      // of the append-only file
   bool is_optional = false;  // A failure does not count for stop-writes-on-bgsave-error.
+  DumpOrigin origin = DumpOrigin::kOwn;
   MonoTime begun{};
   std::uint64_t keys = 0;
   std::uint64_t dirty = 0;  // changes it includes
@@ -191,7 +191,7 @@ Result<void> Snapshots::save_now() {
   const MonoTime begun = read_boot_clock();
   SnapshotPlan what = plan(own_form(), "");
   const DumpTarget place = dump_.place_of_next_dump();
-  what.keeper = &dump_.keeper();
+  what.origins = &dump_.origins();
   what.place = &place;
   Descriptor replaced = pin_if_large(place.file());
   auto written = write_snapshot_file(what, place.file());
@@ -218,6 +218,13 @@ Result<void> Snapshots::try_save(std::function<void(FileOutcome)> done) {
   return snapshot_to_file(own_form(), false, std::move(done), true);
 }
 
+Result<void> Snapshots::snapshot_for_sync(const RdbWriteOptions& what, bool temporary,
+                                          std::function<void(FileOutcome)> done) {
+  auto started = snapshot_to_file(what, temporary, std::move(done));
+  if (started) job_->origin = DumpOrigin::kFullSync;
+  return started;
+}
+
 // A file that has only a part of the data, or is not for keeping, leaves dbfilename and its figures alone.
 Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool temporary,
                                          std::function<void(FileOutcome)> done, bool is_optional) {
@@ -231,7 +238,7 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
   SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
   const auto place = whole ? std::optional(dump_.place_of_next_dump()) : std::nullopt;
   if (place) {
-    planned.keeper = &dump_.keeper();
+    planned.origins = &dump_.origins();
     planned.place = &*place;
   }
   const std::string in = place ? place->directory() : dump_.folder();
@@ -372,7 +379,7 @@ Result<void> Snapshots::reload(const Reload& how) {
     loaded = read.outcome;
     if (loaded && !how.merge && std::ranges::find_first_of(had, read.facts.functions) != had.end())
       loaded = Error("a function library in the RDB file already exists");
-    if (loaded) dump_.keeper().note(dump_.path());
+    if (loaded) dump_.origins().claim(dump_.path());
     if (how.flush) keyspace_.context().unsaved.on_all_saved();
   }
   if (!loaded) {
@@ -517,7 +524,8 @@ void Snapshots::on_end(Child::Ending ending) {
       keyspace_.context().unsaved.on_saved(job.dirty);
       last_save_ = read_clocks();
       ++completed_saves_;
-      dump_.note_saved(job.child->path());
+      dump_.note_saved(job.child->path(), job.origin);
+      if (job.origin == DumpOrigin::kFullSync) owner_.on_sync_file_written();
     } else {
       dump_.repair_mounted_dump();
     }

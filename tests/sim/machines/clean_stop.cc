@@ -28,7 +28,7 @@ EndingFacts CleanStop::facts() const {
     if (replica.has_data && now - replica.heard < kResponsiveFor) has_replica = true;
   }
   if (host_.is_standalone()) return status;
-  status.is_needed_as_acceptor = node.shutdown.is_needed_as_acceptor();
+  if (node.shutdown.is_needed_as_acceptor()) status.duty = EndingFacts::Duty::kVote;
   if (!node.topology().self().is_voter()) return status;
   const bool is_up = node.state() == ClusterState::kOk;
   status.can_hand_over = is_up && has_replica;
@@ -39,7 +39,7 @@ EndingFacts CleanStop::facts() const {
 
 void CleanStop::update() {
   if (host_.node().topology().self().is_replica()) on_handover_ended({.handed_over = true});
-  if (is_handed_over_ && ending_.stage() != Ending::Stage::kWaitingAsAcceptor) return;
+  if (is_handed_over_ && ending_.stage() != Ending::Stage::kWaitingForDuty) return;
   take_step_later(ending_.judge(facts(), host_.now().mono));
 }
 
@@ -74,7 +74,7 @@ void CleanStop::take_step(Ending::Step step) {
   if (std::exchange(is_handover_begun_, false)) host_.node_->shutdown.abandon_handover(host_.now());
   if (step == Ending::Step::kHandOver) begin_handover();
   if (step == Ending::Step::kWait) begin_wait();
-  const bool exits = step == Ending::Step::kEnd && !ending_.wait_as_acceptor(facts(), host_.now().mono);
+  const bool exits = step == Ending::Step::kEnd && !ending_.wait_for_duty(facts(), host_.now().mono);
   if (exits) pauses_writes_ = true;
   host_.settle();
   if (exits) host_.stop_cleanly();

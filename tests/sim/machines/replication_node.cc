@@ -26,8 +26,7 @@ ReplicationNode::ReplicationNode(Owner& owner, Dataset& data, Random& random,
   log_.open();
   encoder_.set_database(data.database());
   const PositionUse use =
-      decide_startup_rank({.position = loaded_.id.is_none() ? PositionUse::kNone : PositionUse::kResume})
-          .position;
+      decide_position_use({.position = loaded_.id.is_none() ? PositionUse::kNone : PositionUse::kResume});
   has_history_ = use != PositionUse::kNone;
   auto ancestry = data.ids().ancestry;
   has_history_ ? ids_.on_loaded(loaded_.id, loaded_.offset, use == PositionUse::kResume)

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <skein/disk/dump_origins.h>
 #include <skein/disk/dump_target.h>
-#include <skein/disk/save_record.h>
 
 namespace skein {
 namespace {
@@ -117,17 +117,53 @@ TEST_F(KeptFiles, ACopyDisplacesOnlyItsOwnKind) {
 }
 
 TEST_F(KeptFiles, AFileIsPlacedOnlyIfItDiffersFromTheRecord) {
+  DumpOrigins origins;
   put("first");
-  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kUnknown);
-  record_dump(dump_path(), DumpOrigin::kFullSync);
-  replace("first");
-  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kFullSync);
+  EXPECT_EQ(origins.origin_of(dump_path()), DumpOrigin::kUnknown);
+  origins.record(dump_path(), DumpOrigin::kFullSync);
+  EXPECT_EQ(origins.origin_of(dump_path()), DumpOrigin::kFullSync);
+  EXPECT_EQ(DumpOrigins().origin_of(dump_path()), DumpOrigin::kUnknown);
   replace("other");
-  EXPECT_EQ(find_dump_origin(dump_path()), DumpOrigin::kPlaced);
+  EXPECT_EQ(origins.origin_of(dump_path()), DumpOrigin::kPlaced);
   // An older release leaves only this marker, and so does a crash before the record is written.
   DumpTarget(dump_path()).mark_as_own(dump_path());
-  EXPECT_EQ(find_dump_origin(dump_path()) == DumpOrigin::kUnknown,
+  EXPECT_EQ(origins.origin_of(dump_path()) == DumpOrigin::kUnknown,
             DumpTarget(dump_path()).is_marked(dump_path()));
+}
+
+TEST_F(KeptFiles, OnlyTheLatestFileUnderANameIsOwn) {
+  DumpOrigins origins;
+  EXPECT_FALSE(origins.is_foreign(dump_path()));
+  for (const char* const text : {"older", "newer"}) {
+    replace(text);
+    origins.record(dump_path(), DumpOrigin::kOwn);
+    EXPECT_EQ(origins.origin_of(dump_path()), DumpOrigin::kOwn);
+  }
+  ASSERT_TRUE(origins.make_room(dump_path()));
+  EXPECT_THAT(contents(), ElementsAre());
+  replace("older");
+  ASSERT_TRUE(origins.make_room(dump_path()));
+  EXPECT_THAT(contents(), ElementsAre("older"));
+}
+
+TEST_F(KeptFiles, AWeekOfHourlyNamesStaysOwn) {
+  DumpOrigins origins;
+  const auto name = [&](int hour) { return dump_path() + std::to_string(hour); };
+  for (int hour = 0; hour < 7 * 24; ++hour) {
+    std::ofstream(name(hour)) << hour;
+    origins.record(name(hour), DumpOrigin::kOwn);
+  }
+  for (int hour = 0; hour < 7 * 24; ++hour) EXPECT_EQ(origins.origin_of(name(hour)), DumpOrigin::kOwn);
+}
+
+TEST_F(KeptFiles, TheNextProcessKnowsAnOutdatedFileButNotItsCopy) {
+  put("synced");
+  DumpTarget(dump_path()).mark_as_own(dump_path());
+  DumpOrigins().record(dump_path(), DumpOrigin::kOutdatedSync);
+  EXPECT_EQ(DumpOrigins().origin_of(dump_path()), DumpOrigin::kOutdatedSync);
+  const bool has_attributes = DumpTarget(dump_path()).is_marked(dump_path());
+  replace("synced");
+  EXPECT_EQ(DumpOrigins().origin_of(dump_path()) == DumpOrigin::kUnknown, has_attributes);
 }
 
 TEST_F(KeptFiles, OneFileIsKeptOnce) {

@@ -30,22 +30,11 @@ TEST(StartupChoice, AReplacedAofIsNeverLoaded) {
 
 TEST(StartupChoice, DataThatDiffersFromItsFileCannotResume) {
   LoadedFile file{.position = PositionUse::kResume, .as_replica = true, .has_unsent_expiry = true};
-  EXPECT_EQ(decide_startup_rank(file).position, PositionUse::kResume);
+  EXPECT_EQ(decide_position_use(file), PositionUse::kResume);
   file.as_replica = false;
-  EXPECT_EQ(decide_startup_rank(file).position, PositionUse::kRank);
+  EXPECT_EQ(decide_position_use(file), PositionUse::kRank);
   file.is_whole = false;
-  EXPECT_EQ(decide_startup_rank(file).position, PositionUse::kNone);
-}
-
-TEST(StartupChoice, OnlyTheOutdatedSyncFileOfAReplicaWithoutPersistenceYields) {
-  const LoadedFile cache{.as_replica = true, .has_persistence = false, .is_outdated_sync_file = true};
-  EXPECT_TRUE(decide_startup_rank(cache).yields_to_empty_primary);
-  for (const auto field :
-       {&LoadedFile::as_replica, &LoadedFile::has_persistence, &LoadedFile::is_outdated_sync_file}) {
-    LoadedFile other = cache;
-    other.*field = !(other.*field);
-    EXPECT_FALSE(decide_startup_rank(other).yields_to_empty_primary);
-  }
+  EXPECT_EQ(decide_position_use(file), PositionUse::kNone);
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ TEST_F(RunningCron, StartsTheSnapshotThatAReplicaWaitsFor) {
 
 TEST_F(RunningCron, EndsAResignationWhoseTimeIsOver) {
   boot();
-  node_->sentinels.write_fence().arm();
+  node_->sentinels.write_fence().arm({}, {});
   boot();
   ASSERT_EQ(code_of(run("SET a 1")), "-READONLY");
   node_->sentinels.write_fence().take_effect(read_boot_clock() - WriteFence::kRefusesFor);

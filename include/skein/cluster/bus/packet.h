@@ -112,6 +112,7 @@ struct HeldData {
   std::uint64_t keys = 0;                  // in the shard's slots
   std::optional<ReplOffset> last_write{};  // As in DataStamp. Older releases do not send it.
   bool is_placed = false;                  // The data is from a file that an operator has put in place.
+  bool is_overdue = false;                 // The replica has been without its primary for the node timeout.
   friend bool operator==(const HeldData&, const HeldData&) = default;
 };
 
@@ -152,6 +153,11 @@ struct Placement {
   std::string_view host{};
   ExchangeStatus exchange{};
   NodeId released_replica{};
+};
+
+struct FitnessReport {
+  Fitness sender;
+  Obstacle receiver = Obstacle::kNone;  // It applies only if the receiver is the sender's replica.
 };
 
 struct FailBody {
@@ -226,6 +232,7 @@ struct Packet : PacketHeader {
   std::optional<HeirAnswer> heir_answer;
   Doubts doubts;
   std::optional<Placement> placement;
+  std::optional<FitnessReport> fitness;
   std::string_view outage;       // Why the sender's shard is down, and on a second line the fix.
   std::string_view fault;        // A problem that only the sender can see, in the same format.
   std::string_view sync;         // Encoded by cluster/node/shard_record/message.h.
@@ -291,6 +298,7 @@ struct Extensions {
   std::string_view settings{};
   std::string_view fingerprint{};
   std::optional<DatasetReport> dataset{};
+  std::optional<FitnessReport> fitness{};
 };
 // `header.type` is PING, PONG or MEET.
 [[nodiscard]] std::string encode_heartbeat(const PacketHeader& header, std::span<const GossipEntry> gossip,

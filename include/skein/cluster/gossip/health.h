@@ -54,6 +54,9 @@ struct NodeHealth {
   FailbackMode failback = FailbackMode::kNo;
   std::string host;  // Its cluster-host-name.
   ExchangeStatus exchange;
+  Fitness fitness;
+  // The result of this primary's check of that replica. It is unset for a node that announces no fitness.
+  std::optional<Obstacle> checked;
   NodeId released_replica;  // The replica that may leave this primary, according to its newest answer.
   std::string outage;       // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
   std::string fault;        // A problem that only that node can see, in the same format.

@@ -100,6 +100,8 @@ class ClusterNode {
 
   // Sets the finding of this node that the other nodes' DOCTOR quotes. Null means that there is none.
   void announce_fault(const Diagnosis* fault);
+  // Sets the results of this primary's checks of its connected replicas.
+  void set_replica_obstacles(std::span<const std::pair<NodeId, Obstacle>> connected);
 
   // The state that a save would write if it began now.
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;

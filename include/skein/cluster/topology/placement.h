@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include <skein/base/successor_check.h>
+
 namespace skein {
 
 struct Location {
@@ -27,6 +29,13 @@ struct ExchangeStatus {
   std::uint8_t min_replicas = 0;  // The number of replicas that this primary must keep.
   bool has_lent = false;          // This primary has released its last replica, and expects another.
   friend bool operator==(const ExchangeStatus&, const ExchangeStatus&) = default;
+};
+
+// A node announces this in its heartbeats. See docs/internals/successors.md.
+struct Fitness {
+  Obstacle obstacle = Obstacle::kNone;  // As the sender's primary has last reported it.
+  bool would_not_restart = false;
+  friend bool operator==(const Fitness&, const Fitness&) = default;
 };
 
 }  // namespace skein

@@ -124,6 +124,8 @@ class Replication final : public ReplicationActions,
   // Deletes all keys and functions of a former replica, so that a restart does not bring them back. If a full
   // sync is still loading, its data is deleted too, when it has loaded.
   void discard_data();
+  // Deletes all keys. A primary also deletes its functions, and propagates both. No file is replaced.
+  void flush_dataset();
   // Saves over this server's RDB file, if it has one. With `keeps_old`, that file is renamed first.
   void overwrite_own_dump(bool keeps_old = false);
 

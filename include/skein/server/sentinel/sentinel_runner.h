@@ -30,6 +30,7 @@ class SentinelRunner final : public SentinelActions {
     std::function<void()> crash;
     // Returns the given configuration file text, updated with the current ACL users.
     std::function<std::string(std::string)> with_users;
+    std::function<bool()> is_stopping;
   };
   SentinelRunner(asio::io_context& loop, const Settings& settings, Log& logger, std::string config_file,
                  Hooks hooks);

@@ -16,6 +16,7 @@
 #include <skein/base/time.h>
 #include <skein/config/settings.h>
 #include <skein/sentinel/address.h>
+#include <skein/sentinel/hello.h>
 
 namespace skein {
 
@@ -27,15 +28,16 @@ class WriteFence {
 
   explicit WriteFence(const Settings& settings) : settings_(settings) {}
 
-  // Writes the marker file, which makes a restarted server refuse writes. Call it as soon as a failover may
-  // be in progress, and again with `promoted` once the new primary is known. If the file cannot be written, a
-  // restarted server accepts writes, as it does after a crash.
-  void arm(const sentinel::Address& promoted = {});
-  // Records that the Sentinel has aborted the failover. Another may still promote one of `candidates`.
-  void on_aborted(std::vector<sentinel::Address> candidates);
+  // Writes the marker file, which makes a restarted server refuse writes. Call it as soon as the Sentinel
+  // with this ID may be promoting one of `candidates`. If the file cannot be written, a restarted server
+  // accepts writes, as it does after a crash.
+  void arm(std::string sentinel_id, std::vector<sentinel::Address> candidates);
+  void on_promoted(const sentinel::Address& promoted);
+  // Records that the Sentinel has aborted the failover. Another may still promote one of the candidates.
+  void on_aborted();
   // Refreshes the marker file's timestamp, because the final save at shutdown may have taken long.
   void renew() {
-    if (is_armed()) arm(promoted_);
+    if (is_armed()) write();
   }
   // Removes the marker file and allows writes. It is called when no failover happened or this node's role has
   // been decided.
@@ -47,18 +49,23 @@ class WriteFence {
   // Starts the period of refusing writes. It is called when the node starts or resumes serving as a primary.
   void take_effect(MonoTime now) { until_ = now + kRefusesFor; }
   [[nodiscard]] const std::optional<MonoTime>& refuses_until() const { return until_; }
-  // Returns whether this node may accept writes again: either kRefusesFor has elapsed, or the node that the
-  // Sentinels promoted is now among this node's `replicas`. After an aborted failover, all candidates must
-  // be.
-  [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas, MonoTime now) const;
+  // Returns whether this node may accept writes again. That is so after kRefusesFor, and if the promoted node
+  // is among this node's `replicas`. If none is known, all candidates must be among them, and the Sentinel
+  // must have aborted the failover or be among those that this process has `heard` from. A Sentinel that
+  // reaches the primary promotes a replica only through the FAILOVER command, which loses no write.
+  [[nodiscard]] bool is_over(std::span<const sentinel::Address> replicas,
+                             std::span<const sentinel::Hello> heard, MonoTime now);
 
  private:
   [[nodiscard]] std::string file_path() const;
+  void write();
 
   const Settings& settings_;
   std::string path_;  // The path of the marker file. It is empty unless the fence is armed.
   sentinel::Address promoted_;
   std::vector<sentinel::Address> candidates_;
+  std::string sentinel_id_;  // It is empty once the failover can no longer come from that Sentinel.
+  MonoTime settled_at_{};    // By then, a promotion that was already on its way has arrived.
   std::optional<MonoTime> until_;
 };
 

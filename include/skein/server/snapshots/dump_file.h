@@ -9,10 +9,10 @@
 #include <vector>
 
 #include <skein/base/result.h>
+#include <skein/disk/dump_origins.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/name_claim.h>
 #include <skein/persist/rdb_loader.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 
@@ -26,7 +26,7 @@ class DumpFile {
   // Returns an absolute path, so that saving still works after the directory is deleted and recreated.
   [[nodiscard]] std::string folder() const;
   [[nodiscard]] std::string path() const;
-  [[nodiscard]] DumpKeeper& keeper() { return keeper_; }
+  [[nodiscard]] DumpOrigins& origins() { return origins_; }
   [[nodiscard]] RdbLoadOptions load_options(bool drops_expired) const;
 
   // The next four functions implement the Snapshots functions of the same names; see snapshots.h.
@@ -41,7 +41,7 @@ class DumpFile {
 
   // Returns the destination of the next save, and logs a warning if the save will replace a symbolic link.
   [[nodiscard]] DumpTarget place_of_next_dump() const;
-  void note_saved(const std::string& path);
+  void note_saved(const std::string& path, DumpOrigin origin = DumpOrigin::kOwn);
   [[nodiscard]] std::string explain_failed_save(const Error& error) const;
   // If an interrupted save has left a bind-mounted RDB file partly overwritten, repairs that file from the
   // complete copy next to it. Relying on the copy alone would be unsafe, because its directory may disappear
@@ -53,7 +53,7 @@ class DumpFile {
 
   const Config& config_;
   Log& log_;
-  DumpKeeper keeper_;
+  DumpOrigins origins_;
   std::optional<NameClaim> claim_;  // Detects another server that uses the same dbfilename.
   std::vector<std::string> kept_;   // The paths of the known RDB backup copies.
 };

@@ -16,7 +16,7 @@
 
 namespace skein {
 
-class DumpKeeper;
+class DumpOrigins;
 class DumpTarget;
 class Keyspace;
 
@@ -31,7 +31,7 @@ struct SnapshotPlan {
   bool as_commands = false;  // a base of the append-only file that is no snapshot
   bool with_time = false;    // of it: append_only::BaseOptions
   // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
-  const DumpKeeper* keeper = nullptr;
+  const DumpOrigins* origins = nullptr;
   const DumpTarget* place = nullptr;
   std::span<const Slot> slots{};           // If there are any, only their keys are written, as commands.
   std::span<const std::string> encoded{};  // If it is set, this is written instead of the keyspace.

@@ -40,6 +40,8 @@ class Snapshots final : public SnapshotActions {
     virtual void on_forked(pid_t child, microseconds took) = 0;
     // Closes the file, if it is open, on another thread.
     virtual void close_later(Descriptor file) = 0;
+    // A full sync of a replica has replaced this node's RDB file.
+    virtual void on_sync_file_written() {}
   };
   // Data that have been loaded count as saved: the time of the last save begins as now.
   Snapshots(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,
@@ -71,6 +73,9 @@ class Snapshots final : public SnapshotActions {
   };
   Result<void> snapshot_to_file(const RdbWriteOptions& what, bool temporary,
                                 std::function<void(FileOutcome)> done, bool is_optional = false);
+  // Like snapshot_to_file(), for a file that only a replica has asked for.
+  Result<void> snapshot_for_sync(const RdbWriteOptions& what, bool temporary,
+                                 std::function<void(FileOutcome)> done);
   // Starts a background save that the user has not asked for, so its failure does not stop writes.
   Result<void> try_save(std::function<void(FileOutcome)> done);
   // Returns how many times this process has saved the RDB file.
@@ -114,8 +119,7 @@ class Snapshots final : public SnapshotActions {
   // The file that a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
   [[nodiscard]] std::string find_dump() { return dump_.find_dump(); }
   [[nodiscard]] bool is_child(pid_t process) const;
-  // The DumpKeeper knows which dumps are this server's own.
-  [[nodiscard]] DumpKeeper& dumps() { return dump_.keeper(); }
+  [[nodiscard]] DumpOrigins& dumps() { return dump_.origins(); }
   // Keeps a copy of the RDB file at `path`, which a full sync replaces, unless it is this server's own.
   [[nodiscard]] Result<void> make_room(const std::string& path) { return dump_.make_room(path); }
   // Links the RDB file as a kept copy. Returns the copy's path, which is empty if there is no regular file.

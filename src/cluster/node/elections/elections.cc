@@ -123,9 +123,9 @@ Election::Situation Elections::election_situation(Now now) {
   situation.offsets_known = std::ranges::all_of(rivals_, [&](NodeIndex index) {
     return (health(index).dataset ? health(index).dataset_at : health(index).data_received) >= rivals_asked_;
   });
-  const Merit own{uses_.datasets.rank_of(kSelf), data_.disk_fails};
+  const Merit own{uses_.datasets.rank_of(kSelf), is_flaw(conditions_.obstacle_of(kSelf))};
   situation.rank = rank_among(rivals_, topology_, own, [&](NodeIndex index) {
-    return Merit{uses_.datasets.rank_of(index), health(index).disk_fails};
+    return Merit{uses_.datasets.rank_of(index), is_flaw(conditions_.obstacle_of(index))};
   });
   situation.has_majority = reaches_majority();
   const auto newer = std::ranges::find_if(rivals_, [&](NodeIndex index) {

@@ -5,6 +5,7 @@
 #include "claims.h"
 #include "elections/roles.h"
 #include "links/heartbeats.h"
+#include "restart_guard/restart_guard.h"
 #include "slots/owners.h"
 #include "slots/slot_moves.h"
 #include "state/epochs.h"
@@ -17,6 +18,7 @@ namespace skein::member {
 
 bool Claims::on_heartbeat(const Arrival& arrival) {
   if (predates_promotion(arrival)) return false;
+  resume_forgotten_role(arrival);
   learn_role_swap(arrival);
   const NodeIndex former = topology_.node(arrival.sender).primary;
   uses_.epochs.learn_config_epoch(arrival);
@@ -120,9 +122,43 @@ bool Claims::predates_promotion(const Arrival& arrival) const {
   // A node's current epoch never falls, so this recognizes a packet that was delayed for any length of time.
   if (packet.current_epoch < sender.config_epoch) return true;
   const NodeIndex former = topology_.find(packet.replica_of);
-  return !former.is_none() && !topology_.node(former).is_voter() &&
-         packet.config_epoch < sender.config_epoch &&
+  if (former.is_none() || topology_.node(former).is_voter() || packet.config_epoch >= sender.config_epoch)
+    return false;
+  // A primary that follows its own replica has forgotten its promotion. See resume_forgotten_role().
+  return (packet.marked && topology_.node(former).primary == arrival.sender) ||
          arrival.now.mono - health_.at(arrival.sender).follows_since < settings_.node_timeout;
+}
+
+// A node whose files were restored from before its promotion starts as a replica, while its former primary
+// follows it. That node's header has the epoch and the slots that this one has won. This node takes them
+// again, and continues as a primary that has restarted: it recovers, and confirms its role before it serves.
+void Claims::resume_forgotten_role(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  const NodeIndex primary = self().primary;
+  if (packet.replica_of != self().id || primary.is_none() || shared_.restarted == MonoTime{} ||
+      uses_.guard_state.has_synced_from_primary() || uses_.records.is_synchronous() ||
+      packet.config_epoch <= std::max(topology_.node(primary).config_epoch, self().config_epoch))
+    return;
+  SlotBitmap slots;
+  SlotBitmap::from_wire(packet.slots).for_each([&](Slot slot) {
+    const NodeIndex owner = topology_.owner(slot);
+    if (owner.is_none() || topology_.node(owner).config_epoch < packet.config_epoch) slots.set(slot);
+  });
+  if (slots.empty()) return;
+  log(EventLevel::kWarning,
+      fmt::format(
+          "Node {} follows this node, whose nodes.conf predates its promotion in epoch {}. Resuming the "
+          "primary role, and comparing the data with the replicas",
+          packet.sender.view(), packet.config_epoch.value));
+  uses_.mf_state.end_failover();
+  uses_.roles.set_primary(kSelf);
+  uses_.epochs.assign_epoch(kSelf, packet.config_epoch);
+  uses_.owners.take_slots(slots);
+  uses_.roles.learn_role(arrival);
+  // Otherwise the server starts the recovery when it has loaded its files.
+  if (data_.is_loading) return;
+  const bool has_data = keys_.total_keys() > 0 && !data_.has_outdated_file;
+  uses_.guard.begin(has_data ? uses_.guard_state.own_position() : std::nullopt, arrival.now);
 }
 
 // The old primary can be heard before the new one, above all if that one has just started and lacks links. A

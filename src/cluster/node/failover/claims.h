@@ -12,6 +12,7 @@ class Heartbeats;
 class MarkStore;
 class Owners;
 class Roles;
+class RestartGuard;
 class SlotMoves;
 class ManualFailoverState;
 class WriteLease;
@@ -29,6 +30,7 @@ class Claims final : public Part {
     const WriteLease& write_lease;
     const MarkStore& marks;
     const ShardRecords& records;
+    RestartGuard& guard;
   };
   Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -52,6 +54,7 @@ class Claims final : public Part {
 
  private:
   void take_claim(const Claim& claim, std::string_view slots);
+  void resume_forgotten_role(const Arrival& arrival);
   void retake_returned_slots(const Arrival& arrival);
   void drop_old_claim(const Arrival& arrival);
   [[nodiscard]] bool was_just_assigned(NodeIndex owner, MonoTime now) const;

@@ -114,8 +114,8 @@ FailbackMode Failback::applicable_mode() const {
 }
 
 bool Failback::is_in_sync() const {
-  return data_.primary_link_up && data_.is_whole && !data_.awaits_full_sync && !data_.disk_fails &&
-         !data_.lacks_writes && uses_.reports.is_healthy(self().id);
+  return data_.primary_link_up && data_.is_whole && !data_.awaits_full_sync && !data_.lacks_writes &&
+         uses_.reports.is_healthy(self().id) && conditions_.obstacle_of(kSelf) == Obstacle::kNone;
 }
 
 // Returns whether the topology is unchanged since the last call, all primaries are reachable and no slot is
@@ -238,7 +238,7 @@ std::string_view Failback::state_name() const {
   if (applicable_mode() == FailbackMode::kNo) return "none";
   switch (state_) {
     case State::kNone:  // The first check is still to come.
-    case State::kSyncing: return "syncing";
+    case State::kSyncing: return is_flaw(conditions_.obstacle_of(kSelf)) ? "unfit" : "syncing";
     case State::kBalanced: return "balanced";
     case State::kWaiting: return "waiting";
     case State::kInProgress: return "in-progress";

@@ -74,12 +74,18 @@ void PrimaryHandover::begin_handover(Now now, std::span<const AcknowledgedOffset
   choose_handover_target(now);
 }
 
+// A primary that would lose its data prefers a flawed replica to none.
+bool PrimaryHandover::is_ruled_out(NodeIndex replica) const {
+  return data_.stops_with_data && is_flaw(conditions_.obstacle_of(replica));
+}
+
 // A replica that has just started can be in sync before its bus link is up and its role is known here.
 bool PrimaryHandover::may_get_eligible_replica(std::span<const AcknowledgedOffset> acknowledged) const {
   const auto synced =
       std::ranges::count_if(acknowledged, [](const auto& one) { return one.offset.value > 0; });
   const auto excluded = std::ranges::count_if(topology_.replicas_of(kSelf), [&](NodeIndex index) {
-    return links(index).can_send() && topology_.node(index).flags.has(NodeFlag::kNoFailover);
+    return links(index).can_send() &&
+           (conditions_.obstacle_of(index) == Obstacle::kForbidden || is_ruled_out(index));
   });
   return self().is_voter() && synced > excluded;
 }
@@ -88,7 +94,14 @@ void PrimaryHandover::choose_handover_target(Now now) {
   if (!pending_handover_) return;
   const auto& [acknowledged, deadline] = *pending_handover_;
   std::vector<ReplicaFacts> replicas;
+  std::string flaw;
   for (const NodeIndex index : topology_.replicas_of(kSelf)) {
+    const Obstacle obstacle = conditions_.obstacle_of(index);
+    if (is_ruled_out(index)) {
+      flaw = fmt::format("replica {} is not fit to take over: {}", name_node(topology_.node(index)),
+                         describe(obstacle).cause);
+      continue;
+    }
     if (!uses_.guard.may_yield_to(index) || !uses_.in_sync.may_hand_over_to(topology_.node(index).id))
       continue;
     const NodeAddress& address = topology_.node(index).address;
@@ -102,7 +115,7 @@ void PrimaryHandover::choose_handover_target(Now now) {
       if (!by_link.fallback || !has_newer_data(rank, by_link)) rank = by_link;
     }
     replicas.push_back({index, conditions_.is_reachable_candidate(index), health(index).marks_packets, rank,
-                        health(index).disk_fails || !uses_.reports.is_healthy(topology_.node(index).id)});
+                        is_flaw(obstacle) || !uses_.reports.is_healthy(topology_.node(index).id)});
   }
   const auto choice = choose_successor(topology_, replicas);
   if (choice.replica.is_none() && now.mono < deadline && may_get_eligible_replica(acknowledged)) {
@@ -125,6 +138,7 @@ void PrimaryHandover::choose_handover_target(Now now) {
   switch (choice.verdict) {
     case HandoverVerdict::kNoSlots: return end("it owns no slots");
     case HandoverVerdict::kNoReplica:
+      if (!flaw.empty()) return end(flaw);
       return end(uses_.guard_state.is_active()
                      ? "it has lost data and has not yet asked a replica to take over"
                      : "it has no replica that is eligible for failover");

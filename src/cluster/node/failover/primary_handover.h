@@ -46,6 +46,7 @@ class PrimaryHandover final : public Part {
   };
   void choose_handover_target(Now now);
   [[nodiscard]] bool may_get_eligible_replica(std::span<const AcknowledgedOffset> acknowledged) const;
+  [[nodiscard]] bool is_ruled_out(NodeIndex replica) const;
   void send_paused(MonoTime now);
 
   const Uses uses_;

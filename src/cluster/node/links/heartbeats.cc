@@ -108,7 +108,11 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
        .migration = migration,
        .settings = shared_.settings_status,
        .fingerprint = placement || settings_.shares_settings ? shared_.fingerprint : std::string_view{},
-       .dataset = placement ? uses_.datasets.report_for(to, now.mono) : std::nullopt},
+       .dataset = placement ? uses_.datasets.report_for(to, now.mono) : std::nullopt,
+       .fitness = placement && settings_.checks_replicas
+                      ? std::optional(FitnessReport{health(kSelf).fitness,
+                                                    health(to).checked.value_or(Obstacle::kNotInSync)})
+                      : std::nullopt},
       settings_.mark_packets);
   auto shared = std::make_shared<const std::string>(std::move(bytes));
   at_once ? send_at_once(link, type, std::move(shared))

@@ -62,13 +62,6 @@ std::vector<NodeIndex> SpareSearch::shard_peers() const {
   return peers;
 }
 
-bool SpareSearch::has_just_replaced_stopped_primary() const {
-  return std::ranges::any_of(shard_peers(), [&](NodeIndex peer) {
-    const Node& node = topology_.node(peer);
-    return node.is_primary() && !node.is_flagged();
-  });
-}
-
 bool SpareSearch::expects_replacement(MonoTime now, bool relies_on_rdb) const {
   // A node without seeds can return only with its files. Its snapshot is therefore safe, and pausing writes
   // for a replica would only lengthen the outage.

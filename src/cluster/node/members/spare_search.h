@@ -41,7 +41,6 @@ class SpareSearch final : public Part {
   [[nodiscard]] bool awaits_replacement(MonoTime now) const {
     return search_ && expects_replacement(now, search_->relies_on_rdb);
   }
-  [[nodiscard]] bool has_just_replaced_stopped_primary() const;
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 
  private:

@@ -100,6 +100,7 @@ void RestartGuard::on_answer(const Arrival& arrival) {
   Peer& peer = peers_[packet.sender];
   peer.has_answered_empty = packet.offset == ReplOffset{};
   if (!packet.held_data) return;
+  if (!peer.held) peer.was_overdue_at_first = packet.held_data->is_overdue;
   peer.held = packet.held_data;
   peer.position = packet.data_position;
   peer.link = arrival.origin.link;
@@ -120,6 +121,10 @@ ShardCopy RestartGuard::own_copy() const {
                 .has_reported = true};
   if (!data_.is_whole && !data_.is_loading) return own;
   const auto& loaded = uses_.guard_state.position();
+  if (!loaded && data_.is_loading && copies_from_.is_none()) {
+    own.state = ShardCopy::State::kLoading;
+    return own;
+  }
   own.has_data = loaded.has_value();
   own.is_placed = data_.is_placed_file;
   const DataPosition position = loaded.value_or(DataPosition{data_.stamp.id, data_.stamp.offset});
@@ -157,6 +162,12 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.has_reported = !is_loading;
     copy.has_data = held.is_whole && held.keys > 0;
     copy.is_synced = held.is_current;
+    // A flawed replica takes over only if an earlier process of this node has already used up the time. The
+    // clock of this process counts for older releases.
+    const bool has_waited = is_flaw(conditions_.obstacle_of(index))
+                                ? peer.was_overdue_at_first
+                                : held.is_overdue || now - begun_at_ > settings_.node_timeout;
+    copy.is_overdue = has_waited && held.is_current && (!heard.dataset || heard.dataset->is_candidate);
     copy.is_placed = held.is_placed;
     if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {
       copy.version = ranked_version(*peer.position, held.last_write.value_or(peer.position->offset));

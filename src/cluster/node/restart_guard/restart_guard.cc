@@ -57,19 +57,27 @@ bool RestartGuard::start_recovery(Now now) {
   return true;
 }
 
-// Starts recovery during the load of an RDB file, so that a replica with newer data can take over at once.
+// Starts recovery during the load. A replica that is ahead of an RDB file's header can then take over at
+// once, and any synced replica after the node timeout.
 void RestartGuard::check_header(Now now) {
+  GuardState& state = uses_.guard_state;
   if (!self().is_primary() || uses_.versions.has_taken_generation()) awaits_header_ = false;
-  if (!awaits_header_ || !data_.is_loading || !uses_.versions.own()) return;
+  if (!awaits_header_ || !data_.is_loading) return;
+  if (start_recovery(now)) state.set_phase(GuardPhase::kLoading);
+  if (!uses_.versions.own()) return;
   awaits_header_ = false;
-  if (!start_recovery(now)) return;
-  uses_.guard_state.set_position(uses_.guard_state.own_position());
-  uses_.guard_state.set_phase(GuardPhase::kLoading);
+  if (recovery_) state.set_position(state.own_position());
 }
 
 void RestartGuard::begin(const std::optional<DataPosition>& loaded, Now now) {
   awaits_header_ = false;
-  if (uses_.guard_state.phase() == GuardPhase::kLoading) end(now);
+  // A recovery that has not known this node's position starts again, unless it is offering the role just now.
+  const bool was_blind = recovery_ && !uses_.guard_state.position();
+  if (was_blind && uses_.mf_state.is_yielding()) {
+    uses_.guard_state.set_position(loaded);
+  } else if (was_blind || uses_.guard_state.phase() == GuardPhase::kLoading) {
+    end(now);
+  }
   if (loaded && self().is_primary()) uses_.data_origin.set_loaded_position(loaded);
   is_deferred_ = uses_.records.is_synchronous();
   if (!start_recovery(now)) return;
@@ -132,6 +140,7 @@ void RestartGuard::update(Now now) {
 
   const bool is_best = decision.winner == self().id;
   if (is_loading && (is_best || decision.wait != RecoveryWait::kNone)) return;
+  if (data_.is_loading && !state.position() && !decision.owner_is_slow) return;
   if (is_best && decision.wait == RecoveryWait::kNone) return start_serving(now);
   // Only evidence of newer data interrupts the service of an open recovery.
   const bool may_be_outdated =
@@ -144,7 +153,7 @@ void RestartGuard::hold_back(Copies copies, Now now) {
   GuardState& state = uses_.guard_state;
   const RecoveryDecision& decision = recovery_->decision();
   if (!state.refuses_clients())
-    state.set_phase(state.position() ? GuardPhase::kComparing : GuardPhase::kOffering);
+    state.set_phase(state.position() || data_.is_loading ? GuardPhase::kComparing : GuardPhase::kOffering);
   if (state.is_silent()) {
     if (now.mono - begun_at_ < longest_silence(copies)) return;
     uses_.decisions.decide(
@@ -160,7 +169,7 @@ void RestartGuard::hold_back(Copies copies, Now now) {
         EventLevel::kWarning, "kHoldBack",
         decision.owner_is_slow
             ? fmt::format(
-                  "This node is still loading after the node timeout. Asking its replica {}, which has the same data, to take over",
+                  "This node is still loading after the node timeout. Asking its replica {} to take over, which loses any writes that were not replicated",
                   name(decision.winner))
             : fmt::format(
                   "This node loaded older data than its replica {} has. Refusing clients and asking a replica to take over. To use the older data instead, run CLUSTER RESET on that replica, which deletes the newer data",

@@ -68,6 +68,7 @@ class RestartGuard final : public Part {
     LinkId link;  // The report came on this link. Once that closes, the node may have restarted.
     // Its last answer had offset 0. The offset in its other packets can be a tick old.
     bool has_answered_empty = false;
+    bool was_overdue_at_first = false;
     MonoTime pinged_at{};
     std::optional<MonoTime> asked_since;
     int refusals = 0;  // The number of failover offers and sync requests that it has ignored.
@@ -108,7 +109,7 @@ class RestartGuard final : public Part {
 
   const Uses uses_;
   bool is_deferred_ = false;
-  bool awaits_header_ = true;         // The server may still begin to load an RDB file at its startup.
+  bool awaits_header_ = true;         // The server may still begin to load its files at its startup.
   std::optional<Recovery> recovery_;  // Set in every phase except kInactive.
   std::map<NodeId, Peer> peers_;
   MonoTime begun_at_{};

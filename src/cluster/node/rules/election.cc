@@ -91,9 +91,11 @@ int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, cons
                const MeritOf& merit_of) {
   return static_cast<int>(std::count_if(rivals.begin(), rivals.end(), [&](NodeIndex rival) {
     const Merit other = merit_of(rival);
+    const bool has_same_writes =
+        !has_newer_data(other.data, own.data) && !has_newer_data(own.data, other.data);
+    if (has_same_writes && other.is_flawed != own.is_flawed) return own.is_flawed;
     if (const auto order = compare_candidates(other.data, own.data); std::is_neq(order))
       return std::is_gt(order);
-    if (other.disk_fails != own.disk_fails) return own.disk_fails;
     return topology.node(rival).id < topology.self().id;
   }));
 }

@@ -103,15 +103,15 @@ struct Recovery::Survey {
                 });
   }
 
-  // Lets a synced replica win a tie with the owner. Returns whether there is such a replica.
-  bool prefer_synced_replica(std::span<const ShardCopy> copies) {
-    if (!winner->is_owner || !winner->version) return false;
-    const auto equal = std::ranges::find_if(copies, [&](const ShardCopy& copy) {
-      return copy.is_synced && copy.state == CopyState::kLoaded && copy.can_be_elected &&
-             copy.failed_handovers == 0 && copy.version >= winner->version;
-    });
-    if (equal == copies.end()) return false;
-    winner = &*equal;
+  // Lets an overdue replica win against the owner. Returns whether there is such a replica.
+  bool prefer_overdue_replica(std::span<const ShardCopy> copies) {
+    CopyList overdue;
+    for (const ShardCopy& copy : copies) {
+      if (copy.is_overdue && copy.state == CopyState::kLoaded && copy.can_be_elected)
+        overdue.push_back(&copy);
+    }
+    if (overdue.empty()) return false;
+    if (winner->is_owner) winner = &choose_copy(overdue, uses_versions);
     return true;
   }
 
@@ -175,9 +175,8 @@ MonoTime Recovery::last_present(const ShardCopy& copy) const {
 const RecoveryDecision& Recovery::update(const Situation& situation, std::span<const ShardCopy> copies) {
   exclude_stall(situation.now);
   Survey survey(situation, copies);
-  // Redis replaces a loading primary after the node timeout. With equal data, that loses nothing.
-  const bool owner_is_slow = situation.is_owner_loading && situation.now - begun_ > situation.node_timeout &&
-                             survey.prefer_synced_replica(copies);
+  // Redis replaces a loading primary after the node timeout too.
+  const bool owner_is_slow = situation.is_owner_loading && survey.prefer_overdue_replica(copies);
   const bool has_unreported = std::ranges::count(copies, CopyState::kUnreported, &ShardCopy::state) > 0;
   unreported_since_ =
       has_unreported ? std::optional(unreported_since_.value_or(situation.now)) : std::nullopt;
@@ -196,6 +195,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
   decision_ = {.winner = survey.winner->node, .has_proof = survey.has_proof, .owner_is_slow = owner_is_slow};
   for (const ShardCopy& copy : copies) {
     note_presence(copy);
+    if (copy.is_owner && owner_is_slow) continue;
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }
   // R5: the winner is a node that answers. R6: a member that has never reported is skipped only with proof or

@@ -18,6 +18,7 @@ void Datasets::on_heartbeat(const Arrival& arrival) {
 }
 
 ReplOffset Datasets::shown_offset() const {
+  if (data_.has_outdated_file) return {};
   if (self().primary.is_none() || !data_.is_whole || data_.is_loading ||
       data_age_.at(shared_.last_tick) != milliseconds::max())
     return data_.offset;
@@ -29,7 +30,7 @@ ReplOffset Datasets::shown_offset() const {
 }
 
 DatasetReport Datasets::describe_data() const {
-  if (!data_.is_whole) return {};
+  if (!data_.is_whole || data_.has_outdated_file) return {};
   DatasetReport report{.stamp = data_.stamp};
   if (self().is_replica()) report.stamp = uses_.recovery_log.points().ranked(data_.stamp);
   const bool is_current_id = report.stamp.id == data_.replication_id;

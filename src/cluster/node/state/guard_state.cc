@@ -22,7 +22,9 @@ bool GuardState::asks(NodeIndex to) const {
 }
 
 std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {
-  return is_active() && asks(to) ? std::optional(HeldData{.is_lost = true}) : std::nullopt;
+  // A primary that is loading an AOF has no position with which it could ask.
+  const bool is_sent = is_active() || (phase_ == GuardPhase::kLoading && !position_);
+  return is_sent && asks(to) ? std::optional(HeldData{.is_lost = is_active()}) : std::nullopt;
 }
 
 bool GuardState::awaits_lent_replica(NodeIndex index) const {
@@ -50,7 +52,8 @@ HeldData GuardState::own_held_data() const {
           .is_loading = data_.is_loading && !data_.is_whole,
           .keys = count_shard_keys(),
           .last_write = data_.stamp.last_write,
-          .is_placed = data_.is_placed_file};
+          .is_placed = data_.is_placed_file,
+          .is_overdue = has_synced_from_primary() && shared_.last_tick - synced_at_ > settings_.node_timeout};
 }
 
 bool GuardState::has_shard_data() const { return data_.is_whole && count_shard_keys() > 0; }
@@ -114,6 +117,7 @@ void GuardState::on_data(bool is_synced) {
   if (!data_.primary_link_up || !data_.is_replicating) stale_link_.reset();
   const NodeId primary = self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
   if (primary != synced_primary_) synced_primary_ = is_synced ? primary : NodeId{};
+  if (is_synced) synced_at_ = shared_.last_tick;
   if (primary != recovering_primary_) recovering_primary_ = {};
   has_synced_in_recovery_ =
       !recovering_primary_.is_none() && (has_synced_in_recovery_ || (is_synced && !stale_link_));
@@ -143,8 +147,11 @@ std::optional<HeldData> GuardState::answer_about_data(const Arrival& arrival) co
   if (primary && !primary->is_from_primary && data_.awaits_full_sync && !data_.is_loading)
     return std::nullopt;
   HeldData held = own_held_data();
-  // Without keys, a version still beats older data, but not an empty primary.
-  if (data_.yields_to_empty_primary) held.keys = 0;
+  // The version stays, so that the primary does not keep waiting for the data that a PSYNC has shown.
+  if (data_.has_outdated_file) {
+    held.keys = 0;
+    held.last_write = ReplOffset{};
+  }
   held.is_ahead = loaded && held.is_whole && held.keys > 0 && is_ahead_of_primary(*loaded);
   return held;
 }

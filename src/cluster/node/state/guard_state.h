@@ -12,7 +12,7 @@ class Versions;
 
 enum class GuardPhase : std::uint8_t {
   kInactive,
-  kLoading,    // The primary is loading an RDB file, and checks whether a replica is ahead of its header.
+  kLoading,    // The primary is loading its files, and checks whether a replica should take over at once.
   kComparing,  // The primary has loaded data, and collects its replicas' versions.
   kSilent,     // It is empty, and stays off the cluster bus so that a replica is elected.
   kOffering,   // It is empty or outdated, and needs a replica to take over or to supply the data.
@@ -98,6 +98,7 @@ class GuardState final : public Part {
   NodeId lost_primary_;
   bool has_reported_ = false;
   NodeId synced_primary_;  // This replica's primary, once it has synced from that node.
+  MonoTime synced_at_{};   // When this replica was last in sync.
   // The ID of this replica's primary while that primary asks for reports; otherwise none.
   NodeId recovering_primary_;
   bool has_synced_in_recovery_ = false;

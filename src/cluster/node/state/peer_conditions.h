@@ -43,6 +43,9 @@ class PeerConditions {
   // Returns whether the bus links allow this node to support promoting `replica`. Clients may be unable to
   // reach a replica that accepts no connection from here, so other replicas that do are preferred.
   [[nodiscard]] bool is_reachable_candidate(NodeIndex replica) const;
+  // Returns what keeps the node, which may be this one, from taking over from its primary. See
+  // check_successor().
+  [[nodiscard]] Obstacle obstacle_of(NodeIndex node) const;
 
  private:
   [[nodiscard]] bool refuses_connections(NodeIndex node) const;

@@ -58,10 +58,12 @@ insync::Candidacy Candidates::own_candidacy(MonoTime now) {
         keys_.is_ahead_of(*other->data.loaded_position))
       own.is_comparable = true;
   }
-  own.is_comparable = own.is_comparable && !data_.has_diverged && !uses_.data_origin.has_abandoned_data() &&
+  own.is_comparable = own.is_comparable && !data_.has_diverged && !data_.has_outdated_file &&
+                      !uses_.data_origin.has_abandoned_data() &&
                       (has_shard_keys || !uses_.data_origin.has_foreign_data());
   const bool is_of_shard = own.is_comparable || uses_.reports.own().version.stamp;
-  own.has_data = data_.is_whole && (has_shard_keys || (is_of_shard && own.offset != ReplOffset{}));
+  own.has_data = data_.is_whole && !data_.has_outdated_file &&
+                 (has_shard_keys || (is_of_shard && own.offset != ReplOffset{}));
   return own;
 }
 
@@ -129,8 +131,8 @@ void Candidates::announce(MonoTime now) {
   for (const insync::Member& member : records.record()->members) {
     if (is_forgotten(member.node, now)) forgotten_.insert(member.node);
   }
-  const bool has_version =
-      uses_.versions.own() && !data_.has_diverged && (data_.is_whole || data_.is_loading);
+  const bool has_version = uses_.versions.own() && !data_.has_diverged && !data_.has_outdated_file &&
+                           (data_.is_whole || data_.is_loading);
   uses_.reports.own().version = {has_version ? std::optional(data_.stamp) : std::nullopt};
   uses_.reports.own().candidacy = own_candidacy(now);
 }

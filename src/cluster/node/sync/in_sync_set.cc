@@ -282,6 +282,7 @@ void InSyncSet::find_joiners(MonoTime now) {
     const auto& status = uses_.reports.peer(node.id).status;
     if (!status || status->own.shard != record.id.shard) return;
     const insync::Member member{node.id, status->incarnation};
+    if (data_.stops_with_data && has_closed_port(member)) return;
     if (record.has(member) || contains_member(joining_, member) || problem_of(member) != Problem::kNone ||
         !tracker_.keeps_up(member.incarnation, std::max<nanoseconds>(lag_limit() / 2, 2 * kClusterTick)))
       return;
@@ -312,6 +313,29 @@ bool InSyncSet::keeps_members_at_shutdown() const {
       tracker_.committed() ? !has_committed(data_.last_write.value_or(data_.offset)) : has_commands_;
   return data_.is_stopping && !needs_commit &&
          (!uses_.mf_state.is_yielding() || count_replicas_in_sync() == 0);
+}
+
+// A replica that is stopping, or that this node cannot reach on the bus either, does not count.
+bool InSyncSet::has_closed_port(const insync::Member& member) const {
+  const NodeIndex index = topology_.find(member.node);
+  return !index.is_none() && conditions_.obstacle_of(index) == Obstacle::kClientPort &&
+         links(index).accepts_connections() && tracker_.is_connected(member.incarnation) &&
+         !uses_.reports.is_stopping(member.node);
+}
+
+bool InSyncSet::has_only_closed_successors() const {
+  if (!is_serving() || !acceptors_) return false;
+  std::size_t closed = 0;
+  const auto replicas = std::span(uses_.records.record()->members).subspan(1);
+  for (const insync::Member& member : replicas) {
+    const NodeIndex index = topology_.find(member.node);
+    if (has_closed_port(member)) {
+      ++closed;
+    } else if (!index.is_none() && conditions_.obstacle_of(index) != Obstacle::kForbidden) {
+      return false;
+    }
+  }
+  return closed > 0 && replicas.size() - closed >= settings_.min_sync_replicas;
 }
 
 // If the primaries are stopped first instead, they hand over. The successor removes its predecessor only when
@@ -392,6 +416,8 @@ insync::Record InSyncSet::choose_next_record() const {
     next.members.push_back(member);
   }
   remove_members(next);
+  if (data_.stops_with_data && has_only_closed_successors())
+    std::erase_if(next.members, [&](const insync::Member& member) { return has_closed_port(member); });
   next.claim = lists_nodes_ && next.is_on ? uses_.own_claim.next_claim() : std::nullopt;
   if (next.members.size() == 1 && !next.claim) {
     next.acceptors = {self().id};

@@ -105,10 +105,14 @@ Succession::Action Succession::choose_among_members(Now now) {
                            DatasetReport{.stamp = report && report->stamp ? *report->stamp : DataStamp{}});
   };
   const auto is_ready = [](const Candidate& one) { return one.data.can_be_elected && !one.data.is_loading; };
+  const auto is_fit = [&](const Candidate& one) {
+    return uses_.reports.is_healthy(one.member.node) &&
+           !is_flaw(conditions_.obstacle_of(topology_.find(one.member.node)));
+  };
   const auto is_better = [&](const Candidate& one, const Candidate& other) {
     if (is_ready(one) != is_ready(other)) return is_ready(one);
-    const bool is_healthy = uses_.reports.is_healthy(one.member.node);
-    if (is_ready(one) && is_healthy != uses_.reports.is_healthy(other.member.node)) return is_healthy;
+    // Every member has every acknowledged write.
+    if (is_ready(one) && is_fit(one) != is_fit(other)) return is_fit(one);
     const auto order = compare_candidates(rank(one), rank(other));
     return std::is_eq(order) ? one.member.node > other.member.node : std::is_gt(order);
   };

@@ -4,7 +4,6 @@
 
 #include <skein/config/config.h>
 #include <skein/keyspace/keyspace.h>
-#include <skein/server/snapshots/dump_keeper.h>
 
 namespace skein {
 

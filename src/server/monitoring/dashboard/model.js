@@ -46,6 +46,7 @@
  * @property {'cluster' | 'group' | 'standalone' | 'sentinel'} mode
  * @property {string} [group_name]
  * @property {string} [survival]
+ * @property {Record<'host' | 'zone', {is_survived: boolean, text: string, lost: string}>} [loss]
  * @property {string} version
  * @property {string} self_id
  * @property {boolean} serves
@@ -191,36 +192,9 @@ export function judgeHealth(status) {
     : isGroup ? 'The primary serves, and every node is up.' : 'The server reports no problems.'};
 }
 
-/**
- * Returns why the cluster would stay down after losing this host or zone, or ''.
- * @param {Status} status @param {'host' | 'zone'} kind @param {string} name
- */
-function findOutage(status, kind, name) {
-  /** @param {ClusterNode} node */
-  const remains = node => node[kind] !== name && node.health === 'up';
-  /** @param {ClusterNode} node */
-  const canTakeOver = node => {
-    const summary = freshSummary(status, node);
-    return remains(node) && summary?.in_sync !== false && (summary?.primary?.link ?? 'up') === 'up';
-  };
-  const voters = status.nodes.filter(node => node.slots.length > 0);
-  const lost = voters.filter(node => !remains(node));
-  const protectedIds = new Set(status.nodes.filter(canTakeOver).map(node => node.primary_id));
-  const orphan = lost.find(({id}) => !protectedIds.has(id));
-  if (orphan) return `${orphan.address} would have no synced replica to take over`;
-  const remaining = new Set(status.nodes.filter(remains).map(({id}) => id));
-  /** The primary breaks a tie. @param {ClusterNode} node */
-  const losesQuorum = ({id, acceptors}) =>
-    acceptors && 2 * acceptors.filter(each => remaining.has(each)).length + Number(remaining.has(id)) <= acceptors.length;
-  if (voters.some(losesQuorum)) return 'too few nodes would remain for a quorum';
-  if (voters.every(({acceptors}) => acceptors)) return '';
-  return lost.length > 0 && 2 * lost.length >= voters.length ? 'too few primaries would remain to elect replacements' : '';
-}
-
-/** @param {Status} status @param {'host' | 'zone'} kind @returns {Answer | null} */
+/** Words the server's prediction for the loss of a host or zone. @param {Status} status @param {'host' | 'zone'} kind @returns {Answer | null} */
 export function judgeLoss(status, kind) {
-  const names = kind === 'host' ? knownHosts(status) : knownZones(status);
-  if (status.mode === 'sentinel' || (kind === 'zone' && names.length === 0)) return null;
+  if (status.mode === 'sentinel' || (kind === 'zone' && knownZones(status).length === 0)) return null;
   if (status.mode === 'standalone') {
     const summary = status.nodes[0].summary;
     const copies = summary?.replicas.filter(({online}) => online).length ?? 0;
@@ -229,19 +203,11 @@ export function judgeLoss(status, kind) {
     return state ? {level: 'unknown', headline: 'Only with Sentinel', detail: `${state}. Without a cluster, a failover needs Sentinel or an operator.`}
       : {level: 'warning', headline: 'No', detail: 'This server has no replica.'};
   }
-  if (status.nodes.every(({slots}) => slots.length === 0)) return {level: 'unknown', headline: 'Not yet', detail: `The ${status.mode} has not formed.`};
-  if (names.length <= 1) return {level: 'warning', headline: 'No', detail: `All nodes run ${kind === 'host' ? 'on' : 'in'} one ${kind}.`};
-  const troubled = status.nodes.find(node => node.is_shard_down || node.lacks_quorum);
-  if (troubled) {
-    const subject = status.mode === 'group' ? 'The group' : `The shard of ${troubled.address}`;
-    return {level: 'warning', headline: 'No', detail: `${subject} ${troubled.is_shard_down ? 'is already down' : 'cannot fail over'}.`};
-  }
-  const alive = names.filter(name => status.nodes.some(node => node[kind] === name && node.health === 'up'));
-  const fatal = alive.filter(name => findOutage(status, kind, name));
-  if (fatal.length === 0)
-    return {level: 'good', headline: 'Yes', detail: `If any one of the ${alive.length} ${kind}s fails, replicas on the others take over.`};
-  const others = fatal.length > 1 ? ` It would not survive the loss of ${listNames(fatal.slice(1))} either.` : '';
-  return {level: 'warning', headline: 'No', detail: `If ${kind} ${fatal[0]} failed, ${findOutage(status, kind, fatal[0])}.${others}`};
+  if (!status.loss || status.nodes.every(({slots}) => slots.length === 0))
+    return {level: 'unknown', headline: 'Not yet', detail: `The ${status.mode} has not formed.`};
+  const {is_survived, text, lost} = status.loss[kind];
+  if (is_survived) return {level: 'good', headline: 'Yes', detail: `If any one ${kind} fails, replicas on the others take over.`};
+  return {level: 'warning', headline: 'No', detail: `${text}.${lost ? ` That applies to ${kind} ${lost}.` : ''}`};
 }
 
 /** Adds up histories of different lengths, aligned at their newest samples. @param {number[][]} histories */

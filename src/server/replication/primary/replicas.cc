@@ -396,7 +396,10 @@ void Replicas::fill(ReplicationFacts& facts, Now now) const {
                             ? std::chrono::duration_cast<seconds>(now.mono - replica.acknowledged_at).count()
                             : std::int64_t{0},
          .is_online = online,
-         .has_data_set = replica.has_data_set()});
+         .has_data_set = replica.has_data_set(),
+         .is_checkable = replica.is_checkable,
+         .node = replica.node,
+         .acknowledged_at = replica.acknowledged_at});
     facts.replicas_memory +=
         sizeof(Session) + sizeof(Client) + follower->session.peer()->input_figures().memory;
     if (follower->payload) facts.replicas_memory += follower->payload->behind();

@@ -201,10 +201,10 @@ Result<void> Replicas::begin_child(const FullSyncPlan::Start& start,
     snapshot->is_temporary =
         removes_sync_files() || start.wish.audience.backlen != parts_.config->rdb_audience().backlen ||
         snapshot->version != rdb_version_for(parts_.keyspace, parts_.config->rdb_audience());
-    return parts_.snapshots.snapshot_to_file(options, snapshot->is_temporary,
-                                             [=, this](const Snapshots::FileOutcome& outcome) {
-                                               if (!alive.expired()) on_file_written(snapshot, outcome);
-                                             });
+    return parts_.snapshots.snapshot_for_sync(options, snapshot->is_temporary,
+                                              [=, this](const Snapshots::FileOutcome& outcome) {
+                                                if (!alive.expired()) on_file_written(snapshot, outcome);
+                                              });
   }
   return parts_.snapshots.snapshot_to_stream(
       options, {.on_bytes =

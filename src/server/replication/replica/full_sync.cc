@@ -12,12 +12,10 @@
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/leftovers.h>
-#include <skein/disk/save_record.h>
 #include <skein/disk/write_out.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/job_thread.h>
-#include <skein/server/snapshots/dump_keeper.h>
 #include <skein/server/snapshots/snapshots.h>
 
 namespace skein {
@@ -284,8 +282,7 @@ Result<void> FullSync::rename_file() {
     if (old >= 0) ::close(old);
   });
   if (!renamed) return error;
-  parts_.snapshots.dumps().note(dump_);
-  record_dump(place_.name(), DumpOrigin::kFullSync);
+  parts_.snapshots.dumps().record(place_.name(), DumpOrigin::kFullSync);
   temporary_.clear();
   sync_name();
   return {};

@@ -90,7 +90,7 @@ TEST_F(Gatekeeping, AHoldForATakeoverEndsByItsTime) {
 
 TEST_F(Gatekeeping, AResignedPrimaryRefusesWritesUntilItIsToldItsRole) {
   ASSERT_TRUE(start());
-  node_->sentinels.write_fence().arm();
+  node_->sentinels.write_fence().arm({}, {});
   ASSERT_TRUE(start());
   EXPECT_THAT(ask("SET a 1"), StartsWith("-READONLY"));
   EXPECT_TRUE(node_->actions->condition().resigned_for.has_value());

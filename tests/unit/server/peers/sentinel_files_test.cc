@@ -126,7 +126,7 @@ class ResignationOfPrimary : public ComponentsTest {
 
 TEST_F(ResignationOfPrimary, IsFoundByTheNextStartUnlessItWasWithdrawn) {
   EXPECT_FALSE(at_next_start().is_armed());
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   EXPECT_TRUE(at_next_start().is_armed());
   write_fence_.take_effect(read_boot_clock());
   write_fence_.disarm();
@@ -135,26 +135,26 @@ TEST_F(ResignationOfPrimary, IsFoundByTheNextStartUnlessItWasWithdrawn) {
 }
 
 TEST_F(ResignationOfPrimary, IsNotThatOfAnotherServerInTheSameFolder) {
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   settings_.port = 7003;
   EXPECT_FALSE(at_next_start().is_armed());
 }
 
 TEST_F(ResignationOfPrimary, OneOlderThanAMinuteIsRemoved) {
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   date_back(seconds{61});
   EXPECT_FALSE(at_next_start().is_armed());
   EXPECT_FALSE(std::filesystem::exists(".resigned-7001"));
 }
 
 TEST_F(ResignationOfPrimary, OneThatNamesTheNewPrimaryDoesNotExpire) {
-  write_fence_.arm(heir_[0]);
+  write_fence_.on_promoted(heir_[0]);
   date_back(seconds{86'400});
   EXPECT_TRUE(at_next_start().is_armed());
 }
 
 TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount) {
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   date_back(seconds{-3600});
   EXPECT_FALSE(at_next_start().is_armed());
 }
@@ -162,43 +162,57 @@ TEST_F(ResignationOfPrimary, OneFromTheFutureOfAClockThatWasSetBackDoesNotCount)
 TEST_F(ResignationOfPrimary, IsRenewedAfterALongSaveWithItsHeir) {
   write_fence_.renew();
   EXPECT_FALSE(at_next_start().is_armed());
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   date_back(seconds{61});
   write_fence_.renew();
   EXPECT_TRUE(at_next_start().is_armed());
-  write_fence_.arm(heir_[0]);
+  write_fence_.on_promoted(heir_[0]);
   write_fence_.renew();
-  EXPECT_TRUE(at_next_start().is_over(heir_, read_boot_clock()));
+  EXPECT_TRUE(at_next_start().is_over(heir_, {}, read_boot_clock()));
 }
 
 TEST_F(ResignationOfPrimary, EndsAfterThirtySeconds) {
   const MonoTime now = read_boot_clock();
-  write_fence_.arm();
+  write_fence_.arm("asked", heir_);
   write_fence_.take_effect(now);
-  EXPECT_FALSE(write_fence_.is_over({}, now + milliseconds{29'999}));
-  EXPECT_TRUE(write_fence_.is_over({}, now + seconds{30}));
+  EXPECT_FALSE(write_fence_.is_over({}, {}, now + milliseconds{29'999}));
+  EXPECT_TRUE(write_fence_.is_over({}, {}, now + seconds{30}));
 }
 
 TEST_F(ResignationOfPrimary, EndsAfterAnAbortedFailoverWhenAllCandidatesAreReplicas) {
   const MonoTime now = read_boot_clock();
   const std::vector<sentinel::Address> both{heir_[0], {"127.0.0.1", {}, 7003}};
-  write_fence_.arm();
-  write_fence_.on_aborted(both);
+  write_fence_.arm("asked", both);
+  write_fence_.on_aborted();
   auto restarted = at_next_start();
   restarted.take_effect(now);
-  EXPECT_FALSE(restarted.is_over(both, now + seconds{2}));
-  EXPECT_FALSE(restarted.is_over(heir_, now + seconds{3}));
-  EXPECT_TRUE(restarted.is_over(both, now + seconds{3}));
+  EXPECT_FALSE(restarted.is_over(both, {}, now + seconds{1}));
+  EXPECT_FALSE(restarted.is_over(heir_, {}, now + seconds{3}));
+  EXPECT_TRUE(restarted.is_over(both, {}, now + seconds{3}));
+}
+
+TEST_F(ResignationOfPrimary, EndsAfterARestartWhenTheAskedSentinelAndAllCandidatesAreBack) {
+  write_fence_.arm("asked", heir_);
+  auto restarted = at_next_start();
+  const MonoTime now = read_boot_clock() + seconds{5};
+  restarted.take_effect(now);
+  std::vector<sentinel::Hello> heard(1);
+  heard[0].run_id = "other";
+  EXPECT_FALSE(restarted.is_over(heir_, heard, now));
+  heard[0].run_id = "asked";
+  EXPECT_FALSE(restarted.is_over(heir_, heard, now + seconds{1}));  // A promotion may still be on its way.
+  EXPECT_FALSE(restarted.is_over({}, heard, now + seconds{2}));
+  EXPECT_TRUE(restarted.is_over(heir_, heard, now + seconds{2}));
 }
 
 TEST_F(ResignationOfPrimary, EndsSoonerOnlyWhenTheHeirIsAReplicaAgain) {
   const MonoTime now = read_boot_clock();
   const std::vector<sentinel::Address> others{{"127.0.0.1", {}, 7003}, {"", {}, 0}};
-  write_fence_.arm();
-  EXPECT_FALSE(write_fence_.is_over(others, now));
-  write_fence_.arm(heir_[0]);
-  EXPECT_FALSE(write_fence_.is_over(others, now));
-  EXPECT_TRUE(write_fence_.is_over(heir_, now));
+  write_fence_.arm("asked", heir_);
+  EXPECT_FALSE(write_fence_.is_over(others, {}, now));
+  write_fence_.on_promoted(heir_[0]);
+  EXPECT_FALSE(write_fence_.is_over(others, {}, now));
+  EXPECT_TRUE(write_fence_.is_over(heir_, {}, now));
 }
 
 }  // namespace

@@ -39,7 +39,8 @@ class NodeViews {
   [[nodiscard]] DoctorReport doctor_report(Now now) const;
   [[nodiscard]] std::string doctor_text(Now now) const;
   [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
-  [[nodiscard]] HostLoss host_loss() const;
+  // Returns the worst result of losing one host or zone.
+  [[nodiscard]] LossPrediction predict_loss(bool of_zone = false) const;
   // For `cluster-replace-by-hostname`: how often this node has taken slots without a vote, and what a repair
   // is waiting for.
   [[nodiscard]] std::uint64_t replacement_takeovers() const;

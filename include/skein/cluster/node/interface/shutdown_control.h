@@ -25,15 +25,14 @@ class ShutdownControl {
   void stop_spare_search();
   // Whether the search is waiting for a lost replica to be restarted or replaced.
   [[nodiscard]] bool awaits_replacement(MonoTime now) const;
-  // Whether this node has taken over from a primary that is gone, but not yet for the node timeout. Without
-  // the shutdown handover, it would still be a replica.
-  [[nodiscard]] bool has_just_replaced_stopped_primary() const;
   // This node is about to end: its most advanced replica is to take over first. Ends with
   // HandoverEnded, immediately if no replica can take over.
   void begin_handover(Now now, std::span<const AcknowledgedOffset> replicas = {});
   void abandon_handover(Now now);
   // Returns whether this former primary should delay its exit, because another shard's record still lists it.
   [[nodiscard]] bool is_needed_as_acceptor() const;
+  // See InSyncSet::has_only_closed_successors().
+  [[nodiscard]] bool has_only_closed_successors() const;
 
  private:
   member::Member* member_;

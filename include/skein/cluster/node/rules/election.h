@@ -60,11 +60,11 @@ enum class StandVerdict {
 // The other replicas of this one's primary that could stand.
 [[nodiscard]] std::vector<NodeIndex> rival_replicas(const Topology& topology);
 
-// How many of `rivals` are better placed: more of the primary's data; or as much, and a disk that takes
-// writes where ours does not; or else a smaller id. Data comes first: it may be what WAIT has promised.
+// rank_among() counts the rivals that are better placed. Newer writes come first, because WAIT may have
+// confirmed them. A replica without a flaw comes next, and then the higher offset and the smaller ID.
 struct Merit {
   DatasetRank data;
-  bool disk_fails = false;
+  bool is_flawed = false;  // See is_flaw().
 };
 using MeritOf = std::function<Merit(NodeIndex)>;
 [[nodiscard]] int rank_among(std::span<const NodeIndex> rivals, const Topology& topology, const Merit& own,

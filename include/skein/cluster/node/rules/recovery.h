@@ -31,6 +31,8 @@ struct ShardCopy {
   bool is_member = false;  // The shard record lists the node in the in-sync set.
   bool is_failed = false;  // The node is marked FAIL.
   bool is_synced = false;  // This asynchronous replica has synced since its start.
+  // This synced replica has waited long enough for its loading primary, and is eligible for a failover.
+  bool is_overdue = false;
   bool can_be_elected = true;
   int failed_handovers = 0;
 
@@ -58,7 +60,7 @@ struct RecoveryDecision {
   NodeId skipped{};                     // A node that may have newer data, but is not waited for any more.
   bool expects_newer = false;           // A PSYNC has shown a higher version than any report.
   bool has_proof = false;               // A seal shows that the winner has every acknowledged write (R6).
-  bool owner_is_slow = false;           // The owner has lost a tie because its load takes too long.
+  bool owner_is_slow = false;           // A replica replaces the owner, whose load takes too long.
   bool drops_members = false;           // sync-recovery-timeout has ended the wait for a member.
 
   // Returns the value of the INFO field recovery_state.
@@ -87,7 +89,7 @@ class Recovery {
     bool is_synchronous = false;
     bool has_majority = true;        // This node can reach most voters.
     milliseconds member_timeout{0};  // sync-recovery-timeout
-    bool is_owner_loading = false;   // An asynchronous primary is still loading its RDB file.
+    bool is_owner_loading = false;   // An asynchronous primary is still loading its files.
   };
 
   explicit Recovery(MonoTime now) : begun_(now), held_at_(now), outdated_since_(now), updated_at_(now) {}

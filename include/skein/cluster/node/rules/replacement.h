@@ -18,7 +18,7 @@ struct OutgoingData {
   bool is_from_replica_start = false;    // It was loaded by a replica, and has not changed since.
   // It belongs to another shard, which is known to have it. This node or the slots have moved.
   bool is_held_elsewhere = false;
-  bool is_outdated_cache = false;  // See StartupRank::yields_to_empty_primary.
+  bool is_outdated_cache = false;  // The data is from the outdated file of a full sync.
 };
 
 // The data of a full sync. Nothing replaces the keys of lost slots, so their IncomingData is empty.

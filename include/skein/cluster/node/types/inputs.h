@@ -89,7 +89,8 @@ struct DataStatus {
   bool is_stopping = false;      // A shutdown has begun.
   // Since the data was loaded, the stream has had more than pings, migration marks, expiry and eviction.
   bool has_client_writes = false;
-  bool yields_to_empty_primary = false;  // See StartupRank.
+  // The data is from the outdated file of a full sync. It ranks as empty, and a promotion discards it.
+  bool has_outdated_file = false;
   // These give the role of a standalone server that may become part of a replica group.
   bool is_replicating = false;
   bool is_failing_over = false;  // The FAILOVER command is in progress.
@@ -103,6 +104,9 @@ struct DataStatus {
   bool has_refused_remote_hosts = false;  // Protected mode is active, and has refused a connection.
 
   bool rewrites_aof = false;
+  bool would_not_restart = false;  // The configuration or the directory would keep this node from returning.
+  // The node is shutting down and saves its data, so it need not hand over to a flawed replica.
+  bool stops_with_data = false;
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

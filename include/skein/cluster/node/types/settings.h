@@ -60,6 +60,7 @@ struct NodeSettings {
 
   // Marks outgoing packets with a checksum that Skein nodes verify and redis ignores.
   bool mark_packets = true;
+  bool checks_replicas = false;  // The server calls ClusterNode::set_replica_obstacles().
   bool shares_settings = false;  // cluster-settings
 
   [[nodiscard]] std::size_t min_replicas_for_writes() const {
