@@ -156,6 +156,13 @@ deep_availability() {
   run_unskipped fault_runner/run.py availability
 }
 
+# DOCTOR's promises on deployments with flaws, and single events in which Skein must not do worse than Redis.
+deep_audit() {
+  build release skein-server
+  run_unskipped fault_runner/run_audit.py doctor
+  run_unskipped fault_runner/run_audit.py redis
+}
+
 # Job queues through kills and partitions, on a replica group and on Redis with Sentinel, and clients on a frozen primary.
 # It also runs the slow tests of a takeover by the last node of a group.
 deep_queues() {
@@ -311,7 +318,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64 soak)
+serving=(fresh asan tsan threads advice trials faults availability audit queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64 soak)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -19,15 +19,16 @@ constexpr auto kObstacleTexts = std::to_array<ObstacleText>({
      "change that setting there"},
     {"client-port", "its primary cannot connect to its client port",
      "open that port in every firewall, and check bind and the announced address there"},
-    {"tls", "its client port does not accept its primary's connection",
+    {"tls", "its TLS settings do not let its primary connect to it",
      "give both nodes the same tls-replication, tls-port and tls-ca-cert-file settings"},
     {"login", "its primary could not log in to it afterwards",
      "set masterauth on the primary too, and check masteruser there and the replica's users"},
     {"storage", "it cannot write its files", "free disk space there, or make its directory writable"},
     {"maxmemory", "its maxmemory is lower than its primary's and than the memory that it uses",
      "raise maxmemory there, in the configuration file too"},
+    {"no-restart", "it would not return with its data after a restart", "see CLUSTER DOCTOR there"},
 });
-static_assert(kObstacleTexts.size() == static_cast<std::size_t>(Obstacle::kMaxmemory) + 1);
+static_assert(kObstacleTexts.size() == static_cast<std::size_t>(Obstacle::kNoRestart) + 1);
 
 // A replica ignores its limit, but would evict keys or refuse writes as a primary.
 bool lacks_memory(const SuccessorReport& replica, std::uint64_t primary_maxmemory) {
@@ -38,13 +39,14 @@ bool lacks_memory(const SuccessorReport& replica, std::uint64_t primary_maxmemor
 }  // namespace
 
 std::string SuccessorReport::encode() const {
-  return fmt::format("{} {} {:d} {:d}", maxmemory, used_memory, can_write, is_forbidden);
+  return fmt::format("{} {} {:d} {:d} {:d}", maxmemory, used_memory, can_write, is_forbidden, would_restart);
 }
 
 std::optional<SuccessorReport> SuccessorReport::parse(std::string_view text) {
   SuccessorReport report;
   std::istringstream words{std::string(text)};
-  words >> report.maxmemory >> report.used_memory >> report.can_write >> report.is_forbidden;
+  words >> report.maxmemory >> report.used_memory >> report.can_write >> report.is_forbidden >>
+      report.would_restart;
   return words ? std::optional(report) : std::nullopt;
 }
 
@@ -57,6 +59,7 @@ Obstacle check_successor(const SuccessorFacts& facts) {
     if (report->is_forbidden) return Obstacle::kForbidden;
     if (!report->can_write) return Obstacle::kStorage;
     if (lacks_memory(*report, facts.primary_maxmemory)) return Obstacle::kMaxmemory;
+    if (!report->would_restart) return Obstacle::kNoRestart;
   }
   if (!facts.is_in_sync) return Obstacle::kNotInSync;
   return facts.contact == kPending ? Obstacle::kUnchecked : Obstacle::kNone;

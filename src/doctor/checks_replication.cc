@@ -44,6 +44,12 @@ std::optional<Problem> login_rejected(const NodeCondition& node) {
             ? "CONFIG SET masteruser <a user with +psync +replconf +ping> masterauth <its password>"
             : fmt::format("on {}: ACL SETUSER {} +psync +replconf +ping", lost.address, lost.user)};
   }
+  if (lost.rejection == LinkRejection::kTls) {
+    return Problem{
+        fmt::format("this replica has tls-replication yes, but its TLS handshake with the primary {} fails",
+                    lost.address),
+        std::string(describe(Obstacle::kTls).fix) + "; the log has the error"};
+  }
   if (lost.rejection != LinkRejection::kPassword) return std::nullopt;
   return Problem{
       fmt::format("the primary {} rejects this replica, because its password is wrong or missing",

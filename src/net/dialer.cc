@@ -12,6 +12,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/link_rejection.h>
 #include <skein/net/socket_options.h>
 #include <skein/net/tls.h>
 
@@ -87,7 +88,7 @@ DialledNow dial_now(const asio::any_io_executor& executor, const std::string& ho
                                              way.tls_name.empty() ? host : way.tls_name, deadline);
     if (shaken.stream.is_open()) return {DialEnd::kConnected, std::move(shaken.stream)};
     Tls::of(executor).on_link_failed(LoopStream::End{host, port}.text(), shaken.why);
-    return {DialEnd::kNoHandshake, {}, "TLS handshake: " + shaken.why};
+    return {DialEnd::kNoHandshake, {}, std::string(kTlsHandshakeError) + shaken.why};
   }
   return {};
 }
@@ -178,7 +179,7 @@ void Dialer::on_handshake(HandshakeResult shaken, std::uint16_t port) {
   if (!done_) return;
   if (shaken.stream.is_open()) return end_with(DialEnd::kConnected, {}, std::move(shaken.stream));
   Tls::of(executor_).on_link_failed(LoopStream::End{host_, port}.text(), shaken.why);
-  end_with(DialEnd::kNoHandshake, "TLS handshake: " + shaken.why);
+  end_with(DialEnd::kNoHandshake, std::string(kTlsHandshakeError) + shaken.why);
 }
 
 void Dialer::end_with(DialEnd end, const std::string& why, ByteStream stream) {

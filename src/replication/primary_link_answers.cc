@@ -148,15 +148,18 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
     request_text::append(bytes, auth_command(settings_.user, settings_.password));
     open.push_back(Question::kAuth);
   }
-  request_text::append(bytes, {"REPLCONF", "listening-port", fmt::format("{}", settings_.listening_port)});
+  // A server closes the connection of a client that sends more than ten words before it has logged in, so
+  // this capability does not fit beside the others.
+  request_text::append(bytes, {"REPLCONF", "listening-port", fmt::format("{}", settings_.listening_port),
+                               "capa", wire_words::kSuccessorCheck});
   open.push_back(Question::kPort);
   if (!settings_.announced_ip.empty()) {
     request_text::append(bytes, {"REPLCONF", "ip-address", settings_.announced_ip});
     open.push_back(Question::kIp);
   }
-  request_text::append(bytes, {"REPLCONF", "capa", "eof", "capa", "psync2", "capa",
-                               wire_words::kSkeinCapability, "capa", wire_words::kSuccessorCheck, "capa",
-                               std::string(wire_words::kModulesAre) + ModuleSet::all().names()});
+  request_text::append(bytes,
+                       {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", wire_words::kSkeinCapability,
+                        "capa", std::string(wire_words::kModulesAre) + ModuleSet::all().names()});
   open.push_back(Question::kCapabilities);
   if (!source_.is_none()) {
     request_text::append(bytes, {"REPLCONF", "capa", std::string(wire_words::kSourceIs) + source_.str(),

@@ -126,8 +126,11 @@ PrimaryLinkMachine::Effects PrimaryLinkMachine::on_connected(MonoTime now) {
 PrimaryLinkMachine::Effects PrimaryLinkMachine::on_lost(std::string_view why, MonoTime now) {
   Effects effects;
   if (stage() != Stage::kWaiting && stage() != Stage::kSyncing) primary_was_down_ = true;
-  if (stage() != Stage::kWaiting)
-    rejection_ = is_expired_peer_error(why) ? LinkRejection::kExpiredCertificate : LinkRejection::kNone;
+  if (stage() != Stage::kWaiting) {
+    rejection_ = is_expired_peer_error(why)            ? LinkRejection::kExpiredCertificate
+                 : why.starts_with(kTlsHandshakeError) ? LinkRejection::kTls
+                                                       : LinkRejection::kNone;
+  }
   switch (stage()) {
     case Stage::kNone:
     case Stage::kWaiting: return effects;

@@ -104,6 +104,13 @@ Effects Sentinel::tick(Now now) {
     for (const auto& shard : state.shards) parts_->failovers.on_tilt(*shard);
   }
   last_tick_ = now.mono;
+  // After a restart, the others may not know of this Sentinel's last failover, and the primary may be waiting
+  // to hear from it.
+  if (!std::exchange(has_ticked_, true)) {
+    for (const auto& shard : state.shards) {
+      if (!shard->sentinels.empty()) Links::schedule_hellos(*shard);
+    }
+  }
   if (std::ranges::any_of(state.shards, &Shard::in_failover)) state.led_at = now.mono;
   for (const auto& shard : state.shards) watch(*shard);
   for (const auto& shard : state.shards) {

@@ -209,7 +209,7 @@ struct Components final : private ClosingListener {
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{
-      {config.settings(), log, keyspace, role, replication, gatekeeper, final_save, stopping}};
+      {config.settings(), log, keyspace, role, replication, gatekeeper, final_save, stopping, restart_check}};
   ReplicaChecks replica_checks{{loop, config.settings(), log, role, replication, sentinels}};
   HandoverInCluster cluster_handover{
       {loop, config, log, role, gatekeeper, role_changes, replica_wait, stopping, replica_checks}};

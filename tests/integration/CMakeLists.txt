@@ -98,6 +98,7 @@ integration_test(failover/cache_restart_test 180)
 integration_test(failover/lost_identity_test 180)
 integration_test(persistence/abandoned_aof_test 120)
 integration_test(failover/lease_test 240 SHARDS 2)
+integration_test(failover/successor_test 180)
 integration_test(failover/unvoted_epoch_test 180)
 integration_test(failover/stale_primary_test 240)
 integration_test(failover/dataset_versions_test 180)
@@ -116,6 +117,12 @@ integration_test(fault_runner/run 180 NAME faults_failover AREA failover EXTRA_T
 integration_test(fault_runner/run 180 NAME faults_migration AREA slots ARGS migration --seed 1)
 integration_test(fault_runner/run 180 NAME faults_operator AREA sync ARGS operator --seed 1)
 integration_test(fault_runner/run 180 NAME faults_reshard AREA slots ARGS reshard --seed 1)
+integration_test(fault_runner/run_audit 180 NAME audit_doctor AREA failover ARGS doctor --cases
+                 production-group/everysec/closed-client-port@replica/1 production-cluster/everysec/low-maxmemory@replica/1
+                 cluster/snapshots/other-tls@primary/1 cluster/cache/bad-file@replica/1 sentinel/snapshots/no-masterauth@primary/1)
+integration_test(fault_runner/run_audit 240 NAME audit_redis AREA failover SERIAL ARGS redis --cases
+                 sentinel/everysec/host-shutdown/3 cluster/everysec/crash-loop/1 sentinel/cache/restart-everything/1
+                 cluster/snapshots/rolling-restart/low-maxmemory@replica/1 cluster/snapshots/restart-everything/bad-file@replica/1579)
 
 integration_test(groups/adoption_test 180 AREA sync)
 integration_test(groups/membership_test 120 NAME group_membership_test AREA sync)
@@ -225,6 +232,7 @@ integration_test(sentinel/sentinel_by_hand_test 300 SHARDS 2)
 integration_test(sentinel/sentinel_datasets_test 180)
 integration_test(sentinel/sentinel_faults_test 300 ARGS --faults 4)
 integration_test(sentinel/sentinel_members_test 240 QUICK)
+integration_test(sentinel/sentinel_restart_test 120)
 integration_test(sentinel/sentinel_stop_test 240 SHARDS 2)
 integration_test(sentinel/sentinel_test 240 EXTRA_TOOLS SHARDS 3)
 integration_test(sentinel/sentinel_tutorial_test 300)

@@ -22,6 +22,7 @@ enum class Obstacle : std::uint8_t {
   kLogin,
   kStorage,
   kMaxmemory,
+  kNoRestart,
 };
 
 // A flawed replica would be promoted after a failure, but could not serve as its primary does. It gets no
@@ -39,6 +40,7 @@ struct SuccessorReport {
   std::uint64_t used_memory = 0;  // As it counts against maxmemory.
   bool can_write = true;          // The replica can write its files.
   bool is_forbidden = false;
+  bool would_restart = true;  // Its configuration would start it again, with its data.
 
   [[nodiscard]] std::string encode() const;
   // Ignores extra fields.

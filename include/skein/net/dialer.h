@@ -49,6 +49,7 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   // The same for where a name has led to.
   void start(std::vector<asio::ip::tcp::endpoint> places, Done done);
   void cancel();
+  [[nodiscard]] bool is_in_handshake() const { return handshake_ != 0; }
 
  private:
   void try_next();

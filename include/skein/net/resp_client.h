@@ -106,6 +106,10 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   [[nodiscard]] std::optional<Failure> failure() const { return failure_; }
   [[nodiscard]] const std::string& why() const { return why_; }
   [[nodiscard]] const LoopStream& stream() const { return stream_; }
+  // Returns whether the TCP connection is established, even if its TLS handshake has not ended.
+  [[nodiscard]] bool has_reached_peer() const {
+    return stream_.is_open() || (dialer_ != nullptr && dialer_->is_in_handshake());
+  }
 
  private:
   // A timeout is split into this many consecutive timer waits. A slow command that blocks this node's event

@@ -133,6 +133,7 @@ class Sentinel final : public Listing {
   std::unique_ptr<State> state_;
   std::unique_ptr<Parts> parts_;
   MonoTime last_tick_{};
+  bool has_ticked_ = false;
 };
 
 }  // namespace skein::sentinel

@@ -24,7 +24,7 @@ constexpr milliseconds kHandoverTime{5000};
 constexpr milliseconds kHandoverEnd{1000};
 // How long the selection waits for the INFO replies of all replicas.
 constexpr milliseconds kSlowestInfo{500};
-// A stopping Sentinel waits this long for the promotion to be sent, and again for the replicas to follow.
+// A stopping Sentinel waits this long for the promotion to be sent.
 constexpr milliseconds kWaitWhileStopping{1000};
 
 milliseconds handover_time(const Shard& shard) {
@@ -389,7 +389,7 @@ void Failovers::on_promoted(Instance& replica) {
   // lost.
   if (shard.primary->lost_data && shard.primary->link->is_open()) send_role(*shard.primary, &replica.address);
   run_reconfig_script(shard, "leader", shard.primary->address, replica.address);
-  links_.schedule_hellos(shard);
+  Links::schedule_hellos(shard);
 }
 
 void Failovers::reconfigure_replicas(Shard& shard) {
@@ -422,8 +422,8 @@ void Failovers::reconfigure_replicas(Shard& shard) {
 }
 
 void Failovers::end_if_done(Shard& shard) {
-  const bool is_late = state_.since(shard.step_since) >
-                       (state_.stopping_since ? kWaitWhileStopping : shard.settings.failover_timeout);
+  const bool is_late =
+      state_.stopping_since || state_.since(shard.step_since) > shard.settings.failover_timeout;
   // If the promoted replica is down, wait for it until failover-timeout. Then end this failover, so that a
   // new failover can promote another replica.
   if (shard.promoted->is_down && !is_late) return;

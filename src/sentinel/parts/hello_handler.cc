@@ -6,6 +6,8 @@
 
 #include <skein/base/assert.h>
 
+#include "links.h"
+
 namespace skein::sentinel {
 
 void HelloHandler::on_hello(std::string_view text) {
@@ -21,6 +23,8 @@ void HelloHandler::on_hello(std::string_view text) {
   if (sentinel == nullptr) return;
   sentinel->hello_heard = state_.now.mono;
   if (shard->config_epoch < hello->config_epoch) follow(*shard, *sentinel, *hello);
+  // A Sentinel that has missed a failover sends clients to the former primary until it hears a hello message.
+  if (shard->config_epoch > hello->config_epoch) Links::schedule_hellos(*shard);
 }
 
 // Handles a hello message with this Sentinel's own ID. It is normally an echo, but if the port differs,

@@ -30,7 +30,7 @@ class Links {
   void ask(Instance& instance, ReplyUse use, std::vector<std::string> words);
   void send_ping(Instance& instance);
   // Schedules a hello message to every instance of the shard for the next tick.
-  void schedule_hellos(Shard& shard);
+  static void schedule_hellos(Shard& shard);
 
   [[nodiscard]] Link* find(LinkId id);
   // Returns whether hello messages that arrive on `link` are accepted.

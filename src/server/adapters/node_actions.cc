@@ -51,7 +51,8 @@ class NodeActions final : public Adapter<ProcessActions> {
             .used_memory = allocated - std::min(allocated, node_->memory_limit.uncounted()),
             .can_write = node_->restart_check.can_write() && !node_->gates.shuts(gate::kDisk),
             // In a cluster or group, the heartbeats say that.
-            .is_forbidden = !node_->role.is_in_cluster() && settings.replica_priority == 0};
+            .is_forbidden = !node_->role.is_in_cluster() && settings.replica_priority == 0,
+            .would_restart = node_->restart_check.would_restart()};
   }
   std::string node_summary() override { return node_->dashboard.own_summary(); }
   bool fetch_password_hashes() override { return node_->fingerprints.fetch_passwords(); }

@@ -141,7 +141,9 @@ void ReplicaChecks::update() {
     // A full sync changes the replica's memory.
     if (!std::exchange(check.replica, replica).has_data_set && replica.has_data_set) check.due_at = {};
     if (check.client != nullptr && now - check.started_at >= kReplicaCheckLimit) {
-      if (!check.suspicion && !check.client->stream().is_open()) check.suspicion = Contact::kNoConnection;
+      // A plaintext port does not answer a TLS handshake.
+      if (!check.suspicion && !check.client->stream().is_open())
+        check.suspicion = check.client->has_reached_peer() ? Contact::kNoHandshake : Contact::kNoConnection;
       const bool was_running = replica.acknowledged_at > check.started_at + kSignOfLifeAfter;
       check.conclude(was_running ? check.suspicion : std::nullopt);
     }

@@ -9,6 +9,7 @@
 
 #include "final_save.h"
 #include "role.h"
+#include "settings/restart_check.h"
 
 namespace skein {
 
@@ -24,7 +25,7 @@ bool ReplicaWait::expects_replica(const ShutdownRequest& request) const {
 }
 
 bool ReplicaWait::may_keep_role(const ShutdownRequest& request) const {
-  return !request.failover && parts_.final_save.keeps_data(request);
+  return !request.failover && parts_.final_save.keeps_data(request) && parts_.restart.would_restart();
 }
 
 void ReplicaWait::pause_writes(bool on) { parts_.gatekeeper.pause_writes(GateCause::kShutdown, on); }

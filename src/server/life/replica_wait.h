@@ -11,6 +11,7 @@ class Gatekeeper;
 class Keyspace;
 class Log;
 class Replication;
+class RestartCheck;
 class Role;
 struct Settings;
 
@@ -25,6 +26,7 @@ class ReplicaWait {
     Gatekeeper& gatekeeper;
     FinalSave& final_save;
     const ShutdownState& stopping;
+    const RestartCheck& restart;
   };
   explicit ReplicaWait(Parts parts) : parts_(parts) {}
 
@@ -32,7 +34,8 @@ class ReplicaWait {
   void require_current_offset();
   [[nodiscard]] ShutdownReplicas replicas() const;
   [[nodiscard]] milliseconds timeout() const;
-  // Returns whether the primary may stop without a handover if its replicas are flawed.
+  // Returns whether the primary may stop without a handover if its replicas are flawed. That
+  // requires that it can return with its data.
   [[nodiscard]] bool may_keep_role(const ShutdownRequest& request) const;
   // Returns whether the primary should wait for a replica that may connect soon.
   [[nodiscard]] bool expects_replica(const ShutdownRequest& request) const;

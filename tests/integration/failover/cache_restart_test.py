@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Without persistence, the file of an old full sync comes back only where Redis serves it too."""
+"""Without persistence, the file of an old full sync is served only if an operator promotes its node."""
 
 import os
 import sys
@@ -68,7 +68,7 @@ class CacheRestart(unittest.TestCase):
         self.restart()
         self.assertEqual(KEPT, self.served())
 
-    def test_a_promoted_replica_serves_its_file(self):
+    def test_a_promoted_replica_keeps_its_file_but_does_not_serve_it(self):
         self.write("SET", "other", 1)
         self.replica.ask("CLUSTER", "FAILOVER")
         wait_info(self.primary, master_link_status="up")
@@ -76,7 +76,8 @@ class CacheRestart(unittest.TestCase):
         for server in self.servers:
             self.assertEqual(0, server.terminate())
         self.restart()
-        self.assertEqual(KEPT, self.served())
+        self.assertEqual(GONE, self.served())
+        self.assertIn(b"synced", (self.replica.folder / "dump.rdb").read_bytes())
 
     def test_an_operator_can_promote_the_file(self):
         self.write("SET", "other", 1)

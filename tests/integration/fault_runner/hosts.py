@@ -36,6 +36,7 @@ class Host:
         self.index = index
         self.address: str = namespaces.address(index + 1)
         self.is_on = True
+        self._permanent_rules: list[str] = []
         self._namespaces = namespaces
         self._inside: list[str] = namespaces.inside(namespaces.host(index + 1))
         self._boot_id = folder / f"boot{index}"
@@ -52,6 +53,13 @@ class Host:
         self._boot_id.write_text(f"{uuid.uuid4()}\n")
         self._namespaces.add_host(self.index + 1)
         self.is_on = True
+        if self._permanent_rules:
+            self._install([])
+
+    def close_port(self, port: int, peers: Sequence["Host"]) -> None:
+        """Drops the traffic from `peers` to this port from now on, also after a reboot."""
+        self._permanent_rules.append(f"-A INPUT -s {','.join(peer.address for peer in peers)} -p tcp --dport {port} -j DROP")
+        self._install([])
 
     @contextlib.contextmanager
     def firewall(self, peers: Sequence["Host"], inbound: str | None, outbound: str | None) -> Iterator[None]:
@@ -89,7 +97,7 @@ class Host:
         self._install([])
 
     def _install(self, rules: list[str]) -> None:
-        text = "\n".join(["*filter", *rules, "COMMIT\n"])
+        text = "\n".join(["*filter", *self._permanent_rules, *rules, "COMMIT\n"])
         subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)
 
 

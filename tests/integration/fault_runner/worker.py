@@ -3,18 +3,15 @@
 import collections
 import dataclasses
 import math
-import os
 import pathlib
-import pickle
 import subprocess
-import sys
 import time
 import traceback
 
 from .checks import CHECKS
 from .deployments import DEPLOYMENTS, Shape
 from .growth import find_trends
-from .hosts import ISOLATED
+from .isolation import call_isolated
 from .job_queues import JobQueues
 from .plans import STEPS, Plan, Schedule
 from .shapes import TOPOLOGIES
@@ -89,7 +86,7 @@ def run_steps(plan: Plan, trial: Trial, result: Result) -> None:
             raise Violation(f"{node}: {report}")
 
 
-def run_here(plan: Plan, result: Result) -> None:
+def run_here(plan: Plan, result: Result) -> Result:
     schedule = result.schedule
     deployment = DEPLOYMENTS[schedule.deployment]
     if plan.reference and deployment.shape is Shape.CLUSTER:  # One shard's outage must not count for the others.
@@ -105,29 +102,13 @@ def run_here(plan: Plan, result: Result) -> None:
     for node in topology.nodes:
         if node.running():
             node.kill()
+    return result
 
 
 def run_isolated(plan: Plan, schedule: Schedule, folder: pathlib.Path) -> Result:
     result = Result(schedule, folder)
-    folder.mkdir()
-    with open(folder / "events.log", "wb") as events:
-        try:
-            subprocess.run([*ISOLATED, sys.executable, "-m", __name__], input=pickle.dumps((plan, schedule, folder)), stdout=events, stderr=events,
-                           env=os.environ | {"PYTHONPATH": str(pathlib.Path(__file__).parents[1]), "TMPDIR": str(folder)},
-                           check=True, start_new_session=True,
-                           timeout=60 * plan.minutes + 3 * STEP_SECONDS if plan.minutes else STEP_SECONDS * (1 + len(schedule.steps)))
-        except subprocess.SubprocessError as error:
-            return dataclasses.replace(result, failures=[(len(schedule.steps), f"the schedule could not run: {error}")])
-    return Result(**pickle.loads((folder / "result.pickle").read_bytes()))
-
-
-def main() -> None:
-    plan, schedule, folder = pickle.load(sys.stdin.buffer)
-    result = Result(schedule, folder)
-    run_here(plan, result)
-    (folder / "result.pickle").write_bytes(pickle.dumps(vars(result)))
-    os._exit(0)  # After a failure, the clients' threads are still running.
-
-
-if __name__ == "__main__":
-    main()
+    seconds = 60 * plan.minutes + 3 * STEP_SECONDS if plan.minutes else STEP_SECONDS * (1 + len(schedule.steps))
+    try:
+        return call_isolated(run_here, (plan, result), folder, seconds)
+    except subprocess.SubprocessError as error:
+        return dataclasses.replace(result, failures=[(len(schedule.steps), f"the schedule could not run: {error}")])

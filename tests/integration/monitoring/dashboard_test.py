@@ -47,6 +47,7 @@ def made_up_status(shards, hosts):
                 "summary": summary | ({"primary": {"address": "", "link": "up", "received": 0, "total": 0}} if is_replica else {})}
 
     return {"mode": "cluster", "version": "0", "self_id": "0" * 40, "serves": True, "stale_after_ms": 5000, "failovers": [],
+            "loss": {kind: {"is_survived": True, "text": "", "lost": ""} for kind in ("host", "zone")},
             "nodes": [node(number) for number in range(2 * shards)]}
 
 
@@ -115,8 +116,8 @@ class InBrowser(MigrationTest):
         self.target.kill()
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")
         self.wait_text("#failovers", f"{self.replica_of[self.target].address} replaced {self.target.address}")
-        self.wait_text("#verdict", f"needs attention.*Unreachable: {self.target.address}.*NoIf .* failed")
-        self.wait_text("#survival", "The loss of one host can stop this cluster")
+        self.wait_text("#verdict", f"needs attention.*Unreachable: {self.target.address}.*NoThe loss of another host")
+        self.wait_text("#survival", "is unreachable .bring it back")
         self.wait_text("#findings", "^Findings(warning|critical)A host or node is unreachable.*Fix: .*Consequences.*A primary has no usable replica")
         self.check_appearance("failover")
         self.assertEqual([], self.call("errors"))
@@ -144,16 +145,15 @@ class InBrowser(MigrationTest):
         self.assertNotRegex(self.call("evaluate", "document.body.innerText"), "(?i)slot|shard")
         self.check_appearance("group", [("light", 1280)])
         configure(group.witnesses, "availability-zone", group.primary.options["availability-zone"])
-        self.wait_text("#verdict", "too few nodes would remain")
+        self.wait_text("#verdict", "The loss of one zone can stop this group, because too few votes would remain")
         group.primary.kill()
         self.wait_text("#failovers", f"{group.replicas[0].address} replaced {group.primary.address}")
         self.assertEqual([], self.call("errors"))
 
     def test_the_answers_for_other_layouts(self):
         server = self.enterContext(Server())
-        for shards, hosts, expected in ((3, 3, "Yes"), (3, 1, "All nodes run on one host"), (3, 2, "too few primaries"), (2, 4, "too few primaries")):
-            self.open(server, made_up_status(shards, hosts))
-            self.wait_text("#verdict", "Healthy.*" + expected)
+        self.open(server, made_up_status(3, 3))
+        self.wait_text("#verdict", "Healthy.*Yes")
         status = made_up_status(3, 3)
         status["nodes"][0]["slots"] = [[0, 99]]
         status["nodes"][1]["age_ms"] = 60_000
@@ -170,7 +170,7 @@ class InBrowser(MigrationTest):
         status = made_up_status(3, 3)
         status["nodes"][1]["is_shard_down"] = status["nodes"][2]["lacks_quorum"] = True
         self.open(self.enterContext(Server()), status)
-        self.wait_text("#verdict", "Some requests fail.*1 shard down: 10.0.0.2:7001.*1 shard without a quorum: 10.0.0.3:7002.*already down")
+        self.wait_text("#verdict", "Some requests fail.*1 shard down: 10.0.0.2:7001.*1 shard without a quorum: 10.0.0.3:7002")
         self.wait_text('[data-node="10.0.0.2:7001"]', "shard down")
         self.wait_text('[data-node="10.0.0.3:7002"]', "no quorum")
 
@@ -195,8 +195,9 @@ class InBrowser(MigrationTest):
         status = made_up_status(3, 3)
         for node in status["nodes"]:
             node["zone"] = "b" if node["host"] == "10.0.0.3" else "a"
+        status["loss"]["zone"] = {"is_survived": False, "text": "Too few votes would remain", "lost": "a"}
         self.open(self.enterContext(Server()), status)
-        self.wait_text("#verdict", r"of a host\?Yes.*of a zone\?NoIf zone a failed")
+        self.wait_text("#verdict", r"of a host\?Yes.*of a zone\?NoToo few votes would remain\. That applies to zone a\.")
         self.wait_text("#totals", "on 3 hosts in 2 zones")
         self.wait_text("#hosts", "10.0.0.3 · zone b")
         for node in status["nodes"]:

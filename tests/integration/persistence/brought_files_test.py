@@ -17,6 +17,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, beyond_redis, request_bytes, server_binary, wait_until  # noqa: E402
 from testbed.filters import under  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.mounts import after, needs_mounts, read_only  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
 
@@ -305,6 +306,40 @@ class BindMountedRdb(FilesTest):
 
 @beyond_redis
 class DataDirectories(FilesTest):
+    def test_an_own_backup_that_is_moved_back_is_kept_by_the_next_save(self):
+        server = self.server().start()
+        server.ask("SET", "precious", 1)
+        server.ask("SAVE")
+        backup = shutil.copy2(server.folder / "dump.rdb", server.folder / "backup")
+        server.ask("FLUSHALL")
+        server.ask("SAVE")
+        os.rename(backup, server.folder / "dump.rdb")
+        server.ask("SAVE")
+        self.assertEqual([["precious"]], [self.keys_in(path) for path in server.folder.glob("dump.rdb.kept-*")])
+
+    def test_doctor_warns_while_a_restart_would_not_return_with_the_data(self):
+        config = self.elsewhere / "server.conf"
+        server = self.server(arguments=[config], save="3600 1", enable_protected_configs="yes", dir=None)
+        config.write_text(f"dir {server.folder}\n")
+        server.start().ask("CONFIG", "SET", "dir", self.elsewhere)
+        wait_until(lambda: "kDirectoryNotSaved" in findings(server), 10, "the warning")
+        server.ask("CONFIG", "REWRITE")
+        wait_until(lambda: "kDirectoryNotSaved" not in findings(server), 10, "the warning to end")
+        valid = config.read_text()
+        config.write_text(valid + "requirepass two secrets\n")
+        self.assertNotIn("secrets", wait_until(lambda: findings(server).get("kWouldNotStart"), 10, "the warning")["text"])
+        config.write_text(valid)
+        wait_until(lambda: "kWouldNotStart" not in findings(server), 10, "the warning to end")
+
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root, to run the server as another user")
+    def test_a_sticky_directory_of_another_user_holds_the_save_record(self):
+        program = shutil.copy(server_binary(), self.elsewhere)
+        self.elsewhere.chmod(0o755)
+        server = self.server(binary=program, prefix=["setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups"])
+        server.folder.chmod(0o1777)
+        server.start().ask("SAVE")
+        self.assertTrue(list(server.folder.glob(".*.record")))
+
     def unwritable(self, **options):
         server = self.server(**options)
         server.prefix = after(read_only(server.folder))

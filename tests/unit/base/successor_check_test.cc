@@ -33,6 +33,7 @@ TEST(SuccessorCheck, MaxmemoryCountsOnlyBelowBothTheDataAndThePrimarysLimit) {
 
 TEST(SuccessorCheck, AForbiddenReplicaHasNoFlaw) {
   EXPECT_EQ(check_successor(reporting({.can_write = false})), Obstacle::kStorage);
+  EXPECT_EQ(check_successor(reporting({.would_restart = false})), Obstacle::kNoRestart);
   EXPECT_FALSE(is_flaw(check_successor(reporting({.can_write = false, .is_forbidden = true}))));
 }
 
@@ -47,7 +48,7 @@ TEST(SuccessorCheck, AcceptsTheReportsOfLaterReleases) {
   const SuccessorReport sent{7, 9, false, true};
   const auto parsed = SuccessorReport::parse(sent.encode() + " more");
   ASSERT_TRUE(parsed);
-  EXPECT_EQ(parsed->encode(), "7 9 0 1");
+  EXPECT_EQ(parsed->encode(), "7 9 0 1 1");
   EXPECT_FALSE(SuccessorReport::parse("OK"));
   EXPECT_EQ(decode_obstacle(200), Obstacle::kNone);
   EXPECT_EQ(parse_obstacle("later"), Obstacle::kNone);

@@ -19,6 +19,8 @@ namespace {
 // replicate or a missing replica appears. It must exceed the three seconds that a joining node waits for
 // unresponsive seeds.
 constexpr seconds kSpareSearchTimeout{5};
+// A running replica tries to connect once a second. One that has not succeeded by then is misconfigured.
+constexpr milliseconds kReconnectTimeout{1500};
 // How long to wait for a joining node after its last query. Such a node queries its seeds once a second.
 constexpr seconds kJoinerTimeout{2};
 constexpr seconds kSpareReplyTimeout{2};
@@ -123,10 +125,11 @@ bool SpareSearch::expects_replica(MonoTime now, bool relies_on_rdb) const {
     const NodeIndex joiner = topology_.find(joiner_);
     if (joiner.is_none() || health_.at(joiner).hearsay) return true;
   }
-  return !choose_node_to_ask(now).is_none() ||
-         std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
-           return conditions_.is_prompt(replica, kSpareReplyTimeout, now);
-         });
+  if (!choose_node_to_ask(now).is_none()) return true;
+  if (search_ && now >= search_->deadline - kSpareSearchTimeout + kReconnectTimeout) return false;
+  return std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex replica) {
+    return conditions_.is_prompt(replica, kSpareReplyTimeout, now);
+  });
 }
 
 void SpareSearch::on_tick(Now now) {

@@ -1,0 +1,122 @@
+#!/usr/bin/python3
+"""A cluster primary checks its replica before it hands over, and a replica replaces a primary that cannot return."""
+
+import os
+import shutil
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, wait_until  # noqa: E402
+from testbed.clusters import own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.replication import wait_caught_up  # noqa: E402
+from testbed.sync import OK, configure, request, wait_finding, wait_info, wait_reply  # noqa: E402
+
+
+class Shard(unittest.TestCase):
+    """The key b belongs to `primary`. Two other primaries vote."""
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(count=4, repl_diskless_sync_delay=0, appendonly="yes"))
+        self.primary, self.voter, _, self.replica = servers = self.cluster.servers
+        for epoch, (server, slots) in enumerate(zip(servers, [(0, 4000), (4001, 8000), (8001, 16383)]), 1):
+            server.ask("CLUSTER", "SET-CONFIG-EPOCH", epoch)
+            server.ask("CLUSTER", "ADDSLOTSRANGE", *slots)
+        for server in servers[1:]:
+            self.primary.ask("CLUSTER", "MEET", server.host, server.port)
+        wait_reply(self.replica, f"CLUSTER REPLICATE {own_id(self.primary)}", OK)
+        self.cluster.wait_agreed()
+        wait_info(self.replica, master_link_status="up")
+        wait_reply(self.primary, "SET b kept", OK)
+        wait_caught_up(self.primary, self.replica)
+
+
+class Flaws(Shard):
+    def shrink_replica(self):
+        self.replica.ask("CONFIG", "SET", "maxmemory", 1000)
+
+    def test_a_flaw_is_reported_everywhere_until_it_is_fixed(self):
+        self.shrink_replica()
+        for server in self.cluster.servers:
+            self.assertIn("maxmemory", wait_finding(server, "kCannotTakeOver")["text"])
+        self.assertEqual(f"ip={self.replica.host},port={self.replica.port},reason=maxmemory", self.primary.info()["unfit_replica0"])
+        self.assertIn("is not fit to take over", self.primary.log())
+        self.replica.ask("CONFIG", "SET", "maxmemory", 0)
+        wait_until(lambda: "kCannotTakeOver" not in findings(self.voter), 20, "the finding to end")
+        self.assertEqual(0, self.primary.terminate())
+        wait_info(self.replica, role="master")
+
+    def test_a_shutdown_notices_a_new_flaw_and_keeps_the_role(self):
+        configure(self.cluster.servers, "cluster-node-timeout", 60000)
+        self.shrink_replica()
+        self.assertEqual(0, self.primary.terminate())
+        self.assertIn("is not fit to take over", self.primary.log())
+        wait_reply(self.primary.start(), "SET b written", OK)
+
+    def test_a_primary_without_persistence_hands_over_anyway(self):
+        self.primary.ask("CONFIG", "SET", "appendonly", "no")
+        self.shrink_replica()
+        self.assertEqual(0, self.primary.terminate())
+        self.assertIn("Handed over", self.primary.log())
+
+    def test_an_operator_can_promote_a_flawed_replica(self):
+        self.shrink_replica()
+        wait_finding(self.replica, "kCannotTakeOver")
+        self.replica.ask("CLUSTER", "FAILOVER")
+        wait_info(self.replica, role="master")
+
+    def test_the_only_candidate_is_promoted_after_a_crash(self):
+        self.shrink_replica()
+        wait_finding(self.replica, "kCannotTakeOver")
+        self.primary.kill()
+        wait_reply(self.replica, "GET b", b"$4\r\nkept")
+
+    def test_a_fit_replica_beats_a_flawed_one_with_the_same_data(self):
+        other = self.cluster.launch().wait_ready()
+        other.ask("CLUSTER", "MEET", self.primary.host, self.primary.port)
+        wait_reply(other, f"CLUSTER REPLICATE {own_id(self.primary)}", OK)
+        wait_info(other, master_link_status="up")
+        self.cluster.wait_agreed()
+        flawed, fit = sorted((self.replica, other), key=own_id)  # The lower ID would win a tie.
+        flawed.ask("CONFIG", "SET", "maxmemory", 1000)
+        wait_finding(fit, "kCannotTakeOver")
+        self.primary.kill()
+        wait_reply(fit, "SET b written", OK)
+
+
+class Restarts(Shard):
+    def test_a_primary_that_loads_its_aof_slowly_is_replaced(self):
+        for number in range(600):
+            self.primary.ask("SET", f"{{b}}{number}", "x" * 1000)
+        self.primary.ask("BGREWRITEAOF")
+        self.primary.wait_rewritten()
+        self.primary.kill()
+        self.primary.options |= {"key-load-delay": 500_000, "loading-process-events-interval-bytes": 1024}
+        self.primary.launch()
+        self.addCleanup(self.primary.kill)
+        wait_reply(self.replica, "GET b", b"$4\r\nkept")
+        self.assertEqual("1", self.primary.info("persistence")["loading"])
+
+    def test_restored_nodes_that_follow_each_other_serve_their_keys(self):
+        wait_until(lambda: "myself,slave" in (self.replica.folder / "nodes.conf").read_text(), 20, "the replica to save its role")
+        self.replica.wait_rewritten()
+        self.assertEqual(0, self.replica.terminate())
+        snapshot = shutil.copytree(self.replica.folder, self.voter.folder / "snapshot")
+        wait_info(self.replica.start(), master_link_status="up")
+        self.cluster.wait_agreed()
+        self.replica.ask("CLUSTER", "FAILOVER")
+        wait_info(self.primary, master_link_status="up")
+        self.cluster.wait_agreed()
+        for server in (self.primary, *self.cluster.servers[1:]):
+            self.assertEqual(0, server.terminate())
+        shutil.rmtree(self.replica.folder)
+        snapshot.rename(self.replica.folder)
+        for server in self.cluster.servers:
+            server.start()
+        wait_until(lambda: b"$4\r\nkept\r\n" in (request(server, "GET", "b") for server in (self.primary, self.replica)), 30, "the key to be served")
+
+
+if __name__ == "__main__":
+    unittest.main()

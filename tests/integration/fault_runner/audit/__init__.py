@@ -1,0 +1,1 @@
+"""Checks of single events on deployments with flaws. run_audit.py runs them."""
