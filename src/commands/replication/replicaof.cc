@@ -25,7 +25,7 @@ std::string asked_by(const Call& call) {
 void become_primary(Call& call) {
   ReplicationActions& replication = services_of(call).replication;
   const bool was_replica = replication.follows_primary();
-  replication.stop_following();
+  if (was_replica) replication.stop_following();
   services_of(call).process.on_told_to_be_primary(call.session.name.starts_with("sentinel-"));
   if (!was_replica) return;
   services_of(call).process.log_notice(

@@ -39,6 +39,8 @@ void DownDetector::on_goodbye(std::string_view run_id) {
     state_.warn(fmt::format("{} announced that it is shutting down", state_.describe(primary)));
     update(primary);
     ask_others(*shard, true);
+    // The primary has just checked which replicas are fit to take over.
+    if (primary.link->is_open()) links_.ask(primary, ReplyUse::kInfo, {"INFO"});
     for (const auto& replica : shard->replicas) {
       if (replica->link->is_open()) links_.ask(*replica, ReplyUse::kInfo, {"INFO"});
     }

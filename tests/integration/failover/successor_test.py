@@ -87,17 +87,29 @@ class Flaws(Shard):
 
 
 class Restarts(Shard):
-    def test_a_primary_that_loads_its_aof_slowly_is_replaced(self):
+    def load_slowly(self, seconds):
         for number in range(600):
             self.primary.ask("SET", f"{{b}}{number}", "x" * 1000)
         self.primary.ask("BGREWRITEAOF")
         self.primary.wait_rewritten()
         self.primary.kill()
-        self.primary.options |= {"key-load-delay": 500_000, "loading-process-events-interval-bytes": 1024}
+        self.primary.options |= {"key-load-delay": seconds * 1_000_000 // 600, "loading-process-events-interval-bytes": 1024}
         self.primary.launch()
         self.addCleanup(self.primary.kill)
+
+    def test_a_primary_that_loads_its_aof_slowly_is_replaced(self):
+        self.load_slowly(300)
         wait_reply(self.replica, "GET b", b"$4\r\nkept")
         self.assertEqual("1", self.primary.info("persistence")["loading"])
+
+    def test_a_replica_that_was_cut_off_does_not_replace_a_primary_that_loads_in_time(self):
+        configure(self.cluster.servers, "cluster-node-timeout", 6000)
+        self.replica.ask("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")
+        self.replica.ask("CLIENT", "KILL", "TYPE", "master")
+        wait_until(lambda: int(self.replica.info()["master_link_down_since_seconds"]) > 7, 30, "the link to be down for the node timeout")
+        self.primary.ask("SET", "b", "newer")
+        self.load_slowly(2)
+        wait_reply(self.primary, "GET b", b"$5\r\nnewer")
 
     def test_restored_nodes_that_follow_each_other_serve_their_keys(self):
         wait_until(lambda: "myself,slave" in (self.replica.folder / "nodes.conf").read_text(), 20, "the replica to save its role")

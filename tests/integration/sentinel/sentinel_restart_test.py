@@ -13,7 +13,7 @@ from sentinel_stop_test import Stopped  # noqa: E402
 from sentinel_test import OURS  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
-from testbed.sync import OK, request, wait_reply  # noqa: E402
+from testbed.sync import OK, wait_reply  # noqa: E402
 
 
 class Restarts(Stopped, unittest.TestCase):
@@ -36,6 +36,12 @@ class Restarts(Stopped, unittest.TestCase):
         self.assertIn("could not log in", self.primary.log())
         self.assertNotIn("Asking the Sentinel", self.primary.log())
 
+    def test_a_cache_hands_over_to_the_replica_without_a_flaw(self):
+        flawed, fit = sorted(self.replicas, key=lambda replica: replica.info()["run_id"])  # The lower ID would win a tie.
+        flawed.ask("CONFIG", "SET", "maxmemory", 1000)
+        self.assertEqual(0, self.primary.terminate())
+        self.assertIs(fit, self.heir())
+
     def test_a_cache_does_not_return_with_deleted_keys(self):
         self.primary.ask("SET", "deleted", 1)
         self.primary.ask("DEBUG", "CHANGE-REPL-ID")
@@ -48,7 +54,8 @@ class Restarts(Stopped, unittest.TestCase):
             server.kill()
         for replica in self.replicas:
             self.assertEqual("1", replica.start().info()["dataset_outdated"])
-        wait_until(lambda: self.heir() or request(self.sentinels[0], "SENTINEL", "FAILOVER", "shop") == OK, 30, "a manual failover")
+        for sentinel in self.sentinels:
+            sentinel.ask("SENTINEL", "SET", "shop", "failover-timeout", 4000)  # This limits the wait for a primary that may have data.
         promoted = wait_until(self.heir, 30, "a new primary")
         wait_reply(promoted, "SET other 1", OK)
         self.assertEqual(0, self.again(lambda: promoted.ask("EXISTS", "deleted")))

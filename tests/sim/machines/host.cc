@@ -137,6 +137,7 @@ void Host::report_loaded_data() {
 }
 
 void Host::forget_process() {
+  if (!is_loading()) stopped_at_ = world_.queue.now();
   is_loading_ = false;
   node_.reset();
   is_paused_ = false;

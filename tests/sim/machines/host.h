@@ -132,6 +132,8 @@ class Host final : public Peer {
   [[nodiscard]] const NodeId& node_id() const { return node_id_; }
   [[nodiscard]] std::uint64_t starts() const { return starts_; }
   [[nodiscard]] WorldTime started_at() const { return started_at_; }
+  // Returns when the last process that had finished loading ended.
+  [[nodiscard]] WorldTime stopped_at() const { return stopped_at_; }
   [[nodiscard]] bool is_rewriting_aof() const { return files_.is_rewriting_aof(); }
   // Runs now, or when the process is resumed; never once it has ended.
   void when_running(std::function<void()> action);
@@ -308,6 +310,7 @@ class Host final : public Peer {
   std::uint64_t starts_ = 0;
   std::uint64_t wakes_ = 0;  // asked for
   WorldTime started_at_{};
+  WorldTime stopped_at_{};
   NodeId node_id_;
   NodeId followed_;
   GroupState group_state_ = GroupState::kMember;

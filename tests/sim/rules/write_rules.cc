@@ -76,7 +76,12 @@ void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack
   // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
   if (kind != PromotionKind::kCoordinated || !host.settings().mark_packets) interrupt_migrations(host);
   if (kind == PromotionKind::kCoordinated) {
-    review_restart(*cluster_.hosts().at(host.followed()), host);
+    const Host& primary = *cluster_.hosts().at(host.followed());
+    // A primary that is still loading after the node timeout is replaced like one that has stayed down.
+    if (primary.is_loading() &&
+        queue_.now() - primary.stopped_at() >= primary.settings().node_timeout - kClusterTick)
+      exempt_missing_writes(host);
+    review_restart(primary, host);
   } else if (may_lack_writes) {
     exempt_missing_writes(host);
     restarts_.erase(&host);  // This promotion has chosen the data, and no recovery follows.

@@ -73,8 +73,9 @@ TEST_P(ReusedAddress, AnUnrelatedReplicaKeepsItsPrimaryAndIsNotPromoted) {
 }
 
 TEST_P(ReusedAddress, AReplicaOfAnotherMemberStaysAMemberWhenItIsPromoted) {
-  stop(1);
   stop(2);
+  world_.kill(1);  // After a long absence, the server would be too old for a promotion.
+  world_.server(1).set_saved_primary("");
   start_with_other_data(1);
   world_.server(1).answer({"SLAVEOF", "10.0.0.3", "6379"}, 0);  // server 2
   world_.kill(0);

@@ -93,13 +93,14 @@ TEST_F(Linked, SaysWhatRedisSays) {
   EXPECT_EQ(sent, "*1\r\n$4\r\nPING\r\n");
   sent.clear();
   feed("+PONG\r\n");
-  EXPECT_EQ(sent,
-            "*3\r\n$4\r\nAUTH\r\n$1\r\nu\r\n$1\r\np\r\n"
-            "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n7001\r\n"
-            "*3\r\n$8\r\nREPLCONF\r\n$10\r\nip-address\r\n$8\r\n10.0.0.1\r\n"
-            "*9\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
-            "$4\r\ncapa\r\n$5\r\nskein\r\n$4\r\ncapa\r\n$18\r\nmodules=json,bloom\r\n"
-            "*3\r\n$8\r\nREPLCONF\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n");
+  EXPECT_EQ(
+      sent,
+      "*3\r\n$4\r\nAUTH\r\n$1\r\nu\r\n$1\r\np\r\n"
+      "*5\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n7001\r\n$4\r\ncapa\r\n$15\r\nsuccessor-check\r\n"
+      "*3\r\n$8\r\nREPLCONF\r\n$10\r\nip-address\r\n$8\r\n10.0.0.1\r\n"
+      "*9\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n"
+      "$4\r\ncapa\r\n$5\r\nskein\r\n$4\r\ncapa\r\n$18\r\nmodules=json,bloom\r\n"
+      "*3\r\n$8\r\nREPLCONF\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n");
   sent.clear();
   feed("+OK\r\n+OK\r\n+OK\r\n+OK\r\n");
   EXPECT_EQ(sent, "") << "all are answered first";
@@ -137,7 +138,7 @@ TEST_F(Linked, APrimaryWithoutPingIsOneAllTheSame) {
   connect();
   sent.clear();
   feed("-ERR unknown command 'PING', with args beginning with: \r\n");
-  EXPECT_TRUE(sent.starts_with("*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n")) << said;
+  EXPECT_TRUE(sent.starts_with("*5\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n")) << said;
 }
 
 TEST_F(Linked, AsksForEverythingWithoutAPlace) {

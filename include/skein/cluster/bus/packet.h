@@ -112,7 +112,7 @@ struct HeldData {
   std::uint64_t keys = 0;                  // in the shard's slots
   std::optional<ReplOffset> last_write{};  // As in DataStamp. Older releases do not send it.
   bool is_placed = false;                  // The data is from a file that an operator has put in place.
-  bool is_overdue = false;                 // The replica has been without its primary for the node timeout.
+  bool is_overdue = false;                 // The replica's primary has not served for the node timeout.
   friend bool operator==(const HeldData&, const HeldData&) = default;
 };
 

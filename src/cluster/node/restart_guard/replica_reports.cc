@@ -100,7 +100,6 @@ void RestartGuard::on_answer(const Arrival& arrival) {
   Peer& peer = peers_[packet.sender];
   peer.has_answered_empty = packet.offset == ReplOffset{};
   if (!packet.held_data) return;
-  if (!peer.held) peer.was_overdue_at_first = packet.held_data->is_overdue;
   peer.held = packet.held_data;
   peer.position = packet.data_position;
   peer.link = arrival.origin.link;
@@ -162,11 +161,9 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.has_reported = !is_loading;
     copy.has_data = held.is_whole && held.keys > 0;
     copy.is_synced = held.is_current;
-    // A flawed replica takes over only if an earlier process of this node has already used up the time. The
-    // clock of this process counts for older releases.
-    const bool has_waited = is_flaw(conditions_.obstacle_of(index))
-                                ? peer.was_overdue_at_first
-                                : held.is_overdue || now - begun_at_ > settings_.node_timeout;
+    copy.is_flawed = is_flaw(conditions_.obstacle_of(index));
+    // Older releases do not count the time.
+    const bool has_waited = held.is_overdue || now - begun_at_ > settings_.node_timeout;
     copy.is_overdue = has_waited && held.is_current && (!heard.dataset || heard.dataset->is_candidate);
     copy.is_placed = held.is_placed;
     if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {

@@ -68,7 +68,6 @@ class RestartGuard final : public Part {
     LinkId link;  // The report came on this link. Once that closes, the node may have restarted.
     // Its last answer had offset 0. The offset in its other packets can be a tick old.
     bool has_answered_empty = false;
-    bool was_overdue_at_first = false;
     MonoTime pinged_at{};
     std::optional<MonoTime> asked_since;
     int refusals = 0;  // The number of failover offers and sync requests that it has ignored.

@@ -55,7 +55,8 @@ const ShardCopy& choose_copy(const CopyList& copies, bool uses_versions) {
   return *std::ranges::max(newest, {}, [&](const ShardCopy* copy) {
     return std::tuple(holds_data(*copy), needs_fallback ? fallback_rank(*copy) : std::nullopt, copy->is_owner,
                       uses_versions && is_versioned(*copy), copy->state == CopyState::kLoaded,
-                      copy->can_be_elected, uses_versions ? copy->version : std::nullopt, copy->node);
+                      copy->can_be_elected, !copy->is_flawed, uses_versions ? copy->version : std::nullopt,
+                      copy->node);
   });
 }
 

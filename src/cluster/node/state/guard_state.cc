@@ -11,6 +11,8 @@ namespace {
 
 // A primary that is down for the node timeout plus this long has normally been replaced.
 constexpr seconds kLongestAbsence{10};
+// A primary that is loading has asked its replicas for their data this long after its links came up.
+constexpr milliseconds kLongestTimeToAsk{1500};
 // This is counted in ticks, so that a replica reads its socket after a stall of its own.
 constexpr int kIdleTicksOfStaleLink = 3;
 
@@ -53,7 +55,7 @@ HeldData GuardState::own_held_data() const {
           .keys = count_shard_keys(),
           .last_write = data_.stamp.last_write,
           .is_placed = data_.is_placed_file,
-          .is_overdue = has_synced_from_primary() && shared_.last_tick - synced_at_ > settings_.node_timeout};
+          .is_overdue = has_synced_from_primary() && shared_.last_tick - served_at_ > settings_.node_timeout};
 }
 
 bool GuardState::has_shard_data() const { return data_.is_whole && count_shard_keys() > 0; }
@@ -113,12 +115,28 @@ void GuardState::close_stale_link() {
   stale_link_.reset();
 }
 
+// The primary may have accepted writes while only this replica was cut off from it.
+void GuardState::update_served_at(bool is_synced) {
+  const MonoTime now = shared_.last_tick;
+  if (is_synced || self().primary.is_none()) {
+    served_at_ = now;
+    return;
+  }
+  const NodeIndex primary = self().primary;
+  const MonoTime heard_at = health_.at(primary).data_received;
+  if (!recovering_primary_.is_none() || !shared_.links[primary.value].out_is_up) unasked_since_ = now;
+  if (heard_at - unasked_since_ > kLongestTimeToAsk)
+    served_at_ = std::min(now, heard_at + settings_.node_timeout / 2);
+  // The other nodes must still hear a primary that they have not marked FAIL by now.
+  if (now - heard_at > 2 * settings_.node_timeout && !topology_.node(primary).has_failed()) served_at_ = now;
+}
+
 void GuardState::on_data(bool is_synced) {
   if (!data_.primary_link_up || !data_.is_replicating) stale_link_.reset();
   const NodeId primary = self().primary.is_none() ? NodeId{} : topology_.node(self().primary).id;
   if (primary != synced_primary_) synced_primary_ = is_synced ? primary : NodeId{};
-  if (is_synced) synced_at_ = shared_.last_tick;
   if (primary != recovering_primary_) recovering_primary_ = {};
+  update_served_at(is_synced);
   has_synced_in_recovery_ =
       !recovering_primary_.is_none() && (has_synced_in_recovery_ || (is_synced && !stale_link_));
 }

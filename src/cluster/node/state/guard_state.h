@@ -80,6 +80,7 @@ class GuardState final : public Part {
   [[nodiscard]] bool gives_data_to_primary() const { return is_primary_lost() && can_supply_data(); }
 
  private:
+  void update_served_at(bool is_synced);
   struct StaleLink {
     ReplOffset offset;
     int idle_ticks = 0;
@@ -97,8 +98,9 @@ class GuardState final : public Part {
   // The ID of this replica's primary while that primary reports data loss; otherwise none.
   NodeId lost_primary_;
   bool has_reported_ = false;
-  NodeId synced_primary_;  // This replica's primary, once it has synced from that node.
-  MonoTime synced_at_{};   // When this replica was last in sync.
+  NodeId synced_primary_;     // This replica's primary, once it has synced from that node.
+  MonoTime served_at_{};      // When this replica's primary may last have accepted writes.
+  MonoTime unasked_since_{};  // Since then, the primary has had a link and has not been recovering.
   // The ID of this replica's primary while that primary asks for reports; otherwise none.
   NodeId recovering_primary_;
   bool has_synced_in_recovery_ = false;

@@ -14,9 +14,10 @@ from .clients import Outcome
 from .events import EVENTS
 from .site import NODE_TIMEOUT
 
-COMPARED_DEPLOYMENTS = ("cluster", "sentinel")
 KINDS_OF_FILES = (Persistence.EVERYSEC, Persistence.SNAPSHOTS, Persistence.CACHE)
-FLAW_SECONDS = 3  # The flaw exists for this long before the event.
+# For each deployment, how long a flaw exists before the event. A primary checks every 5 s, and a Sentinel reads the result every 10 s.
+FLAW_SECONDS = {"cluster": 6, "sentinel": 16}
+COMPARED_DEPLOYMENTS = list(FLAW_SECONDS)
 MOST_EXTRA_SECONDS = 2
 NO_DATA_SECONDS = 2 * NODE_TIMEOUT + 10
 WRITES_IN_FLIGHT = 1  # A crash loses the write that is being replicated only by chance.
@@ -33,7 +34,7 @@ def draw_cases(rng: random.Random) -> Iterator[Case]:
 
 def run_event(case: Case, program: Program, folder: pathlib.Path) -> Outcome:
     with running(case, DEPLOYMENTS[case.deployment]._replace(programs=(program,)), folder) as (site, clients):
-        time.sleep(FLAW_SECONDS if case.flaws else 0)
+        time.sleep(FLAW_SECONDS.get(case.deployment, 0) if case.flaws else 0)
         clients.begin_event()
         EVENTS[case.event](site, random.Random(case.seed))
         return clients.end_event()

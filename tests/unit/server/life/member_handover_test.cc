@@ -65,6 +65,15 @@ class HandingOverSlots : public ShardMember {
              heir_.rooms().cluster->node().state() == ClusterState::kOk && node_->cluster->link_count() == 2;
     });
   }
+  // Returns when the replica has been checked, but has not heard of the handover.
+  void begin_handover() {
+    ASSERT_FALSE(shut_down());
+    run_until([&] {
+      if (node_->cluster->node().is_yielding()) return true;
+      heir_.run_ready();
+      return false;
+    });
+  }
   void run_both_until(const std::function<bool()>& holds) {
     run_until([&] {
       heir_.run_ready();
@@ -79,8 +88,8 @@ class HandingOverSlots : public ShardMember {
 TEST_F(HandingOverSlots, TheReplicaTakesOverWithEveryWriteAndHeldWritersAreSentThere) {
   start_shard();
   ASSERT_EQ(say("SET foo 2"), kOk);
-  ASSERT_FALSE(shut_down());
   Caller& writer = connect();
+  begin_handover();
   EXPECT_EQ(writer("SET foo 3"), "");
   run_both_until([&] { return has_ended(); });
   EXPECT_EQ(writer.take(), "-MOVED 12182 " + heir_.address() + "\r\n");
@@ -102,8 +111,8 @@ TEST_F(HandingOverSlots, WhereTheEndFailsBehindTheHandoverTheNodeFollowsItsHeir)
 
 TEST_F(HandingOverSlots, AnAbortBeforeTheReplicaHasHeardOfItLetsWritersGoOn) {
   start_shard();
-  ASSERT_FALSE(shut_down());
   Caller& writer = connect();
+  begin_handover();
   ASSERT_EQ(writer("SET foo 2"), "");
   ASSERT_EQ(say("SHUTDOWN ABORT"), kOk);
   EXPECT_FALSE(node_->stopping.ending.is_under_way());

@@ -23,7 +23,7 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   link.write("+PONG\r\n");
   EXPECT_EQ(
       link.next(3),
-      "REPLCONF listening-port 7010; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
+      "REPLCONF listening-port 7010 capa successor-check; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
   link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");
@@ -37,8 +37,9 @@ TEST_F(CallingAPrimary, CredentialsAndTheAnnouncedAddressComeFromTheSettings) {
         {"replica-announce-port", "7011"}});
   Wire& link = be_called();
   link.write("-NOAUTH Authentication required.\r\n");
-  EXPECT_EQ(link.next(3),
-            "AUTH copier secret; REPLCONF listening-port 7011; REPLCONF ip-address replica.invalid");
+  EXPECT_EQ(
+      link.next(3),
+      "AUTH copier secret; REPLCONF listening-port 7011 capa successor-check; REPLCONF ip-address replica.invalid");
 }
 
 TEST_F(CallingAPrimary, APasswordThatWasCorrectedIsUsedByTheNextCall) {

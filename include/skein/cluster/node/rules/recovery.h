@@ -33,6 +33,7 @@ struct ShardCopy {
   bool is_synced = false;  // This asynchronous replica has synced since its start.
   // This synced replica has waited long enough for its loading primary, and is eligible for a failover.
   bool is_overdue = false;
+  bool is_flawed = false;  // See is_flaw(). It is set only for asynchronous replicas.
   bool can_be_elected = true;
   int failed_handovers = 0;
 
