@@ -233,7 +233,7 @@ deep_families() {
 # build_release COMMIT: builds build/releases/COMMIT/skein-server from the git history, unless it exists.
 build_release() {
   local cache=$root/build/releases/$1
-  [ ! -x "$cache/skein-server" ] || return 0
+  [ ! -x "$cache/skein-server" ] || { [ -n "${2:-}" ] && [ ! -d "$cache/packages" ]; } || return 0
   git cat-file -e "$1^{commit}" || { echo "Release $1 is not in the git history. Use a full clone."; return 1; }
   rm -rf "$cache/source"
   git clone --quiet --shared --no-checkout . "$cache/source"
@@ -241,6 +241,11 @@ build_release() {
   # Warnings are off, because some releases treat those of a newer compiler as errors.
   cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w >/dev/null
   cmake --build "$cache/source/build/release" --target skein-server -j "$cores"
+  if [ -n "${2:-}" ]; then
+    # The package version has this time, and must be lower than that of the current build.
+    touch --date "$(git log -1 --format=%cI "$1")" "$cache/source/build/release/bin/skein-server"
+    "$cache/source/scripts/package.sh" "$cache/source/build/release" "$cache/packages"
+  fi
   mv "$cache/source/build/release/bin/skein-server" "$cache"
   rm -rf "$cache/source"
 }
@@ -287,6 +292,15 @@ deep_packages() {
   SKEIN_IMAGE=build /usr/bin/python3 tests/integration/packaging/container_test.py
 }
 
+# A production group and cluster that start with the last release's packages, through the guide's pages and reboots.
+deep_lifecycle() {
+  build release skein-server
+  build_release ee09a142 packages
+  export SKEIN_PREVIOUS_PACKAGES=$root/build/releases/ee09a142/packages
+  run_unskipped manual/lifecycle_test.py Group
+  run_unskipped manual/lifecycle_test.py Cluster
+}
+
 # The Helm chart and the manifest on a real control plane. The tests mostly wait, so four classes run at a time.
 deep_kubernetes() {
   local tools=$root/build/kubernetes tests=tests/integration/kubernetes
@@ -318,7 +332,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability audit queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages arm64 soak)
+serving=(fresh asan tsan threads advice trials faults availability audit queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
 
 # Runs those of the given parts that were requested.
 run_parts() {

@@ -22,7 +22,7 @@ constexpr auto kObstacleTexts = std::to_array<ObstacleText>({
     {"tls", "its TLS settings do not let its primary connect to it",
      "give both nodes the same tls-replication, tls-port and tls-ca-cert-file settings"},
     {"login", "its primary could not log in to it afterwards",
-     "set masterauth on the primary too, and check masteruser there and the replica's users"},
+     "set masterauth on the primary too, and check masteruser there, and the replica's users and protected-mode"},
     {"storage", "it cannot write its files", "free disk space there, or make its directory writable"},
     {"maxmemory", "its maxmemory is lower than its primary's and than the memory that it uses",
      "raise maxmemory there, in the configuration file too"},

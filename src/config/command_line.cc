@@ -159,6 +159,12 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     without_flags.assign(words.begin(), words.end());
     out.allow_incomplete = std::erase(without_flags, "--allow-incomplete") > 0;
     out.before_last_flush = std::erase(without_flags, "--before-last-flush") > 0;
+    if (const auto option = std::ranges::find(without_flags, "--slots"); option != without_flags.end()) {
+      if (name != "--restore") return Error("--slots is an option of --restore");
+      if (option + 1 == without_flags.end()) return Error("--slots needs ranges, such as 0-5460,6000");
+      out.restored_slots = *(option + 1);
+      without_flags.erase(option, option + 2);
+    }
     words = without_flags;
     if (out.before_last_flush && name != "--restore")
       return Error("--before-last-flush is an option of --restore");
@@ -213,6 +219,7 @@ std::string help_text(std::string_view program) {
   text +=
       "  --allow-incomplete            Continue if a shard or other data is missing, and then exit with 2\n";
   text += "  --before-last-flush           Restore an AOF up to its last FLUSHALL or FLUSHDB\n";
+  text += "  --slots <ranges>              Restore only these empty slots, such as 0-5460,6000\n";
   text += "\nOptions of --resize:\n";
   text += "  --remove <host:port,...>      Move all data off these nodes, and reset them\n";
   text += "  --stall-timeout <seconds>     Fail after this long without progress (default: 300)\n";

@@ -56,6 +56,9 @@ std::size_t comment_start(std::string_view line) {
     // A line of one or two words has no comment: the value itself may begin with '#'.
     if (line[at] == '#' && count >= 2 && count >= needed_words(first, second)) return at;
     const std::size_t end = word_end(line, at);
+    // A secret may begin with '#', but cannot be that short.
+    if (line.substr(at, end - at) == "#" && count >= 2 && equals_ignore_case(first, "cluster-secret"))
+      return at;
     if (count == 0) first = line.substr(at, end - at);
     if (count == 1) second = line.substr(at, end - at);
     ++count;

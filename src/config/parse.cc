@@ -11,9 +11,11 @@
 
 #include "checks.h"
 #include "group_rules.h"
+#include "likely_mistakes.h"
 #include "lines.h"
 #include "module_directives.h"
 #include "overrides.h"
+#include "port_forms.h"
 #include "values.h"
 
 namespace skein {
@@ -70,6 +72,8 @@ class Loader {
 
   Result<LoadedConfig> finish(std::string_view file_text) {
     if (sentinel_) leave_out_data();
+    if (auto result = port_forms_.resolve(loaded_.config); !result) return result.error();
+    loaded_.has_port_forms = port_forms_.is_used();
     auto counting =
         effective_user_lines(std::move(loaded_.user_lines), file_text, loaded_.config->requirepass);
     loaded_.user_lines = std::move(counting.lines);
@@ -83,15 +87,8 @@ class Loader {
     if (!loaded_.config->is_on_bus() && loaded_.config->sync_replication)
       return config_error(set_at_[&directive("sync-replication")], "sync-replication", kSyncNeedsCluster);
     if (auto result = read_bus_protection(); !result) return result.error();
-    if (!loaded_.config->is_on_bus() && !loaded_.config->cluster_seeds.empty())
-      loaded_.warnings.push_back({set_at_[&directive("cluster-seeds")],
-                                  "cluster-seeds has no effect without cluster-enabled yes or group-name"});
-    if (!loaded_.config->cluster_seeds.empty() && !loaded_.config->requirepass.empty() &&
-        loaded_.config->masterauth.empty())
-      loaded_.warnings.push_back(
-          {set_at_[&directive("requirepass")],
-           "requirepass is set, but masterauth is not. Any node can become a replica, and then needs masterauth "
-           "to log in to its primary"});
+    for (LikelyMistake& mistake : find_likely_mistakes(loaded_))
+      loaded_.warnings.push_back({set_at_[&directive(mistake.directive)], std::move(mistake.text)});
     for (const auto& row : all_directives()) {
       const auto origin = set_at_.find(&row);
       if (origin == set_at_.end()) continue;
@@ -184,6 +181,9 @@ class Loader {
       loaded_.warnings.push_back({origin, later->warning()});
       return set_value(row, std::array{std::string(later->read_as)}, origin);
     }
+    if (!row.is(kRepeats))
+      loaded_.lines.push_back({&row, join_words({values.begin(), values.end()}), origin});
+    if (port_forms_.take(row, values, origin)) return {};
     const bool adding = set_at_.contains(&row);
     if (auto result = loaded_.config.set(row, values, adding); !result) {
       Error error = show_value(result.error(), row, values);
@@ -193,6 +193,8 @@ class Loader {
       return {};
     }
     set_at_[&row] = origin;
+    if (std::string mistake = find_mistake_in_line(row, values); !mistake.empty())
+      loaded_.warnings.push_back({origin, std::move(mistake)});
     if (row.name != "dir") return {};
     if (auto result = files_.enter_directory(loaded_.config->dir); !result)
       return show_value(result.error(), row, values);
@@ -333,7 +335,11 @@ class Loader {
 
   Result<void> include(const std::string& path) {
     std::vector<std::string> paths{path};
-    if (path.find_first_of("*?[") != std::string::npos) paths = files_.expand(path);
+    if (path.find_first_of("*?[") != std::string::npos) {
+      paths = files_.expand(path);
+      const std::size_t slash = path.rfind('/');
+      loaded_.searched_directories.push_back(slash == std::string::npos ? "." : path.substr(0, slash + 1));
+    }
     for (const auto& each : paths) {
       if (++included_ > kMostIncludes) return Error("too many files are included; one may include itself");
       const auto text = files_.read(each);
@@ -381,6 +387,7 @@ class Loader {
   LoadedConfig loaded_;
   std::unordered_map<const Directive*, Origin> set_at_;  // the last line of each
   Overrides overruled_;
+  PortForms port_forms_;
   bool reads_options_ = false;
   int included_ = 0;
   int depth_ = 0;                // of files inside files

@@ -50,6 +50,23 @@ bool is_part_of_aof_path(const Directive& row) {
   return row.name == "dir" || row.name == "appenddirname" || row.name == "appendfilename";
 }
 
+void find_overridden_edits(const ConfigAsRead& last, const LoadedConfig& now, ReloadPlan& plan) {
+  for (const SettingLine& line : now.lines) {
+    const SettingLine& final_line =
+        *std::ranges::find(now.lines.rbegin(), now.lines.rend(), line.row, &SettingLine::row);
+    const bool is_known = std::ranges::any_of(last.lines, [&](const SettingLine& old) {
+      return old.row == line.row && old.value == line.value;
+    });
+    // The command line has no line numbers, and always overrides the files.
+    if (is_known || line.value == final_line.value || final_line.origin.line == 0) {
+      plan.next_lines.push_back(line);
+    } else {
+      plan.report.overridden.push_back(fmt::format("{} in {} is overridden by {}", line.row->name,
+                                                   line.origin.str(), final_line.origin.str()));
+    }
+  }
+}
+
 }  // namespace
 
 Result<void> refuse_emptied_files(const ConfigAsRead& last, const LoadedConfig& now) {
@@ -66,6 +83,7 @@ std::string ReloadReport::text() const {
   if (!kept.empty()) text += fmt::format("; kept the values set at runtime: {}", fmt::join(kept, ", "));
   if (!shared.empty()) text += "; kept the shared values: " + list_shared_names(shared);
   if (!need_restart.empty()) text += fmt::format("; needs a restart: {}", fmt::join(need_restart, ", "));
+  if (!overridden.empty()) text += fmt::format("; not applied: {}", fmt::join(overridden, ", "));
   if (!data_warning.empty()) text += ". " + data_warning;
   return text;
 }
@@ -133,6 +151,7 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
   };
   if (!std::ranges::equal(last.renamed_commands, now.renamed_commands, is_same))
     plan.report.need_restart.emplace_back("rename-command");
+  find_overridden_edits(last, now, plan);
   plan.report.data_warning = moved_data_warning(plan.pending, running);
   return plan;
 }
@@ -160,6 +179,7 @@ RewritePlan plan_rewrite(const ConfigAsRead& last, const LoadedConfig* on_disk, 
 void record_rewrite(ConfigAsRead& last, LoadedConfig rewritten, std::vector<PendingEdit> pending) {
   last.config = std::move(rewritten.config);
   last.files = std::move(rewritten.files);
+  last.lines = std::move(rewritten.lines);
   last.pending = std::move(pending);
   for (const PendingEdit& edit : last.pending) restore_value(last.config, *edit.row, edit.running_value);
 }

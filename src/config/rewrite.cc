@@ -192,7 +192,8 @@ class Rewriter {
 
 // What is to be said beyond the plain rewriting, until the next start finds the present values.
 struct Additions {
-  std::set<const Directive*> included;  // these need no line
+  std::set<const Directive*> included;   // these need no line
+  std::set<const Directive*> untouched;  // Their lines stay as they are.
   std::set<const Directive*> last;
   std::map<const Directive*, std::uint64_t> overruled;
 };
@@ -205,7 +206,8 @@ std::string rewrite(std::string_view old_text, const Config& config, const std::
     return more.last.contains(&row) || more.overruled.contains(&row);
   };
   for (const auto& row : all_directives()) {
-    if (row.has_value()) rewriter.put(row, is_last(row), more.included.contains(&row));
+    if (row.has_value() && !more.untouched.contains(&row))
+      rewriter.put(row, is_last(row), more.included.contains(&row));
   }
   rewriter.keep_includes();
   for (const auto& row : all_directives()) {
@@ -239,6 +241,15 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
       if (row.has_value() && !own->config.is_default(row) && own->config.text(row) == config.text(row))
         more.included.insert(&row);
     }
+  }
+  // Numbers would override the forms that follow `port`, and with them later edits of a shared file.
+  if (const auto old = load_config(old_text, next.command_line, next.standard_input, *next.files());
+      old && old->has_port_forms && extent == RewriteExtent::kNeeded) {
+    const auto ports = [](const Config& one) {
+      return std::tuple(one->port, one->tls_port, one->metrics_port);
+    };
+    if (ports(old->config) == ports(config))
+      more.untouched = {&directive("port"), &directive("tls-port"), &directive("metrics-port")};
   }
   // A copy of the environment's password would override the variable after its next change.
   for (const std::string_view name : kPasswordDirectives) {

@@ -15,6 +15,7 @@ void ClusterRouter::update(const Topology& topology, bool cluster_ok) {
   const std::vector<Slot> changed =
       topology_ && !same_slots ? topology.slots_unlike(*topology_) : std::vector<Slot>{};
   if (!changed.empty()) note_left_slots(topology, changed);
+  if (topology_ && topology_->self().primary != topology.self().primary) note_left_shard(topology);
   if (!topology_ || topology_->revision() != topology.revision()) topology_ = topology;
   cluster_ok_ = cluster_ok;
   if (same_state) {
@@ -55,6 +56,15 @@ void ClusterRouter::note_left_slots(const Topology& next, std::span<const Slot> 
     moved_.push_back(slot);
     if (before == kSelf) left_.push_back(slot);
   }
+}
+
+// A replica that moves to another shard stops serving the slots that stay with its former primary.
+void ClusterRouter::note_left_shard(const Topology& next) {
+  const NodeIndex former = topology_->self().primary;
+  if (former.is_none()) return;
+  topology_->slots_of(former).for_each([&](Slot slot) {
+    if (next.owner(slot) == former) moved_.push_back(slot);
+  });
 }
 
 std::optional<std::string> ClusterRouter::refuse(const Command& command,

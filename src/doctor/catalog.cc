@@ -29,7 +29,9 @@ constexpr FindingKind kKinds[] = {
      kAnnounced},
     {"kMemoryFull", "Memory is full", kNone, kNone, kNode, kAnnounced},
     {"kWouldNotStart", "The configuration would not start the server", kStorage, kNone, kNode, kAnnounced},
+    {"kReloadFailed", "The last reload failed", kStorage, kNone, kNode, kAnnounced},
     {"kDirectoryNotSaved", "A restart would use another directory", kNone, kNone, kNode, kAnnounced},
+    {"kBoundToLoopback", "The other nodes cannot reach this one", kNone, kUnsynced | kOutage, kNode},
     {"kOtherNodeFault", "Another node has a problem"},
     {"kFullOfClients", "The client limit is reached"},
     {"kSlowScript", "A script is blocking clients"},
@@ -139,6 +141,7 @@ constexpr FindingKind kKinds[] = {
     {"kSyncStillAcceptor", "A stopping node's vote is still needed"},
     {"kReplacementWaiting", "A cache is waiting for nodes before it heals"},
     {"kNoAof", "Synchronous replication runs without an AOF"},
+    {"kPlaintextAccepted", "Only some nodes accept plaintext clients"},
     {"kOpenBus", "The cluster bus has no authentication"},
 
     // Findings of Sentinels.

@@ -189,7 +189,15 @@ std::optional<Problem> open_bus(const NodeCondition& node) {
       "on every node, set cluster-secret-mode accept and the same cluster-secret; when all have it, set cluster-secret-mode require"};
 }
 
+std::optional<Problem> bound_to_loopback(const NodeCondition& node) {
+  if (!node.is_bound_away_from_seeds) return std::nullopt;
+  return Problem{
+      "bind lists only loopback addresses, so the other nodes of cluster-seeds cannot reach this one",
+      "add this host's address to bind, or remove that line, and restart"};
+}
+
 constexpr Check kEncryptionChecks[] = {
+    {"kBoundToLoopback", Severity::kWarning, bound_to_loopback},
     {"kCertificateInvalid", Severity::kCritical, certificate_invalid},
     {"kCertificateEnds", Severity::kWarning, certificate_ends},
     {"kCertificateCannotCall", Severity::kCritical, certificate_cannot_call},

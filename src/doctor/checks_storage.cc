@@ -191,6 +191,13 @@ std::optional<Problem> would_not_start(const NodeCondition& node) {
       "correct the files before the next restart; skein-server --check-config FILE shows the error"};
 }
 
+std::optional<Problem> reload_failed(const NodeCondition& node) {
+  if (!node.has_failed_reload) return std::nullopt;
+  return Problem{
+      "the last reload of the configuration failed, so a restart can fail too. The log has the error",
+      "correct the files, and reload them again"};
+}
+
 std::optional<Problem> directory_is_not_saved(const NodeCondition& node) {
   if (node.configured_folder.empty()) return std::nullopt;
   return Problem{
@@ -203,6 +210,7 @@ std::optional<Problem> directory_is_not_saved(const NodeCondition& node) {
 constexpr Check kStorageChecks[] = {
     {"kDirectoryUnwritable", Severity::kWarning, directory_is_unwritable},
     {"kWouldNotStart", Severity::kWarning, would_not_start},
+    {"kReloadFailed", Severity::kWarning, reload_failed},
     {"kDirectoryNotSaved", Severity::kWarning, directory_is_not_saved},
     {"kDiskFull", Severity::kWarning, disk_is_full},
     {"kAppendOnlyFails", Severity::kCritical, append_only_fails},

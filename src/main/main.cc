@@ -27,6 +27,12 @@ int fail(std::string_view text) {
   return 1;
 }
 
+// Also puts the error into `systemctl status`. The configuration may be unread, so `supervised` is unknown.
+int fail_to_start(std::string_view text) {
+  notify_supervisor("systemd", fmt::format("STATUS={}\n", text.substr(text.rfind('\n') + 1)));
+  return fail(text);
+}
+
 // Prints the --version line. If the program is started under the name redis-server, the line has Redis's
 // format, because scripts parse the Redis version from it.
 void show_version(std::string_view program) {
@@ -109,12 +115,12 @@ int run_program(int argc, char** argv) {
   if (const auto checked = run_check(words)) return *checked;
   prepare_title(argc, argv);
   auto command_line = parse_command_line(words);
-  if (!command_line) return fail(command_line.error().message());
+  if (!command_line) return fail_to_start(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
   if (command_line->task != CommandLine::Task::kShowVersion &&
       command_line->task != CommandLine::Task::kShowHelp) {
     auto password = read_environment_password();
-    if (!password) return fail(password.error().message());
+    if (!password) return fail_to_start(password.error().message());
     command_line->password = std::move(*password);
   }
   std::optional<std::string> standard_input;
@@ -136,7 +142,7 @@ int run_program(int argc, char** argv) {
     case CommandLine::Task::kServe: break;
   }
   const auto code = serve(words[0], kBuildInfo, std::move(*command_line), std::move(standard_input));
-  return code ? *code : fail(code.error().message());
+  return code ? *code : fail_to_start(code.error().message());
 }
 
 }  // namespace skein

@@ -150,8 +150,11 @@ void PrimaryLinkMachine::introduce(Effects& effects) {
   }
   // A server closes the connection of a client that sends more than ten words before it has logged in, so
   // this capability does not fit beside the others.
-  request_text::append(bytes, {"REPLCONF", "listening-port", fmt::format("{}", settings_.listening_port),
-                               "capa", wire_words::kSuccessorCheck});
+  std::vector<std::string> introduction{"REPLCONF", "listening-port",
+                                        fmt::format("{}", settings_.listening_port)};
+  if (settings_.may_be_promoted)
+    introduction.insert(introduction.end(), {"capa", std::string(wire_words::kSuccessorCheck)});
+  request_text::append(bytes, introduction);
   open.push_back(Question::kPort);
   if (!settings_.announced_ip.empty()) {
     request_text::append(bytes, {"REPLCONF", "ip-address", settings_.announced_ip});

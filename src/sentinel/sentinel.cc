@@ -37,7 +37,7 @@ struct Sentinel::Parts {
         failovers(state, links, roles, members, elections),
         resolver(state, links, failovers),
         reports(state, members, aliases, failovers, resolver),
-        hellos(state, members, elections, failovers),
+        hellos(state, links, members, elections, failovers),
         config(state, members) {}
 
   Links links;
@@ -194,7 +194,7 @@ Effects Sentinel::on_reply(LinkId id, Channel channel, const Reply& reply, Now n
       const std::string& text = parts[2].text;
       if (const auto leaving = read_goodbye(text); !leaving.empty()) parts_->detector.on_goodbye(leaving);
       if (const auto staying = read_stay(text); !staying.empty()) parts_->detector.on_stay(staying);
-      if (parts_->links.relays_hellos(*link)) parts_->hellos.on_hello(text);
+      if (parts_->links.relays_hellos(*link)) parts_->hellos.on_hello(text, HelloHandler::Route::kRelayed);
     } else if (auto& waiting = link->messages.pending; !waiting.empty()) {
       const PendingReply pending = std::move(waiting.front());
       waiting.pop_front();
@@ -296,7 +296,7 @@ Effects Sentinel::on_hello(std::string_view text, Now now) {
   if (const auto withdrawal = read_withdrawal(text)) {
     if (Shard* const shard = find(withdrawal->shard)) parts_->elections.on_withdrawal(*shard, *withdrawal);
   }
-  parts_->hellos.on_hello(text);
+  parts_->hellos.on_hello(text, HelloHandler::Route::kDirect);
   return take_effects();
 }
 

@@ -1,9 +1,14 @@
 #include <skein/server/dry_start.h>
 
+#include <algorithm>
 #include <filesystem>
+
+#include <fmt/format.h>
 
 #include <skein/acl/declarations.h>
 #include <skein/acl/rules.h>
+#include <skein/base/host_text.h>
+#include <skein/cluster/forming/seed_names.h>
 #include <skein/command/table/command.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/table.h>
@@ -12,6 +17,7 @@
 #include <skein/net/listeners.h>
 #include <skein/server/cluster/start_check.h>
 #include <skein/server/config_files.h>
+#include <skein/server/process/system_checks.h>
 #include <skein/server/sentinel/config_lines.h>
 
 #include "ports/certificates.h"
@@ -41,7 +47,40 @@ Safeguards::Storage storage_of(const Settings& settings) {
   return settings.appendfsync == AppendFsync::kAlways ? kAofAlways : kAofEverySecond;
 }
 
+// Returns the seed that has this machine's address and this node's port, if `bind` excludes every such seed.
+const ServerAddress* find_excluded_seed(const Settings& settings) {
+  const auto is_bound = [&](const ServerAddress& seed) {
+    return std::ranges::any_of(settings.bind, [&](std::string_view address) {
+      if (address.starts_with('-')) address.remove_prefix(1);
+      // A name in `bind` may stand for any address.
+      return address == seed.host || address == "0.0.0.0" || address == "::" ||
+             (!is_ip_address(address) && address != "localhost");
+    });
+  };
+  const ServerAddress* excluded = nullptr;
+  for (const ServerAddress& seed : settings.cluster_seeds) {
+    if (seed.port != settings.main_port() || !is_ip_address(seed.host)) continue;
+    if (is_bound(seed)) return nullptr;
+    if (!forming::is_loopback_ip(seed.host) && Listeners::check_tcp({seed.host}, seed.port)) excluded = &seed;
+  }
+  return excluded;
+}
+
 }  // namespace
+
+std::vector<std::string> machine_warnings(const Settings& settings) {
+  std::vector<std::string> warnings = maxmemory_warnings(read_system_facts(), settings);
+  if (!settings.is_on_bus()) return warnings;
+  if (const ServerAddress* const seed = find_excluded_seed(settings)) {
+    warnings.push_back(
+        fmt::format("the seed {}:{} is this node, but bind excludes that address. Add it to bind", seed->host,
+                    seed->port));
+  } else if (is_bound_away_from_seeds(settings)) {
+    warnings.emplace_back(
+        "bind lists only loopback addresses, so the nodes of cluster-seeds cannot reach this one");
+  }
+  return warnings;
+}
 
 Safeguards safeguards_of(const Settings& settings, bool is_in_group) {
   if (!settings.cluster_enabled && !is_in_group) return {.storage = storage_of(settings)};

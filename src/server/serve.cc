@@ -119,6 +119,7 @@ void tell_what_is_missing(Log& log, const Settings& settings, std::string_view s
   }
   for (const auto& warning : start_warnings(read_system_facts(), settings))
     log.warning("WARNING: " + warning);
+  for (const auto& warning : machine_warnings(settings)) log.warning("WARNING: " + warning);
 }
 
 // The title of the process, and the process that waits for its start.

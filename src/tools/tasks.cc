@@ -8,6 +8,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/text.h>
+#include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/config_files.h>
 #include <skein/server/dry_start.h>
 
@@ -84,6 +85,7 @@ int run_config_check(const CommandLine& command_line, const std::optional<std::s
   if (!checked.faults.empty()) return 1;
   if (command_line.sentinel) return 0;
   const Settings& settings = checked.loaded->config.settings();
+  for (const std::string& warning : machine_warnings(settings)) fmt::print(stderr, "warning: {}\n", warning);
   fmt::print("{}\n", describe_configured_survival(settings));
   return 0;
 }
@@ -132,7 +134,12 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
     const auto login = parse_login(command_line.checked_server, loaded->config.settings());
     if (!login) return login.error();
     if (is_backup) return back_up(*login, path, completeness);
-    return restore(*login, path, {*loaded, command_line.before_last_flush, completeness, read_wall_clock()});
+    const auto slots =
+        command_line.restored_slots ? parse_slot_ranges(*command_line.restored_slots) : backup::every_slot();
+    if (!slots || slots->empty())
+      return Error("--slots needs ranges between 0 and 16383, such as 0-5460,6000");
+    return restore(*login, path,
+                   {*loaded, command_line.before_last_flush, completeness, read_wall_clock(), *slots});
   }();
   if (outcome && completeness.is_complete()) return 0;
   if (outcome) {

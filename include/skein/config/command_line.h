@@ -6,6 +6,7 @@
 
 #include <skein/base/result.h>
 
+#include <optional>
 #include <span>
 #include <string>
 
@@ -39,6 +40,7 @@ struct CommandLine {
   std::string backup_path;         // of --backup and --restore
   bool allow_incomplete = false;   // --allow-incomplete
   bool before_last_flush = false;  // --before-last-flush
+  std::optional<std::string> restored_slots;  // --slots
 
   // The arguments of --resize. `checked_server` lists the nodes that stay.
   std::size_t shards = 0;

@@ -71,6 +71,13 @@ struct FileRead {
   friend bool operator==(const FileRead&, const FileRead&) = default;
 };
 
+// A line of a directive whose last line decides.
+struct SettingLine {
+  const Directive* row = nullptr;
+  std::string value;
+  Origin origin;
+};
+
 struct LoadedConfig {
   Config config;
   Config as_read;  // a start's copy of it, from before it fits values to the machine
@@ -79,6 +86,9 @@ struct LoadedConfig {
   std::vector<UserLine> user_lines;
   std::string user_file;  // the text of `aclfile`
   std::vector<FileRead> files;
+  std::vector<std::string> searched_directories;  // A new file in one of these may match an `include`.
+  std::vector<SettingLine> lines;                 // In the order in which they were read.
+  bool has_port_forms = false;                    // A port is given relative to `port`.
   // Comments behind values that were cut.
   std::vector<ConfigNotice> notices;
   // Directives set to other than the default that have no effect yet: one sentence each.

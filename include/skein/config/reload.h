@@ -18,6 +18,8 @@ struct ReloadReport {
   std::vector<std::string> kept;  // Changed at runtime but not in the file, so the runtime value stays.
   std::vector<std::string> need_restart;
   std::vector<std::string> shared;  // The files differ from the shared value, which stays.
+  // Each entry names an edited line and the later line that overrides it, as one from CONFIG REWRITE does.
+  std::vector<std::string> overridden;
   std::string data_warning;  // Set if the next start would look for the data files in a different location.
 
   [[nodiscard]] std::string text() const;  // Formats the report as one log line.
@@ -35,6 +37,7 @@ struct ConfigAsRead {
   Config config;
   std::vector<RenamedCommand> renamed_commands;
   std::vector<FileRead> files;
+  std::vector<SettingLine> lines = {};
   std::vector<PendingEdit> pending = {};
 };
 
@@ -49,6 +52,8 @@ struct ReloadPlan {
   // their old values here, so that the next reload reports them again.
   Config next_as_read;
   std::vector<PendingEdit> pending;
+  std::vector<SettingLine> next_lines =
+      {};  // They lack the overridden edits, so those are reported again too.
 };
 
 // Decides which edits can be applied at runtime. Protected directives need a restart unless

@@ -67,6 +67,7 @@ class ClusterRouter final : public Router {
   void begin();
   void update_served(Slot slot);
   void note_left_slots(const Topology& next, std::span<const Slot> changed);
+  void note_left_shard(const Topology& next);
   [[nodiscard]] std::optional<std::string> judge(const Session& session);
   [[nodiscard]] std::string redirect(std::string_view word, Slot slot, NodeIndex to,
                                      const Session& session) const;

@@ -112,7 +112,9 @@ struct NodeCondition {
   std::uint64_t protected_mode_refusals = 0;  // Connections refused by protected mode; 0 once it is off.
   // requirepass is set, but the default user does not have that password.
   bool is_requirepass_unused = false;
-  std::optional<milliseconds> shutdown_in;           // How much longer a shutdown will wait for replicas.
+  bool has_failed_reload = false;
+  bool is_bound_away_from_seeds = false;    // It listens only on loopback, but its seeds are elsewhere.
+  std::optional<milliseconds> shutdown_in;  // How much longer a shutdown will wait for replicas.
   std::optional<milliseconds> shutdown_refused_ago;  // The time since a shutdown was refused.
   bool shutdown_was_unsafe = false;                  // SHUTDOWN SAFE was refused as this node owned slots.
 

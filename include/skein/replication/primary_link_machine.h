@@ -77,6 +77,7 @@ class PrimaryLinkMachine {
     std::uint16_t listening_port = 0;
     std::string announced_ip;
     nanoseconds timeout{seconds{60}};  // repl-timeout
+    bool may_be_promoted = true;       // Otherwise the primary need not check this replica.
   };
   // The place in a history that this node holds, and wants to go on from.
   struct Place {

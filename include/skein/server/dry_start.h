@@ -39,4 +39,7 @@ struct Settings;
 // Loads the configured TLS files. The caller must first change the working directory to the configured `dir`.
 [[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings);
 
+// Returns the warnings about settings that do not suit this machine's addresses or memory.
+[[nodiscard]] std::vector<std::string> machine_warnings(const Settings& settings);
+
 }  // namespace skein

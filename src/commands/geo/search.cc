@@ -4,6 +4,7 @@
 
 #include <memory_resource>
 
+#include <skein/command/handling/nonstandard_floats.h>
 #include <skein/command/handling/stored_zset.h>
 #include <skein/command/handling/typed_key.h>
 #include <skein/keyspace/zset_entry.h>
@@ -19,9 +20,50 @@ struct GeoMatch {
   double distance;  // In metres from the centre of the search, or 0 if no option uses it.
 };
 
-// The members of the returned matches point into `names`.
+// Servers round distances differently, but by far less than this.
+double rounding_margin(double metres) { return 1e-3 + metres * 1e-6; }
+
+// Notices what could make a replica store another result than this server does.
+class GeoAmbiguity {
+ public:
+  GeoAmbiguity(const Call& call, const GeoSearchOptions& options)
+      : is_found_(options.stores_distance || !options.area.corners.empty()),
+        inner_(resized(options.area, -1)),
+        outer_(resized(options.area, 1)) {
+    for (std::size_t i = 1; i < call.size(); ++i) is_found_ = is_found_ || is_nonstandard_float(call.arg(i));
+  }
+
+  void check_edge(geo::Point point) { is_found_ = is_found_ || inner_.has(point) != outer_.has(point); }
+  // `matches` are sorted up to `count`, and the others are left out.
+  void check_limit(std::span<const GeoMatch> matches, std::size_t count, bool is_any) {
+    const double last = matches[count - 1].distance;
+    is_found_ =
+        is_found_ || is_any || std::ranges::any_of(matches.subspan(count), [&](const GeoMatch& other) {
+          return std::abs(other.distance - last) <= rounding_margin(last);
+        });
+  }
+  [[nodiscard]] bool is_found() const { return is_found_; }
+
+ private:
+  geo::Area resized(geo::Area area, double direction) {
+    for (double* const length : {&area.radius, &area.width, &area.height}) {
+      const bool is_used = area.is_box == (length != &area.radius);
+      const double margin = 2 * rounding_margin(*length);
+      is_found_ = is_found_ || (is_used && *length <= margin);
+      *length += direction * margin;
+    }
+    return area;
+  }
+
+  bool is_found_;
+  geo::AreaTest inner_;
+  geo::AreaTest outer_;
+};
+
+// The members of the returned matches point into `names`. `ambiguity` is null unless the result is
+// propagated.
 std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearchOptions& options,
-                                       std::pmr::memory_resource& names) {
+                                       std::pmr::memory_resource& names, GeoAmbiguity* ambiguity) {
   const bool needs_distance =
       options.with_distance || options.stores_distance || options.order != GeoSearchOptions::Order::kNone;
   const std::size_t limit = options.any ? options.count : SIZE_MAX;
@@ -39,6 +81,7 @@ std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearc
       locations.walk(rank, count, false, [&](std::string_view member, double score) {
         if (found.size() == limit) return;
         const geo::Point point = geo::decode(geo::code_of(score));
+        if (ambiguity != nullptr) ambiguity->check_edge(point);
         if (!area.has(point)) return;
         auto* const name = static_cast<char*>(names.allocate(member.size(), 1));
         found.push_back(
@@ -50,7 +93,8 @@ std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearc
   return found;
 }
 
-void sort_geo_matches(std::vector<GeoMatch>& locations, const GeoSearchOptions& options) {
+void sort_geo_matches(std::vector<GeoMatch>& locations, const GeoSearchOptions& options,
+                      GeoAmbiguity* ambiguity) {
   const std::size_t count = options.count == 0 ? locations.size() : std::min(options.count, locations.size());
   if (options.order != GeoSearchOptions::Order::kNone) {
     const bool is_ascending = options.order == GeoSearchOptions::Order::kNearest;
@@ -64,6 +108,8 @@ void sort_geo_matches(std::vector<GeoMatch>& locations, const GeoSearchOptions& 
       std::stable_sort(locations.begin(), locations.end(), is_before);
     }
   }
+  if (ambiguity != nullptr && count == options.count && count > 0)
+    ambiguity->check_limit(locations, count, options.any);
   locations.resize(count);
 }
 
@@ -80,19 +126,16 @@ void reply_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const
   }
 }
 
-// The result is propagated by value. Servers differ in which of several equally distant members COUNT keeps,
-// and in how they round a distance, which also decides about members at the edge of the area.
 void store_geo_matches(Call& call, const std::vector<GeoMatch>& locations, const GeoSearchOptions& options,
-                       KeyEvent event) {
+                       KeyEvent event, bool propagates_result) {
   const KeyRef target = call.key(options.target_at);
   std::vector<ScoredMember> members;
   members.reserve(locations.size());
   for (const GeoMatch& match : locations)
     members.push_back({options.stores_distance ? match.distance / options.unit : match.score, match.member});
-  const std::vector<ScoredMember> propagated =
-      call.effects != nullptr ? members : std::vector<ScoredMember>();
+  const std::vector<ScoredMember> propagated = propagates_result ? members : std::vector<ScoredMember>();
   OwnedEntry result(create_zset(target.bytes, std::move(members), call.db().value_rules()));
-  if (store_value(call, target, std::move(result), event, locations.size()))
+  if (store_value(call, target, std::move(result), event, locations.size()) && propagates_result)
     propagate_zset(call, target.bytes, propagated);
   call.reply.integer(static_cast<std::int64_t>(locations.size()));
 }
@@ -104,11 +147,15 @@ void run_geo_search(Call& call, const GeoSearchKind& kind) {
   if (!options) return;
   std::pmr::monotonic_buffer_resource names;
   std::vector<GeoMatch> locations;
-  if (entry != nullptr) locations = find_geo_matches(ZsetView(*entry), *options, names);
-  sort_geo_matches(locations, *options);
+  std::optional<GeoAmbiguity> watched;
+  GeoAmbiguity* const ambiguity =
+      options->target_at != 0 && call.effects != nullptr ? &watched.emplace(call, *options) : nullptr;
+  if (entry != nullptr) locations = find_geo_matches(ZsetView(*entry), *options, names, ambiguity);
+  sort_geo_matches(locations, *options, ambiguity);
   if (options->target_at == 0) return reply_geo_matches(call, locations, *options);
   store_geo_matches(call, locations, *options,
-                    kind.stores ? KeyEvent::kGeosearchstore : KeyEvent::kGeoradiusstore);
+                    kind.stores ? KeyEvent::kGeosearchstore : KeyEvent::kGeoradiusstore,
+                    watched && watched->is_found());
 }
 
 void geosearch(Call& call) { run_geo_search(call, {}); }

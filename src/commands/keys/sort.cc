@@ -58,6 +58,7 @@ struct SortElements {
   StringArena arena;
   std::vector<ScoredMember> all;  // The score is the weight of a numeric sort, and otherwise 0.
   bool has_odd_weights = false;
+  bool has_tied_weights = false;  // An ALPHA sort has found equal weights in or next to its result.
 };
 
 // Returns whether every key that `pattern` can produce is in the same slot as `key`. This requires a complete
@@ -322,9 +323,16 @@ void collate_elements(Call& call, const SortOptions& options, std::size_t needed
     const int order = compare(a.key, b.key);
     return order != 0 ? (order < 0) != options.is_descending : a.index < b.index;
   };
-  keep_first(items, needed, is_before);
+  keep_first(items, needed + 1, is_before);  // The next element may tie with the last one.
   // A merge sort needs fewer of the expensive comparisons than std::sort.
   std::stable_sort(items.begin(), items.end(), is_before);
+  if (options.target_at != 0) {
+    const auto relevant = std::span(items).first(std::min(needed + 1, items.size()));
+    elements.has_tied_weights =
+        std::ranges::adjacent_find(relevant, [&](const Collated& a, const Collated& b) {
+          return compare(a.key, b.key) == 0;
+        }) != relevant.end();
+  }
   std::vector<ScoredMember> sorted;
   sorted.reserve(items.size());
   for (const Collated& item : items) sorted.push_back(elements.all[item.index]);
@@ -370,7 +378,7 @@ bool must_propagate_result(const Call& call, const SortOptions& options, const S
   if (call.effects == nullptr) return false;
   // An ALPHA sort does not break ties between weights, so their order depends on the sorting algorithm and on
   // the order of a set's hash table.
-  if ((options.alpha && options.by) || options.has_unspecified_patterns) return true;
+  if (elements.has_tied_weights || options.has_unspecified_patterns) return true;
   return elements.has_odd_weights || (options.has_patterns && (call.keyspace.context().rules.cluster_mode ||
                                                                call.db().expiring_hashes() > 0));
 }

@@ -2,6 +2,7 @@
 // commands that describe replication are elsewhere.
 #include <algorithm>
 
+#include <skein/acl/verdict.h>
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
@@ -11,6 +12,7 @@
 #include <skein/services/replication_actions.h>
 #include <skein/services/services.h>
 #include <skein/services/slot_migration_actions.h>
+#include <skein/session/access.h>
 #include <skein/session/waiting_room.h>
 
 namespace skein {
@@ -190,6 +192,20 @@ Option read_filter(Call& call, std::size_t at) {
   return Option::kTaken;
 }
 
+// The asking primary would need PSYNC after a failover.
+Option answer_successor_check(Call& call) {
+  static constexpr std::string_view kPsync[] = {"psync", "?", "-1"};
+  const Services& services = services_of(call);
+  const Command* const psync = services.commands.resolve(kPsync);
+  if (psync != nullptr &&
+      !check_permissions(services.access.effective_user(call.session), *psync, kPsync).allows()) {
+    call.reply.error("NOPERM this user has no permissions to run the 'psync' command");
+  } else {
+    call.reply.status(services.process.successor_report().encode());
+  }
+  return Option::kEndsCall;
+}
+
 Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "listening-port")) return read_port(call, at + 1);
   if (call.is_word(at, "ip-address")) return read_address(call, at + 1);
@@ -200,10 +216,7 @@ Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "rdb-filter-only")) return read_filter(call, at + 1);
   if (call.is_word(at, "sync-token")) return read_sync_token(call, at + 1);
   if (call.is_word(at, "version")) return read_version(call, at + 1);
-  if (call.is_word(at, wire_words::kSuccessorCheck)) {
-    call.reply.status(services_of(call).process.successor_report().encode());
-    return Option::kEndsCall;
-  }
+  if (call.is_word(at, wire_words::kSuccessorCheck)) return answer_successor_check(call);
   // Redis 8 would do without compression and checksum, and takes a snapshot that has them.
   if (call.is_word(at, "rdb-no-compress") || call.is_word(at, "rdb-no-checksum"))
     return read_switch(call, at + 1) ? Option::kTaken : Option::kRefused;

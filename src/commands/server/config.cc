@@ -188,10 +188,12 @@ void config_reload(Call& call) {
     return call.reply.error(fmt::format("ERR CONFIG RELOAD has changed nothing: {}",
                                         errors::shown(report.error().message(), kLongestFault)));
   report->kept.insert(report->kept.end(), report->shared.begin(), report->shared.end());
-  call.reply.map(3);
+  call.reply.map(report->overridden.empty() ? 3 : 4);
   for (const auto& [title, names] : {std::pair{"applied", &report->applied},
                                      {"kept", &report->kept},
-                                     {"needs-restart", &report->need_restart}}) {
+                                     {"needs-restart", &report->need_restart},
+                                     {"overridden", &report->overridden}}) {
+    if (names == &report->overridden && names->empty()) continue;
     call.reply.bulk(title);
     call.reply.array(names->size());
     for (const std::string& name : *names) call.reply.bulk(name);

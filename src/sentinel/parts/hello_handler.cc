@@ -6,23 +6,37 @@
 
 #include <skein/base/assert.h>
 
-#include "links.h"
-
 namespace skein::sentinel {
 
-void HelloHandler::on_hello(std::string_view text) {
+namespace {
+
+// Returns whether INFO shows that the server at `address` is a primary of this shard.
+bool is_confirmed_by_info(const Shard& shard, const Address& address) {
+  const auto confirms = [&](const std::shared_ptr<Instance>& server) {
+    return server->info_at && !server->membership.is_excluded() &&
+           (server->role == Role::kPrimary ? server->address.is_same_endpoint(address)
+                                           : server->follows(address));
+  };
+  return confirms(shard.primary) || std::ranges::any_of(shard.replicas, confirms);
+}
+
+}  // namespace
+
+void HelloHandler::on_hello(std::string_view text, Route route) {
   const auto hello = read_hello(text);
   if (!hello) return;
   if (hello->run_id == state_.run_id) return note_duplicate_id(*hello);
   if (!elections_.is_credible(hello->current_epoch) || !elections_.is_credible(hello->config_epoch)) return;
   Shard* const shard = members_.find(hello->shard);
   if (shard == nullptr) return;
+  const bool is_trusted =
+      route == Route::kDirect && std::ranges::count(shard->sentinels, hello->run_id, &Instance::run_id) > 0;
   Instance* const sentinel = find_or_add(*shard, *hello);
   // The current epoch must never be lower than a config epoch.
   elections_.learn_epoch(std::max(hello->current_epoch, hello->config_epoch), *shard);
   if (sentinel == nullptr) return;
   sentinel->hello_heard = state_.now.mono;
-  if (shard->config_epoch < hello->config_epoch) follow(*shard, *sentinel, *hello);
+  if (shard->config_epoch < hello->config_epoch) follow(*shard, *sentinel, *hello, is_trusted);
   // A Sentinel that has missed a failover sends clients to the former primary until it hears a hello message.
   if (shard->config_epoch > hello->config_epoch) Links::schedule_hellos(*shard);
 }
@@ -71,9 +85,14 @@ Instance* HelloHandler::find_or_add(Shard& shard, const Hello& hello) {
   return sentinel;
 }
 
-void HelloHandler::follow(Shard& shard, const Instance& sentinel, const Hello& hello) {
+void HelloHandler::follow(Shard& shard, const Instance& sentinel, const Hello& hello, bool is_trusted) {
   const auto to = members_.read_address(hello.primary_host, hello.primary_port);
   if (!to) return;
+  if (!is_trusted && !is_confirmed_by_info(shard, *to)) {
+    // If the message is true, the next one finds this reply.
+    if (const auto named = members_.find_replica(shard, *to)) links_.ask_for_info(*named);
+    return;
+  }
   SKEIN_ASSERT(shard.config_epoch < hello.config_epoch);  // Invariant 6: the highest epoch wins.
   shard.config_epoch = hello.config_epoch;
   const Address from = shard.current_address();

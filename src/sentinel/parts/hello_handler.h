@@ -9,6 +9,7 @@
 
 #include "elections.h"
 #include "failovers.h"
+#include "links.h"
 #include "members.h"
 #include "state.h"
 
@@ -16,17 +17,21 @@ namespace skein::sentinel {
 
 class HelloHandler {
  public:
-  HelloHandler(State& state, Members& members, Elections& elections, Failovers& failovers)
-      : state_(state), members_(members), elections_(elections), failovers_(failovers) {}
+  HelloHandler(State& state, Links& links, Members& members, Elections& elections, Failovers& failovers)
+      : state_(state), links_(links), members_(members), elections_(elections), failovers_(failovers) {}
 
-  void on_hello(std::string_view text);
+  // Any client that may publish on a monitored server can write a relayed message. Such a message changes the
+  // primary only if a server's INFO confirms it, and so does the first message of an unknown Sentinel.
+  enum class Route : std::uint8_t { kRelayed, kDirect };
+  void on_hello(std::string_view text, Route route);
 
  private:
   void note_duplicate_id(const Hello& hello);
   Instance* find_or_add(Shard& shard, const Hello& hello);
-  void follow(Shard& shard, const Instance& sentinel, const Hello& hello);
+  void follow(Shard& shard, const Instance& sentinel, const Hello& hello, bool is_trusted);
 
   State& state_;
+  Links& links_;
   Members& members_;
   Elections& elections_;
   Failovers& failovers_;

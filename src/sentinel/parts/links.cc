@@ -181,6 +181,10 @@ void Links::send_due(Instance& instance) {
     send_hello(instance);
 }
 
+void Links::ask_for_info(Instance& server) {
+  if (server.link->is_open() && !awaits(server, ReplyUse::kInfo)) ask(server, ReplyUse::kInfo, {"INFO"});
+}
+
 void Links::send_hello(Instance& instance) {
   const Shard& shard = instance.shard;
   const Address& primary = shard.current_address();

@@ -31,6 +31,8 @@ class Links {
   void send_ping(Instance& instance);
   // Schedules a hello message to every instance of the shard for the next tick.
   static void schedule_hellos(Shard& shard);
+  // Sends INFO, unless the link is closed or a reply is already awaited.
+  void ask_for_info(Instance& server);
 
   [[nodiscard]] Link* find(LinkId id);
   // Returns whether hello messages that arrive on `link` are accepted.

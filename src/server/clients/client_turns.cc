@@ -61,6 +61,11 @@ ClientTurns::ClientTurns(Parts parts)
 ClientTurns::~ClientTurns() = default;
 
 void ClientTurns::forget(Client& client) {
+  // The reply of a woken client may hold the only copy of a popped element. Redis would have sent it by now.
+  Output& output = client.session.output();
+  if (client.is_woken && !output.empty() && !output.has_passed_bound() && !client.session.is_replica() &&
+      !parts_.turn.is_held() && gate_.is_released(client))
+    (void)client.connection.flush(output);
   gate_.held().forget(&client);
   memory_.forget(client);
   for (ClosingListener* const listener : closing_listeners_) listener->on_closed(client.session);
@@ -154,6 +159,7 @@ void ClientTurns::flush_pushes() {
 // The end of a client's turn: replies leave, the rest of its input is put away, the next read is armed.
 void ClientTurns::finish(Client& client) {
   if (client.life == Client::Life::kClosed) return;
+  client.is_woken = false;
   if (client.batch.parsed != 0)  // empty lines only
     client.connection.consume(std::exchange(client.batch.parsed, 0));
   if (!outputs_.flush(client)) return;

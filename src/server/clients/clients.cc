@@ -69,6 +69,7 @@ void Clients::close(Client& client, bool after_replies) {
 }
 
 void Clients::wake(Client& client) {
+  client.is_woken = true;
   touch(client);
   if (net_.count_ready() < kPerIteration || client.session.is_replica())
     return net_.make_ready(client.connection);

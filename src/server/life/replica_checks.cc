@@ -49,6 +49,7 @@ bool is_login_refusal(std::string_view error) {
 
 ReplicaChecks::Check::~Check() {
   if (client != nullptr) client->close();
+  if (control != nullptr) control->cancel();
 }
 
 void ReplicaChecks::Check::on_socket_reply(const Reply& reply) {
@@ -102,6 +103,7 @@ void ReplicaChecks::start(Check& check, MonoTime now) const {
   }
   check.started_at = check.due_at = now;
   check.suspicion.reset();
+  if (check.control != nullptr) std::exchange(check.control, nullptr)->cancel();
   if (check.client != nullptr) check.client->close();
   check.client = std::make_shared<RespClient>(parts_.loop.get_executor(), &check);
   check.client->read_replies(RespClient::kReadSize, 0);
@@ -109,6 +111,31 @@ void ReplicaChecks::start(Check& check, MonoTime now) const {
   check.client->send_command({"REPLCONF", std::string(wire_words::kSuccessorCheck), "1"});
   check.client->connect(host, port,
                         {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
+}
+
+// Prefers a node on another host, and then one that is not a replica of this node.
+void ReplicaChecks::start_control(Check& check) const {
+  if (!parts_.role.is_in_cluster()) return;
+  const ClusterNode& self = parts_.role.cluster().node();
+  const Topology& topology = self.topology();
+  const auto merit = [&](const Node& node) {
+    return std::pair(node.address.ip != topology.self().address.ip, node.primary != kSelf);
+  };
+  const Node* third = nullptr;
+  topology.for_each_node([&](NodeIndex index, const Node& node) {
+    if (index == kSelf || node.id == check.replica.node || node.is_flagged() || node.in_handshake() ||
+        !node.address.is_known())
+      return;
+    if (third == nullptr || merit(node) > merit(*third)) third = &node;
+  });
+  if (third == nullptr) return;
+  check.has_reached_third_node = false;
+  check.control = std::make_shared<Dialer>(parts_.loop.get_executor(),
+                                           DialWay{.source = parts_.settings.bind_source_addr});
+  check.control->start(third->address.ip, third->address.port_for(self.settings().replication_port_kind()),
+                       [&check](DialEnd end, LoopStream, const std::string&) {
+                         check.has_reached_third_node = end == DialEnd::kConnected;
+                       });
 }
 
 void ReplicaChecks::decide(Check& check) const {
@@ -140,10 +167,16 @@ void ReplicaChecks::update() {
     Check& check = known != checks_.end() ? *known : checks_.emplace_back(*this, replica);
     // A full sync changes the replica's memory.
     if (!std::exchange(check.replica, replica).has_data_set && replica.has_data_set) check.due_at = {};
+    if (check.client != nullptr && check.control == nullptr && !check.client->has_reached_peer() &&
+        now - check.started_at >= kSignOfLifeAfter)
+      start_control(check);
     if (check.client != nullptr && now - check.started_at >= kReplicaCheckLimit) {
       // A plaintext port does not answer a TLS handshake.
       if (!check.suspicion && !check.client->stream().is_open())
         check.suspicion = check.client->has_reached_peer() ? Contact::kNoHandshake : Contact::kNoConnection;
+      if (check.suspicion == Contact::kNoConnection && check.control != nullptr &&
+          !check.has_reached_third_node)
+        check.suspicion = Contact::kPossible;
       const bool was_running = replica.acknowledged_at > check.started_at + kSignOfLifeAfter;
       check.conclude(was_running ? check.suspicion : std::nullopt);
     }

@@ -70,10 +70,14 @@ class ReplicaChecks {
     std::shared_ptr<RespClient> client;  // It is set while the check runs.
     // A failure that counts only if the replica turns out to have been running.
     std::optional<SuccessorFacts::Contact> suspicion;
+    // A connection to a third node. If that fails too, the fault is on this node's side.
+    std::shared_ptr<Dialer> control;
+    bool has_reached_third_node = false;
   };
 
   [[nodiscard]] std::vector<ReplicationFacts::Replica> list_replicas(MonoTime now) const;
   void start(Check& check, MonoTime now) const;
+  void start_control(Check& check) const;
   void decide(Check& check) const;
   [[nodiscard]] std::vector<FlawedReplica> flawed_replicas() const;
 

@@ -126,8 +126,10 @@ void ClientAcceptor::accept(Accepted accepted) {
   // A connection to a discovery port that has just been closed must not become a client of the data port.
   const bool is_discovery = settings.has_group_name() && !accepted.unix_socket &&
                             accepted.port != settings.port && accepted.port != settings.tls_port;
-  const bool uses_tls =
-      is_discovery ? settings.tls_replication : !accepted.unix_socket && accepted.port == settings.tls_port;
+  // While the data port takes both kinds of clients, so does the discovery port.
+  const bool is_shared = settings.tls_port != 0 && settings.port == settings.tls_port;
+  const bool uses_tls = is_discovery ? settings.tls_replication || is_shared
+                                     : !accepted.unix_socket && accepted.port == settings.tls_port;
   if (!uses_tls) [[likely]]
     return admit(std::move(accepted), is_discovery);
   // A full server also completes the handshake, so that `admit` can tell the client why it is refused.
@@ -137,7 +139,7 @@ void ClientAcceptor::accept(Accepted accepted) {
   parts_.tls.shake_hands(
       Tls::Lane::kClients, std::move(caller->stream),
       {.proof = proof_of(settings.tls_auth_clients),
-       .may_be_plain = !is_discovery && settings.port == settings.tls_port,
+       .may_be_plain = is_shared,
        .most_waiting = std::clamp(places, kMinHandshakes, kMaxHandshakes),
        .name_field = field_of(settings.tls_auth_clients_user)},
       [this, caller, is_discovery](HandshakeResult shaken) {
@@ -147,7 +149,9 @@ void ClientAcceptor::accept(Accepted accepted) {
                                               shaken.why, caller->address, caller->local_address));
         }
         // The port may have been closed to plain clients meanwhile.
-        const bool is_wanted = !shaken.stream.is_plain() || caller->port == parts_.config->port;
+        const bool is_wanted =
+            !shaken.stream.is_plain() ||
+            (is_discovery ? parts_.config->port != 0 : caller->port == parts_.config->port);
         if (!shaken.stream.is_open() || !is_wanted || has_stopped_) return;
         caller->stream = std::move(shaken.stream);
         admit(std::move(*caller), is_discovery, shaken.peer_names);

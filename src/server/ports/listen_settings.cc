@@ -1,7 +1,11 @@
 #include "listen_settings.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include <skein/base/host_text.h>
+#include <skein/cluster/forming/seed_names.h>
 #include <skein/config/settings.h>
 
 namespace skein {
@@ -24,6 +28,20 @@ Result<void> check_listen_settings(const Settings& settings) {
     return Error(
         fmt::format("metrics-port {} is also a port for clients. Choose another one", settings.metrics_port));
   return check_distinct_ports(settings);
+}
+
+bool binds_only_loopback(const Settings& settings) {
+  return std::ranges::all_of(settings.bind, [](std::string_view address) {
+    if (address.starts_with('-')) address.remove_prefix(1);
+    return forming::is_loopback_ip(address) || address == "localhost";
+  });
+}
+
+bool is_bound_away_from_seeds(const Settings& settings) {
+  return binds_only_loopback(settings) &&
+         std::ranges::any_of(settings.cluster_seeds, [](const ServerAddress& seed) {
+           return is_ip_address(seed.host) && !forming::is_loopback_ip(seed.host);
+         });
 }
 
 }  // namespace skein

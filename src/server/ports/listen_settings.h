@@ -13,4 +13,8 @@ struct Settings;
 // cluster bus port, or if `check_distinct_ports` fails.
 [[nodiscard]] Result<void> check_listen_settings(const Settings& settings);
 
+[[nodiscard]] bool binds_only_loopback(const Settings& settings);
+// Returns whether this node listens only on loopback, although a seed has another IP address.
+[[nodiscard]] bool is_bound_away_from_seeds(const Settings& settings);
+
 }  // namespace skein

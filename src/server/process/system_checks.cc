@@ -2,6 +2,8 @@
 
 #include <fstream>
 
+#include <unistd.h>
+
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
@@ -59,7 +61,8 @@ SystemFacts read_system_facts() {
           .somaxconn = first_number("/proc/sys/net/core/somaxconn"),
           .huge_pages = first_line("/sys/kernel/mm/transparent_hugepage/enabled"),
           .clock_source = first_line("/sys/devices/system/clocksource/clocksource0/current_clocksource"),
-          .container_memory_limit = cgroup_memory_limit()};
+          .container_memory_limit = cgroup_memory_limit(),
+          .physical_memory = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE))};
 }
 
 std::vector<SystemCheck> check_system(const SystemFacts& facts) {
@@ -83,6 +86,11 @@ std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings
     if (check.name == "THP" && settings.disable_thp) continue;  // no matter to this process
     warnings.push_back(check.trouble);
   }
+  return warnings;
+}
+
+std::vector<std::string> maxmemory_warnings(const SystemFacts& facts, const Settings& settings) {
+  std::vector<std::string> warnings;
   if (settings.maxmemory > 0 && settings.maxmemory < kSmallMemory) {
     warnings.push_back(
         fmt::format("maxmemory is less than 1MB ({} bytes): was a unit forgotten?", settings.maxmemory));
@@ -91,6 +99,10 @@ std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings
     warnings.push_back(fmt::format(
         "maxmemory ({} MiB) is not below the container's memory limit ({} MiB), so the kernel may kill the server before maxmemory takes effect. Lower maxmemory or raise the limit.",
         settings.maxmemory >> 20, *limit >> 20));
+  } else if (facts.physical_memory && settings.maxmemory > *facts.physical_memory) {
+    warnings.push_back(fmt::format(
+        "maxmemory ({} MiB) is above this host's RAM ({} MiB), so the kernel may kill the server before maxmemory takes effect. Lower maxmemory.",
+        settings.maxmemory >> 20, *facts.physical_memory >> 20));
   }
   return warnings;
 }

@@ -87,6 +87,7 @@ void Fingerprints::hash_users() {
 bool Fingerprints::has_current_users() const { return users_revision_ == parts_.access.users().revision(); }
 
 void Fingerprints::hash_settings() {
+  own_.client_ports = parts_.config->port != 0 ? Fingerprint::kPlaintext : Fingerprint::kOnlyTls;
   for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i) {
     const auto& [name, concerns_data] = kSafetyDirectives[i];
     own_.directives[i] = concerns_data && parts_.config->cluster_witness

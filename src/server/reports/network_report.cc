@@ -13,6 +13,8 @@
 #include "ports/client_acceptor.h"
 #include "reports.h"
 
+#include "ports/listen_settings.h"
+
 namespace skein {
 
 void NetworkReport::sample(std::uint64_t total_calls, MonoTime now) {
@@ -100,12 +102,9 @@ void NetworkReport::fill(NodeCondition& node) const {
   if (parts_.role.is_on_bus()) {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
-    const auto is_loopback = [](std::string_view address) {
-      if (address.starts_with('-')) address.remove_prefix(1);
-      return address.starts_with("127.") || address == "::1" || address == "localhost";
-    };
     node.has_open_bus = !node.bus_secret && !settings.tls_cluster && parts_.access.asks_for_password() &&
-                        !std::ranges::all_of(settings.bind, is_loopback);
+                        !binds_only_loopback(settings);
+    node.is_bound_away_from_seeds = is_bound_away_from_seeds(settings);
     cluster.note_links(node);
     node.is_shared = cluster.shared_names();
   }

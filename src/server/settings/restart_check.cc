@@ -31,19 +31,21 @@ std::pair<std::uint64_t, std::int64_t> exact_stamp(const std::string& path) {
 
 }  // namespace
 
-RestartCheck::RestartCheck(Parts parts, const std::vector<FileRead>& files)
+RestartCheck::RestartCheck(Parts parts, const LoadedConfig& loaded)
     : parts_(parts), configured_dir_(parts.settings.dir) {
-  watch(files);
+  watch(loaded);
 }
 
-void RestartCheck::watch(const std::vector<FileRead>& files) {
+void RestartCheck::watch(const LoadedConfig& loaded) {
   files_.clear();
   const auto add = [&](const std::string& path) { files_.push_back({path, exact_stamp(path)}); };
   if (!parts_.process.config_file.empty()) add(parts_.process.config_file);
-  for (const FileRead& file : files) {
+  std::vector<std::string> paths = loaded.searched_directories;
+  for (const FileRead& file : loaded.files) paths.push_back(file.path);
+  for (const std::string& path : paths) {
     // A relative path depends on whether `dir` came before the line that names it.
     for (const std::string& base : {parts_.process.start_directory, configured_dir_})
-      add((std::filesystem::path(base) / file.path).string());
+      add((std::filesystem::path(base) / path).string());
   }
 }
 
@@ -73,7 +75,7 @@ void RestartCheck::check_files() {
   Result<void> checked = loaded ? check_with_commands(*loaded, process.command_line) : loaded.error();
   if (loaded) {
     configured_dir_ = loaded->config->dir;
-    watch(loaded->files);
+    watch(*loaded);
   }
   const bool is_parsed = checked.has_value();
   // dry_start() enters the configured directory.
@@ -83,7 +85,11 @@ void RestartCheck::check_files() {
   if (std::exchange(logged_error_, error) != error && !error.empty())
     parts_.log.warning("This server would not start with its present configuration files: " + error);
   // The finding is sent on the cluster bus, and a syntax error can quote part of a password.
-  start_error_ = is_parsed ? error : "see the log for the error in " + error.substr(0, error.find(": "));
+  const std::string place = error.substr(0, error.find(' '));
+  const bool is_line = place.find(':') + 1 < place.size() && place.find(':') != std::string::npos;
+  start_error_ = is_parsed ? error
+                           : "the log has the error" +
+                                 (is_line ? " in " + place.substr(0, place.find_last_not_of(':') + 1) : "");
 }
 
 // Returns a directory or file that this server needs to write but cannot, or an empty string.
@@ -111,6 +117,7 @@ bool RestartCheck::has_moved() const {
 
 void RestartCheck::fill(NodeCondition& node) const {
   node.start_error = start_error_;
+  node.has_failed_reload = parts_.effects.has_failed_reload();
   node.unwritable_path = unwritable_;
   if (has_moved()) node.configured_folder = configured_dir_;
 }

@@ -29,8 +29,8 @@ class RestartCheck {
     Replication& replication;
     const SettingEffects& effects;
   };
-  // `files` are those from which the server has started.
-  RestartCheck(Parts parts, const std::vector<FileRead>& files);
+  // The server has started from `loaded`.
+  RestartCheck(Parts parts, const LoadedConfig& loaded);
 
   void update(MonoTime now);  // Called once a second.
 
@@ -44,7 +44,7 @@ class RestartCheck {
     std::pair<std::uint64_t, std::int64_t> stamp;  // The size and the mtime, or zeros if there is no file.
   };
 
-  void watch(const std::vector<FileRead>& files);
+  void watch(const LoadedConfig& loaded);
   void check_files();
   [[nodiscard]] std::string find_unwritable() const;
   [[nodiscard]] bool has_moved() const;

@@ -67,6 +67,7 @@ class SettingEffects final : public ConfigActions {
   void reload_secrets();
   // Loads the configuration as the next start would.
   [[nodiscard]] Result<LoadedConfig> load_files() const;
+  [[nodiscard]] bool has_failed_reload() const { return has_failed_reload_; }
 
  private:
   [[nodiscard]] Result<void> apply(const Directive& directive, const SettingsChange& change);
@@ -81,6 +82,7 @@ class SettingEffects final : public ConfigActions {
   Parts parts_;
   ConfigAsRead as_read_;
   Listener on_applied_;
+  bool has_failed_reload_ = false;
   bool has_failed_ = false;  // The last change failed, so the next `apply_config` is its rollback.
 };
 

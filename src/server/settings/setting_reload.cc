@@ -15,12 +15,14 @@ namespace skein {
 
 Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Session* caller) {
   auto report = apply_files(may_set_protected);
+  has_failed_reload_ = !report && !parts_.process.config_file.empty();
   if (!report) {
     parts_.log.warning("CONFIG RELOAD failed and changed nothing: " + report.error().message());
     return report;
   }
   const std::string line = "CONFIG RELOAD: " + report->text();
-  report->need_restart.empty() ? parts_.log.notice(line) : parts_.log.warning(line);
+  report->need_restart.empty() && report->overridden.empty() ? parts_.log.notice(line)
+                                                             : parts_.log.warning(line);
   for (Session* session : parts_.access.refresh_sessions(parts_.sessions)) {
     if (session != caller) session->peer()->close(false);
   }
@@ -66,6 +68,7 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   as_read_.config = std::move(plan.next_as_read);
   as_read_.pending = std::move(plan.pending);
   as_read_.files = loaded->files;
+  as_read_.lines = std::move(plan.next_lines);
   for (const ConfigNotice& warning : loaded->warnings)
     parts_.log.warning(warning.origin.str() + ": " + warning.text);
   // If the `aclfile` directive was changed, keep the current users. The users just loaded come from the new

@@ -25,6 +25,10 @@ bool is_kept_copy(const fs::path& path) {
          name_has(path, ".retired");
 }
 
+bool is_marked_broken(const fs::path& path) {
+  return path.extension() == ".broken" || path.extension() == ".bad" || path.extension() == ".corrupt";
+}
+
 bool is_temporary_file(const fs::path& path) {
   return writer_of_unfinished(path.filename().native()) || name_has(path, "temp-rewriteaof-") ||
          path.extension() == ".tmp";
@@ -76,7 +80,9 @@ struct NamedData {
 
   NamedData(const fs::path& directory, const std::vector<std::string>& names) {
     for (const std::string& name : names) {
-      if (is_temporary_file(name) || is_attribute_file(name) || is_part_of_aof(name)) continue;
+      if (is_temporary_file(name) || is_attribute_file(name) || is_part_of_aof(name) ||
+          is_marked_broken(name))
+        continue;
       if (name.ends_with(".aof") || is_aof_directory(directory / name)) {
         aofs.push_back(directory / name);
       } else if (name.ends_with(".rdb")) {
@@ -170,6 +176,12 @@ class SourceFinder {
   Result<void> add_entry(const fs::path& path, Intent intent) {
     if (listed_.contains(path)) return {};
     if (is_attribute_file(path)) return list_only(path, kNoData);
+    if (is_marked_broken(path)) {
+      found_.push_back({.path = path, .note = "skipped, because its name marks it as broken"});
+      found_.back().omissions.warnings.push_back(
+          path.string() + " is skipped, because its name marks it as broken. To restore it, name it");
+      return {};
+    }
     if (intent != Intent::kNamed && is_kept_copy(path))
       return list_only(path, "a kept copy, which is restored only if you name it");
     if (is_temporary_file(path)) intent = Intent::kRedundant;

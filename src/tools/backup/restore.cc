@@ -60,7 +60,8 @@ class Restore {
     const auto shards = read_layout(login);
     if (!shards) return shards.error();
     for (const LiveShard& shard : *shards) {
-      ShardWriter& writer = writers_.emplace_back(login, shard);
+      if (options_.is_partial() && shard.config_epoch.empty()) return Error("--slots needs a cluster");
+      ShardWriter& writer = writers_.emplace_back(login, shard, options_.slots);
       if (auto begun = writer.begin(); !begun) return begun;
       shard.slots.for_each([&](Slot slot) { owners_[slot.value] = &writer; });
     }
@@ -92,6 +93,11 @@ class Restore {
       versions.add(source.name(), summary.libraries);
     }
     if (options_.before_last_flush) fingerprint_ += "before-last-flush";
+    if (options_.is_partial()) {
+      // The running shards have newer libraries, and a new primary copies them.
+      fingerprint_ += format_slot_ranges(options_.slots);
+      return;
+    }
     versions.warn_of_differences();
     libraries_ = versions.choose();
   }
@@ -142,6 +148,10 @@ class Restore {
       const auto libraries = writer.link().call({"FUNCTION", "LIST"});
       const bool has_libraries = !libraries_.empty() && libraries && !libraries->parts.empty();
       if (*keys == 0 && !has_libraries) continue;
+      if (options_.is_partial())
+        return Error(fmt::format(
+            "{} has {} keys in the given slots, so nothing was written. Check the slots, and stop the writers",
+            name_of(writer.link().shard()), *keys));
       return Error(fmt::format("{} has {}{}, so nothing was written. Restore into an empty cluster",
                                name_of(writer.link().shard()),
                                *keys > 0 ? fmt::format("{} keys", *keys) : describe_libraries(writer.link()),
@@ -206,7 +216,8 @@ class Restore {
 
   Result<void> verify_target() {
     for (ShardWriter& writer : writers_) {
-      const bool has_marker = &writer == &owner_of(backup::kRestoreMarker);
+      const bool has_marker = &writer == &owner_of(backup::kRestoreMarker) &&
+                              options_.slots.has(slot_of_key(backup::kRestoreMarker));
       if (auto complete = writer.verify(databases_, has_marker ? 1 : 0); !complete) return complete;
     }
     return {};

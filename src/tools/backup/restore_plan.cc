@@ -15,8 +15,9 @@ namespace {
 
 class RestorePlanner {
  public:
-  RestorePlanner(std::span<const FoundFile> files, const HaveSameData& have_same_data)
-      : files_(files), ages_(files.size()) {
+  RestorePlanner(std::span<const FoundFile> files, const HaveSameData& have_same_data,
+                 const SlotBitmap& wanted)
+      : files_(files), wanted_(wanted), ages_(files.size()) {
     plan_.steps.resize(files.size());
     for (Index i = 0; i < files.size(); ++i) {
       if (files[i].source) readable_.push_back(i);
@@ -210,6 +211,19 @@ class RestorePlanner {
         path(*unknown)));
   }
 
+  // With --slots, the other shards' files are not needed.
+  bool check_wanted_slots(const SlotBitmap& missing) {
+    if (missing.empty()) return true;
+    const bool is_exact = std::ranges::all_of(used_, [&](Index i) { return data(i).owned.has_value(); });
+    if (is_exact) {
+      plan_.losses.push_back("no file has slots " + format_slot_ranges(missing));
+    } else if (missing.count() == wanted_.count() || has_exclusive_range(missing, wanted_ - missing)) {
+      plan_.losses.emplace_back(
+          "a wide range of the given slots has no keys, so their shard's file may be missing");
+    }
+    return false;
+  }
+
   // Looks for missing shards. Returns true if the used files are known to cover all slots.
   bool check_coverage() {
     // A backup's manifest has been checked already.
@@ -222,6 +236,7 @@ class RestorePlanner {
     }
     const SlotBitmap missing = backup::every_slot() - covered;
     if (missing.empty()) return true;
+    if (wanted_.count() < kSlotCount) return check_wanted_slots(missing & wanted_);
     const bool is_exact = std::ranges::all_of(shards, [&](Index i) { return data(i).owned.has_value(); });
     const auto former_owner = find_among(candidates_, [&](Index i) {
       const auto successor = plan_.steps[i].superseded_by;
@@ -242,7 +257,11 @@ class RestorePlanner {
               fmt::format("no file has slots {}, so a shard's file is missing or older than a slot migration",
                           format_slot_ranges(missing)));
     } else if (shards.size() > 1 && has_exclusive_range(missing, covered)) {
-      plan_.warnings.emplace_back("a wide range of slots has no keys, so a shard's file may be missing");
+      const bool is_cluster = std::ranges::any_of(shards, [&](Index i) {
+        return i != shards.front() && are_different_shards(data(shards.front()), data(i));
+      });
+      (is_cluster ? plan_.losses : plan_.warnings)
+          .emplace_back("a wide range of slots has no keys, so a shard's file may be missing");
     }
     return false;
   }
@@ -254,6 +273,13 @@ class RestorePlanner {
     plan_.warnings.insert(plan_.warnings.end(), omissions.warnings.begin(), omissions.warnings.end());
   }
 
+  // Returns whether a server's dump.rdb loses to another file beside it that is not that server's AOF.
+  [[nodiscard]] bool is_replaced_dump(Index dump, Index newer) const {
+    const std::filesystem::path name = path(dump);
+    return name.filename() == "dump.rdb" && files_[newer].own_dump != path(dump) &&
+           name.parent_path() == std::filesystem::path(path(newer)).parent_path();
+  }
+
   void check_file(Index i, bool is_covered) {
     const FoundFile& file = files_[i];
     RestorePlan::Step& step = plan_.steps[i];
@@ -261,6 +287,7 @@ class RestorePlanner {
     if (!file.source) step.superseded_by = later_dump;
     const bool is_expected = file.intent <= Intent::kExpected && !later_dump;
     // A damaged file counts even if it is superseded, because its missing part may be the newest.
+    if (file.intent == Intent::kNone) add_omissions(file.omissions);
     if (file.source && (step.is_used || is_expected)) {
       add_omissions(file.omissions);
       add_omissions(file.source->omissions());
@@ -269,6 +296,10 @@ class RestorePlanner {
       plan_.warnings.push_back(
           fmt::format("{} has no keys, but is newer than {}. To undo a flush, move the newer file away",
                       path(*step.superseded_by), file.path));
+    if (const auto newer = step.superseded_by; newer && !step.is_duplicate && is_replaced_dump(i, *newer))
+      plan_.warnings.push_back(
+          fmt::format("{} is restored instead of {}, because it is newer. To restore the older file, name it",
+                      path(*newer), file.path));
     if (step.is_used || step.superseded_by || file.intent > Intent::kPossible) return;
     // The file may well be a missing shard if others have unusual names too, or if it is a cluster node's.
     const bool may_be_shard =
@@ -292,6 +323,7 @@ class RestorePlanner {
   }
 
   std::span<const FoundFile> files_;
+  SlotBitmap wanted_;
   std::vector<std::vector<FileAge>> ages_;  // ages_[i][j] is the age of file i relative to file j.
   std::vector<Index> readable_;
   std::vector<Index> candidates_;  // The readable files that are used unless they are superseded.
@@ -302,8 +334,9 @@ class RestorePlanner {
 
 }  // namespace
 
-RestorePlan plan_restore(std::span<const FoundFile> files, const HaveSameData& have_same_data) {
-  return RestorePlanner(files, have_same_data).run();
+RestorePlan plan_restore(std::span<const FoundFile> files, const HaveSameData& have_same_data,
+                         const SlotBitmap& wanted) {
+  return RestorePlanner(files, have_same_data, wanted).run();
 }
 
 }  // namespace skein

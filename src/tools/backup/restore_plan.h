@@ -25,6 +25,7 @@ struct RestorePlan {
 using HaveSameData = std::function<bool(std::size_t, std::size_t)>;
 
 // The files' sources must have been verified.
-[[nodiscard]] RestorePlan plan_restore(std::span<const FoundFile> files, const HaveSameData& have_same_data);
+[[nodiscard]] RestorePlan plan_restore(std::span<const FoundFile> files, const HaveSameData& have_same_data,
+                                       const SlotBitmap& wanted = backup::every_slot());
 
 }  // namespace skein

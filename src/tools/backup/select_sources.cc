@@ -78,9 +78,12 @@ Result<std::vector<RestoreSource>> select_sources(const std::filesystem::path& p
     if (!checksums.contains(i)) checksums.emplace(i, content_checksum(*files[i].source, options));
     return checksums.at(i);
   };
-  const RestorePlan plan = plan_restore(files, [&](std::size_t i, std::size_t j) {
-    return checksum(i) && checksum(j) && *checksum(i) == *checksum(j);
-  });
+  const RestorePlan plan = plan_restore(
+      files,
+      [&](std::size_t i, std::size_t j) {
+        return checksum(i) && checksum(j) && *checksum(i) == *checksum(j);
+      },
+      options.slots);
   print_restore_plan(path, files, plan);
   for (const FoundFile& file : files) {
     if (file.intent == FoundFile::Intent::kNamed && !file.source) return Error(file.note);
@@ -101,6 +104,7 @@ Result<std::vector<RestoreSource>> select_sources(const std::filesystem::path& p
     warn_of_unfinished_restore(source.name(), source.summary());
   }
   if (auto complete = check_origins(sources, options.completeness); !complete) return complete.error();
+  for (RestoreSource& source : sources) source.restrict_to(options.slots);
   return sources;
 }
 

@@ -143,7 +143,14 @@ Result<std::uint64_t> ShardWriter::count_keys(const std::set<int>& databases) {
     if (auto selected = link_.select(db); !selected)
       return selected.error().within(fmt::format(
           "the backup has keys outside database 0, and needs a standalone server with database {}", db));
+    if (restored_.count() < kSlotCount) continue;
     const auto size = link_.call({"DBSIZE"});
+    if (!size) return size.error();
+    keys += static_cast<std::uint64_t>(size->number);
+  }
+  for (std::uint16_t slot = 0; restored_.count() < kSlotCount && slot < kSlotCount; ++slot) {
+    if (!restored_.has(Slot{slot}) || !link_.shard().slots.has(Slot{slot})) continue;
+    const auto size = link_.call({"CLUSTER", "COUNTKEYSINSLOT", Digits(slot)});
     if (!size) return size.error();
     keys += static_cast<std::uint64_t>(size->number);
   }

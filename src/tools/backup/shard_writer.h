@@ -13,7 +13,9 @@ namespace skein {
 
 class ShardWriter {
  public:
-  ShardWriter(const Login& login, const LiveShard& shard) : link_(login, shard) {}
+  // Only the keys in the `restored` slots are counted.
+  ShardWriter(const Login& login, const LiveShard& shard, const SlotBitmap& restored)
+      : link_(login, shard), restored_(restored) {}
 
   [[nodiscard]] ShardLink& link() { return link_; }
 
@@ -46,6 +48,7 @@ class ShardWriter {
   Result<std::uint64_t> count_evictions();
 
   ShardLink link_;
+  SlotBitmap restored_;
   std::optional<ValueDumper> dumper_;
   std::set<Encoding> refused_in_pieces_;
   bool have_replicas_lagged_ = false;

@@ -35,7 +35,7 @@ UnixMillis RestoreSource::last_modified() const {
 }
 
 void RestoreSource::restrict_to(const SlotBitmap& slots) {
-  if (slots.count() < kSlotCount) wanted_slots_ = slots;
+  if (slots.count() < kSlotCount) wanted_slots_ = wanted_slots_.value_or(slots) & slots;
   summary_.used_slots = summary_.used_slots & slots;
 }
 

@@ -22,6 +22,9 @@ struct RestoreOptions {
   bool before_last_flush;
   Completeness& completeness;
   UnixMillis began;  // All files are compared by the keys that had not expired at this time.
+  SlotBitmap slots = backup::every_slot();  // With --slots, the other slots of the target stay as they are.
+
+  [[nodiscard]] bool is_partial() const { return slots.count() < kSlotCount; }
 };
 
 class RestoreSource {

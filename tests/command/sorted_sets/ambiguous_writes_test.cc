@@ -44,6 +44,32 @@ TEST_F(AmbiguousWrites, AGeoSearchMayReplaceItsSource) {
               testing::HasSubstr("0 DEL g; 0 ZADD g 0 a"));
 }
 
+TEST_F(AmbiguousWrites, AGeoSearchSendsItsResultOnlyAtATieOrAnEdge) {
+  line("GEOADD g 1 1 centre 1 1.01 near 1 1.02 twin 1 1.02 other");
+  const auto is_sent_as_it_is = [&](const std::string& options) {
+    const std::string command = "GEOSEARCHSTORE d g FROMMEMBER centre " + options;
+    return effects_of(command) == "0 " + command;
+  };
+  EXPECT_TRUE(is_sent_as_it_is("BYRADIUS 9 km"));
+  EXPECT_TRUE(is_sent_as_it_is("BYBOX 9 9 km COUNT 2"));
+  EXPECT_TRUE(is_sent_as_it_is("BYRADIUS 9 km COUNT 4"));
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS 9 km COUNT 3"));
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS 9 km COUNT 1 DESC"));
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS 9 km COUNT 2 ANY"));
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS 0 m"));
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS 0x10 km"));
+  const std::string reply = run("GEODIST", "g", "centre", "near");
+  const std::string distance = reply.substr(reply.find('\n') + 1, reply.size() - reply.find('\n') - 3);
+  EXPECT_FALSE(is_sent_as_it_is("BYRADIUS " + distance + " m"));
+}
+
+TEST_F(AmbiguousWrites, SortByAlphaIsUnchangedWithoutTies) {
+  line("RPUSH l 1 2 3");
+  line("MSET w1 a w2 b w3 b");
+  EXPECT_EQ(effects_of("SORT l BY w* ALPHA LIMIT 0 1 STORE d"), "0 SORT l BY w* ALPHA LIMIT 0 1 STORE d");
+  EXPECT_THAT(effects_of("SORT l BY w* ALPHA LIMIT 0 2 STORE d"), testing::HasSubstr("0 RPUSH d 1 2"));
+}
+
 TEST_F(AmbiguousWrites, SortSendsItsResultUnlessTheOrderIsDefined) {
   line("RPUSH l 2 1");
   EXPECT_THAT(effects_of("SORT l BY w* ALPHA STORE d"), testing::HasSubstr("0 DEL d; 0 RPUSH d 2 1"));

@@ -132,7 +132,7 @@ TEST_F(GeoCalls, AStoredSearchHoldsCellsOrDistances) {
     GEOADD g 10 50 centre 10.1 50 east 12 50 far
     SET t v EX 100
     GEOSEARCHSTORE t g FROMMEMBER centre BYRADIUS 20 km => 2
-        | replicas: DEL t; ZADD t 3666804695560495 centre 3666806314947461 east | events: geosearchstore t | watch: t
+        | replicas: GEOSEARCHSTORE t g FROMMEMBER centre BYRADIUS 20 km | events: geosearchstore t | watch: t
     GEODIST t centre east -> '7149.3536'
     TTL t -> -1
     GEOSEARCHSTORE t g FROMMEMBER centre BYRADIUS 200 km DESC COUNT 2 STOREDIST -> 2
@@ -145,7 +145,7 @@ TEST_F(GeoCalls, TheOlderCommandsStoreUnderAnEventOfTheirOwn) {
   play(R"(
     GEOADD g 10 50 centre 10.1 50 east
     GEORADIUS g 10 50 20 km STORE t => 2
-        | replicas: DEL t; ZADD t 3666804695560495 centre 3666806314947461 east | events: georadiusstore t | watch: t
+        | replicas: GEORADIUS g 10 50 20 km STORE t | events: georadiusstore t | watch: t
     GEORADIUSBYMEMBER g east 1 km STOREDIST t => 1
         | replicas: DEL t; ZADD t 0 east | events: georadiusstore t | watch: t
     GEORADIUS g 10 50 1 km => ['centre'] | nothing else
@@ -158,8 +158,8 @@ TEST_F(GeoCalls, StoringAnEmptySearchDeletesTheTarget) {
     GEOADD g 10 50 a
     MSET t v u v
     GEOSEARCHSTORE t g FROMLONLAT 0 0 BYRADIUS 1 m => 0
-        | replicas: DEL t | events: del t | watch: t
-    GEORADIUS none 0 0 1 m STORE u => 0 | replicas: DEL u | events: del u | watch: u
+        | replicas: GEOSEARCHSTORE t g FROMLONLAT 0 0 BYRADIUS 1 m | events: del t | watch: t
+    GEORADIUS none 0 0 1 m STORE u => 0 | replicas: GEORADIUS none 0 0 1 m STORE u | events: del u | watch: u
     GEORADIUS g 0 0 1 m STORE u => 0 | nothing else
   )");
 }

@@ -112,6 +112,14 @@ class Restarts(Shard):
         wait_reply(self.primary, "GET b", b"$5\r\nnewer")
 
     def test_restored_nodes_that_follow_each_other_serve_their_keys(self):
+        self.restore_disks_of_different_times()
+
+    def test_restored_synchronous_nodes_do_too(self):
+        configure(self.cluster.servers, "sync-replication", "yes")
+        wait_info(self.primary, sync_replication_state="on", sync_replicas_in_sync="1")
+        self.restore_disks_of_different_times()
+
+    def restore_disks_of_different_times(self):
         wait_until(lambda: "myself,slave" in (self.replica.folder / "nodes.conf").read_text(), 20, "the replica to save its role")
         self.replica.wait_rewritten()
         self.assertEqual(0, self.replica.terminate())

@@ -1,7 +1,6 @@
 """Hosts that can be partitioned and switched off, and disks that lose their unsynced data in a power cut."""
 
 import contextlib
-import ctypes
 import errno
 import os
 import pathlib
@@ -103,12 +102,9 @@ class Host:
 
 def create_hosts(count: int, folder: pathlib.Path) -> list[Host]:
     """Also moves this process to the hosts' bridge. Requires that it runs under ISOLATED and has one thread."""
-    names = pathlib.Path("/run/netns")
-    mount_tmpfs(names)
+    mount_tmpfs(pathlib.Path("/run/netns"))
     namespaces = Namespaces(count).make()
-    with open(names / namespaces.bridge) as bridge:
-        if ctypes.CDLL(None, use_errno=True).setns(bridge.fileno(), 0):
-            raise OSError(ctypes.get_errno(), "cannot enter the bridge's namespace")
+    namespaces.enter_bridge()
     return [Host(namespaces, index, folder) for index in range(count)]
 
 

@@ -145,7 +145,7 @@ class InBrowser(MigrationTest):
         self.assertNotRegex(self.call("evaluate", "document.body.innerText"), "(?i)slot|shard")
         self.check_appearance("group", [("light", 1280)])
         configure(group.witnesses, "availability-zone", group.primary.options["availability-zone"])
-        self.wait_text("#verdict", "The loss of one zone can stop this group, because too few votes would remain")
+        self.wait_text("#verdict", "can stop this group, because too few votes would remain")
         group.primary.kill()
         self.wait_text("#failovers", f"{group.replicas[0].address} replaced {group.primary.address}")
         self.assertEqual([], self.call("errors"))

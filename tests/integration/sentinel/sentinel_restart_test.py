@@ -36,6 +36,10 @@ class Restarts(Stopped, unittest.TestCase):
         self.assertIn("could not log in", self.primary.log())
         self.assertNotIn("Asking the Sentinel", self.primary.log())
 
+    def test_a_replica_that_refuses_psync_to_the_primary_is_flawed(self):
+        self.replicas[0].ask("ACL", "SETUSER", "default", "-psync")
+        wait_until(lambda: "reason=login" in self.primary.ask_text("INFO", "replication"), 30, "the flaw")
+
     def test_a_cache_hands_over_to_the_replica_without_a_flaw(self):
         flawed, fit = sorted(self.replicas, key=lambda replica: replica.info()["run_id"])  # The lower ID would win a tie.
         flawed.ask("CONFIG", "SET", "maxmemory", 1000)

@@ -86,15 +86,17 @@ def missing_writes(endpoint, numbers):
 class CountingWriter(threading.Thread):
     """Appends 0, 1, 2 and so on to the keys in turn, so that no later write can hide a lost one."""
 
-    def __init__(self, endpoint, interval=0.03):
+    def __init__(self, endpoint, interval=0.03, first=0):
         super().__init__(daemon=True)
         self._client, self._interval, self._stopping = Client(endpoint), interval, threading.Event()
+        self._first = first
         self.acknowledged, self.errors = [], collections.Counter()
         self.longest_outage = 0  # The seconds from a key's failed write to its next successful one.
 
     def run(self):
         failing_since = {}
-        for number, key in enumerate(itertools.cycle(KEYS)):
+        for number in itertools.count(self._first):
+            key = KEYS[number % len(KEYS)]
             if self._stopping.wait(self._interval):
                 break
             begun = time.monotonic()

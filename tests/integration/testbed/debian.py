@@ -74,20 +74,21 @@ class Root:
 
 
 class Booted:
-    """Boots a Root with systemd-nspawn, in a private network that has only loopback."""
+    """Boots a Root with systemd-nspawn, in the named network namespace or in one that has only loopback."""
 
-    def __init__(self, root):
+    def __init__(self, root, namespace=None):
         debian_packages("systemd-container")
         # systemd-nspawn subdivides the cgroup that it starts in, so give it a dedicated one.
-        self.groups = [pathlib.Path(mount) / f"skein-test-{os.getpid()}" for _, mount, kind, options, *_ in
+        self.groups = [pathlib.Path(mount) / root.path.name for _, mount, kind, options, *_ in
                        map(str.split, pathlib.Path("/proc/mounts").read_text().splitlines())
                        if kind == "cgroup2" or "name=systemd" in options]
         for group in self.groups:
             group.mkdir()
         enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups)
+        network = f"--network-namespace-path=/run/netns/{namespace}" if namespace else "--private-network"
         self.console = tempfile.TemporaryFile("w+")
         self.process = subprocess.Popen(["sh", "-ec", enter + 'exec "$@"', "-", "systemd-nspawn", "--quiet", "--boot", "--register=no",
-                                         "--keep-unit", "--private-network", "--console=pipe", "--link-journal=no", "--resolv-conf=off",
+                                         "--keep-unit", network, "--console=pipe", "--link-journal=no", "--resolv-conf=off",
                                          "--directory", root.path], stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console)
         try:
             wait_until(self._has_booted, 60, "systemd to boot")
@@ -105,6 +106,10 @@ class Booted:
     def run(self, script, **options):
         return run("nsenter", "--all", "--root", "--wd", "--target", self.init, "env", "--ignore-environment", "HOME=/root",
                    "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive", "bash", "-ec", script, timeout=300, **options)
+
+    def cut_power(self):
+        os.kill(int(self.init), signal.SIGKILL)
+        self.stop()
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)

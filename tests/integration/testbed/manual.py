@@ -1,6 +1,7 @@
 """Extracts shell commands from the manual."""
 
 import re
+import textwrap
 
 from .servers import REPOSITORY
 
@@ -13,3 +14,15 @@ def script_of(page, section=None, folder="guide"):
     if section:
         text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
     return "".join(re.findall(r"^```sh\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL))
+
+
+def indented_commands(page, heading):
+    """Returns the first indented code block below a heading of any level."""
+    text = re.split(rf"\n#+ {re.escape(heading)}\n", (DOCS / "guide" / f"{page}.md").read_text())[1]
+    return textwrap.dedent(re.search(r"(?<=\n\n)(?: {4}.*\n)+", text)[0])
+
+
+def quoted(page, command):
+    """Returns a command after checking that the page has it."""
+    assert command in (DOCS / "guide" / f"{page}.md").read_text(), f"{page}.md no longer has: {command}"
+    return command

@@ -5,6 +5,7 @@ the machine's own network is touched.
 """
 
 import contextlib
+import ctypes
 import os
 import subprocess
 import sys
@@ -75,6 +76,12 @@ class Namespaces:
         """Its interfaces go with it."""
         for name in [self.host(number) for number in range(1, self.count + 1)] + [self.bridge]:
             subprocess.run(["ip", "netns", "del", name], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+
+    def enter_bridge(self):
+        """Moves this thread, and those that it starts later, to where all hosts can be reached."""
+        with open(f"/run/netns/{self.bridge}") as bridge:
+            if ctypes.CDLL(None, use_errno=True).setns(bridge.fileno(), 0):
+                raise OSError(ctypes.get_errno(), "cannot enter the bridge's namespace")
 
     def pull(self, number):
         """Packets go nowhere and nobody is told: no reset, no refusal."""

@@ -71,6 +71,7 @@ class Client final : public Peer, public OutputObserver {
   // There is something for it that is no reply, and leaves when the turn ends.
   bool is_pushed = false;
   bool is_waking = false;  // It is in the queue of Clients::wake.
+  bool is_woken = false;   // Clients::wake was called, and the client has not been served since.
   HoldState holds;
 
   // As Clients has counted it last.

@@ -22,6 +22,7 @@ struct SystemFacts {
   std::optional<std::string> huge_pages;          // "[always] madvise never"
   std::optional<std::string> clock_source;
   std::optional<std::uint64_t> container_memory_limit = {};
+  std::optional<std::uint64_t> physical_memory = {};
 };
 [[nodiscard]] SystemFacts read_system_facts();
 
@@ -33,5 +34,6 @@ struct SystemCheck {
 
 // The warnings for an operator when a server with these settings starts: a sentence or more each.
 [[nodiscard]] std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings& settings);
+[[nodiscard]] std::vector<std::string> maxmemory_warnings(const SystemFacts& facts, const Settings& settings);
 
 }  // namespace skein

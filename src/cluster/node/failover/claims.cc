@@ -136,7 +136,7 @@ void Claims::resume_forgotten_role(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   const NodeIndex primary = self().primary;
   if (packet.replica_of != self().id || primary.is_none() || shared_.restarted == MonoTime{} ||
-      uses_.guard_state.has_synced_from_primary() || uses_.records.is_synchronous() ||
+      uses_.guard_state.has_synced_from_primary() ||
       packet.config_epoch <= std::max(topology_.node(primary).config_epoch, self().config_epoch))
     return;
   SlotBitmap slots;

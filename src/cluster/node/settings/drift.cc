@@ -159,6 +159,22 @@ std::vector<Diagnosis> Drift::find_open_nodes(std::span<const Sample> nodes) con
        "send CLUSTER APPLY ACL SETUSER default to a node that has the password, or add it to their configuration. Then check ACL LIST there"}};
 }
 
+std::optional<Diagnosis> Drift::find_plaintext_nodes(std::span<const Sample> nodes) const {
+  std::vector<std::string> plain;
+  bool has_tls_only_node = false;
+  for (const auto& [index, known] : nodes) {
+    if (known->announced.client_ports == Fingerprint::kPlaintext)
+      plain.push_back(name_node(topology_.node(index)));
+    has_tls_only_node = has_tls_only_node || known->announced.client_ports == Fingerprint::kOnlyTls;
+  }
+  if (!has_tls_only_node || plain.empty()) return std::nullopt;
+  return Diagnosis{
+      "kPlaintextAccepted", Severity::kWarning,
+      "other nodes accept only TLS, but these accept plaintext clients: " +
+          doctor::list(plain, std::identity{}),
+      "run CONFIG SET port 0 and CONFIG REWRITE there, once they have a tls-port and all clients use it"};
+}
+
 std::vector<Diagnosis> Drift::findings(MonoTime now) const {
   if (std::ranges::all_of(peers_, [&](const auto& peer) {
         return peer.second.announced == own_.announced && peer.second.plain_passwords == 0;
@@ -172,6 +188,7 @@ std::vector<Diagnosis> Drift::findings(MonoTime now) const {
   std::ranges::sort(nodes, {}, [&](const Sample& node) { return topology_.node(node.first).id; });
 
   std::vector<Diagnosis> found = find_open_nodes(nodes);
+  if (auto plaintext = find_plaintext_nodes(nodes)) found.push_back(std::move(*plaintext));
   const auto check = [&](const char* name, std::string_view subject, std::string_view show,
                          std::string_view change,
                          const std::function<Fingerprint::Hash(const Sample&)>& hash_of) {

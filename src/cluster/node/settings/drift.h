@@ -42,6 +42,7 @@ class Drift final : public Part {
   [[nodiscard]] const Entry& entry(const NodeId& id) const;
   void track_protected_peers();
   [[nodiscard]] std::vector<Diagnosis> find_open_nodes(std::span<const Sample> nodes) const;
+  [[nodiscard]] std::optional<Diagnosis> find_plaintext_nodes(std::span<const Sample> nodes) const;
   [[nodiscard]] std::string name_outliers(
       std::span<const Sample> nodes, const std::function<Fingerprint::Hash(const Sample&)>& hash_of) const;
 

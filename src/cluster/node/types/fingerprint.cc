@@ -8,8 +8,9 @@ void for_each_hash(auto& fingerprint, const auto& visit) {
   for (auto* hash : {&fingerprint.users, &fingerprint.libraries, &fingerprint.secret, &fingerprint.passwords})
     visit(*hash);
   for (auto& hash : fingerprint.directives) visit(hash);
-  static_assert(kSafetyDirectives.size() == 15, "visit later directives after `administrators`");
+  static_assert(kSafetyDirectives.size() == 15, "visit later directives after `client_ports`");
   visit(fingerprint.administrators);
+  visit(fingerprint.client_ports);
 }
 
 }  // namespace

@@ -332,7 +332,8 @@ Result<Parsed> parse_lines(std::string_view text) {
   for (std::size_t number = 1; !text.empty(); ++number) {
     const auto end = text.find('\n');
     if (end == std::string_view::npos) return at_line(number, Error("the line is truncated"));
-    const auto fields = split_fields(text.substr(0, end));
+    const bool has_crlf = text.substr(0, end).ends_with('\r');  // An editor may have saved the file.
+    const auto fields = split_fields(text.substr(0, has_crlf ? end - 1 : end));
     text.remove_prefix(end + 1);
     if (fields.empty()) continue;
     if (fields[0] == "vars") {

@@ -105,6 +105,12 @@ std::size_t ReplyGate::abandon(Commit commit) {
   if (has_source_) hold_uncommitted(client);
 }
 
+bool ReplyGate::is_released(Client& client) {
+  held_.check_lease(&client, [&] { return turn_.may_acknowledge(); });
+  if (has_source_) hold_uncommitted(client);
+  return !client.holds.is_held();
+}
+
 void ReplyGate::end_turn(std::span<ClientConnection* const> served) {
   std::optional<bool> has_lease;
   for (ClientConnection* const connection : served) update_holds(Client::of(*connection), has_lease);

@@ -53,7 +53,8 @@ PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
           .listening_port = settings.replica_announce_port != 0 ? settings.replica_announce_port
                                                                 : settings.replication_port(),
           .announced_ip = settings.replica_announce_ip,
-          .timeout = as_timeout(settings.repl_timeout)};
+          .timeout = as_timeout(settings.repl_timeout),
+          .may_be_promoted = settings.is_on_bus() || settings.replica_priority != 0};
 }
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.

@@ -14,7 +14,7 @@ struct SafetyDirective {
   bool concerns_data = true;  // It does not matter on a witness.
 };
 // The order is part of the wire format, so new directives go at the end. On the wire, they must follow
-// Fingerprint::administrators.
+// Fingerprint::client_ports.
 inline constexpr auto kSafetyDirectives = std::to_array<SafetyDirective>({
     {"sync-replication", false},
     {"cluster-quorum", false},
@@ -48,6 +48,9 @@ struct Fingerprint {
   static constexpr Hash kOpen = 2;      // A client can run ACL SETUSER without a password.
   static constexpr Hash kNoSecret = 4;  // The node is protected, but has no key for the HMAC.
   [[nodiscard]] bool is_protected() const { return administrators != 0 && administrators != kOpen; }
+  Hash client_ports = 0;  // One of the following values.
+  static constexpr Hash kPlaintext = 1;
+  static constexpr Hash kOnlyTls = 2;
   friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 
   [[nodiscard]] std::string encode() const;

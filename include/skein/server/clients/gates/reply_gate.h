@@ -63,6 +63,8 @@ class ReplyGate {
   void after_delayed_request(Client& client, const Prepared& request);
   // Holds the reply to a blocked command that has just completed, if any write is uncommitted.
   void after_wait(Client& client);
+  // Returns whether the output of a closed client waits for no commit and no lease. Call it between turns.
+  [[nodiscard]] bool is_released(Client& client);
   // Starts the holds that the clients served in this event loop iteration need.
   void end_turn(std::span<ClientConnection* const> served);
   // Holds the client's replies until a replica has the writes of this iteration. Without `may_start`, it only

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""One configuration file for several nodes, and the warnings about mistakes in it."""
+
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Connection, Server, free_port, server_binary, wait_until  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.groups import Group  # noqa: E402
+from testbed.resp import texts  # noqa: E402
+from testbed.sync import request, wait_finding  # noqa: E402
+from testbed.tls import usual  # noqa: E402
+
+
+class SharedFile(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-")))
+        self.shared, self.own = self.folder / "shared.conf", self.folder / "own.conf"
+
+    def start(self, text):
+        self.shared.write_text(text)
+        self.server = Server(arguments=[self.own])
+        self.addCleanup(self.server.stop)
+        self.own.write_text(f"include {self.shared}\nport {self.server.options.pop('port')}\n")
+        return self.server
+
+    def get(self, *names):
+        return [texts(self.server.ask("CONFIG", "GET", name))[1] for name in names]
+
+    def check(self, *options, status=0):
+        done = subprocess.run([server_binary(), "--check-config", *map(str, options)], cwd=self.folder, capture_output=True, text=True, check=False)
+        self.assertEqual(status, done.returncode, done.stderr)
+        return done.stderr
+
+    def test_tls_replaces_the_port_and_survives_a_rewrite(self):
+        certificates = "".join(f"{name} {path}\n" for name, path in usual().directives.items())
+        server = self.start(certificates + "tls-port port\ntls-share-port yes\n").start()
+        self.assertEqual([str(server.port)] * 2, self.get("port", "tls-port"))
+        server.tls = usual().context()
+        server.ask("CONFIG", "REWRITE")
+        self.shared.write_text(certificates + "tls-port port\n")
+        server.ask("CONFIG", "RELOAD")
+        server.ask("CONFIG", "REWRITE")
+        self.assertNotIn("tls-port", self.own.read_text())
+        server.terminate()
+        server.start()
+        self.assertEqual(["0", str(server.port)], self.get("port", "tls-port"))
+
+    def test_the_metrics_port_follows_the_port(self):
+        low, high = sorted((free_port(), free_port()))
+        self.server = self.enterContext(Server(port=low, metrics_port=f"port+{high - low}"))
+        self.assertEqual([str(high)], self.get("metrics-port"))
+        self.assertIn("between 0 and 65535", self.check("--metrics-port", "port+65000", status=1))
+        self.assertIn("also a port for clients", self.check("--metrics-port", "port", status=1))
+        self.assertIn("which is 0", self.check("--port", 0, "--tls-port", "port", status=1))
+
+    def test_a_failed_reload_is_a_warning_until_one_succeeds(self):
+        server = self.start("hz 10\n").start()
+        taken = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.shared.write_text(f"metrics-port {taken.getsockname()[1]}\n")
+        self.assertTrue(request(server, "CONFIG", "RELOAD").startswith(b"-ERR"))
+        self.assertEqual("warning", wait_finding(server, "kReloadFailed")["severity"])
+        self.shared.write_text("hz 10\n")
+        server.ask("CONFIG", "RELOAD")
+        self.assertNotIn("kReloadFailed", findings(server))
+
+    def test_a_new_file_that_matches_an_include_is_checked(self):
+        (self.folder / "more").mkdir()
+        server = self.start(f"include {self.folder}/more/*.conf\n").start()
+        (self.folder / "more/new.conf").write_text("hz ten\n")
+        self.assertIn("new.conf:1", wait_finding(server, "kWouldNotStart")["text"])
+
+    def test_a_reload_names_the_line_that_overrides_an_edit(self):
+        server = self.start("timeout 100\n").start()
+        server.ask("CONFIG", "SET", "timeout", 200)
+        server.ask("CONFIG", "REWRITE")
+        self.assertNotIn("overridden", texts(server.ask("CONFIG", "RELOAD")))
+        self.shared.write_text("timeout 300\n")
+        for _ in range(2):
+            self.assertRegex(texts(server.ask("CONFIG", "RELOAD"))[7][0], r"^timeout in .*shared.conf:1 is overridden by .*own.conf:\d+$")
+        self.assertIn("not applied: timeout", server.log())
+
+    def test_likely_mistakes_are_warnings(self):
+        cluster, secret = ["--cluster-enabled", "yes"], "s" * 32
+        for options, text in (
+                ([*cluster, "--bind", "127.0.0.1", "--cluster-seeds", "192.0.2.1:6379"], "bind lists only loopback"),
+                ([*cluster, "--cluster-seeds", "127.0.0.1:1", "127.0.0.1:1"], "127.0.0.1:1 twice"),
+                ([*cluster, "--requirepass", "one", "--masterauth", "two"], "masterauth differs"),
+                ([*cluster, "--cluster-secret", "#" + secret], "is taken as a secret"),
+                (["--maxmemory", 4], "less than 1MB"), (["--maxmemory", "900000gb"], "the kernel may kill")):
+            self.assertIn(text, self.check(*options))
+        self.shared.write_text(f"cluster-enabled yes\ncluster-secret {secret} # the same on all hosts\nrequirepass one\nmasterauth one\n")
+        self.assertEqual("", self.check(self.shared))
+
+    def test_a_syntax_error_reaches_the_supervisor(self):
+        supervisor = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        supervisor.bind(str(self.folder / "notify"))
+        supervisor.setblocking(False)
+        self.own.write_text("maxmemroy 1gb\n")
+        subprocess.run([server_binary(), self.own], env={"NOTIFY_SOCKET": str(self.folder / "notify")}, capture_output=True, check=False)
+        self.assertRegex(supervisor.recv(4096).decode(), r"^STATUS=.*own.conf:1: maxmemroy: unknown directive")
+
+    def test_nodes_conf_with_crlf_loads(self):
+        server = self.enterContext(Server(cluster_enabled="yes"))
+        server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        before = server.ask("CLUSTER", "SLOTS")
+        server.terminate()
+        file = server.folder / "nodes.conf"
+        file.write_bytes(file.read_bytes().replace(b"\n", b"\r\n"))
+        self.assertEqual(before, server.start().ask("CLUSTER", "SLOTS"))
+
+    def test_a_group_serves_discovery_on_its_way_to_tls_and_names_a_plaintext_node(self):
+        group = self.enterContext(Group())
+
+        def discover(server, tls):
+            with Connection(server.options["group-discovery-port"], tls=tls) as connection:
+                return int(texts(connection.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"))[1])
+
+        for server in group.servers:
+            server.ask("CONFIG", "SET", *(word for pair in usual().directives.items() for word in pair), "tls-port", server.port, "tls-share-port", "yes")
+        for replicates_with_tls in ("no", "yes"):
+            for server in group.servers:
+                server.ask("CONFIG", "SET", "tls-replication", replicates_with_tls)
+            for tls in (None, usual().context()):
+                wait_until(lambda: discover(group.servers[0], tls) == group.primary.port, 20, "the primary's address")
+        for server in group.servers[:2]:
+            server.tls = usual().context()
+            server.ask("CONFIG", "SET", "port", 0)
+        wait_until(lambda: group.servers[2].address in findings(group.servers[0]).get("kPlaintextAccepted", {}).get("text", ""), 20, "the finding")
+
+
+if __name__ == "__main__":
+    unittest.main()
