@@ -59,7 +59,7 @@ skein_layer(commands/scripting SEES base resp config stats keyspace persist comm
 skein_layer(commands/connection SEES base resp config stats keyspace command/table session command pubsub services)
 skein_layer(commands/pubsub SEES base resp command/table command pubsub services)
 skein_layer(commands/introspection SEES base resp command/table command services)
-skein_layer(commands/replication SEES base resp command/table session command services cluster/topology cluster/node)
+skein_layer(commands/replication SEES base resp command/table acl session command services cluster/topology cluster/node)
 skein_layer(commands/cluster SEES base doctor resp config stats keyspace command/table command services cluster/topology cluster/node
             LIBS nlohmann_json::nlohmann_json)
 skein_layer(commands/server SEES base resp config stats keyspace command/table acl session command pubsub scripting services)

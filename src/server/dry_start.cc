@@ -8,7 +8,6 @@
 #include <skein/acl/declarations.h>
 #include <skein/acl/rules.h>
 #include <skein/base/host_text.h>
-#include <skein/cluster/forming/seed_names.h>
 #include <skein/command/table/command.h>
 #include <skein/commands/renaming.h>
 #include <skein/commands/table.h>
@@ -61,7 +60,7 @@ const ServerAddress* find_excluded_seed(const Settings& settings) {
   for (const ServerAddress& seed : settings.cluster_seeds) {
     if (seed.port != settings.main_port() || !is_ip_address(seed.host)) continue;
     if (is_bound(seed)) return nullptr;
-    if (!forming::is_loopback_ip(seed.host) && Listeners::check_tcp({seed.host}, seed.port)) excluded = &seed;
+    if (!is_loopback_ip(seed.host) && Listeners::check_tcp({seed.host}, seed.port)) excluded = &seed;
   }
   return excluded;
 }

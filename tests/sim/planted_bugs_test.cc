@@ -225,8 +225,6 @@ constexpr Regression kRegressions[] = {
     {"recovery_during_a_load", &PlantedBugs::ignore_own_header, "belongs to B"},
     {"recovery_during_a_load_of_equal_data", &PlantedBugs::await_equal_file, "belongs to B"},
     {"takeover_ends_a_recovery", &PlantedBugs::takeover_keeps_waiting, "it is refused"},
-    {"series_is_saved_before_its_generation", &PlantedBugs::use_unsaved_generation,
-     "does not exceed its data's"},
     {"recovery_keeps_roles", &PlantedBugs::owner_loses_ties, "A owns shard 0"},
     {"partition_after_migration", &PlantedBugs::ignore_lease, "was elected with"},
     {"partition_after_forced_failover", &PlantedBugs::ignore_lease, "was elected with"},

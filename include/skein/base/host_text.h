@@ -25,6 +25,9 @@ inline constexpr std::size_t kMaxHostText = 45;
 
 // An IPv4 or IPv6 address as text, and nothing else.
 [[nodiscard]] bool is_ip_address(std::string_view text);
+[[nodiscard]] inline bool is_loopback_ip(std::string_view ip) {
+  return ip.starts_with("127.") || ip == "::1";
+}
 
 // What a node may announce as its address, and others write into their files, replies and commands: an IP
 // address, or a name of letters, digits, hyphens, underscores and dots. A text that only looks like an

@@ -8,8 +8,6 @@
 
 namespace skein::forming {
 
-bool is_loopback_ip(std::string_view ip) { return ip.starts_with("127.") || ip == "::1"; }
-
 bool names_this_machine(std::string_view name, std::span<const std::string> own_names) {
   const auto without_domain = [](std::string_view host) { return host.substr(0, host.find('.')); };
   const auto matches = [&](std::string_view own) {

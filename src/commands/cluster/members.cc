@@ -11,7 +11,10 @@ namespace {
 void bumpepoch(Call& call, ClusterNode& member) {
   if (waits_in_doubt(call, member, true)) return;
   const auto bumped = member.commands.bump_epoch(call.now);
-  conclude(call, bumped, [&] { call.reply.status(*bumped); });
+  // redis-cli --cluster fix sends this for every slot. Without a new epoch, the journal covers those slots.
+  ClusterActions& actions = *services_of(call).cluster_actions;
+  bumped && bumped->starts_with("STILL") ? actions.carry_out_slot_move() : actions.carry_out_command();
+  answer_carried_out(call, bumped, [&] { call.reply.status(*bumped); });
   if (bumped) hold_for_claim(call);
 }
 

@@ -30,7 +30,11 @@ class GeoAmbiguity {
       : is_found_(options.stores_distance || !options.area.corners.empty()),
         inner_(resized(options.area, -1)),
         outer_(resized(options.area, 1)) {
-    for (std::size_t i = 1; i < call.size(); ++i) is_found_ = is_found_ || is_nonstandard_float(call.arg(i));
+    // Other versions reject numbers such as 0x10.
+    for (const std::string_view word : call.arguments)
+      is_found_ =
+          is_found_ || (word.find_first_of("0123456789") != word.npos &&
+                        std::isalpha(static_cast<unsigned char>(word[0])) == 0 && is_nonstandard_float(word));
   }
 
   void check_edge(geo::Point point) { is_found_ = is_found_ || inner_.has(point) != outer_.has(point); }

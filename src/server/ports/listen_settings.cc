@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <skein/base/host_text.h>
-#include <skein/cluster/forming/seed_names.h>
 #include <skein/config/settings.h>
 
 namespace skein {
@@ -33,14 +32,14 @@ Result<void> check_listen_settings(const Settings& settings) {
 bool binds_only_loopback(const Settings& settings) {
   return std::ranges::all_of(settings.bind, [](std::string_view address) {
     if (address.starts_with('-')) address.remove_prefix(1);
-    return forming::is_loopback_ip(address) || address == "localhost";
+    return is_loopback_ip(address) || address == "localhost";
   });
 }
 
 bool is_bound_away_from_seeds(const Settings& settings) {
   return binds_only_loopback(settings) &&
          std::ranges::any_of(settings.cluster_seeds, [](const ServerAddress& seed) {
-           return is_ip_address(seed.host) && !forming::is_loopback_ip(seed.host);
+           return is_ip_address(seed.host) && !is_loopback_ip(seed.host);
          });
 }
 

@@ -54,7 +54,7 @@ class Host:
         self.root.remove()
 
     def status(self):
-        return self.machine.run("systemctl status --no-pager 'skein-server@*'; tail -n 25 /var/log/skein/*.log", check=False) if self.machine else "off"
+        return self.machine.run("systemctl status --no-pager 'skein-server@*' || true; tail -n 25 /var/log/skein/*.log", check=False) if self.machine else "off"
 
 
 class Lifecycle:
@@ -116,9 +116,9 @@ class Lifecycle:
             return not problems
 
         try:
-            wait_until(is_healthy, 150, "DOCTOR to report no warning")
+            wait_until(is_healthy, 150)
         except AssertionError:
-            self.fail("\n".join([str(problems), *(host.status() for host in self.hosts)]))
+            self.fail(f"DOCTOR still reports {problems}")
 
     def start_writer(self):
         self.writer = CountingWriter(self.endpoint, interval=0.005)
@@ -141,8 +141,8 @@ class Lifecycle:
             host.boot()
             self.wait_healthy()
         # A backup or a rebalance fails during a failover.
-        wait_until(lambda: not any(re.search(r"cluster_failback_state:(waiting|in-progress)", self.cli("info cluster", host, port))
-                                   for host in self.hosts for port in host.ports), 150, "the primaries to fail back")
+        wait_until(lambda: all(sum(self.cli("role", host, port).startswith("master") for port in host.ports) <= 1 for host in self.hosts),
+                   150, "the primaries to fail back")
         self.assert_no_loss()
         print(f"{name}: {len(self.writer.acknowledged)} writes so far, the longest pause was {self.writer.longest_outage:.1f} s", flush=True)
         self.writer.longest_outage = 0
@@ -286,6 +286,13 @@ class Lifecycle:
         self.sh(host, "systemctl reset-failed; systemctl restart skein-server@6379")
 
     def test_all_pages(self):
+        try:
+            self.follow_pages()
+        except Exception:
+            print(*(host.status() for host in self.hosts), sep="\n")
+            raise
+
+    def follow_pages(self):
         self.install()
         for page in (self.upgrade, self.monitor, self.move_to_tls, self.rotate_password, self.back_up, self.replace_host, self.scale, self.restore):
             page()

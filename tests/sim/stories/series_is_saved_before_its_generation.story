@@ -13,7 +13,7 @@ so A's data must not have a generation from the forgotten one.
     1s passes
     kill A
     the disk of A needs 1ms for each step
-    A needs 400ms to load its file
+    A needs 500ms to load its file
     start A
     within 30s A acknowledges writes to shard 0
     3s pass

@@ -205,7 +205,7 @@ TEST(Parse, Errors) {
 TEST(Parse, ASecretThatIsRefusedIsNotRepeated) {
   const std::string good = "hunter2-hunter2-hunter2 ";
   for (const std::string& words :
-       {std::string("hunter2"), good + "hunter2", good + good + good, good + "# new"}) {
+       {std::string("hunter2"), good + "hunter2", good + good + good, good + "#new"}) {
     const std::string told = refusal("cluster-secret " + words + "\n");
     EXPECT_THAT(told, HasSubstr("a.conf:1: cluster-secret")) << words;
     EXPECT_THAT(told, testing::Not(HasSubstr("hunter2")));

@@ -23,7 +23,8 @@ std::vector<std::string> warnings(const SystemFacts& facts, std::string_view nam
                                   std::string_view value = "1") {
   Config config;
   EXPECT_TRUE(config.set(name, value));
-  return start_warnings(facts, config.settings());
+  return name == "maxmemory" ? maxmemory_warnings(facts, config.settings())
+                             : start_warnings(facts, config.settings());
 }
 
 TEST(SystemChecks, NothingIsSaidOfAMachineThatIsFineOrUnknown) {

@@ -7,11 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/host_text.h>
 #include <skein/cluster/forming/survey.h>
 
 namespace skein::forming {
-
-[[nodiscard]] bool is_loopback_ip(std::string_view ip);
 
 // Whether `name` is localhost, or one of `own_names` with or without a domain. The DNS answer for such a name
 // does not grow to include other machines.

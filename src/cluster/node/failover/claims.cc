@@ -139,6 +139,8 @@ void Claims::resume_forgotten_role(const Arrival& arrival) {
       uses_.guard_state.has_synced_from_primary() ||
       packet.config_epoch <= std::max(topology_.node(primary).config_epoch, self().config_epoch))
     return;
+  // With cluster-quorum nodes, only the shard record can give this node an epoch and slots.
+  if (const insync::Record* const record = uses_.records.record(); record != nullptr && record->claim) return;
   SlotBitmap slots;
   SlotBitmap::from_wire(packet.slots).for_each([&](Slot slot) {
     const NodeIndex owner = topology_.owner(slot);

@@ -53,7 +53,7 @@ bool SeedResolver::on_resolved(ResolvedName result) {
 }
 
 bool SeedResolver::on_seed_reached(const PacketOrigin& origin) {
-  if (!source_ip_.empty() || origin.local_ip == origin.remote_ip || forming::is_loopback_ip(origin.remote_ip))
+  if (!source_ip_.empty() || origin.local_ip == origin.remote_ip || is_loopback_ip(origin.remote_ip))
     return false;
   source_ip_ = origin.local_ip;
   return true;
@@ -75,14 +75,14 @@ std::span<const std::string> SeedResolver::ips_of(const ServerAddress& seed) con
 // clients. Returns an empty string if all seeds are on loopback or this node listens nowhere else.
 std::string SeedResolver::choose_loopback_replacement() const {
   const auto is_on_loopback = [&](const ServerAddress& seed) {
-    return std::ranges::all_of(ips_of(seed), forming::is_loopback_ip);
+    return std::ranges::all_of(ips_of(seed), is_loopback_ip);
   };
   if (std::ranges::all_of(seeds_, is_on_loopback)) return {};
   const auto& bound = settings_.bound_ips;
   if (!source_ip_.empty() && (bound.empty() || std::ranges::find(bound, source_ip_) != bound.end()))
     return source_ip_;
   const auto& own = bound.empty() ? settings_.machine_ips : bound;
-  const auto external = std::ranges::find_if_not(own, forming::is_loopback_ip);
+  const auto external = std::ranges::find_if_not(own, is_loopback_ip);
   return external == own.end() ? std::string() : *external;
 }
 
@@ -95,7 +95,7 @@ std::vector<std::vector<forming::SeedView>> SeedResolver::addresses() const {
     // A seed configured as localhost or as a literal IP address is never replaced.
     const bool may_replace = !replacement.empty() && lookups_.contains(seed.host) && seed.host != "localhost";
     for (const std::string& resolved : ips_of(seed)) {
-      const std::string& ip = may_replace && forming::is_loopback_ip(resolved) ? replacement : resolved;
+      const std::string& ip = may_replace && is_loopback_ip(resolved) ? replacement : resolved;
       if (std::ranges::find(views, ip, &forming::SeedView::ip) != views.end()) continue;
       views.push_back({seed, std::nullopt, ip});
       if (++count >= kMaxSeedAddresses) break;
