@@ -243,8 +243,9 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
     }
   }
   // Numbers would override the forms that follow `port`, and with them later edits of a shared file.
-  if (const auto old = load_config(old_text, next.command_line, next.standard_input, *next.files());
-      old && old->has_port_forms && extent == RewriteExtent::kNeeded) {
+  const auto old = load_config(old_text, next.command_line, next.standard_input, *next.files());
+  bool has_port_forms = old && old->has_port_forms;
+  if (has_port_forms && extent == RewriteExtent::kNeeded) {
     const auto ports = [](const Config& one) {
       return std::tuple(one->port, one->tls_port, one->metrics_port);
     };
@@ -264,6 +265,15 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
       // A relative --dir is resolved against the directory that the rewritten file now names.
       const auto dir = options.find(&directive("dir"));
       if (dir != options.end() && more.overruled.insert(*dir).second) continue;
+      // The forms cannot follow a `port` of 0, so numbers must override them.
+      if (std::exchange(has_port_forms, false)) {
+        more.untouched.clear();
+        for (const Directive* row : {&directive("tls-port"), &directive("metrics-port")}) {
+          more.last.insert(row);
+          if (const auto option = options.find(row); option != options.end()) more.overruled.insert(*option);
+        }
+        continue;
+      }
       result.refusal = found.error().message();
       return result;
     }

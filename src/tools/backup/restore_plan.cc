@@ -260,7 +260,10 @@ class RestorePlanner {
       const bool is_cluster = std::ranges::any_of(shards, [&](Index i) {
         return i != shards.front() && are_different_shards(data(shards.front()), data(i));
       });
-      (is_cluster ? plan_.losses : plan_.warnings)
+      // A file of Redis does not name its slots, so an empty one may be that shard's.
+      const bool has_empty_file =
+          std::ranges::any_of(candidates_, [&](Index i) { return data(i).used_slots.empty(); });
+      (is_cluster && !has_empty_file ? plan_.losses : plan_.warnings)
           .emplace_back("a wide range of slots has no keys, so a shard's file may be missing");
     }
     return false;

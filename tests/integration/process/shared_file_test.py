@@ -53,6 +53,16 @@ class SharedFile(unittest.TestCase):
         server.start()
         self.assertEqual(["0", str(server.port)], self.get("port", "tls-port"))
 
+    def test_a_rewrite_after_config_set_keeps_the_ports(self):
+        certificates = "".join(f"{name} {path}\n" for name, path in usual().directives.items())
+        server = self.start(certificates + "tls-port port\ntls-share-port yes\n").start()
+        server.tls = usual().context()
+        server.ask("CONFIG", "SET", "port", 0)
+        server.ask("CONFIG", "REWRITE")
+        server.terminate()
+        server.start()
+        self.assertEqual(["0", str(server.port)], self.get("port", "tls-port"))
+
     def test_the_metrics_port_follows_the_port(self):
         low, high = sorted((free_port(), free_port()))
         self.server = self.enterContext(Server(port=low, metrics_port=f"port+{high - low}"))
