@@ -93,55 +93,30 @@ void Database::insert(const KeyRef& key, Entry* entry) {
   enlist(*entry);
 }
 
-void Database::track(const Entry& entry) {
-  if (entry.has_expiring_fields()) {
-    due_hashes_.insert(due_item(entry));
-  } else {
-    ++module_keys_[module_of(entry.type())];
-  }
+Database::Listing Database::listing_of(const Entry& entry) {
+  return entry.has_expiring_fields() ? Listing{.due = due_item(entry)}
+                                     : Listing{.module = module_of(entry.type())};
 }
 
-void Database::untrack(const Entry& entry) {
-  if (entry.has_expiring_fields()) {
-    due_hashes_.erase(due_item(entry));
-  } else {
-    --module_keys_[module_of(entry.type())];
-  }
+void Database::relist(std::optional<Listing> before, const Entry* entry) {
+  const auto after =
+      entry != nullptr && entry->is_tracked() ? std::optional(listing_of(*entry)) : std::nullopt;
+  // Most changes to a hash keep its address and its earliest expiry time.
+  if (before && after && before->due.object == after->due.object && before->due.time == after->due.time &&
+      before->module == after->module)
+    return;
+  if (before && before->due.object != nullptr) due_hashes_.erase(before->due);
+  if (before && before->due.object == nullptr) --module_keys_[before->module];
+  if (after && after->due.object != nullptr) due_hashes_.insert(after->due);
+  if (after && after->due.object == nullptr) ++module_keys_[after->module];
 }
 
-Database::Altered Database::find_to_alter(const KeyRef& key) {
-  Altered altered;
-  altered.before = live(key, altered.at);
-  altered.had_expiry = altered.before != nullptr && altered.before->has_expiry();
-  if (altered.before != nullptr && altered.before->has_expiring_fields()) [[unlikely]]
-    altered.due = due_item(*altered.before);
-  return altered;
-}
-
-void Database::take_alteration(const KeyRef& key, KeyEvent event, const Altered& altered,
-                               const Alteration& done) {
-  if (altered.before == nullptr) {
-    // On a replica an expired one is only hidden.
-    if (altered.at) [[unlikely]]
-      remove(key, altered.at.get());
-    add(key, done.entry);
-  } else {
-    relink(key, altered.at, altered.before, altered.had_expiry, done.entry);
-    if (altered.due.object != nullptr || done.entry->has_expiring_fields()) [[unlikely]] {
-      // Most changes leave the earliest expiry, and the entry where it lies.
-      const auto due = done.entry->has_expiring_fields() ? due_item(*done.entry) : ExpiryQueue::Item{};
-      if (due.object != altered.due.object || due.time != altered.due.time) {
-        if (altered.due.object != nullptr) due_hashes_.erase(altered.due);
-        if (due.object != nullptr) due_hashes_.insert(due);
-      }
-    }
-    done.changes > 0 ? freshen(*done.entry) : freshen_unchanged(*done.entry);
-  }
-  if (done.changes > 0) touched(key, event, done.changes);
-  if (done.is_empty) {
-    tell(key, KeyEvent::kDel);
-    remove(key, done.entry);
-  }
+void Database::alter(const KeyRef& key, KeyEvent event, FunctionRef<Alteration(Entry*)> change) {
+  Change guard = before_change(key);
+  const Alteration done = change(guard.entry());
+  guard.set_entry(done.entry);
+  guard.count(done.changes, event);
+  if (done.is_empty) guard.mark_emptied();
 }
 
 void Database::put(const KeyRef& key, Table::Place at, Entry* entry) {
@@ -153,9 +128,11 @@ void Database::put(const KeyRef& key, Table::Place at, Entry* entry) {
 }
 
 void Database::remove(const KeyRef& key, Entry* entry) {
+  announce_change(key);
   const bool expiring = entry->has_expiry();
   tables_.erase(key.slot.value, key.hash, entry);
   counts_.add(key.slot, -1, expiring ? -1 : 0);
+  unlist(*entry);
   discard(*entry);
   Entry::destroy(entry);
 }
@@ -176,6 +153,7 @@ void Database::discard_object(std::unique_ptr<ValueObject> object) {
 
 // Takes a key's entry out of the table without freeing it.
 Entry* Database::take(const KeyRef& key) {
+  announce_change(key);
   const auto at = place(key);
   SKEIN_ASSERT(static_cast<bool>(at));
   Entry* entry = at.get();
@@ -230,32 +208,30 @@ bool Database::evict(const KeyRef& key) {
 }
 
 bool Database::set_expiry(const KeyRef& key, std::optional<UnixMillis> expiry) {
-  Table::Place at;
-  Entry* entry = live(key, at);
-  if (entry == nullptr) return false;
-  unlist(*entry);
-  const bool had_expiry = entry->has_expiry();
-  entry = Entry::set_expiry(entry, expiry);
-  enlist(*entry);
-  relink(key, at, at.get(), had_expiry, entry);
-  freshen(*entry);
-  touched(key, expiry ? KeyEvent::kExpire : KeyEvent::kPersist);
+  Change change = before_change(key);
+  if (change.entry() == nullptr) return false;
+  change.set_entry(Entry::set_expiry(change.entry(), expiry));
+  change.count(1, expiry ? KeyEvent::kExpire : KeyEvent::kPersist);
   return true;
+}
+
+void Database::make_room(const KeyRef& key) {
+  const auto old = place(key);
+  old ? remove(key, old.get()) : announce_change(key);
 }
 
 void Database::copy_from(Database& source, const KeyRef& from, const KeyRef& to, KeyEvent event) {
   const Entry* entry = source.peek(from);
   SKEIN_ASSERT(entry != nullptr);
   Entry* copy = Entry::copy_as(*entry, to.bytes);
-  // Also one that has expired and, on a replica, is only hidden.
-  if (const auto old = place(to)) remove(to, old.get());
+  make_room(to);
   add(to, copy);
   touched(to, event);
 }
 
 void Database::rename(const KeyRef& from, const KeyRef& to) {
   Entry* entry = take(from);
-  if (const auto old = place(to)) remove(to, old.get());
+  make_room(to);
   insert_new(to, Entry::with_key(entry, to.bytes));
   tell(from, KeyEvent::kRenameFrom);
   touched(to, KeyEvent::kRenameTo);
@@ -263,7 +239,7 @@ void Database::rename(const KeyRef& from, const KeyRef& to) {
 
 void Database::move_from(Database& source, const KeyRef& key) {
   Entry* entry = source.take(key);
-  if (const auto old = place(key)) remove(key, old.get());
+  make_room(key);
   insert_new(key, entry);
   source.tell(key, KeyEvent::kMoveFrom);
   touched(key, KeyEvent::kMoveTo);
@@ -276,8 +252,7 @@ void Database::adopt(const KeyRef& key, OwnedEntry entry, KeyEvent event, std::s
   const bool is_restored = event == KeyEvent::kRestore;
   if (is_restored) old = place(key);
   const bool is_new = is_restored || live(key, old) == nullptr;
-  // Also one that has expired and, on a replica, is only hidden.
-  if (old) remove(key, old.get());
+  old ? remove(key, old.get()) : announce_change(key);
   insert(key, entry.release());
   if (is_new) tell(key, KeyEvent::kNew);
   touched(key, event, changes);
@@ -417,10 +392,11 @@ std::size_t Database::erase_slot(Slot slot) {
   entries->reserve(count);
   std::size_t allocations = count;
   std::size_t bytes = 0;
-  walk_slot(slot, [&](Entry& entry) {
-    const std::string_view key = entry.key();
+  tables_.walk(slot.value, slot.value + 1U, [&](Entry& entry) {
+    const KeyRef key{entry.key(), hash_key(entry.key(), context_.rules.hash_seed), slot};
+    announce_change(key);
     // The key was not deleted by a client: it is on another node.
-    touched({key, hash_key(key, context_.rules.hash_seed), slot}, KeyEvent::kRecounted);
+    touched(key, KeyEvent::kRecounted);
     unlist(entry);
     if (const ValueObject* object = entry.object()) allocations += object->allocations();
     bytes += entry.memory();
@@ -485,6 +461,11 @@ std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocat
       });
   if (bucket == 0) slot = context_.rules.cluster_mode ? counts_.next_used(tables_, slot + 1) : kSlotCount;
   return slot == kSlotCount ? 0 : slot << 32 | bucket;
+}
+
+ValueObject* Database::object_to_defragment(const KeyRef& where, const Entry* entry) {
+  const auto at = table(where).find(where.hash, [entry](const Entry& e) { return &e == entry; });
+  return at ? at.get()->object() : nullptr;
 }
 
 std::size_t Database::bucket_count() const {

@@ -38,6 +38,7 @@ Entry* Database::remove_fields(const KeyRef& given, const Table::Place& at, std:
   // Copy the key, because it may point into the entry, which the edit can reallocate.
   const std::string name(given.bytes);
   const KeyRef key{name, given.hash, given.slot};
+  announce_change(key);
   unlist(*at.get());
   HashEditor hash(key.bytes, at.get(), value_rules());
   for (const std::string& field : fields) hash.erase(field);

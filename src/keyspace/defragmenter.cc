@@ -27,11 +27,10 @@ void Defragmenter::step_keys(Database& db) {
       });
 }
 
-void Defragmenter::step_value(const Database& db, std::uint64_t max_parts) {
+void Defragmenter::step_value(Database& db, std::uint64_t max_parts) {
   PendingValue& value = pending_.back();
   Relocator& relocator = statistics_.allocations;
-  const Entry* const entry = db.find_again(value.key, value.entry);
-  ValueObject* const object = entry != nullptr ? entry->object() : nullptr;
+  ValueObject* const object = db.object_to_defragment(value.key, value.entry);
   const Relocator before = relocator;
   // Both steps and examined allocations count towards `max_parts`, because a step through an empty part of a
   // value examines no allocation.

@@ -1,34 +1,33 @@
 #include <skein/keyspace/string_entry.h>
 #include <skein/keyspace/strings.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace skein {
 
-Entry* set_string(Database& db, const KeyRef& key, std::string_view value, OldExpiry expiry, KeyEvent event,
-                  OwnedBytes&& own) {
-  return db.overwrite(key, event, [&](Entry* before) {
+void set_string(Database& db, const KeyRef& key, std::string_view value, OldExpiry expiry, KeyEvent event,
+                OwnedBytes&& own) {
+  db.overwrite(key, event, [&](Entry* before) {
     if (before == nullptr) return create_string(key.bytes, value, std::nullopt, std::move(own));
     // If `before` has expired, this is a replay of a write that found it alive, so its TTL is kept too.
     return assign_string(before, value, expiry == OldExpiry::kKeep, std::move(own));
   });
 }
 
-Entry* set_string_until(Database& db, const KeyRef& key, std::string_view value, UnixMillis expiry,
-                        OwnedBytes&& own) {
-  Entry* const entry = db.overwrite(key, KeyEvent::kSet, [&](Entry* before) {
+void set_string_until(Database& db, const KeyRef& key, std::string_view value, UnixMillis expiry,
+                      OwnedBytes&& own) {
+  db.overwrite(key, KeyEvent::kSet, [&](Entry* before) {
     if (before == nullptr) return create_string(key.bytes, value, expiry, std::move(own));
     return Entry::set_expiry(assign_string(before, value, true, std::move(own)), expiry);
   });
   db.tell(key, KeyEvent::kExpire);
-  return entry;
 }
 
-Entry* set_integer(Database& db, const KeyRef& key, std::int64_t value, KeyEvent event) {
-  return db.edit(key, event, [&](Entry* before) {
-    return before == nullptr ? Entry::create_integer(key.bytes, value, std::nullopt)
-                             : Entry::assign_integer(before, value, true);
-  });
+void set_integer(Database& db, const KeyRef& key, std::int64_t value, KeyEvent event) {
+  auto change = db.before_change(key);
+  set_integer(change, key.bytes, value);
+  change.count(1, event);
 }
 
 void set_text(Database& db, const KeyRef& key, std::string_view text, KeyEvent event) {
@@ -38,13 +37,15 @@ void set_text(Database& db, const KeyRef& key, std::string_view text, KeyEvent e
   });
 }
 
-char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event,
-                    std::size_t written_from) {
-  Entry* entry = db.edit(key, event, [&](Entry* before) {
-    if (before == nullptr) before = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
-    return Entry::resize(before, Encoding::kRaw, size, Entry::Room::kAhead, written_from);
+void write_into_string(Database& db, const KeyRef& key, std::size_t offset, std::string_view bytes,
+                       KeyEvent event) {
+  db.edit(key, event, [&](Entry* entry) {
+    if (entry == nullptr) entry = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
+    const std::size_t size = std::max(entry->size(), offset + bytes.size());
+    entry = Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kAhead, offset);
+    std::ranges::copy(bytes, entry->mutable_bytes() + offset);
+    return entry;
   });
-  return entry->mutable_bytes();
 }
 
 }  // namespace skein

@@ -83,6 +83,7 @@ constexpr Notification kCoreNotifications[] = {
     {KeyEvent::kGeoradiusstore, kNotifyZset, "georadiusstore"},
     {KeyEvent::kSortstore, kNotifyList, "sortstore"},
     {KeyEvent::kRecounted, 0, {}},
+    {KeyEvent::kGroupChanged, 0, {}},
     {KeyEvent::kNew, kNotifyNew, "new"},
     {KeyEvent::kKeymiss, kNotifyKeyMiss, "keymiss"},
 };

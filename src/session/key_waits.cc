@@ -6,7 +6,9 @@ namespace skein {
 
 void KeyWaits::enter(SuspendedCall& wait) {
   const WantedKeys& wanted = *wait.wanted_keys;
-  if (waits_.empty()) wanted.keyspace.context().events.listen(*this);
+  // Deliveries and acknowledgements give a blocked client nothing new to read.
+  constexpr KeyEvents::Mask kEvents = KeyEvents::kAll & ~KeyEvents::only(KeyEvent::kGroupChanged);
+  if (waits_.empty()) wanted.keyspace.context().events.listen(*this, kEvents);
   for (const DbKey& db_key : wanted.keys) {
     Waits& waits = waits_[db_key];
     const bool is_new = waits.by_arrival.emplace(wait.arrival, &wait).second;

@@ -113,6 +113,18 @@ class UnsavedChanges {
   std::uint64_t saved_ = 0;
 };
 
+// Sees the keyspace before each change, whereas a KeyListener hears of it afterwards. It may read with
+// Database::peek(), and must change nothing. Loading and defragmentation are not changes.
+class ChangeObserver {
+ public:
+  virtual ~ChangeObserver() = default;
+  // The key may be about to be created, changed or deleted. One command can call this several times for a
+  // key. The first call sees the old value.
+  virtual void before_key_changes(int db, const KeyRef& key) = 0;
+  // A flush or SWAPDB is about to replace all keys of the database. There are no calls for the single keys.
+  virtual void before_database_changes(int db) = 0;
+};
+
 struct KeyspaceContext {
   KeyspaceRules rules;
   UnixMillis now{};
@@ -121,6 +133,7 @@ struct KeyspaceContext {
   // Set while a snapshot child shares the dataset's memory. Reads must then not write to keys or values,
   // because the kernel would copy each page that they touch.
   bool has_child = false;
+  ChangeObserver* observer = nullptr;
   KeyEvents events;
   UnsavedChanges unsaved;
   KeyspaceCounters counters;

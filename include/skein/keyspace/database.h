@@ -1,12 +1,11 @@
-// One database: the only place that writes to its tables.
+// One database, and the only class that writes to its tables.
 //
-// Outside cluster mode a database is one table; in cluster mode it is 16,384, one a slot,
-// so that counting, listing and deleting a slot costs what the slot costs. Expired keys
-// are removed here, lazily and by sweeping; every change passes one point, `touched`, from
-// which the unsaved changes and whoever listens (key_events.h) live.
+// A standalone database is one hash table. In cluster mode it has one table for each slot, so that counting,
+// listing or deleting a slot does not depend on the other slots. The class deletes expired keys, both on
+// access and in sweeps. It does not depend on value types, clients or replies, and it takes the time from its
+// context.
 //
-// Knows no types of values (strings.h does), no clients and no replies. The
-// time is the context's, set once a turn.
+// Lookups return const entries. Database::Change is the only source of a mutable one.
 #pragma once
 
 #include <functional>
@@ -16,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include <skein/base/function_ref.h>
 #include <skein/base/hash.h>
 #include <skein/base/ids.h>
 #include <skein/keyspace/context.h>
@@ -46,11 +46,11 @@ class DetachedTables {
   ExpiryQueue due_hashes_;
 };
 
-// The outcome of changing a part of a value.
+// The result of the function that is passed to Database::alter().
 struct Alteration {
-  Entry* entry;  // to be there from now on, by the functions of Entry; null: there is none, and was none
-  std::size_t changes = 0;  // as redis counts them; without any nobody is told
-  bool is_empty = false;    // nothing is left of the value: the key goes
+  Entry* entry;             // The key's entry from now on, or null if it has none and had none.
+  std::size_t changes = 0;  // The amount to add to Redis's dirty counter. If it is 0, no event is raised.
+  bool is_empty = false;    // Whether the value has no elements left, so that the key must be deleted.
 };
 
 // Why a key is looked up, which says what traces the lookup leaves.
@@ -67,6 +67,8 @@ enum class Use : std::uint8_t { kRead, kChange, kInspect, kLookInto, kCheck };
 
 class Database {
  public:
+  class Change;
+
   Database(int index, KeyspaceContext& context);
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
@@ -112,9 +114,9 @@ class Database {
     return table(key).guess(key.hash);
   }
 
-  // The live entry, or null. An expired one is removed on the way (or hidden on a replica).
-  // Pointers are good until the next change to this database.
-  [[nodiscard]] [[gnu::always_inline]] Entry* find(const KeyRef& key, Use use) {
+  // Returns the key's entry, or null. An expired key is deleted first, or only hidden on a replica. The
+  // pointer is valid until the next change to this database.
+  [[nodiscard]] [[gnu::always_inline]] const Entry* find(const KeyRef& key, Use use) {
     Entry* const entry = find_live(key);
     if (use == Use::kRead || use == Use::kInspect || use == Use::kLookInto)
       ++(entry != nullptr ? context_.counters.hits : context_.counters.misses);
@@ -134,8 +136,8 @@ class Database {
   void tell(const KeyRef& key, KeyEvent event) const { context_.events.tell({index_, key, event}); }
   // The key's entry in the table, expired or not; no clock is touched.
   [[nodiscard]] const Entry* peek(const KeyRef& key) const;
-  // Returns `entry`, or null if it is in no table any more: `entry` is compared, and not looked at before it
-  // has been found. Of `where` the hash and the slot count.
+  // Returns `entry`, or null if the table no longer has it. The pointer may be stale, because it is only
+  // compared. Only the hash and the slot of `where` are used.
   [[nodiscard]] const Entry* find_again(const KeyRef& where, const Entry* entry) const;
   // By the access clock: since when nobody used it; with LFU how often it is used, 0 to 255.
   [[nodiscard]] seconds idle_time(const Entry& entry) const {
@@ -149,44 +151,24 @@ class Database {
     return context_.rules.access.of(use, context_.now);
   }
 
-  // How values change. `change` is given the live entry, or null, and returns the one to
-  // be there from now on, by the functions of Entry: linked anew where it has moved,
-  // counted, and told of once. Returns it, too.
-  template <typename Change>
-  Entry* edit(const KeyRef& key, KeyEvent event, Change&& change) {
-    Table::Place at;
-    Entry* const before = live(key, at);
-    // On a replica an expired one is only hidden.
-    if (before == nullptr && at) [[unlikely]]
-      remove(key, at.get());
-    if (before != nullptr) unlist(*before);
-    return change_at(key, at, before, event, change);
-  }
-  // As `edit`, where it shows only during the change whether anything changes, and how much, or whether
-  // something is left. `change` returns an Alteration, and must not change the type.
-  template <typename Change>
-  void alter(const KeyRef& key, KeyEvent event, Change&& change) {
-    const Altered altered = find_to_alter(key);
-    const Alteration done = change(altered.before);
-    if (done.entry != nullptr) take_alteration(key, event, altered, done);
-  }
-  // As `edit`, for a caller that overwrites whatever is there: the old value is freed first.
-  template <typename Change>
-  Entry* overwrite(const KeyRef& key, KeyEvent event, Change&& change) {
-    const Table::Place at = place(key);
-    // A key that has expired goes first, unless a primary says that it lives.
-    if (at && at.get()->expired_at(context_.now) && find_live(key) == nullptr) [[unlikely]]
-      return edit(key, event, std::forward<Change>(change));
-    if (at) discard(*at.get());
-    return change_at(key, at, at ? at.get() : nullptr, event, change);
-  }
-  // A live entry has been changed where it lies, its expiry neither added nor dropped.
-  void edited(const KeyRef& key, Entry& entry, KeyEvent event) {
-    freshen(entry);
-    touched(key, event);
-  }
-  // Changes beside a value that no listener hears of, as to the groups of a stream.
-  void count_changes(std::size_t changes) { context_.unsaved.count_ += changes; }
+  // Looks up a key in order to change, create or delete it. `key` must outlive the result.
+  [[nodiscard]] Change before_change(const KeyRef& key);
+  // Starts a change to an entry that find() has returned, without a second lookup. The entry must keep its
+  // address and its TTL.
+  [[nodiscard]] Change before_change(const KeyRef& key, const Entry& found);
+  Change before_change(KeyRef&&) = delete;
+  Change before_change(KeyRef&&, const Entry&) = delete;
+
+  // Makes one change. `change` gets the key's entry or null, and returns the entry that replaces it.
+  template <typename Function>
+  void edit(const KeyRef& key, KeyEvent event, Function&& change);
+  // Like edit(), for a change whose size is not known in advance, and which may change nothing or empty the
+  // value.
+  void alter(const KeyRef& key, KeyEvent event, FunctionRef<Alteration(Entry*)> change);
+  // Like edit(), for a function that replaces the whole value. A large old value is detached first, so that
+  // it can be freed in the background.
+  template <typename Function>
+  void overwrite(const KeyRef& key, KeyEvent event, Function&& change);
   // False when there was no live key.
   bool erase(const KeyRef& key, KeyEvent event = KeyEvent::kDel);
   // As `erase`, for a caller that would have overwritten the key: a key that has expired goes like any other.
@@ -229,11 +211,11 @@ class Database {
   // These two also visit hidden slots.
   template <typename Visit>
   void walk(Visit&& visit) const {
-    tables_.walk(0, tables_.count(), visit);
+    tables_.walk(0, tables_.count(), [&](const Entry& entry) { visit(entry); });
   }
   template <typename Visit>
   void walk_slot(Slot slot, Visit&& visit) const {
-    tables_.walk(slot.value, slot.value + 1U, visit);
+    tables_.walk(slot.value, slot.value + 1U, [&](const Entry& entry) { visit(entry); });
   }
 
   [[nodiscard]] std::size_t count_in_slot(Slot slot) const;
@@ -252,6 +234,9 @@ class Database {
   // each entry afterwards, and whether it has moved. Returns the next cursor, or 0 at the end.
   std::uint64_t defragment_step(std::uint64_t cursor, Relocator& relocator,
                                 const std::function<void(const Entry&, bool has_moved)>& visit);
+  // Returns the value of find_again(), so that the caller can move its allocations, or null. The caller must
+  // not change the content.
+  [[nodiscard]] ValueObject* object_to_defragment(const KeyRef& where, const Entry* entry);
 
   // Removes expired keys in about `buckets` more buckets, going round. How many were removed.
   std::size_t expire_some(std::size_t buckets);
@@ -288,28 +273,29 @@ class Database {
   // The rest of `live` for a hash whose fields expire; one of which all have expired is like an expired key.
   [[nodiscard]] Entry* live_hash(const KeyRef& key, Table::Place& at);
   Entry* remove_fields(const KeyRef& given, const Table::Place& at, std::vector<std::string> fields);
-  // An entry leaves `due_hashes_` and `module_keys_` before it changes, moves or goes, and comes back
-  // afterwards.
+  // Every path that changes, adds or removes a key calls this first.
+  void announce_change(const KeyRef& key) const {
+    if (context_.observer != nullptr) [[unlikely]]
+      context_.observer->before_key_changes(index_, key);
+  }
+  // Describes how a tracked entry (Entry::is_tracked) appears in `due_hashes_` or `module_keys_`. It stays
+  // usable after the entry has changed or moved.
+  struct Listing {
+    ExpiryQueue::Item due{};  // Its object is null for a module's value.
+    ModuleIndex module = 0;
+  };
   [[nodiscard]] static ExpiryQueue::Item due_item(const Entry& hash);
+  [[nodiscard]] static Listing listing_of(const Entry& entry);
   void enlist(const Entry& entry) {
     if (entry.is_tracked()) [[unlikely]]
-      track(entry);
+      relist(std::nullopt, &entry);
   }
   void unlist(const Entry& entry) {
     if (entry.is_tracked()) [[unlikely]]
-      untrack(entry);
+      relist(listing_of(entry), nullptr);
   }
-  [[gnu::noinline]] void track(const Entry& entry);
-  [[gnu::noinline]] void untrack(const Entry& entry);
-  // The two halves of `alter`: in one piece they would be compiled into each of its many callers.
-  struct Altered {
-    Entry* before = nullptr;
-    bool had_expiry = false;
-    Table::Place at{};
-    ExpiryQueue::Item due{};  // no thing: `before` is not in `due_hashes_`
-  };
-  [[nodiscard]] Altered find_to_alter(const KeyRef& key);
-  void take_alteration(const KeyRef& key, KeyEvent event, const Altered& altered, const Alteration& done);
+  // Replaces the listing `before` with that of `entry`. Either may be absent.
+  void relist(std::optional<Listing> before, const Entry* entry);
   void add(const KeyRef& key, Entry* entry);
   void insert(const KeyRef& key, Entry* entry);
   // As `insert`, and listeners are told of the new key.
@@ -318,6 +304,8 @@ class Database {
     tell(key, KeyEvent::kNew);
   }
   [[nodiscard]] Entry* take(const KeyRef& key);
+  // Prepares for inserting a whole entry. It removes the key's old entry, even one that a replica hides.
+  void make_room(const KeyRef& key);
   void put(const KeyRef& key, Table::Place place, Entry* entry);
   // Updates the table after a change that may have moved the entry or changed its TTL.
   void relink(const KeyRef& key, Table::Place at, const Entry* before, bool had_expiry, Entry* entry) {
@@ -328,31 +316,14 @@ class Database {
     }
   }
   void remove(const KeyRef& key, Entry* entry);
-  // The entry is about to lose its value, which an object of many parts takes long to free.
+  // Detaches a value that could take long to free. The caller then replaces the value or destroys the entry.
   void discard(Entry& entry) {
-    unlist(entry);
     if (entry.has_detachable_value()) [[unlikely]]
       discard_object(entry.take_object());
   }
   void discard_object(std::unique_ptr<ValueObject> object);
   [[nodiscard]] bool frees_in_background(std::size_t allocations, std::size_t bytes) const;
   void remove_expired(const KeyRef& key, Entry* entry);
-  template <typename Change>
-  Entry* change_at(const KeyRef& key, Table::Place at, Entry* before, KeyEvent event, Change&& change) {
-    Entry* entry = nullptr;
-    if (before != nullptr) {
-      const bool had_expiry = before->has_expiry();
-      entry = change(before);
-      relink(key, at, before, had_expiry, entry);
-      enlist(*entry);
-      freshen(*entry);
-    } else {
-      entry = change(nullptr);
-      add(key, entry);
-    }
-    touched(key, event);
-    return entry;
-  }
   void freshen(Entry& entry) const {
     if (context_.caller_no_touch) return;
     const AccessClock before = entry.access_clock();
@@ -381,5 +352,121 @@ class Database {
   mutable Slot listed_slot_{};
   mutable std::uint64_t listed_from_ = 0;
 };
+
+// A scope guard for changing one key:
+//
+//   auto change = db.before_change(key);
+//   change.as<Stream>().set_last_id(id);
+//   change.count(1, KeyEvent::kXsetid);
+//
+// It calls the ChangeObserver before it gives access to the entry. Its destructor updates the table and the
+// access clock, counts the changes, and raises the event. Until then, no other key may be looked up, unless
+// the guard was made from a found entry. All functions are inline, because SET runs them.
+class Database::Change {
+ public:
+  Change(const Change&) = delete;
+  Change& operator=(const Change&) = delete;
+  [[gnu::always_inline]] ~Change() {
+    if (entry_ == nullptr) return;
+    before_ != nullptr ? update_entry() : add_entry();
+    if (changes_ > 0) db_.touched(key_, event_, changes_);
+    if (!is_emptied_) return;
+    db_.tell(key_, KeyEvent::kDel);
+    db_.remove(key_, entry_);
+  }
+
+  // Returns the key's entry, or null if the key does not exist.
+  [[nodiscard]] Entry* entry() const { return entry_; }
+  // Returns the entry's value, which must be an object of that class.
+  template <typename Object>
+  [[nodiscard]] Object& as() const {
+    return static_cast<Object&>(*entry_->object());
+  }
+  // Sets the entry that a function of Entry or an editor has created or reallocated.
+  void set_entry(Entry* entry) { entry_ = entry; }
+  // Adds to Redis's dirty counter. The last event with a nonzero count is the one that is raised.
+  void count(std::size_t changes, KeyEvent event) {
+    changes_ += changes;
+    if (changes > 0) event_ = event;
+  }
+  // Deletes the key at the end, because its value has no elements left.
+  void mark_emptied() { is_emptied_ = true; }
+
+ private:
+  friend class Database;
+
+  // `at` is the key's place in the table, and `entry` is null unless the key is live. `is_looked_up` says
+  // that find() has already recorded this use of the key.
+  [[gnu::always_inline]] Change(Database& db, const KeyRef& key, Table::Place at, Entry* entry,
+                                bool is_looked_up = false)
+      : db_(db), key_(key), at_(at), before_(entry), entry_(entry), is_looked_up_(is_looked_up) {
+    db.announce_change(key);
+    if (entry == nullptr) return;
+    had_expiry_ = entry->has_expiry();
+    if (entry->is_tracked()) [[unlikely]]
+      listing_ = listing_of(*entry);
+  }
+
+  [[gnu::always_inline]] void add_entry() {
+    // A replica still has the expired entry that the lookup has hidden.
+    if (at_) [[unlikely]]
+      db_.remove(key_, at_.get());
+    db_.add(key_, entry_);
+  }
+  [[gnu::always_inline]] void update_entry() {
+    db_.relink(key_, at_, before_, had_expiry_, entry_);
+    if (listing_ || entry_->is_tracked()) [[unlikely]]
+      db_.relist(listing_, entry_);
+    // While a child process runs, lookups leave the access clock alone.
+    if (is_looked_up_ ? changes_ > 0 && db_.context_.has_child : changes_ > 0 || !db_.context_.has_child)
+      db_.freshen(*entry_);
+  }
+
+  Database& db_;
+  const KeyRef& key_;
+  Table::Place at_;
+  const Entry* before_;  // It may have been freed, and is only compared.
+  Entry* entry_;
+  std::optional<Listing> listing_;
+  std::size_t changes_ = 0;
+  KeyEvent event_{};
+  bool is_looked_up_;
+  bool had_expiry_ = false;
+  bool is_emptied_ = false;
+};
+
+[[gnu::always_inline]] inline Database::Change Database::before_change(const KeyRef& key) {
+  Table::Place at;
+  Entry* const entry = live(key, at);
+  return {*this, key, at, entry};
+}
+
+[[gnu::always_inline]] inline Database::Change Database::before_change(const KeyRef& key,
+                                                                       const Entry& found) {
+  // The database owns the entry, which is const only to its callers.
+  return {*this, key, {}, const_cast<Entry*>(&found), true};
+}
+
+template <typename Function>
+void Database::edit(const KeyRef& key, KeyEvent event, Function&& change) {
+  Change guard = before_change(key);
+  guard.set_entry(change(guard.entry()));
+  guard.count(1, event);
+}
+
+template <typename Function>
+void Database::overwrite(const KeyRef& key, KeyEvent event, Function&& change) {
+  // This is cheaper than live(), because it ignores expired hash fields.
+  Table::Place at = place(key);
+  Entry* entry = at ? at.get() : nullptr;
+  if (entry != nullptr && entry->expired_at(context_.now)) [[unlikely]] {
+    entry = find_live(key);
+    at = place(key);
+  }
+  Change guard(*this, key, at, entry);
+  if (entry != nullptr) discard(*entry);
+  guard.set_entry(change(entry));
+  guard.count(1, event);
+}
 
 }  // namespace skein

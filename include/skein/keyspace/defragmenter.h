@@ -48,7 +48,7 @@ class Defragmenter {
   };
 
   void step_keys(Database& db);
-  void step_value(const Database& db, std::uint64_t max_parts);
+  void step_value(Database& db, std::uint64_t max_parts);
   void count_key(bool has_moved) { ++(has_moved ? statistics_.key_hits : statistics_.key_misses); }
 
   Keyspace& keyspace_;

@@ -112,10 +112,9 @@ class Entry {
   [[nodiscard]] std::size_t size() const;
   // Neither of a number nor of an object.
   [[nodiscard]] char* mutable_bytes();
-  // Null unless the value is one.
-  [[nodiscard]] ValueObject* object() const {
-    return storage() == Storage::kObject ? load<ValueObject*>(value_area()) : nullptr;
-  }
+  // Returns the value if it is a separate object, and otherwise null.
+  [[nodiscard]] const ValueObject* object() const { return stored_object(); }
+  [[nodiscard]] ValueObject* object() { return stored_object(); }
   // Returns whether the value is an object or has at least kHugeValue bytes.
   [[nodiscard]] bool has_detachable_value() const {
     return storage() >= Storage::kExternal &&
@@ -217,6 +216,9 @@ class Entry {
   [[nodiscard]] const char* body() const { return reinterpret_cast<const char*>(this) + 8; }
   [[nodiscard]] char* body() { return reinterpret_cast<char*>(this) + 8; }
   [[nodiscard]] Storage storage() const { return static_cast<Storage>((flags_ >> kStorageShift) & 3); }
+  [[nodiscard]] ValueObject* stored_object() const {
+    return storage() == Storage::kObject ? load<ValueObject*>(value_area()) : nullptr;
+  }
   [[nodiscard]] Shape shape() const;
   [[nodiscard]] std::size_t allocated() const;
   [[nodiscard]] const char* value_area() const {

@@ -1,7 +1,7 @@
-// Changes to keys, and who hears of them.
+// The events that changes to keys raise, and their listeners.
 //
-// Every change passes `KeyEvents::tell` once. A listener notes what concerns it and acts when the call that
-// changed the key has ended: it must not change the keyspace from inside.
+// A listener must not change the keyspace while it is being called. It records what concerns it, and acts
+// when the command has ended.
 #pragma once
 
 #include <cstdint>
@@ -80,6 +80,7 @@ enum class KeyEvent : std::uint8_t {
   kSortstore,
   kRecounted,  // a change without a name: bytes that nobody could read (PFCOUNT), a stream that a group has
                // made
+  kGroupChanged,  // A consumer group has delivered, claimed or acknowledged entries. It has no notification.
   // Nothing that becomes of a value; told to those alone who ask for them by name.
   kNew,             // a key is there that was not; what it holds is told next
   kKeymiss,         // somebody has asked for a key that is not there
@@ -164,10 +165,11 @@ inline constexpr KeyEvents::Mask kEventsByTime = KeyEvents::only(KeyEvent::kExpi
                                                  KeyEvents::only(KeyEvent::kHexpired) |
                                                  KeyEvents::only(KeyEvent::kLastFieldExpired);
 
-// Those that leave the value as clients see it.
+// The events that change only a stream's metadata or consumer groups. WATCH and tracking ignore them.
 inline constexpr KeyEvents::Mask kEventsAside =
-    KeyEvents::only(KeyEvent::kXsetid) | KeyEvents::only(KeyEvent::kXgroupCreate) |
-    KeyEvents::only(KeyEvent::kXgroupSetid) | KeyEvents::only(KeyEvent::kXgroupDestroy) |
-    KeyEvents::only(KeyEvent::kXgroupCreateconsumer) | KeyEvents::only(KeyEvent::kXgroupDelconsumer);
+    KeyEvents::only(KeyEvent::kGroupChanged) | KeyEvents::only(KeyEvent::kXsetid) |
+    KeyEvents::only(KeyEvent::kXgroupCreate) | KeyEvents::only(KeyEvent::kXgroupSetid) |
+    KeyEvents::only(KeyEvent::kXgroupDestroy) | KeyEvents::only(KeyEvent::kXgroupCreateconsumer) |
+    KeyEvents::only(KeyEvent::kXgroupDelconsumer);
 
 }  // namespace skein

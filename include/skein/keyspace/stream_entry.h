@@ -14,7 +14,10 @@
 namespace skein {
 
 // The entry must hold a stream.
-[[nodiscard]] inline Stream& stream_of(const Entry& entry) { return static_cast<Stream&>(*entry.object()); }
+[[nodiscard]] inline const Stream& stream_of(const Entry& entry) {
+  return static_cast<const Stream&>(*entry.object());
+}
+[[nodiscard]] inline Stream& stream_of(Entry& entry) { return static_cast<Stream&>(*entry.object()); }
 
 // Modifies a stream. `entry` is null if the key does not exist yet.
 class StreamEditor {

@@ -14,26 +14,25 @@ namespace skein {
 enum class OldExpiry : std::uint8_t { kDrop, kKeep };
 
 // Creates or overwrites, whatever was there. `own`: see create_string.
-Entry* set_string(Database& db, const KeyRef& key, std::string_view value,
-                  OldExpiry expiry = OldExpiry::kDrop, KeyEvent event = KeyEvent::kSet,
-                  OwnedBytes&& own = {});
+void set_string(Database& db, const KeyRef& key, std::string_view value, OldExpiry expiry = OldExpiry::kDrop,
+                KeyEvent event = KeyEvent::kSet, OwnedBytes&& own = {});
 // The same with an expiry, in one go.
-Entry* set_string_until(Database& db, const KeyRef& key, std::string_view value, UnixMillis expiry,
-                        OwnedBytes&& own = {});
-// Overwrites a live string's value with a number, or creates it; the expiry stays.
-Entry* set_integer(Database& db, const KeyRef& key, std::int64_t value, KeyEvent event = KeyEvent::kIncrby);
-// The same where the live entry is known and holds a number: no second search.
-inline void set_integer(Database& db, const KeyRef& key, Entry& entry, std::int64_t value,
-                        KeyEvent event = KeyEvent::kIncrby) {
-  Entry::assign_integer(&entry, value, true);
-  db.edited(key, entry, event);
+void set_string_until(Database& db, const KeyRef& key, std::string_view value, UnixMillis expiry,
+                      OwnedBytes&& own = {});
+// Sets the string that `change` guards to a number, or creates it. The key keeps its TTL.
+inline void set_integer(Database::Change& change, std::string_view key, std::int64_t value) {
+  Entry* const before = change.entry();
+  change.set_entry(before != nullptr ? Entry::assign_integer(before, value, true)
+                                     : Entry::create_integer(key, value, std::nullopt));
 }
+// The same as one whole change.
+void set_integer(Database& db, const KeyRef& key, std::int64_t value, KeyEvent event = KeyEvent::kIncrby);
 // Overwrites a live string's value, or creates it, with text that stays text even where it reads as a
 // number; the expiry stays.
 void set_text(Database& db, const KeyRef& key, std::string_view text, KeyEvent event);
-// Makes the value `size` raw bytes (old ones kept, new ones zero) and
-// returns them for writing; the expiry stays. See Entry::resize for `written_from`.
-char* resize_string(Database& db, const KeyRef& key, std::size_t size, KeyEvent event,
-                    std::size_t written_from = SIZE_MAX);
+// Writes `bytes` at `offset` of a string, which is created or padded with zeros as needed. The key keeps its
+// TTL.
+void write_into_string(Database& db, const KeyRef& key, std::size_t offset, std::string_view bytes,
+                       KeyEvent event);
 
 }  // namespace skein

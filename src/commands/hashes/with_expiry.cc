@@ -200,6 +200,8 @@ void hsetex(Call& call) {
   if (!change.is_allowed()) return;
   bool is_met = false;
   KeptExpiries kept;
+  // In this case the fields are written together with their TTL, which counts as a second change.
+  const bool sets_ttl_at_once = options.expiry && !change.removes() && !options.has_persist_or_keepttl;
   const bool done = edit_fields(call, KeyEvent::kHset, options.args, 2, [&](HashEditor& hash) -> std::size_t {
     // A replica does not evaluate conditions such as FNX, because its primary has already done so. The
     // replica still sees expired fields, so it could get a different result.
@@ -210,15 +212,15 @@ void hsetex(Call& call) {
     } else {
       hash.put_all(options.args, change.removes() ? std::nullopt : options.expiry);
     }
-    return options.args.size() / 2;
+    for (std::size_t i = 0; sets_ttl_at_once && i < options.args.size(); i += 2)
+      change.record(options.args[i]);
+    return options.args.size() / 2 + change.changes();
   });
   if (!done) return;
   call.reply.integer(is_met ? 1 : 0);
   if (!is_met) return;
   if (!options.expiry && kept.empty()) return propagate_pairs(call, options.args);
-  if (options.expiry && !change.removes() && !options.has_persist_or_keepttl) {
-    for (std::size_t i = 0; i < options.args.size(); i += 2) change.record(options.args[i]);
-    call.db().count_changes(change.changes());
+  if (sets_ttl_at_once) {
     call.db().tell(call.key(1), change.event());
   } else if (options.expiry) {
     edit_hash(call, change.event(), [&](HashEditor& hash) {

@@ -113,7 +113,7 @@ void count_union(Call& call) {
 void pfcount(Call& call) {
   if (call.size() > 2) return count_union(call);
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key, Use::kRead);
+  const Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) return call.reply.integer(0);
   if (!is_hyperloglog(call, *entry)) return;
   auto estimate = hll::cached_estimate(hll_bytes(*entry));
@@ -124,8 +124,9 @@ void pfcount(Call& call) {
     // identical value. While a child runs, the write would copy a page, so only the primary's stream makes
     // it.
     if (!call.keyspace.context().has_child || call.origin == CallOrigin::kPrimary) {
-      hll::cache_estimate(entry->mutable_bytes(), *estimate);
-      call.db().edited(key, *entry, KeyEvent::kRecounted);
+      auto change = call.db().before_change(key, *entry);
+      hll::cache_estimate(change.entry()->mutable_bytes(), *estimate);
+      change.count(1, KeyEvent::kRecounted);
     }
   }
   call.reply.integer(static_cast<std::int64_t>(*estimate));

@@ -70,16 +70,12 @@ std::optional<DeleteRequest> parse_delete_request(Call& call, std::size_t first)
 // group.
 void delete_listed_entries(Call& call, bool has_group) {
   using Outcome = EntryRemoval::Outcome;
-  Entry* entry = call.db().find(call.key(1), has_group ? Use::kRead : Use::kChange);
+  const KeyRef key = call.key(1);
+  const Entry* entry = call.db().find(key, has_group ? Use::kRead : Use::kChange);
   if (entry != nullptr && !is_of_type(call, *entry, ValueType::kStream)) return;
   const auto request = parse_delete_request(call, has_group ? 3 : 2);
   if (!request) return;
-  StreamGroup* group = nullptr;
-  if (entry != nullptr && has_group) {
-    StreamGroups& groups = stream_of(*entry).groups();
-    if (const auto found = groups.find(call.arg(2)); found != groups.end()) group = &found->second;
-  }
-  if (entry == nullptr || (has_group && group == nullptr)) {
+  if (entry == nullptr || (has_group && !stream_of(*entry).groups().contains(call.arg(2)))) {
     call.reply.array(request->ids->count);
     for (std::size_t i = 0; i < request->ids->count; ++i)
       call.reply.integer(static_cast<int>(Outcome::kMissing));
@@ -88,7 +84,10 @@ void delete_listed_entries(Call& call, bool has_group) {
   const auto ids = parse_ids(call, *request->ids);
   if (!ids) return;
 
-  EntryRemoval removal(call, stream_of(*entry), request->references.value_or(References::kKeep));
+  auto change = call.db().before_change(key, *entry);
+  auto& stream = change.as<Stream>();
+  StreamGroup* const group = has_group ? &stream.groups().find(call.arg(2))->second : nullptr;
+  EntryRemoval removal(call, stream, request->references.value_or(References::kKeep));
   call.reply.array(ids->size());
   for (const StreamId id : *ids) {
     Outcome outcome = Outcome::kMissing;
@@ -99,7 +98,8 @@ void delete_listed_entries(Call& call, bool has_group) {
     }
     call.reply.integer(static_cast<int>(outcome));
   }
-  if (removal.removed() != 0) call.db().edited(call.key(1), *entry, KeyEvent::kXdel);
+  change.count(removal.acknowledgements(), KeyEvent::kGroupChanged);
+  change.count(removal.removed() != 0 ? 1 : 0, KeyEvent::kXdel);
   removal.propagate();
 }
 
@@ -196,9 +196,10 @@ void xnack(Call& call) {
   const auto at = require_group(call, 1, 2, Use::kChange);
   const auto request = at ? parse_nack(call) : std::nullopt;
   if (!request) return;
-  StreamGroup& group = *at->group;
+  GroupChange change(call, call.key(1), *at->entry, call.arg(2));
+  StreamGroup& group = change.group();
   const EffectUnit unit(call);
-  ClaimPropagator claims(call, call.arg(1), call.arg(2), group);
+  ClaimPropagator claims(call, change);
   std::int64_t released = 0;
   for (const StreamId id : request->ids) {
     const bool is_pending = group.find_pending(id) != nullptr;
@@ -214,7 +215,7 @@ void xnack(Call& call) {
     group.set_delivered(entry, {});
     entry.deliveries = request->deliveries_after(entry.deliveries);
     claims.add(entry);
-    call.db().count_changes(1);
+    change.count(1);
   }
   claims.finish();
   // Wake the clients that are blocked in XREADGROUP CLAIM, because they can now claim the released entries.

@@ -180,24 +180,29 @@ void propagate_exact(Call& call, const Stream& stream, const TrimOptions& trim, 
   call.propagate(args);
 }
 
-// Trims with KEEPREF, DELREF or ACKED, and returns the number of entries that were removed.
-std::size_t trim_with_references(Call& call, Stream& stream, const TrimOptions& trim) {
+struct Trimmed {
+  std::size_t entries = 0;
+  std::size_t acknowledgements = 0;  // DELREF also removes the entries from the groups' PELs.
+};
+
+// Trims with KEEPREF, DELREF or ACKED.
+Trimmed trim_with_references(Call& call, Stream& stream, const TrimOptions& trim) {
   EntryRemoval removal(call, stream, *trim.references);
   removal.trim(trim.trim);
   removal.propagate();
-  return removal.removed();
+  return {removal.removed(), removal.acknowledgements()};
 }
 
 // Finishes an XADD that has KEEPREF, DELREF or ACKED: propagates a plain XADD, then trims the stream and
-// propagates that separately. Returns the number of entries trimmed.
-std::size_t trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
-                           std::span<const std::string_view> pairs) {
+// propagates that separately.
+Trimmed trim_after_add(Call& call, Stream& stream, const TrimOptions& trim,
+                       std::span<const std::string_view> pairs) {
   const EffectUnit unit(call);
   const StreamIdText id(stream.last_id());
   std::vector<std::string_view> args{"XADD", call.arg(1), id};
   args.insert(args.end(), pairs.begin(), pairs.end());
   call.propagate(args);
-  return trim.is_enabled ? trim_with_references(call, stream, trim) : 0;
+  return trim.is_enabled ? trim_with_references(call, stream, trim) : Trimmed{};
 }
 
 // Returns the ID for the new entry, or nullopt if it would not be greater than the stream's last ID.
@@ -233,32 +238,36 @@ void xadd(Call& call) {
   for (const std::string_view part : pairs) bytes += part.size();
 
   std::size_t trimmed = 0;
-  edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXadd, [&](StreamEditor& editor) {
-    if (editor.stream() == nullptr && !options.may_create) {
-      call.reply.null();
-      return 0U;
-    }
-    const auto refuse = [&](std::string_view error) {
-      call.reply.error(error);
-      return 0U;
-    };
-    static const Stream kNone;
-    const Stream& before = editor.stream() != nullptr ? *editor.stream() : kNone;
-    if (before.last_id() == kLastStreamId) return refuse(errors::kStreamExhausted);
-    const auto id = next_id(call, before, options);
-    if (!id) return refuse(errors::kAddedIdTooSmall);
-    if (bytes > packed::kMaxListpackBytes) return refuse("ERR Elements are too large to be stored");
-    Stream& stream = editor.make();
-    stream.append(*id, pairs, editor.limits());
-    call.reply.bulk(StreamIdText(*id));
-    if (trim.references) {
-      trimmed = trim_after_add(call, stream, trim, pairs);
-      return 1U;
-    }
-    if (trim.is_enabled) trimmed = stream.trim(trim.trim);
-    if (!options.id || !options.has_seq || trim.trim.whole_nodes) propagate_exact(call, stream, trim, *id_at);
-    return 1U;
-  });
+  edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXadd,
+                           [&](StreamEditor& editor) -> std::size_t {
+                             if (editor.stream() == nullptr && !options.may_create) {
+                               call.reply.null();
+                               return 0U;
+                             }
+                             const auto refuse = [&](std::string_view error) {
+                               call.reply.error(error);
+                               return 0U;
+                             };
+                             static const Stream kNone;
+                             const Stream& before = editor.stream() != nullptr ? *editor.stream() : kNone;
+                             if (before.last_id() == kLastStreamId) return refuse(errors::kStreamExhausted);
+                             const auto id = next_id(call, before, options);
+                             if (!id) return refuse(errors::kAddedIdTooSmall);
+                             if (bytes > packed::kMaxListpackBytes)
+                               return refuse("ERR Elements are too large to be stored");
+                             Stream& stream = editor.make();
+                             stream.append(*id, pairs, editor.limits());
+                             call.reply.bulk(StreamIdText(*id));
+                             if (trim.references) {
+                               const Trimmed done = trim_after_add(call, stream, trim, pairs);
+                               trimmed = done.entries;
+                               return 1 + done.acknowledgements;
+                             }
+                             if (trim.is_enabled) trimmed = stream.trim(trim.trim);
+                             if (!options.id || !options.has_seq || trim.trim.whole_nodes)
+                               propagate_exact(call, stream, trim, *id_at);
+                             return 1U;
+                           });
   if (trimmed != 0) call.db().tell(call.key(1), KeyEvent::kXtrim);
 }
 
@@ -302,17 +311,20 @@ void xtrim(Call& call) {
   TrimOptions trim;
   if (!TrimOptionParser(call, trim, nullptr).read()) return;
   std::size_t removed = 0;
-  const bool done =
-      edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
-                               [&](StreamEditor& editor) {
-                                 if (editor.stream() == nullptr) return removed;
-                                 if (trim.references)
-                                   return removed = trim_with_references(call, *editor.stream(), trim);
-                                 removed = editor.stream()->trim(trim.trim);
-                                 if (removed != 0 && trim.trim.whole_nodes)
-                                   propagate_exact(call, *editor.stream(), trim, call.size());
-                                 return removed;
-                               });
+  const bool done = edit_typed<StreamEditor>(call, call.key(1), ValueType::kStream, KeyEvent::kXtrim,
+                                             [&](StreamEditor& editor) {
+                                               if (editor.stream() == nullptr) return removed;
+                                               if (trim.references) {
+                                                 const Trimmed trimmed =
+                                                     trim_with_references(call, *editor.stream(), trim);
+                                                 removed = trimmed.entries;
+                                                 return removed + trimmed.acknowledgements;
+                                               }
+                                               removed = editor.stream()->trim(trim.trim);
+                                               if (removed != 0 && trim.trim.whole_nodes)
+                                                 propagate_exact(call, *editor.stream(), trim, call.size());
+                                               return removed;
+                                             });
   if (done) call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
@@ -390,10 +402,11 @@ void xsetid(Call& call) {
     }
   }
   if (given.is_refused()) return;
-  Entry* entry = call.db().find(call.key(1), Use::kChange);
-  if (entry == nullptr) return call.reply.error(errors::kNoSuchKey);
-  if (!is_of_type(call, *entry, ValueType::kStream)) return;
-  Stream& stream = stream_of(*entry);
+  const KeyRef key = call.key(1);
+  auto change = call.db().before_change(key);
+  if (change.entry() == nullptr) return call.reply.error(errors::kNoSuchKey);
+  if (!is_of_type(call, *change.entry(), ValueType::kStream)) return;
+  auto& stream = change.as<Stream>();
   if (call.compat().refuses_setid_below_deleted && *id < stream.max_deleted_id())
     return call.reply.error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (stream.size() != 0) {
@@ -404,7 +417,7 @@ void xsetid(Call& call) {
   stream.set_last_id(*id);
   if (added) stream.set_entries_added(static_cast<std::uint64_t>(*added));
   if (deleted != StreamId{}) stream.set_max_deleted_id(deleted);
-  call.db().edited(call.key(1), *entry, KeyEvent::kXsetid);
+  change.count(1, KeyEvent::kXsetid);
   call.reply.ok();
 }
 

@@ -58,8 +58,9 @@ void xack(Call& call) {
   std::vector<StreamId> ids;
   if (!read_stream_ids(call, 3, ids)) return;
   std::size_t removed = 0;
-  for (const StreamId id : ids) removed += at->group->acknowledge(id) ? 1 : 0;
-  call.db().count_changes(removed);
+  GroupChange change(call, call.key(1), *at->entry, call.arg(2));
+  for (const StreamId id : ids) removed += change.group().acknowledge(id) ? 1 : 0;
+  change.count(removed);
   call.reply.integer(static_cast<std::int64_t>(removed));
 }
 
@@ -196,11 +197,12 @@ constexpr CommandSpec kXpending{
 // reply.
 class EntryClaimer {
  public:
-  EntryClaimer(Call& call, const GroupLookup& at)
+  EntryClaimer(Call& call, GroupChange& change)
       : call_(call),
-        stream_(at.stream()),
-        group_(*at.group),
-        propagator_(call, call.arg(1), call.arg(2), group_) {}
+        change_(change),
+        stream_(change.stream()),
+        group_(change.group()),
+        propagator_(call, change) {}
 
   UnixMillis delivered{};
   std::optional<std::uint64_t> deliveries;  // The RETRYCOUNT option, which overrides the delivery count.
@@ -214,7 +216,7 @@ class EntryClaimer {
     }
     if (group_.acknowledge(id)) {
       removed_.push_back(id);
-      call_.db().count_changes(1);
+      change_.count(1);
       call_.propagate({"XACK", call_.arg(1), call_.arg(2), StreamIdText(id)});
     }
     return true;
@@ -226,7 +228,7 @@ class EntryClaimer {
     if (call_.origin == CallOrigin::kPrimary && call_.arg(3).empty() && delivered == UnixMillis{})
       return group_.placeholder();
     bool is_new = false;
-    consumer_ = &touch_consumer(call_, call_.arg(1), group_, call_.arg(3), is_new);
+    consumer_ = &change_.touch_consumer(call_.arg(3), is_new);
     consumer_->active = call_.now.wall;
     return *consumer_;
   }
@@ -237,11 +239,11 @@ class EntryClaimer {
     entry.deliveries = deliveries.value_or(just_id ? entry.deliveries : one_more_delivery(entry));
     taken_.push_back(found_);
     propagator_.add(entry);
-    call_.db().count_changes(1);
+    change_.count(1);
   }
   void finish() {
     propagator_.finish();
-    if (empty()) touch_idle_consumer(call_, call_.arg(1), call_.arg(2), group_, call_.arg(3));
+    if (empty()) change_.touch_idle_consumer(call_.arg(3));
   }
 
   [[nodiscard]] bool empty() const { return taken_.empty(); }
@@ -254,6 +256,7 @@ class EntryClaimer {
 
  private:
   Call& call_;
+  GroupChange& change_;
   const Stream& stream_;
   StreamGroup& group_;
   StreamConsumer* consumer_ = nullptr;
@@ -340,11 +343,12 @@ void xclaim(Call& call) {
   if (!at) return;
   const auto options = read_claim(call);
   if (!options) return;
-  StreamGroup& group = *at->group;
+  GroupChange change(call, call.key(1), *at->entry, call.arg(2));
+  StreamGroup& group = change.group();
   const bool advances = options->last_id > group.last_id;
   if (advances) group.last_id = options->last_id;
   call.propagate_nothing();
-  EntryClaimer claim(call, *at);
+  EntryClaimer claim(call, change);
   claim.delivered = UnixMillis{options->delivered};
   claim.deliveries = options->deliveries;
   claim.just_id = options->just_id;
@@ -362,7 +366,7 @@ void xclaim(Call& call) {
   claim.finish();
   if (advances && claim.empty()) {
     propagate_group_position(call, call.arg(1), call.arg(2), group);
-    call.db().count_changes(1);
+    change.count(1);
   }
   claim.reply();
 }
@@ -414,10 +418,11 @@ void xautoclaim(Call& call) {
   if (given.is_refused()) return;
   const auto at = require_group(call, 1, 2);
   if (!at) return;
-  StreamGroup& group = *at->group;
+  GroupChange change(call, call.key(1), *at->entry, call.arg(2));
+  StreamGroup& group = change.group();
   call.propagate_nothing();
 
-  EntryClaimer claim(call, *at);
+  EntryClaimer claim(call, change);
   claim.delivered = call.now.wall;
   claim.just_id = just_id;
   std::optional<StreamId> next = from;

@@ -26,10 +26,41 @@ void reply_range(Call& call, const Stream& stream, StreamId from, StreamId to, s
 // The result of looking up a stream and one of its consumer groups.
 struct GroupLookup {
   const Entry* entry = nullptr;
-  StreamGroup* group = nullptr;  // Null if the key or the group does not exist.
+  const StreamGroup* group = nullptr;  // Null if the key or the group does not exist.
 
-  [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
+  [[nodiscard]] const Stream& stream() const { return stream_of(*entry); }
 };
+
+// A Database::Change for one consumer group, which must exist in the stream `found`. `key` and `name` must
+// outlive it.
+class GroupChange {
+ public:
+  GroupChange(Call& call, const KeyRef& key, const Entry& found, std::string_view name);
+  GroupChange(const GroupChange&) = delete;
+  GroupChange& operator=(const GroupChange&) = delete;
+  ~GroupChange();
+
+  [[nodiscard]] std::string_view key() const { return key_.bytes; }
+  [[nodiscard]] std::string_view name() const { return name_; }
+  [[nodiscard]] const Stream& stream() const { return change_.as<Stream>(); }
+  [[nodiscard]] StreamGroup& group() const { return group_; }
+  void count(std::size_t changes, KeyEvent event = KeyEvent::kGroupChanged) { change_.count(changes, event); }
+
+  // Finds or creates the named consumer and updates its seen-time. Sets `is_new` if it was created.
+  StreamConsumer& touch_consumer(std::string_view consumer_name, bool& is_new);
+  // Call this when a read or claim returns no entries. Some Redis versions still create the consumer or
+  // update its seen-time in that case. This function does so if `redis-compat-version` selects such a
+  // version.
+  void touch_idle_consumer(std::string_view consumer_name);
+
+ private:
+  Call& call_;
+  KeyRef key_;
+  std::string_view name_;
+  Database::Change change_;
+  StreamGroup& group_;
+};
+
 // Looks up the stream and the consumer group at the given argument indexes. Replies with WRONGTYPE and
 // returns nullopt if the key is not a stream.
 [[nodiscard]] std::optional<GroupLookup> find_group(Call& call, std::size_t key, std::size_t group,
@@ -46,16 +77,7 @@ struct GroupLookup {
 
 // Looks up the consumer group of an XGROUP or XINFO command. Replies with NOGROUP and returns null if it does
 // not exist.
-[[nodiscard]] StreamGroup* require_group_of(Call& call, const Entry& entry);
-
-// Finds or creates the named consumer and updates its seen-time. Sets `is_new` if it was created.
-StreamConsumer& touch_consumer(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
-                               bool& is_new);
-
-// Called when a read or claim returns no entries. Some Redis versions still create the consumer or update its
-// seen-time in that case. This function does so if `redis-compat-version` selects such a version.
-void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
-                         std::string_view name);
+[[nodiscard]] const StreamGroup* require_group_of(Call& call, const Entry& entry);
 
 // Propagates the group's last delivered ID and entries-read counter as XGROUP SETID.
 void propagate_group_position(Call& call, std::string_view key, std::string_view group_name,
@@ -66,8 +88,8 @@ void propagate_new_consumer(Call& call, std::string_view key, std::string_view g
 // delivery count are batched into one command.
 class ClaimPropagator {
  public:
-  ClaimPropagator(Call& call, std::string_view key, std::string_view group_name, const StreamGroup& group)
-      : call_(call), key_(key), group_name_(group_name), group_(group) {}
+  ClaimPropagator(Call& call, const GroupChange& change)
+      : call_(call), key_(change.key()), group_name_(change.name()), group_(change.group()) {}
   void add(const PendingEntry& entry);
   // Propagates the current batch. It must be called after the last add().
   void finish();

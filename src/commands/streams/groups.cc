@@ -26,30 +26,37 @@ std::optional<GroupLookup> require_group(Call& call, std::size_t key, std::size_
   return std::nullopt;
 }
 
-StreamConsumer& touch_consumer(Call& call, std::string_view key, StreamGroup& group, std::string_view name,
-                               bool& is_new) {
-  StreamConsumer* consumer = group.add_consumer(name, call.now.wall);
+GroupChange::GroupChange(Call& call, const KeyRef& key, const Entry& found, std::string_view name)
+    : call_(call),
+      key_(key),
+      name_(name),
+      change_(call.db().before_change(key_, found)),
+      group_(change_.as<Stream>().groups().find(name)->second) {}
+
+GroupChange::~GroupChange() = default;
+
+StreamConsumer& GroupChange::touch_consumer(std::string_view consumer_name, bool& is_new) {
+  StreamConsumer* consumer = group_.add_consumer(consumer_name, call_.now.wall);
   is_new = consumer != nullptr;
   if (is_new) {
-    call.db().count_changes(1);
-    call.db().tell(call.db().ref(key), KeyEvent::kXgroupCreateconsumer);
+    count(1);
+    call_.db().tell(key_, KeyEvent::kXgroupCreateconsumer);
     return *consumer;
   }
-  consumer = group.find_consumer(name);
-  consumer->seen = call.now.wall;
+  consumer = group_.find_consumer(consumer_name);
+  consumer->seen = call_.now.wall;
   return *consumer;
 }
 
-void touch_idle_consumer(Call& call, std::string_view key, std::string_view group_name, StreamGroup& group,
-                         std::string_view name) {
-  if (!call.compat().empty_read_touches_consumer) return;
+void GroupChange::touch_idle_consumer(std::string_view consumer_name) {
+  if (!call_.compat().empty_read_touches_consumer) return;
   bool is_new = false;
-  touch_consumer(call, key, group, name, is_new);
-  if (is_new) propagate_new_consumer(call, key, group_name, name);
+  touch_consumer(consumer_name, is_new);
+  if (is_new) propagate_new_consumer(call_, key(), name_, consumer_name);
 }
 
-StreamGroup* require_group_of(Call& call, const Entry& entry) {
-  StreamGroups& groups = stream_of(entry).groups();
+const StreamGroup* require_group_of(Call& call, const Entry& entry) {
+  const StreamGroups& groups = stream_of(entry).groups();
   const auto at = groups.find(call.arg(3));
   if (at != groups.end()) return &at->second;
   call.reply.error(fmt::format("NOGROUP No such consumer group '{}' for key name '{}'",
@@ -88,8 +95,8 @@ std::optional<GroupOptions> read_group_options(Call& call, bool creates) {
 
 // Looks up XGROUP's stream. Replies with an error and returns null if the key is missing or has the wrong
 // type.
-Entry* require_stream(Call& call) {
-  Entry* entry = call.db().find(call.key(2), Use::kChange);
+const Entry* require_stream(Call& call) {
+  const Entry* entry = call.db().find(call.key(2), Use::kChange);
   if (entry != nullptr) return is_of_type(call, *entry, ValueType::kStream) ? entry : nullptr;
   call.reply.error(errors::kGroupNeedsStream);
   return nullptr;
@@ -143,15 +150,15 @@ constexpr CommandSpec kXgroupCreate{
 void xgroup_setid(Call& call) {
   const auto options = read_group_options(call, false);
   if (!options) return;
-  Entry* entry = require_stream(call);
-  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
-  if (group == nullptr) return;
+  const Entry* entry = require_stream(call);
+  if (entry == nullptr || require_group_of(call, *entry) == nullptr) return;
   const auto id = errors::shown(call.arg(4)) == "$" ? std::optional(stream_of(*entry).last_id())
                                                     : read_any_stream_id(call, 4);
   if (!id) return;
-  group->last_id = *id;
-  group->entries_read = options->entries_read;
-  call.db().edited(call.key(2), *entry, KeyEvent::kXgroupSetid);
+  GroupChange change(call, call.key(2), *entry, call.arg(3));
+  change.group().last_id = *id;
+  change.group().entries_read = options->entries_read;
+  change.count(1, KeyEvent::kXgroupSetid);
   call.reply.ok();
 }
 
@@ -173,13 +180,15 @@ constexpr CommandSpec kXgroupSetid{
 };
 
 void xgroup_destroy(Call& call) {
-  Entry* entry = require_stream(call);
+  const Entry* entry = require_stream(call);
   if (entry == nullptr) return;
-  StreamGroups& groups = stream_of(*entry).groups();
+  const KeyRef key = call.key(2);
+  auto change = call.db().before_change(key, *entry);
+  StreamGroups& groups = change.as<Stream>().groups();
   const auto at = groups.find(call.arg(3));
   if (at == groups.end()) return call.reply.integer(0);
   groups.erase(at);
-  call.db().edited(call.key(2), *entry, KeyEvent::kXgroupDestroy);
+  change.count(1, KeyEvent::kXgroupDestroy);
   call.reply.integer(1);
 }
 
@@ -198,11 +207,11 @@ constexpr CommandSpec kXgroupDestroy{
 };
 
 void xgroup_createconsumer(Call& call) {
-  Entry* entry = require_stream(call);
-  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
-  if (group == nullptr) return;
-  const bool is_new = group->add_consumer(call.arg(4), call.now.wall) != nullptr;
-  if (is_new) call.db().edited(call.key(2), *entry, KeyEvent::kXgroupCreateconsumer);
+  const Entry* entry = require_stream(call);
+  if (entry == nullptr || require_group_of(call, *entry) == nullptr) return;
+  GroupChange change(call, call.key(2), *entry, call.arg(3));
+  const bool is_new = change.group().add_consumer(call.arg(4), call.now.wall) != nullptr;
+  change.count(is_new ? 1 : 0, KeyEvent::kXgroupCreateconsumer);
   call.reply.integer(is_new ? 1 : 0);
 }
 
@@ -222,14 +231,14 @@ constexpr CommandSpec kXgroupCreateconsumer{
 };
 
 void xgroup_delconsumer(Call& call) {
-  Entry* entry = require_stream(call);
-  StreamGroup* group = entry != nullptr ? require_group_of(call, *entry) : nullptr;
-  if (group == nullptr) return;
-  StreamConsumer* consumer = group->find_consumer(call.arg(4));
+  const Entry* entry = require_stream(call);
+  if (entry == nullptr || require_group_of(call, *entry) == nullptr) return;
+  GroupChange change(call, call.key(2), *entry, call.arg(3));
+  StreamConsumer* consumer = change.group().find_consumer(call.arg(4));
   if (consumer == nullptr || consumer->is_placeholder()) return call.reply.integer(0);
   const std::size_t pending = consumer->pending.size();
-  group->remove_consumer(*consumer);
-  call.db().edited(call.key(2), *entry, KeyEvent::kXgroupDelconsumer);
+  change.group().remove_consumer(*consumer);
+  change.count(1, KeyEvent::kXgroupDelconsumer);
   call.reply.integer(static_cast<std::int64_t>(pending));
 }
 

@@ -29,13 +29,13 @@ struct XreadOptions {
 struct StreamQuery {
   std::string_view key;
   const Entry* entry = nullptr;
-  StreamGroup* group = nullptr;
+  const StreamGroup* group = nullptr;
   StreamId after;
   bool reads_new = false;           // True if XREADGROUP reads undelivered entries (the ID ">").
   bool reads_history = false;       // True if XREADGROUP rereads the consumer's pending entries.
   std::vector<StreamId> claimed{};  // The idle entries that CLAIM takes.
 
-  [[nodiscard]] Stream& stream() const { return stream_of(*entry); }
+  [[nodiscard]] const Stream& stream() const { return stream_of(*entry); }
 };
 
 std::optional<XreadOptions> read_xread_options(Call& call, bool is_group) {
@@ -155,7 +155,7 @@ bool has_entries_after(const Stream& stream, StreamId id) {
 
 // Returns up to `limit` pending entries that still exist and have been idle for `idle` milliseconds. Entries
 // released by XNACK qualify, because their delivery time is 0.
-std::vector<StreamId> find_claimable(const Stream& stream, StreamGroup& group, UnixMillis now,
+std::vector<StreamId> find_claimable(const Stream& stream, const StreamGroup& group, UnixMillis now,
                                      std::int64_t idle, std::size_t limit) {
   Stream::Hint hint;
   return group.find_idle({now.value - idle}, limit,
@@ -203,7 +203,7 @@ std::vector<StreamReply::Part> read_new(const XreadOptions& options, const Strea
 
 // Redelivers the consumer's pending entries, and updates their delivery times and counts.
 std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& options, const StreamQuery& query,
-                                            const StreamConsumer& consumer) {
+                                            GroupChange& change, const StreamConsumer& consumer) {
   std::vector<StreamReply::Part> parts;
   const auto from = next_of(query.after);
   if (!from) return parts;
@@ -211,13 +211,13 @@ std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& opti
     parts.push_back({own.id, std::nullopt});
     return parts.size() != options.count;
   });
-  ClaimPropagator claims(call, query.key, call.arg(options.group_at), *query.group);
+  ClaimPropagator claims(call, change);
   Stream::Hint hint;
   for (StreamReply::Part& part : parts) {
     part.entry = query.stream().find(part.id, &hint);
     if (!part.entry) continue;
-    PendingEntry& pending = *query.group->find_pending(part.id);
-    query.group->set_delivered(pending, call.now.wall);
+    PendingEntry& pending = *change.group().find_pending(part.id);
+    change.group().set_delivered(pending, call.now.wall);
     pending.deliveries = one_more_delivery(pending);
     claims.add(pending);
   }
@@ -225,10 +225,10 @@ std::vector<StreamReply::Part> read_history(Call& call, const XreadOptions& opti
   return parts;
 }
 
-std::vector<StreamReply::Part> claim_idle_entries(Call& call, const XreadOptions& options,
-                                                  const StreamQuery& query, StreamConsumer& consumer) {
-  StreamGroup& group = *query.group;
-  ClaimPropagator claims(call, query.key, call.arg(options.group_at), group);
+std::vector<StreamReply::Part> claim_idle_entries(Call& call, const StreamQuery& query, GroupChange& change,
+                                                  StreamConsumer& consumer) {
+  StreamGroup& group = change.group();
+  ClaimPropagator claims(call, change);
   std::vector<StreamReply::Part> parts;
   Stream::Hint hint;
   for (const StreamId id : query.claimed) {
@@ -245,13 +245,12 @@ std::vector<StreamReply::Part> claim_idle_entries(Call& call, const XreadOptions
   return parts;
 }
 
-void deliver(Call& call, const XreadOptions& options, const StreamQuery& query, StreamConsumer& consumer,
+void deliver(Call& call, const XreadOptions& options, GroupChange& change, StreamConsumer& consumer,
              const std::vector<StreamReply::Part>& parts) {
-  StreamGroup& group = *query.group;
-  const std::string_view name = call.arg(options.group_at);
-  ClaimPropagator claims(call, query.key, name, group);
+  StreamGroup& group = change.group();
+  ClaimPropagator claims(call, change);
   for (const StreamReply::Part& part : parts) {
-    query.stream().advance(group, part.id, call.compat().recounts_entries_read);
+    change.stream().advance(group, part.id, call.compat().recounts_entries_read);
     if (options.no_ack) continue;
     const PendingEntry fresh{.id = part.id, .consumer = &consumer, .delivered = call.now.wall};
     // The entry may already be pending if XGROUP SETID has moved the group backwards.
@@ -266,22 +265,23 @@ void deliver(Call& call, const XreadOptions& options, const StreamQuery& query, 
     consumer.active = call.now.wall;
   }
   claims.finish();
-  if (!parts.empty()) propagate_group_position(call, query.key, name, group);
+  if (!parts.empty()) propagate_group_position(call, change.key(), change.name(), group);
 }
 
 StreamReply serve_stream(Call& call, const XreadOptions& options, const StreamQuery& query) {
   if (query.group == nullptr) return {&query, {}};
   bool is_new = false;
   const std::string_view name = call.arg(options.group_at + 1);
-  StreamConsumer& consumer = touch_consumer(call, query.key, *query.group, name, is_new);
+  GroupChange change(call, call.db().ref(query.key), *query.entry, call.arg(options.group_at));
+  StreamConsumer& consumer = change.touch_consumer(name, is_new);
   // Propagate the new consumer explicitly if no XCLAIM will create it on the replicas.
   if (is_new && (query.reads_history || options.no_ack))
     propagate_new_consumer(call, query.key, call.arg(options.group_at), name);
-  call.db().count_changes(1);
-  if (query.reads_history) return {&query, read_history(call, options, query, consumer)};
-  const auto claimed = claim_idle_entries(call, options, query, consumer);
+  change.count(1);
+  if (query.reads_history) return {&query, read_history(call, options, query, change, consumer)};
+  const auto claimed = claim_idle_entries(call, query, change, consumer);
   auto parts = read_new(options, query);
-  deliver(call, options, query, consumer, parts);
+  deliver(call, options, change, consumer, parts);
   parts.insert(parts.begin(), claimed.begin(), claimed.end());
   return {&query, std::move(parts)};
 }
@@ -320,7 +320,7 @@ void reply_answers(Call& call, const XreadOptions& options, std::span<const Stre
 
 // Returns whether to wake a blocked XREADGROUP: its group has new or claimable entries, or has been
 // destroyed.
-bool is_group_ready(Stream& stream, std::string_view name, UnixMillis now,
+bool is_group_ready(const Stream& stream, std::string_view name, UnixMillis now,
                     std::optional<std::int64_t> claim_idle) {
   const auto group = stream.groups().find(name);
   return group == stream.groups().end() || has_entries_after(stream, group->second.last_id) ||
@@ -371,8 +371,8 @@ void read_streams(Call& call, bool is_group) {
     if (has_reply(call, *options, query)) {
       answers.push_back(serve_stream(call, *options, query));
     } else if (query.group != nullptr) {
-      touch_idle_consumer(call, query.key, call.arg(options->group_at), *query.group,
-                          call.arg(options->group_at + 1));
+      GroupChange(call, call.db().ref(query.key), *query.entry, call.arg(options->group_at))
+          .touch_idle_consumer(call.arg(options->group_at + 1));
     }
   }
   // XREADGROUP itself is not propagated, because its changes were already sent as XCLAIM and XGROUP commands.

@@ -46,7 +46,7 @@ bool EntryRemoval::is_referenced(StreamId id) {
 bool EntryRemoval::acknowledge(std::string_view name, StreamGroup& group, StreamId id) {
   if (!group.acknowledge(id)) return false;
   acknowledged_[name].push_back(id);
-  call_.db().count_changes(1);
+  ++acknowledgements_;
   return true;
 }
 

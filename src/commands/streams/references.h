@@ -42,6 +42,7 @@ class EntryRemoval {
   void trim(const Stream::Trim& trim);
 
   [[nodiscard]] std::size_t removed() const { return trimmed_ + deleted_.size(); }
+  [[nodiscard]] std::size_t acknowledgements() const { return acknowledgements_; }
   void propagate();
 
  private:
@@ -54,6 +55,7 @@ class EntryRemoval {
   References references_;
   // The acknowledged IDs, by consumer group name.
   std::map<std::string_view, std::vector<StreamId>> acknowledged_;
+  std::size_t acknowledgements_ = 0;
   std::size_t trimmed_ = 0;  // The number of entries removed from the head of the stream.
   std::vector<StreamId> deleted_;
 };

@@ -12,7 +12,7 @@
 namespace skein {
 
 bool reply_value(Call& call, const KeyRef& key) {
-  Entry* entry = call.db().find(key, Use::kRead);
+  const Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
     return true;
@@ -117,7 +117,7 @@ void getex(Call& call) {
   const auto options = parse_getex_options(call);
   if (!options) return;
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key, Use::kRead);
+  const Entry* entry = call.db().find(key, Use::kRead);
   if (entry == nullptr) {
     call.reply.null();
     return;

@@ -13,13 +13,15 @@ namespace {
 
 constexpr std::uint32_t kChangesNumber = key_use::kReadWrite | key_use::kAccess | key_use::kUpdate;
 
-// A missing key counts from zero.
-void add(Call& call, std::int64_t amount) {
+// Adds to the number at the call's key, which is 0 if the key is missing. Returns the sum, or nullopt after
+// replying with an error.
+[[gnu::always_inline]] inline std::optional<std::int64_t> store_sum(Call& call, std::int64_t amount) {
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key, Use::kCheck);
+  auto change = call.db().before_change(key);
+  const Entry* entry = change.entry();
   std::int64_t value = 0;
   if (entry != nullptr) {
-    if (!is_string(call, *entry)) return;
+    if (!is_string(call, *entry)) return std::nullopt;
     if (entry->is_integer()) [[likely]] {
       value = entry->integer();
     } else {
@@ -27,21 +29,22 @@ void add(Call& call, std::int64_t amount) {
       const auto parsed = parse_int64(entry->bytes(scratch));
       if (!parsed) {
         call.reply.error(errors::kNotInteger);
-        return;
+        return std::nullopt;
       }
       value = *parsed;
     }
   }
   if (__builtin_add_overflow(value, amount, &value)) {
     call.reply.error(errors::kOverflow);
-    return;
+    return std::nullopt;
   }
-  if (entry != nullptr && entry->is_integer()) [[likely]] {
-    set_integer(call.db(), key, *entry, value);
-  } else {
-    set_integer(call.db(), key, value);
-  }
-  call.reply.integer(value);
+  set_integer(change, key.bytes, value);
+  change.count(1, KeyEvent::kIncrby);
+  return value;
+}
+
+void add(Call& call, std::int64_t amount) {
+  if (const auto sum = store_sum(call, amount)) call.reply.integer(*sum);
 }
 
 void incr(Call& call) { add(call, 1); }
@@ -107,7 +110,7 @@ constexpr CommandSpec kDecrby = kIncrby.variant({
 // The sum is stored as text, and replicas get the sum: floating point differs between machines.
 void incrbyfloat(Call& call) {
   const KeyRef key = call.key(1);
-  Entry* entry = call.db().find(key, Use::kCheck);
+  const Entry* entry = call.db().find(key, Use::kCheck);
   std::optional<long double> value = 0.0L;
   if (entry != nullptr) {
     if (!is_string(call, *entry)) return;

@@ -34,8 +34,7 @@ void append(Call& call) {
   if (!is_string(call, *entry)) return;
   const std::size_t before = entry->size();
   if (!may_be_as_long(call, before, tail.size()) || !can_become(call, entry, before + tail.size())) return;
-  char* bytes = resize_string(call.db(), key, before + tail.size(), KeyEvent::kAppend, before);
-  std::memcpy(bytes + before, tail.data(), tail.size());
+  write_into_string(call.db(), key, before, tail, KeyEvent::kAppend);
   call.reply.integer(static_cast<std::int64_t>(before + tail.size()));
 }
 
@@ -148,8 +147,7 @@ void setrange(Call& call) {
   if (!may_be_as_long(call, at, piece.size())) return;
   const std::size_t after = std::max(before, at + piece.size());
   if (!can_become(call, entry, after)) return;
-  char* bytes = resize_string(call.db(), key, after, KeyEvent::kSetrange, at);
-  std::memcpy(bytes + at, piece.data(), piece.size());
+  write_into_string(call.db(), key, at, piece, KeyEvent::kSetrange);
   call.reply.integer(static_cast<std::int64_t>(after));
 }
 

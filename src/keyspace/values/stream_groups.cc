@@ -115,12 +115,14 @@ void StreamGroup::walk_in_restore_order(const std::function<bool(const PendingEn
 }
 
 std::vector<StreamId> StreamGroup::find_idle(UnixMillis time, std::size_t limit,
-                                             const std::function<bool(StreamId)>& exists) {
+                                             const std::function<bool(StreamId)>& exists) const {
   if (time.value < 0) return {};
   if (by_delivery_ == nullptr) {
     by_delivery_ = std::make_unique<DeliveryIndex>();
-    pending_.each(
-        [&](const PendingEntry& entry) { by_delivery_->insert(by_delivery_->end(), index_key(entry)); });
+    pending_.walk({}, [&](const PendingEntry& entry) {
+      by_delivery_->insert(by_delivery_->end(), index_key(entry));
+      return true;
+    });
   }
   std::vector<StreamId> ids;
   for (auto at = by_delivery_->begin();

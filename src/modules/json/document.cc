@@ -12,7 +12,8 @@ namespace skein::json {
 
 namespace {
 
-Tree* tree_of(const Entry& entry) { return static_cast<Tree*>(entry.object()); }
+const Tree* tree_of(const Entry& entry) { return static_cast<const Tree*>(entry.object()); }
+Tree* tree_of(Entry& entry) { return static_cast<Tree*>(entry.object()); }
 
 std::optional<Child> child_at(const Value& parent, const Step& step) {
   if (parent.kind() != (step.is_member() ? Kind::kObject : Kind::kArray)) return std::nullopt;
@@ -53,7 +54,7 @@ Value root_of(const Entry& entry) {
 }
 
 std::size_t text_size(const Entry& entry) {
-  Tree* const tree = tree_of(entry);
+  const Tree* const tree = tree_of(entry);
   if (tree == nullptr) return text_size(root_of(entry));
   if (!tree->text_size) tree->text_size = text_size(tree->view());
   return *tree->text_size;
@@ -94,7 +95,7 @@ bool Editor::set(Address address, const Value& value) {
   if (!descend(parent_of(address))) return false;
   const Value parent = trail_.back().value;
   if (const auto old = child_at(parent, address.back())) {
-    if (overwrite(old->value, value)) return true;
+    if (overwrite(*old, value)) return true;
     splice_children(old->position, 1, wrap_child({old->name, value}).value());
     if (value.size < old->value.size) pack_small_nodes(parent_of(address));
     return true;
@@ -209,12 +210,25 @@ void Editor::track_splice(std::size_t position, std::size_t removed, const Value
   if (added.empty() && removed == container.count()) ++*total;
 }
 
-// Replaces a value in place, if its header stays the same.
-bool Editor::overwrite(const Value& old, const Value& value) {
+// Replaces a child of the container at the end of the trail in place, if its header stays the same.
+bool Editor::overwrite(const Child& child, const Value& value) {
+  const Value& old = child.value;
   if (old.form != value.form || old.size != value.size) return false;
+  if (value.size == 0) return true;
   if (std::size_t* const total = tracked_text_size()) *total += text_size(value) - text_size(old);
-  std::memcpy(const_cast<char*>(old.data), value.data, value.size);
+  std::memcpy(writable_bytes(child), value.data, value.size);
   return true;
+}
+
+// Returns the address of the payload of a child of the container at the end of the trail.
+char* Editor::writable_bytes(const Child& child) {
+  Tree* const tree = tree_of(*entry_);
+  if (tree == nullptr) return entry_->mutable_bytes() + (child.value.data - packed_bytes(*entry_).data());
+  // The bytes belong to the innermost node of the trail.
+  std::size_t level = trail_.size() - 1;
+  std::size_t position = child.position;
+  for (; trail_[level].value.form != Form::kNode; --level) position = trail_[level].position;
+  return tree->writable_bytes(tree->id_of(trail_[level].value), position, child.value.data);
 }
 
 // Edits the container at the end of the trail.

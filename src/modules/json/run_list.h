@@ -49,6 +49,7 @@ class RunList {
   [[nodiscard]] Run pop_back();
   // Adds uninitialized bytes to the end of a run, and returns the run's new address.
   char* extend(std::size_t run, std::size_t bytes);
+  [[nodiscard]] char* bytes_of(std::size_t run) { return runs_[run].bytes.data(); }
   void shrink_to_fit() { runs_.shrink_to_fit(); }
   void defragment(std::size_t run, Relocator& relocator);
 

@@ -33,6 +33,12 @@ class Tree final : public ValueObject {
   // If the child has a run to itself, adds uninitialized bytes after it and returns their address. Otherwise
   // returns null.
   [[nodiscard]] char* extend(NodeId id, std::size_t position, std::size_t bytes);
+  // Returns `address`, which lies inside the child at `position`, for writing.
+  [[nodiscard]] char* writable_bytes(NodeId id, std::size_t position, const char* address) {
+    RunList& runs = nodes_[id].runs;
+    char* const start = runs.bytes_of(runs.find(position));
+    return start + (address - start);
+  }
 
   // Adds a node, which the caller must either refer to in a child of `parent`, or free.
   NodeId add_node(NodeId parent, const Value& packed);
@@ -51,7 +57,7 @@ class Tree final : public ValueObject {
   }
 
   // The size of the document's text. Editor keeps it up to date, but only once it has been needed.
-  std::optional<std::size_t> text_size;
+  mutable std::optional<std::size_t> text_size;
 
  private:
   template <typename Change>

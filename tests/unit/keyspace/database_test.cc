@@ -15,7 +15,7 @@ class DatabaseTest : public testing::TestWithParam<bool> {
   DatabaseTest() { keyspace_.context().now = {1'000'000}; }
 
   std::optional<std::string> get(std::string_view key) {
-    Entry* entry = db().find(db().ref(key), Use::kRead);
+    const Entry* entry = db().find(db().ref(key), Use::kRead);
     if (entry == nullptr) return std::nullopt;
     Entry::Scratch scratch;
     return std::string(entry->bytes(scratch));
@@ -44,8 +44,7 @@ TEST_P(DatabaseTest, ValuesOfEverySizeReplaceEachOther) {
           ASSERT_EQ(db().expiring(), expiring ? 1U : 0U);
           set_integer(db(), db().ref(key), -77);
           ASSERT_EQ(get(key), "-77");
-          char* bytes = resize_string(db(), db().ref(key), second + 3, KeyEvent::kAppend);
-          std::memset(bytes + second, 'c', 3);
+          write_into_string(db(), db().ref(key), second, "ccc", KeyEvent::kAppend);
           ASSERT_EQ(get(key)->size(), second + 3);
           ASSERT_EQ(db().peek(db().ref(key))->key(), key);
         }

@@ -31,7 +31,8 @@ class Defragmenting : public testing::TestWithParam<bool> {
   }
   template <typename Object>
   Object& large() {
-    return *static_cast<Object*>(db().peek(db().ref("large"))->object());
+    const KeyRef key = db().ref("large");
+    return *static_cast<Object*>(db().object_to_defragment(key, db().peek(key)));
   }
   void erase_most_keys() {
     for (int i = 0; i < kItems; ++i) {
@@ -158,7 +159,10 @@ TEST_P(Defragmenting, StreamsKeepTheirEntriesGroupsAndConsumers) {
   erase_most_keys();
   EXPECT_GT(run_pass(), kStreams * 1U);
   for (int i = 0; i < kStreams; i += 4) {
-    auto& stream = *static_cast<Stream*>(db().peek(db().ref(name_of(i)))->object());
+    const std::string name = name_of(i);
+    const KeyRef key = db().ref(name);
+    auto change = db().before_change(key);
+    auto& stream = change.as<Stream>();
     ASSERT_EQ(stream.groups().size(), 2U);
     for (auto& [name, group] : stream.groups()) {
       const auto ids = find_idle(group);

@@ -71,7 +71,7 @@ TEST_F(Watch, AnyChangeBreaks) {
 TEST_F(Watch, EveryWayToChangeIsSeen) {
   const std::vector<std::function<void()>> changes = {
       [&] { set_integer(db(), db().ref("k"), 5); },
-      [&] { resize_string(db(), db().ref("k"), 10, KeyEvent::kAppend); },
+      [&] { write_into_string(db(), db().ref("k"), 9, "x", KeyEvent::kAppend); },
       [&] { set_text(db(), db().ref("k"), "1.5", KeyEvent::kIncrbyfloat); },
       [&] { db().erase(db().ref("k")); },
       [&] { db().set_expiry(db().ref("k"), UnixMillis{5000}); },

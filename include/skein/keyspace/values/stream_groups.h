@@ -68,6 +68,10 @@ class StreamGroup {
   [[nodiscard]] const SortedRuns<PendingEntry>& pending() const { return pending_; }
   [[nodiscard]] const Consumers& consumers() const { return consumers_; }
   [[nodiscard]] StreamConsumer* find_consumer(std::string_view name);
+  [[nodiscard]] const StreamConsumer* find_consumer(std::string_view name) const {
+    const auto at = consumers_.find(name);
+    return at != consumers_.end() ? &at->second : nullptr;
+  }
   // Returns the number of consumers, not counting the placeholder that owns the entries released by XNACK.
   [[nodiscard]] std::size_t count_consumers() const;
   // Returns the consumer with an empty name, which owns the entries released by XNACK. Creates it if needed.
@@ -79,6 +83,7 @@ class StreamGroup {
   void remove_consumer(StreamConsumer& consumer);
 
   [[nodiscard]] PendingEntry* find_pending(StreamId id) { return pending_.find(id); }
+  [[nodiscard]] const PendingEntry* find_pending(StreamId id) const { return pending_.find(id); }
   // Adds an entry to the PELs of the group and of its consumer. The ID must not be pending yet.
   void add_pending(const PendingEntry& entry);
   // The same in two steps, because an RDB file lists the entries before their consumers. Until every entry is
@@ -103,7 +108,7 @@ class StreamGroup {
   // false for an ID, this call and later calls omit it. The first call builds an index, so that only groups
   // that use XREADGROUP CLAIM pay for it.
   [[nodiscard]] std::vector<StreamId> find_idle(UnixMillis time, std::size_t limit,
-                                                const std::function<bool(StreamId)>& exists);
+                                                const std::function<bool(StreamId)>& exists) const;
 
   [[nodiscard]] std::size_t memory() const;
   [[nodiscard]] std::size_t allocations() const;
@@ -128,7 +133,7 @@ class StreamGroup {
   std::int64_t next_rank_ = INT64_MIN;
   Consumers consumers_;
   using DeliveryIndex = std::set<std::pair<std::int64_t, StreamId>>;
-  std::unique_ptr<DeliveryIndex> by_delivery_;
+  mutable std::unique_ptr<DeliveryIndex> by_delivery_;
 };
 
 using StreamGroups = std::map<std::string, StreamGroup, std::less<>>;

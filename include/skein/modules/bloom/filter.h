@@ -111,6 +111,8 @@ class Filter final : public ValueObject {
   bool scales_;
 };
 
-[[nodiscard]] inline Filter& filter_of(const Entry& entry) { return *static_cast<Filter*>(entry.object()); }
+[[nodiscard]] inline const Filter& filter_of(const Entry& entry) {
+  return *static_cast<const Filter*>(entry.object());
+}
 
 }  // namespace skein::bloom

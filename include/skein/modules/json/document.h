@@ -70,7 +70,8 @@ class Editor {
   bool descend(Address address);
   [[nodiscard]] std::size_t* tracked_text_size() const;
   void track_splice(std::size_t position, std::size_t removed, const Value& added);
-  bool overwrite(const Value& old, const Value& value);
+  bool overwrite(const Child& child, const Value& value);
+  [[nodiscard]] char* writable_bytes(const Child& child);
   void splice_children(std::size_t position, std::size_t removed, const Value& added);
   void replace_packed(std::initializer_list<Value> parts);
   void replace_at(std::size_t level, const Value& value);

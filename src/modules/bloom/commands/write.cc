@@ -42,7 +42,7 @@ bool can_allocate_bitmaps(const Call& call, std::size_t bytes) {
 }
 
 // Stores an empty filter under the key. Replies with an error and returns null if that is not possible.
-Entry* store_filter(Call& call, const Header& header) {
+const Entry* store_filter(Call& call, const Header& header) {
   if (!may_create(call, kBloomType)) return nullptr;
   std::size_t bytes = 0;
   for (const LayerInfo& layer : header.layers) bytes += layer.bytes;
@@ -58,7 +58,7 @@ Entry* store_filter(Call& call, const Header& header) {
 }
 
 // Like store_filter(), and propagates the new filter.
-Entry* reserve_filter(Call& call, const FilterOptions& options) {
+const Entry* reserve_filter(Call& call, const FilterOptions& options) {
   const bool scales = !options.nonscaling && options.expansion != 0;
   const auto layer = plan_first_layer(options.capacity, options.error, scales);
   if (!layer) {
@@ -67,7 +67,7 @@ Entry* reserve_filter(Call& call, const FilterOptions& options) {
   }
   // NONSCALING excludes EXPANSION, so the unused value must not depend on this node's settings.
   constexpr std::uint32_t kUnusedExpansion = 2;
-  Entry* const entry =
+  const Entry* const entry =
       store_filter(call, {scales, options.nonscaling ? kUnusedExpansion : options.expansion, {*layer}});
   if (entry == nullptr || call.effects == nullptr) return entry;
   const std::string error = fmt::format("{}", options.error);
@@ -93,24 +93,29 @@ std::string_view grow_filter(const Call& call, Filter& filter) {
 enum class AddReply : std::uint8_t { kSingle, kArray };
 
 // Adds the arguments from position `first` on, until one does not fit. Its error ends the reply.
-void add_items(Call& call, Entry& entry, std::size_t first, AddReply form) {
-  Filter& filter = filter_of(entry);
+void add_items(Call& call, const Entry& entry, std::size_t first, AddReply form) {
   const auto items = call.arguments.subspan(first);
   std::string are_new;  // One byte for each item. A short string needs no allocation.
   std::string_view error;
   bool has_changed = false;
-  for (const std::string_view item : items) {
-    const ItemHash hash(item);
-    Filter::Added added = filter.add(hash);
-    if (added == Filter::Added::kNeedsLayer) [[unlikely]] {
-      error = grow_filter(call, filter);
-      if (!error.empty()) break;
-      added = filter.add(hash);
+  {
+    // The guard ends before the reply begins, because its event can send this client a notification.
+    const KeyRef key = call.key(1);
+    auto change = call.db().before_change(key, entry);
+    auto& filter = change.as<Filter>();
+    for (const std::string_view item : items) {
+      const ItemHash hash(item);
+      Filter::Added added = filter.add(hash);
+      if (added == Filter::Added::kNeedsLayer) [[unlikely]] {
+        error = grow_filter(call, filter);
+        if (!error.empty()) break;
+        added = filter.add(hash);
+      }
+      are_new.push_back(static_cast<char>(added == Filter::Added::kNew));
+      has_changed |= added == Filter::Added::kNew;
     }
-    are_new.push_back(static_cast<char>(added == Filter::Added::kNew));
-    has_changed |= added == Filter::Added::kNew;
+    change.count(has_changed ? 1 : 0, kFilterChanged);
   }
-  if (has_changed) call.db().edited(call.key(1), entry, kFilterChanged);
   if (has_changed && (call.propagated || !error.empty())) {
     std::vector<std::string_view> effect{"BF.MADD", call.arg(1)};
     for (const std::string_view item : items.first(are_new.size())) effect.push_back(item);
@@ -126,13 +131,13 @@ void add_items(Call& call, Entry& entry, std::size_t first, AddReply form) {
 
 // If the key does not exist, creates a filter with `options`, unless that is null.
 void add_or_create(Call& call, const FilterOptions* options, std::size_t first, AddReply form) {
-  if (Entry* entry = call.db().find(call.key(1), Use::kChange)) {
+  if (const Entry* entry = call.db().find(call.key(1), Use::kChange)) {
     if (is_of_type(call, *entry, kBloomType)) add_items(call, *entry, first, form);
     return;
   }
   if (options == nullptr) return call.reply.error(errors::kNoSuchFilter);
   const EffectUnit unit(call);
-  if (Entry* entry = reserve_filter(call, *options)) add_items(call, *entry, first, form);
+  if (const Entry* entry = reserve_filter(call, *options)) add_items(call, *entry, first, form);
 }
 
 void bf_add(Call& call) {
@@ -285,12 +290,14 @@ constexpr CommandSpec kBfReserve{
 void bf_loadchunk(Call& call) {
   const auto cursor = call.integer(2);
   if (!cursor) return;
-  if (Entry* entry = call.db().find(call.key(1), Use::kChange)) {
+  if (const Entry* entry = call.db().find(call.key(1), Use::kChange)) {
     if (!is_of_type(call, *entry, kBloomType)) return;
     if (*cursor == kHeaderCursor) return call.reply.error(errors::kFilterExists);
-    if (!write_chunk(filter_of(*entry), *cursor, call.arg(3)))
+    const KeyRef key = call.key(1);
+    auto change = call.db().before_change(key, *entry);
+    if (!write_chunk(change.as<Filter>(), *cursor, call.arg(3)))
       return call.reply.error(errors::kChunkOutsideFilter);
-    call.db().edited(call.key(1), *entry, kFilterChanged);
+    change.count(1, kFilterChanged);
     return call.reply.ok();
   }
   if (*cursor != kHeaderCursor) return call.reply.error(errors::kNoSuchFilter);

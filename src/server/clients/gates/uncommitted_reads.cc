@@ -21,14 +21,9 @@ bool UncommittedReads::shows_libraries(const Command& command) const {
 
 void UncommittedReads::on_called(const Call& call) {
   const Command& command = call.command;
-  if ((command.categories & (category::kStream | category::kScripting)) == 0 || !command.is(flag::kWrite) ||
-      command.traits.runs_script)
-    return;
-  if ((command.categories & category::kScripting) != 0) return mark(kLibraries);
-  found_.clear();
-  if (!find_keys(command, call.arguments, found_)) return;
-  for (const FoundKey& key : found_)
-    add(keyspace_.db(call.session.db).ref(call.arguments[key.position]).hash);
+  if ((command.categories & category::kScripting) != 0 && command.is(flag::kWrite) &&
+      !command.traits.runs_script)
+    mark(kLibraries);
 }
 
 // Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals

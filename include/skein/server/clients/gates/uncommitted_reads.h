@@ -33,7 +33,7 @@ class UncommittedReads final : public KeyListener, public CallListener, public U
   void on_changed(const KeyChange& change) override { add(change.key.hash); }
   void on_flushed(int) override { mark(kAllKeys); }
   void on_databases_swapped() override { mark(kAllKeys); }
-  // Tracks the changes that have no key event: those to consumer groups and function libraries.
+  // Tracks changes to function libraries, which have no key event.
   void on_called(const Call& call) override;
   // Returns whether the command may show an uncommitted change to the function libraries.
   [[nodiscard]] bool shows_libraries(const Command& command) const;
